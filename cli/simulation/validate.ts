@@ -5,6 +5,7 @@ import { formatDuration } from '../../formats/units.ts';
 import { listCalendarWarnings } from '../../sim/aggregate/calendar.ts';
 import { listIgnoredInput } from '../../sim/aggregate/coverage.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
+import { findOversizedPods } from '../../sim/base/pod-sizes.ts';
 import { findScenarioShareWarnings } from '../../sim/scenario/governance/resolve-governance.ts';
 import { describeAggregate } from '../aggregate/report.ts';
 import { counted, printLine } from '../terminal/lines.ts';
@@ -37,6 +38,7 @@ export function validateFiles(files: string[]): Promise<number> {
       const want = findMemoryShortage(scenario);
       if (want !== null) console.log(`  warning: ${want}`);
       for (const point of findSinglePoints(scenario)) console.log(`  warning: ${point}`);
+      for (const warning of findOversizedPods(scenario)) printLine(`  warning: ${warning}`);
       for (const warning of findScenarioShareWarnings(scenario)) console.log(`  warning: ${warning}`);
     }
     if (scenario) for (const line of tables) printLine(line);

@@ -32,6 +32,8 @@ export function createEnvelopeCounts(scenario: ResolvedScenario): EnvelopeCounts
       'other version': 0,
       forged: 0,
       withheld: 0,
+      'buffer full': 0,
+      damaged: 0,
     },
     duplicated: 0,
     refused: new Float64Array(REFUSALS.length),

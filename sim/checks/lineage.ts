@@ -1,6 +1,7 @@
 import { ACCELERATOR, KEYS, type Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
+import type { PodWrite } from '../../core/schema/pod-records.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { refsIn } from '../base/contents.ts';
 import type { Machine } from '../world/machine.ts';
@@ -113,7 +114,8 @@ export class Lineage {
       if (task !== null) for (const { hash } of refsIn(kind, envelope.body)) this.mintPrompt(hash, task);
     } else if (kind === kinds.POD_WRITE && from >= world.machines.length) {
       const request = world.podOwners.requestOf(envelope);
-      if (request !== null && request.content !== null) this.mintPod(request.content.hash, request);
+      if (request !== null && request.content !== null)
+        this.mintPod((envelope.body as PodWrite).content.hash, request);
     } else if (kind === kinds.INFER) {
       const { lives: life } = world.machines[from];
       const { prompt, contexts } = envelope.body as kinds.Infer;

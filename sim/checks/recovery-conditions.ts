@@ -17,6 +17,7 @@ import {
   unconfirmedWithdrawals,
   divergentMetadata,
   divergentReplicas,
+  unrepairedDamage,
 } from './unmet-pods.ts';
 import { missingWithdrawals, divergentCatalogs } from './unmet-catalogs.ts';
 import type { World } from '../world/world.ts';
@@ -88,6 +89,7 @@ const RECOVERY_GOALS: readonly RecoveryGoal[] = [
     find: divergentReplicas,
     withinUs: (of) => convergenceUs(of) + 2 * of.podRepairAfterUs + 4 * of.podRepairUs,
   },
+  { find: unrepairedDamage, withinUs: () => RECOVERY_DEADLINE_US },
   { find: divergentCatalogs, withinUs: (of) => convergenceUs(of) + 6 * of.modelRoundUs + SLACK_US },
 ];
 

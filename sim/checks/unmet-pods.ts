@@ -1,6 +1,7 @@
-import type { Now } from '../../core/kernel/time.ts';
+import { SECOND_US, type Now } from '../../core/kernel/time.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { readClock, WALL_EPOCH_US } from '../base/clocks.ts';
+import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
 import { parameterRangesOf, CLOCKS_APART_US } from '../invariants/support/node-conditions.ts';
 import {
   mayLackPolicies,
@@ -15,12 +16,14 @@ import type { Machine } from '../world/machine.ts';
 import { isLive, isMember } from './unmet.ts';
 import type { OwnedPod } from '../people/pods/owned-pod.ts';
 import type { World } from '../world/world.ts';
-import { hasKey } from '../invariants/pods/support/stored-data.ts';
+import { hasKey, isBeyondRepair, partsOf, storesIntact } from '../invariants/pods/support/stored-data.ts';
 import {
   mayFillUp,
   isDurable,
   mayBePrimary,
   neededLimitOf,
+  bytesOf,
+  storedVersionsOf,
   isKnown,
 } from '../invariants/pods/support/replica-counts.ts';
 import { trustOf } from '../invariants/trust/attested-trust.ts';
@@ -60,8 +63,17 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     if (mayBeExpired(world, pod) || isOutOfReach(world, pod, machines)) return [];
     const hosts = hostsOf(world, pod);
     // A pod whose replicas are all lost cannot be encrypted.
-    const isLost = hosts.every((host) => copyOn(host, pod.id) === null);
-    if (isLost && document.terms.policy.encryptionRequired && hosts.some(({ diskLostUs }) => diskLostUs >= 0))
+    const isGone = hosts.every((host) => copyOn(host, pod.id) === null);
+    if (isGone && document.terms.policy.encryptionRequired && hosts.some(({ diskLostUs }) => diskLostUs >= 0))
+      return [];
+    if (
+      document.terms.policy.encryptionRequired &&
+      isBeyondRepair(
+        world,
+        pod,
+        hosts.filter((host) => isAvailable(world, host, machines)),
+      )
+    )
       return [];
     // A legal hold preserves plaintext versions, so a policy cannot have both. The refusal's code may be UNKNOWN_OUTCOME.
     const { encryptionRequired, retention } = document.terms.policy;
@@ -181,7 +193,7 @@ export function excessReplicas(world: World, machines: readonly Machine[]): stri
       const isToSeal = law.policy?.terms.policy.encryptionRequired === true;
       return isToSeal && copy!.versions.some(({ content }) => content.keyId === 0);
     });
-    if (isStuck || isKeyLost(holders, pod)) return [];
+    if (isStuck || isLost(world, holders, pod)) return [];
     // A full host keeps its replica while another host substitutes for it.
     if (isTooLarge(world, holders, pod) || hosts.some((host) => mayFillUp(world, host))) return [];
     const [, { podCopies: most }] = parameterRangesOf(world);
@@ -230,7 +242,7 @@ export function misplacedReplicas(world: World, machines: readonly Machine[]): s
 
     const places = hosts.filter((host) => mayHold(host, pod) && trustOf(world, host.peer) >= COMMUNITY);
     const fit = places.filter((host) => !isTooLarge(world, [host], pod));
-    return fit.length > 0 && !isKeyLost(holders, pod) && !isTooLarge(world, holders, pod) ? wrong : [];
+    return fit.length > 0 && !isLost(world, holders, pod) && !isTooLarge(world, holders, pod) ? wrong : [];
   });
 }
 
@@ -264,9 +276,41 @@ export function divergentReplicas(world: World, machines: readonly Machine[]): s
         isKnown(world, host) &&
         !host.platter.hasRotten,
     );
-    if (isKeyLost(holders, pod) || isTooLarge(world, hosts, pod)) return [];
+    if (isLost(world, holders, pod) || isTooLarge(world, hosts, pod)) return [];
     return compareHosts(holders, pod, copyOn, (known, own) => findLostFromCopy(known, own!));
   });
+}
+
+/** Checks that damage is found and repaired if another available host has the part intact (R6.1-9). */
+export function unrepairedDamage(world: World, machines: readonly Machine[]): string[] {
+  if (!machines.some(({ platter }) => platter.hasDamage) || scrubCycleUs(world) > RECOVERY_DEADLINE_US / 2)
+    return [];
+  return world.podOwners.pods.flatMap((pod) => {
+    const hosts = hostsOf(world, pod);
+    if (pod.deletedUs < Infinity || hasMixedEncryption(pod) || mayBeExpired(world, pod)) return [];
+    const there = hosts.filter((host) => isAvailable(world, host, machines));
+    if (2 * there.length <= hosts.length) return [];
+    const holders = there.filter(
+      (host) => mayHold(host, pod) && isKnown(world, host) && !host.platter.hasRotten,
+    );
+    if (isBeyondRepair(world, pod, holders)) return [];
+    const isRepairable = (host: Machine, part: string | number): boolean =>
+      host.platter.isDamaged(part) && holders.some((other) => storesIntact(other, part));
+    return holders
+      .filter((host) =>
+        partsOf(copyOn(host, pod.id)?.versions ?? []).some((part) => isRepairable(host, part)),
+      )
+      .map(({ spec }) => `pod ${pod.name} is still damaged on ${spec.name}`);
+  });
+}
+
+/** Returns the longest time between two scrubs of a chunk. A host reads at most 50 chunks a second, and rests 20 times as long. */
+function scrubCycleUs(world: World): number {
+  const [{ podScrubBytes }, { podScrubUs }] = parameterRangesOf(world);
+  const parts = world.podOwners.pods.flatMap((pod) => partsOf(storedVersionsOf(world, pod)));
+  const bytes = world.podOwners.pods.reduce((sum, pod) => sum + bytesOf(world, pod), 0);
+  const passUs = Math.max(parts.length / 50, bytes / podScrubBytes) * SECOND_US;
+  return Math.max(podScrubUs, 20 * passUs) + 2 * passUs;
 }
 
 /** Compares each host's record with that of the next host in a ring, which suffices to find any difference. */
@@ -306,8 +350,10 @@ function hasMixedEncryption({ policies }: OwnedPod): boolean {
   return new Set(policies.map(({ document }) => document.terms.policy.encryptionRequired)).size > 1;
 }
 
-/** Returns true if no holder has the key to some version. The key cannot be handed over, so no holder drops its replica. */
-function isKeyLost(holders: readonly Machine[], { id }: OwnedPod): boolean {
+/** Returns true if no holder has some version's key or an intact chunk. It cannot be handed over, so no replica is dropped. */
+function isLost(world: World, holders: readonly Machine[], pod: OwnedPod): boolean {
+  const { id } = pod;
+  if (isBeyondRepair(world, pod, holders)) return true;
   const isKept = (keyId: number): boolean =>
     keyId === 0 || holders.some(({ platter }) => platter.keys.has(keyId));
   return holders.some((host) => copyOn(host, id)?.versions.some(({ content }) => !isKept(content.keyId)));

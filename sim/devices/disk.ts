@@ -29,6 +29,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { archiveWrites, reopenArchive } from './archive.ts';
 import type { DeviceAnswer } from './device-answer.ts';
+import { PodBuffer } from './pod-buffer.ts';
 import { RecordInventory } from './record-inventory.ts';
 
 /** Assumed NVMe performance: 1 ms per sync, 0.2 ms per read, and 500 MB/s for blobs. */
@@ -56,6 +57,9 @@ class RareDiskState {
   readonly unflushed = new Map<string, PreviousRecord>();
   readonly keys = new Map<number, string>();
   readonly unflushedKeys = new Map<number, string | null>();
+  readonly damaged = new Set<string | number>();
+  readonly damagedUs = new Map<string, number>();
+  readonly podBuffer = new PodBuffer();
   held: readonly number[] = NONE;
 }
 
@@ -82,6 +86,29 @@ export class SimulatedDisk {
 
   holds(hash: string): boolean {
     return this.ownRest !== null && this.ownRest.contents.has(hash);
+  }
+
+  /** The hashes of the stored blobs, and the ids of the stored keys, that can no longer be read. */
+  get damaged(): Set<string | number> {
+    return this.rest.damaged;
+  }
+
+  isDamaged(hashOrKeyId: string | number): boolean {
+    return this.ownRest !== null && this.ownRest.damaged.has(hashOrKeyId);
+  }
+
+  get hasDamage(): boolean {
+    return this.ownRest !== null && this.ownRest.damaged.size > 0;
+  }
+
+  /** When a fault last damaged each pod on this disk. */
+  get damagedUs(): Map<string, number> {
+    return this.rest.damagedUs;
+  }
+
+  /** The memory from which pod data is written to this disk or relayed. */
+  get podBuffer(): PodBuffer {
+    return this.rest.podBuffer;
   }
 
   /** The keys of records that fail their checksums. */
@@ -114,6 +141,10 @@ export class SimulatedDisk {
 
   private get rest(): RareDiskState {
     return (this.ownRest ??= new RareDiskState());
+  }
+
+  clearMemory(): void {
+    this.ownRest?.podBuffer.clear();
   }
 
   takeHeld(): readonly number[] {
@@ -153,7 +184,12 @@ export function load(machine: Machine, { after }: Load): DeviceAnswer {
 }
 
 export function verify(machine: Machine, { pod, chunk }: Verify): DeviceAnswer {
-  const body: Verified = { pod, hash: chunk.hash, isIntact: machine.platter.holds(chunk.hash) };
+  const { hash } = chunk;
+  const body: Verified = {
+    pod,
+    hash,
+    isIntact: machine.platter.holds(hash) && !machine.platter.isDamaged(hash),
+  };
   return {
     kind: VERIFIED,
     body,
@@ -194,10 +230,19 @@ export function completeWrite(world: World, machine: Machine, { n }: Envelope): 
         record: platter.records.get(key) ?? null,
         isRotten: platter.isRotten(key),
       });
+    if (record?.podStaged) repairChunks(platter, key, record.podStaged.chunks);
     put(platter, key, record, false);
   }
   platter.records.share(world.identities.alike);
   return !hitsCrashPoint(world, machine, 'before-ack');
+}
+
+/** Writes the chunks that a staged record newly names from memory, over any damaged ones. */
+function repairChunks(platter: SimulatedDisk, key: string, chunks: readonly Ref[]): void {
+  if (!platter.hasDamage) return;
+  const before = platter.records.get(key)?.podStaged?.chunks ?? [];
+  for (const { hash } of chunks)
+    if (platter.podBuffer.has(hash) && before.every((one) => one.hash !== hash)) platter.damaged.delete(hash);
 }
 
 /** Applies a power loss: unsynced and falsely synced writes are lost, and a write in progress may be torn. */
@@ -219,12 +264,14 @@ export function losePower(machine: Machine, nowUs: number): void {
     fault.affected++;
   }
   platter.writes = NONE;
+  platter.clearMemory();
 }
 
 export function wipeDisk({ platter }: Machine): void {
   platter.records.clear();
   platter.contents.clear();
   platter.rotten.clear();
+  platter.damaged.clear();
   platter.unflushed.clear();
   platter.keys.clear();
   platter.unflushedKeys.clear();
@@ -235,19 +282,21 @@ export function wipeDisk({ platter }: Machine): void {
 export interface Backup {
   readonly records: readonly DiskEntry[];
   readonly rotten: readonly string[];
+  readonly damaged: readonly (string | number)[];
 }
 
 export function backUp(machine: Machine, armed: ArmedFault): void {
-  const { records, rotten } = machine.platter;
+  const { records, rotten, damaged } = machine.platter;
   machine.backups.set(armed, {
     records: records.keys().map((key) => ({ key, record: records.get(key)! })),
     rotten: [...rotten],
+    damaged: [...damaged].filter((name) => typeof name === 'string'),
   });
 }
 
 /** Restores a backup, omitting the records that a live node would discard after a restore. */
 export function restoreBackup(machine: Machine, armed: ArmedFault): void {
-  const { records, rotten } = machine.backups.get(armed)!;
+  const { records, rotten, damaged } = machine.backups.get(armed)!;
   const { platter } = machine;
   machine.backups.delete(armed);
   platter.writes = NONE;
@@ -255,6 +304,7 @@ export function restoreBackup(machine: Machine, armed: ArmedFault): void {
   for (const key of platter.records.keys()) put(platter, key, null, false);
   for (const { key, record } of records)
     if (outlivesBackup(record)) put(platter, key, record, rotten.includes(key));
+  for (const hash of damaged) platter.damaged.add(hash);
 }
 
 function put(platter: SimulatedDisk, key: string, record: DiskRecord | null, isRotten: boolean): void {
@@ -305,7 +355,10 @@ function countContents(platter: SimulatedDisk, record: DiskRecord | null, by: 1 
     const { contents } = platter;
     const count = (contents.get(hash) ?? 0) + by;
     if (count > 0) contents.set(hash, count);
-    else contents.delete(hash);
+    else {
+      contents.delete(hash);
+      platter.damaged.delete(hash);
+    }
   });
 }
 

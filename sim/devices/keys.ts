@@ -88,13 +88,17 @@ export function destroyKeys(machine: Machine, { pod }: DestroyKeys): DeviceAnswe
   return { kind: KEYS_DESTROYED, body: { pod, isDone: true }, delayUs: delayOf(machine, SYNC_US) };
 }
 
+/** Erases the damaged keys, and reports those that the disk then lacks. */
 export function verifyKeys(machine: Machine, { pod, keys }: VerifyKeys): DeviceAnswer {
-  const lost = keys.filter((keyId) => machine.platter.keys.get(keyId) !== pod);
+  const { platter } = machine;
+  for (const keyId of keys) if (platter.damaged.delete(keyId)) platter.keys.delete(keyId);
+  const lost = keys.filter((keyId) => platter.keys.get(keyId) !== pod);
   return { kind: KEYS_VERIFIED, body: { pod, keys: lost }, delayUs: delayOf(machine, AGREE_US) };
 }
 
 export function wrap(world: World, machine: Machine, n: number, asked: Wrap): DeviceAnswer {
-  const isHeld = machine.platter.keys.get(asked.keyId) === asked.pod;
+  const isHeld =
+    machine.platter.keys.get(asked.keyId) === asked.pod && !machine.platter.isDamaged(asked.keyId);
   const wrapped =
     isHeld && asked.agreement !== '' ? world.sealedContents.wrap(asked, nameOf(machine, n)) : null;
   return { kind: WRAPPED, body: { wrapped }, delayUs: 2 * AGREE_US };
@@ -129,6 +133,7 @@ export function completeKeys(world: World, machine: Machine, { kind, body }: Env
   for (const keyId of names) {
     if (lying.length > 0 && !platter.unflushedKeys.has(keyId))
       platter.unflushedKeys.set(keyId, platter.keys.get(keyId) ?? null);
+    platter.damaged.delete(keyId);
     if (kind === KEYED) platter.keys.set(keyId, pod);
     else platter.keys.delete(keyId);
   }

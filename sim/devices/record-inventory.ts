@@ -7,7 +7,11 @@ const FEW = 3;
 const fewShape = list(diskEntryShape, FEW);
 const NONE: DiskEntry[] = [];
 
-const KEYS = { pod: new Map<string, string>(), 'pod-law': new Map<string, string>() };
+const KEYS = {
+  pod: new Map<string, string>(),
+  'pod-law': new Map<string, string>(),
+  'pod-staged': new Map<string, string>(),
+};
 const MAX_CACHED_KEYS = 1 << 16;
 
 /** A disk's records by key. Small inventories are immutable lists, which identical disks share. Larger ones are maps. */
@@ -25,7 +29,7 @@ export class RecordInventory {
   }
 
   /** Returns a pod's record or metadata. Invariants call this often, so key strings are cached to avoid rehashing them. */
-  under(sort: 'pod' | 'pod-law', pod: string): DiskRecord | undefined {
+  under(sort: keyof typeof KEYS, pod: string): DiskRecord | undefined {
     const keys = KEYS[sort];
     let key = keys.get(pod);
     if (keys.size >= MAX_CACHED_KEYS) keys.clear();

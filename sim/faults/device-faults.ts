@@ -1,5 +1,6 @@
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import { activeFaults } from '../base/active-faults.ts';
+import { damagePods } from '../devices/pod-damage.ts';
 import { endInstantFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
 import { labelOfNodes, attachFault, detachFault, machinesOf } from './target-machines.ts';
 
@@ -10,6 +11,7 @@ type DeviceFault = Extract<
       | 'tornWrite'
       | 'lostWrite'
       | 'bitRot'
+      | 'damage'
       | 'fullDisk'
       | 'stalledDisk'
       | 'outOfMemory'
@@ -50,6 +52,14 @@ export const DEVICE_HANDLERS: FaultHandlers<DeviceFault> = {
         armed.affected++;
         for (const key of platter.records.keys()) platter.rotten.add(key);
       }
+    },
+    end: endInstantFault,
+  },
+  damage: {
+    label: labelOfNodes,
+    begin(world, armed) {
+      for (const machine of machinesOf(world, armed.fault))
+        armed.affected += damagePods(machine, armed.fault, armed.key, world.nowUs);
     },
     end: endInstantFault,
   },

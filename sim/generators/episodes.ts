@@ -24,6 +24,7 @@ import { drawGatewayReplacement } from './economy/replacements.ts';
 import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../scenario/resolved.ts';
 import { drawPodAbsences } from './pods/long-absences.ts';
 import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
+import { drawChunkFaults } from './pods/transfers.ts';
 import { drawMaintenance } from './membership/maintenance.ts';
 import { drawMissedRenewal } from './membership/missed-renewals.ts';
 import { drawRestartLoop } from './membership/restart-loops.ts';
@@ -58,6 +59,7 @@ export function addPodEpisodes(
     drawPodAbsences(scenario, seed),
     drawLongJobs(scenario, window, seed),
     drawFewSlots(scenario, seed),
+    drawChunkFaults(scenario, seed),
   ].filter((episode) => schedule.add(episode));
   schedule.add({ faults: drawHostFailures(scenario, window, seed) });
   return Object.assign({}, ...kept.map(({ parameters }) => parameters)) as Partial<Parameters>;

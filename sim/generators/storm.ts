@@ -32,6 +32,8 @@ import type {
 } from '../scenario/resolved.ts';
 import { withMembershipChanges, type MembershipChanges } from './membership/variants.ts';
 import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.ts';
+import { drawTransfers } from './pods/transfers.ts';
+import type { PodTransfers } from '../scenario/pods/resolved-pods.ts';
 import { BoundedSchedule, namedBounds, withoutSwarm } from './base/bounds.ts';
 import { drawUntil, profileOf, uses, type FuzzFeature } from './profiles.ts';
 import { withAudits } from './audits.ts';
@@ -73,6 +75,8 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Gateway
   readonly hasBoards?: true;
   /** Faults and orders may refer to these pods and hosts. */
   readonly morePods?: ExtraPods;
+  /** Applies to all groups of pod owners. */
+  readonly podTransfers?: PodTransfers;
   readonly parameters?: Partial<Parameters>;
   /** This field and those below replace parts of the scenario. An absent field leaves its part unchanged. */
   readonly deciding?: GovernanceByScope;
@@ -163,6 +167,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
   if (!isQuiet) schedule.add({ faults: releases.faults });
 
   const podParameters = uses(profile, 'pods') ? addPodEpisodes(varied, draft) : {};
+  const transfers = uses(profile, 'pods') ? drawTransfers(varied, seed) : {};
   const billed = { ...varied, parameters: { ...scenario.parameters, ...money.parameters } };
   const trading = uses(profile, 'billing') ? addBillingEpisodes(billed, draft) : {};
   const voters = { ...varied, seed, clusters: withBilling(varied.clusters, money.economies) };
@@ -194,6 +199,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
     ...(askHabits === undefined ? {} : { askHabits }),
     ...trading,
     morePods,
+    ...transfers,
     ...drawProfileHabits(withExtraPods(scenario, morePods), draft),
     ...longRequests,
     ...backlog,
@@ -206,6 +212,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
       ...plots.parameters,
       ...releases.parameters,
       ...podParameters,
+      ...transfers.parameters,
       ...trading.parameters,
       ...money.parameters,
     },
@@ -273,7 +280,7 @@ export function underStorm(
   const expectations = expectationsUnderFaults(scenario.expectations);
   const parameters = { ...scenario.parameters, ...storm.parameters };
   const { costs, room, duplicatePpm, askHabits, podHabits, agentHabits, economies, ...rest } = storm;
-  const { deciding, trade, streaming, chatHabits, ...others } = rest;
+  const { deciding, trade, streaming, chatHabits, podTransfers, ...others } = rest;
   const asking = { ...askHabits, ...chatHabits, ...(streaming === undefined ? {} : { streaming }) };
   const changesNodes = costs !== undefined || room !== undefined;
   const nodes = changesNodes
@@ -299,7 +306,9 @@ export function underStorm(
     ...(duplicatePpm === undefined ? {} : { network: { ...scenario.network, duplicatePpm } }),
     ...(trade === undefined ? {} : { peerings: withTrade(scenario.peerings, trade) }),
     workloads: scenario.workloads.map((group) => (isTraced(group) ? group : { ...group, ...asking })),
-    ...(podHabits === undefined ? {} : { pods: scenario.pods!.map((group) => ({ ...group, ...podHabits })) }),
+    ...((podHabits ?? podTransfers) === undefined
+      ? {}
+      : { pods: scenario.pods!.map((group) => ({ ...group, ...podHabits, ...podTransfers })) }),
     ...(agentHabits === undefined
       ? {}
       : { agents: scenario.agents!.map((group) => ({ ...group, ...agentHabits })) }),

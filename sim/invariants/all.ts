@@ -14,6 +14,10 @@ import { PodConsentRequiredCheck } from './pods/access/consent.ts';
 import { AnswerProvenanceCheck } from './requests/answer-provenance.ts';
 import { MonotonicClocksCheck } from './runtime/monotonic-clocks.ts';
 import { ContentReferencesCheck } from './runtime/content-references.ts';
+import { FreshReadsCheck } from './pods/access/fresh-reads.ts';
+import { RepairMemoryCheck } from './pods/replication/repair-memory.ts';
+import { VerifiedErasuresCheck } from './pods/replication/verified-erasures.ts';
+import { WholeVersionsCheck } from './pods/replication/whole-versions.ts';
 import { ModelResidencyCheck } from './models/model-residency.ts';
 import { FinalAuditCheck } from './runtime/final-audit.ts';
 import { PartitionsCheck } from './runtime/partitions.ts';
@@ -204,6 +208,10 @@ const CLASSES = [
   ReadResultsCheck,
   StorageQuotaCheck,
   SlotSharesCheck,
+  FreshReadsCheck,
+  WholeVersionsCheck,
+  VerifiedErasuresCheck,
+  RepairMemoryCheck,
   PodAcknowledgementsCheck,
   PolicyLeaseCheck,
   RejectedWritesCheck,

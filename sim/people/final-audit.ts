@@ -123,22 +123,21 @@ export class FinalAudit implements Actor {
     task.isMarked = task.isKeeper && isIncomplete === true;
   }
 
-  /** Returns the hashes of the last write that was acknowledged as safe by `byUs`, and of the writes that the owner sent after it. */
-  latestWrites({ requests }: OwnedPod, byUs = Infinity): string[] {
+  /** Returns the last write that was acknowledged as safe by `byUs`, and the writes that the owner sent after it. */
+  latestWrites({ requests }: OwnedPod, byUs = Infinity): PodRequest[] {
     const writes = requests.filter(({ act }) => act === 'write');
     const last = writes.findLastIndex(
       ({ code, isFragile, endedUs }) => code === OK && !isFragile && endedUs <= byUs,
     );
-    return last < 0 ? [] : writes.slice(last).map(({ content }) => content!.hash);
+    return last < 0 ? [] : writes.slice(last);
   }
 
-  /** Returns true if the owner has read one of the pod's latest writes, or expects none. */
+  /** Returns true if the owner has read one of the pod's latest writes without a warning, or expects none. */
   private isRead({ pod, last }: PodTask): boolean {
     if (last === null) return false;
     const writes = this.latestWrites(pod);
-    return (
-      pod.deletedUs < Infinity || writes.length === 0 || writes.some((hash) => last.found.includes(hash))
-    );
+    if (pod.deletedUs < Infinity || writes.length === 0) return true;
+    return !last.mayBeStale && writes.some(({ content }) => last.found.includes(content!.hash));
   }
 
   private plan(atUs: number, slot: number): void {

@@ -5,6 +5,7 @@ import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { PodStory, StoryStep } from './frame.ts';
 import { namePodRequest } from '../base/names.ts';
 import { endOf, type PodRequest } from '../people/pods/owned-pod.ts';
+import { CHUNK_BOOT } from '../people/pods/pod-calls.ts';
 import type { World } from '../world/world.ts';
 import { explain, reasonField, codeField, type Reason } from '../../core/wording/reason.ts';
 
@@ -71,7 +72,8 @@ export class PodTraces {
     if (host === undefined) return;
     if (to === request.person) {
       if (kind === REFUSED) telling.detail = (envelope.body as Refused).detail;
-      this.add(world, telling, 'outcome', from, host);
+      if (kind === REFUSED || envelope.originBoot !== CHUNK_BOOT)
+        this.add(world, telling, 'outcome', from, host);
     } else if (kind === POD_KEY || POD_REQUESTS.includes(kind)) {
       if (host === to) return;
       // The previous host timed out.

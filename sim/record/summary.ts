@@ -108,6 +108,8 @@ export interface Summary {
     readonly certified: number;
     /** Replicas still in a forbidden region at the end, past the time allowed for moving them (R6.1-6). */
     readonly astray: number;
+    /** Successful reads that were marked as possibly stale (R6.1-8). Absent in runs recorded by earlier releases. */
+    readonly stale?: number;
     /** Completed pod requests, by result or error code. */
     readonly ended: Readonly<Record<string, number>>;
   };
@@ -334,7 +336,8 @@ function countPods({ podOwners, machines }: World): NonNullable<Summary['pods']>
   let astray = 0;
   for (const { node } of machines)
     for (const { isAstrayTold } of node.pods?.entries.values() ?? []) if (isAstrayTold) astray++;
-  return { total: podOwners.requests.length, certified, astray, ended };
+  const stale = podOwners.requests.filter(({ mayBeStale }) => mayBeStale).length;
+  return { total: podOwners.requests.length, certified, astray, stale, ended };
 }
 
 /** Groups finished agents by final state, or by error code if the state is unknown. */

@@ -38,6 +38,13 @@ export function measureRun(summary: Summary): Measurement[] {
     ...(pods === undefined
       ? []
       : [count('pods: deletions certified', pods.certified, { meaning: 'Deletions with a certificate' })]),
+    ...(pods?.stale === undefined
+      ? []
+      : [
+          count('pods: possibly stale reads', pods.stale, {
+            meaning: 'Reads that were marked as possibly stale',
+          }),
+        ]),
     count('messages', total(messages), { meaning: 'Messages sent' }),
     count('messages that did not arrive', total(dropped), { meaning: 'Messages that were dropped' }),
     ...(summary.metrics ?? []).map(fromExtension),

@@ -39,6 +39,9 @@ export const POD_REQUESTS: Table<PodRequest> = {
       ({ pod, act }) => (act === 'delete' && pod.certifiedUs < Infinity ? pod.certifiedUs : null),
       'no deletion, or not certified',
     ),
+    count('may_be_stale', '1 if a read was marked as possibly stale, otherwise 0', ({ mayBeStale }) =>
+      Number(mayBeStale),
+    ),
   ],
 };
 

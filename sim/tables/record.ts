@@ -75,6 +75,8 @@ const FATE_NUMBERS: Readonly<Record<Traffic['fate'], number>> = {
   'other version': 6,
   forged: 7,
   withheld: 8,
+  'buffer full': 9,
+  damaged: 10,
 };
 const FATE_COUNT = Object.keys(FATE_NUMBERS).length;
 

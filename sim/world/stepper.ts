@@ -17,6 +17,8 @@ import { BatchedAccelerators } from './batched-accelerators.ts';
 import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower, mountDisk } from '../devices/disk.ts';
 import { completeKeys } from '../devices/keys.ts';
+import { carriesPodData } from '../devices/pod-buffer.ts';
+import { dropIfDamaged } from '../devices/pod-damage.ts';
 import { haveSameVersion } from '../faults/node-faults.ts';
 import { supplyGatewayList } from '../people/economy/gateway-list.ts';
 import type { Machine } from './machine.ts';
@@ -129,7 +131,10 @@ export class Stepper {
     if (isBusy || (machine.inbox !== null && machine.inbox.size > 0)) {
       machine.inbox ??= new Inbox<number>();
       if (machine.inbox.offer(classOfKind(envelope.kind), slot)) this.scheduleServing(machine);
-      else world.drop(slot, 'inbox full');
+      else {
+        if (carriesPodData(envelope)) machine.platter.podBuffer.release(envelope);
+        world.drop(slot, 'inbox full');
+      }
       return;
     }
     this.deliver(machine, slot);
@@ -144,7 +149,10 @@ export class Stepper {
       return from !== DISK || kind !== STORED || completeWrite(world, machine, envelope) ? null : 'down';
     const isOfNode = from < world.machines.length;
     if (isOfNode && !haveSameVersion(world.machines[from], machine)) return 'other version';
-    return machine.adversary === null || machine.adversary.letsIn(envelope) ? null : 'withheld';
+    if (machine.adversary !== null && !machine.adversary.letsIn(envelope)) return 'withheld';
+    return !carriesPodData(envelope) || machine.platter.podBuffer.admit(world, machine, envelope)
+      ? null
+      : 'buffer full';
   }
 
   /** Handles the next envelope in the inbox, unless this event is stale. */
@@ -179,6 +187,7 @@ export class Stepper {
       chain.pair(kind, envelope.sizeBytes).integer(fromRank).integer(originRank).integer(envelope.n),
     );
     world.noteHandled(envelope, slot);
+    if (carriesPodData(envelope)) machine.platter.podBuffer.release(envelope);
     const wasStarting = from < 0 && machine.node.phase !== READY;
     this.setClock(machine);
     machine.wire?.inward(envelope);
@@ -245,6 +254,7 @@ export class Stepper {
       if (envelope.to === OBSERVER) world.watcher?.onNoted?.(world, envelope);
       else if (envelope.to < 0) this.sendToDevice(machine, envelope, doneUs);
       else if (machine.adversary === null || machine.adversary.letsOut(envelope)) {
+        if (carriesPodData(envelope) && dropIfDamaged(world, machine, envelope, doneUs)) continue;
         if (envelope.to < world.machines.length && envelope.to !== machine.peer) doneUs += sendUs;
         world.transport.sendFromNode(machine, envelope, doneUs);
       }

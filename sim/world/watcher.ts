@@ -16,7 +16,11 @@ export type Fate =
   /** The sender's identity was forged. */
   | 'forged'
   /** The adversary at a Byzantine receiver discarded it. */
-  | 'withheld';
+  | 'withheld'
+  /** The receiver had no room in memory for its pod data. */
+  | 'buffer full'
+  /** The sender could not read its pod data from disk. */
+  | 'damaged';
 
 /**
  * Observes a run. All callbacks are optional and must not modify the world. Envelope objects are reused, so copy any

@@ -55,6 +55,14 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
     'forwarder-demoted': 1,
     'node-isolated': 1,
   },
+  'pods-at-home': {
+    'chunk-repaired': 12,
+    'damage-stops-handover': 12,
+    'upload-reclaimed': 12,
+    'pull-timed-out': 91,
+    'upload-rewound': 91,
+    'read-behind': 16,
+  },
   'pods-paid': {
     'host-quarantined': 51,
   },

@@ -10,6 +10,8 @@ export const LOSS_REASONS: Readonly<Record<Fate, string>> = {
   'inbox full': 'the receiver’s inbox was full',
   'other version': 'incompatible protocol version',
   forged: 'forged sender',
+  'buffer full': 'the receiver’s memory for pod data was full',
+  damaged: 'its pod data was damaged on the sender’s disk',
   withheld: 'the Byzantine receiver discarded it',
 };
 
@@ -29,6 +31,7 @@ const EFFECTS: Readonly<Record<string, string>> = {
   tornWrite: 'A crash corrupts the write that it interrupts.',
   lostWrite: 'A crash loses writes that the disk had reported as synced.',
   bitRot: 'Records on the nodes’ disks are corrupted.',
+  damage: 'Chunks or keys of pods become unreadable. The nodes notice only when they read them.',
   stalledDisk: 'The nodes’ disk operations are delayed.',
   wrongAccelerator: 'The nodes’ accelerators return output that is not derived from the prompt.',
 };

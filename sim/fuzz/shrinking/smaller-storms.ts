@@ -22,6 +22,7 @@ export function* smallerStorms(storm: Storm): Generator<Storm> {
     'streaming',
     'chatHabits',
     'podHabits',
+    'podTransfers',
     'agentHabits',
     'deciding',
     'trade',

@@ -12,6 +12,7 @@ import {
   writeOwners,
   writePodWorkload,
   writePodHost,
+  writePodTransfers,
 } from '../../scenario/pods/write-pods.ts';
 import { withNodeFields, withGroupFields, writeComputer } from '../../scenario/places/write-computers.ts';
 import { writeCatalogue, writeModel } from './write-catalogue.ts';
@@ -90,10 +91,11 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
       ...group,
       ...writeAgentWorkload(agentHabits),
     }));
-  if (podHabits !== undefined)
+  if ((podHabits ?? storm.podTransfers) !== undefined)
     raw['pods'] = (written['pods'] as Entry[]).map((group) => ({
       ...group,
-      ...writePodWorkload(podHabits),
+      ...(podHabits && writePodWorkload(podHabits)),
+      ...(storm.podTransfers && writePodTransfers(storm.podTransfers)),
     }));
   if (economies !== undefined) {
     Object.assign(raw, withEconomies(raw, economies));

@@ -22,6 +22,8 @@ export const STREAM_KEYS = {
   agentResults: 617,
   longJobs: 618,
   podSlots: 619,
+  podTransfers: 620,
+  chunkFaults: 621,
   podAbsences: 631,
   hostRemovals: 632,
   deciding: 602,

@@ -126,6 +126,16 @@ const bitRot: FaultGenerator = (targets) =>
     { kind: 'restart', atUs: Math.max(atUs, untilUs - 1), nodes },
   ]);
 
+const damage: FaultGenerator = (targets) => {
+  const hosts = nodesOf(targets, 'pod-host');
+  if (hosts === null) return null;
+  return fc
+    .tuple(momentOf(targets), hosts, ppmOf(1_000_000, 100_000), fc.constantFrom(0, 500_000))
+    .map(([atUs, nodes, chunksPpm, keysPpm]): FaultGroup => [
+      { kind: 'damage', atUs, nodes, chunksPpm, keysPpm },
+    ]);
+};
+
 const version = fc.integer({ min: 0, max: 254 }).map((drawn) => (drawn >= WIRE_VERSION ? drawn + 1 : drawn));
 
 export const NODE_FAULT_GENERATORS: Readonly<Record<ResolvedNodeFault['kind'], FaultGenerator>> = {
@@ -142,6 +152,7 @@ export const NODE_FAULT_GENERATORS: Readonly<Record<ResolvedNodeFault['kind'], F
   tornWrite: onBoot(kind('tornWrite')),
   lostWrite: onBoot(kind('lostWrite')),
   bitRot,
+  damage,
   fullDisk: onBoot(kind('fullDisk')),
   stalledDisk: onBoot(
     fc.option(fc.integer({ min: 1, max: 10_000 * MS_US })).map((byUs) => ({ kind: 'stalledDisk', byUs })),

@@ -1,4 +1,5 @@
 import { SECOND_US } from '../../../core/kernel/time.ts';
+import { podReadersOf } from '../../base/pod-sizes.ts';
 import type { ResolvedSwarm } from '../../scenario/malice/resolved-swarm.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
@@ -60,11 +61,4 @@ export function drawFewSlots(scenario: ResolvedScenario, seed: number): Targeted
   const draw = randomStream(seed, 'podSlots');
   const isDeleting = (scenario.pods?.[0]?.deletesPpm ?? 0) > 0 && podReadersOf(scenario).length === 0;
   return isDeleting && draw(4) < 2 ? { ...NONE, parameters: { maxPodRequests: 2 + draw(2) } } : NONE;
-}
-
-function podReadersOf({ agents = [], workloads }: ResolvedScenario): { cluster: string; fromUs: number }[] {
-  return [
-    ...agents.filter(({ pods = 0 }) => pods > 0),
-    ...workloads.filter(({ asks }) => asks.some(({ pods = 0 }) => pods > 0)),
-  ];
 }

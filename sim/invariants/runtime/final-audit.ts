@@ -4,7 +4,8 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { allows, applicablePolicies } from '../pods/support/policies.ts';
 import { mayBeExpired } from '../pods/support/retention-period.ts';
-import { canRead } from '../pods/support/stored-data.ts';
+import { podHostsOf } from '../pods/support/record-order.ts';
+import { canRead, isBeyondRepair } from '../pods/support/stored-data.ts';
 import { COMMUNITY, PEER } from '../support/constants.ts';
 import { Guarantee, isCovered, OK } from '../support/invariant.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
@@ -14,7 +15,7 @@ import { surelyHasTrust } from '../trust/attested-trust.ts';
 export class FinalAuditCheck extends Guarantee {
   readonly name = 'final-audit';
   readonly promise =
-    'within five minutes after every fault has ended, each gateway serves every model and pod that it may, and the gateways that keep an account list all its receipts and no longer mark them as incomplete';
+    'within five minutes after every fault has ended, each gateway serves every model and pod that it may, the gateways that keep an account list all its receipts, and no reply is marked as stale or incomplete';
   readonly watches = { ticks: true } as const;
   /** True until every task is done or excused, or the deadline has passed. */
   isWaiting = false;
@@ -117,7 +118,13 @@ function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
   // A read need not return a write that was acknowledged after the read began.
   const writes = world.finalAudit.latestWrites(pod, last?.askedUs);
   if (pod.deletedUs < Infinity || mayBeExpired(world, pod) || writes.length === 0) return undefined;
-  if (writes.some((hash) => last?.found.includes(hash))) return null;
+  const hosts = podHostsOf(world, gateway.cluster);
+  if (writes.some(({ content }) => last?.found.includes(content!.hash))) {
+    // A host that is out of service may have a write that the others lack.
+    const isSure = hosts.every((host) => isAble(world, host, 1)) && !isBeyondRepair(world, pod, hosts);
+    if (!last!.mayBeStale) return null;
+    return isSure ? `reads of pod ${pod.name} ${through} are still marked as possibly stale` : undefined;
+  }
   const mayHandle = (one: Machine): boolean =>
     isAble(world, one, COMMUNITY) &&
     applicablePolicies(world, pod).every((policy) => allows(policy, one.spec.region));
@@ -126,9 +133,10 @@ function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
     (one) =>
       mayHandle(one) &&
       !one.platter.isRotten(`pod/${pod.id}`) &&
-      writes.some((hash) => canRead(world, one, hash)),
+      writes.some((write) => canRead(world, [one], write)),
   );
-  if (holder === undefined || !mayHandle(gateway)) return undefined;
+  if (holder === undefined || !mayHandle(gateway) || isBeyondRepair(world, pod, hosts.filter(mayHandle)))
+    return undefined;
   const outcome = last?.code === OK ? 'an older version' : `error ${last?.code}`;
   return `pod ${pod.name} cannot be read ${through}, although ${holder.spec.name} has its last write (${outcome})`;
 }

@@ -2,8 +2,8 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
 import type { ConsentFlow } from '../consent/consent-flow.ts';
 import type { PodPolicy } from '../../../core/schema/pod-terms.ts';
-import type { Receipt } from '../../../core/schema/pod-records.ts';
-import type { Dot } from '../../../core/schema/pod-version.ts';
+import type { PodFound, Receipt } from '../../../core/schema/pod-records.ts';
+import type { Dot, Version } from '../../../core/schema/pod-version.ts';
 import {
   DEADLINE_EXCEEDED,
   ERROR_CODES,
@@ -26,24 +26,61 @@ export interface PodRequest {
   readonly flow: ConsentFlow | null;
   /** The owner's device, as an index into `contexts`. */
   readonly device: number;
+  /** A write's whole content, or its last chunk. */
   content: Ref | null;
+  /** The chunks before `content`. */
+  chunks: readonly Ref[];
+  /** The owner abandons the upload once a host has this many chunks. */
+  abandonsAt: number;
+  /** The writes that the device had last read or made, which this write replaces. */
+  parents: readonly PodRequest[];
+  /** The upload or download of the chunks, if the request has needed one. */
+  transfer: Transfer | null;
   policyVersion: number;
   /** The policy version that this request helps to bring into force, or 0. */
   toward: number;
   kind: number;
   body: unknown;
   readonly askedUs: number;
-  readonly dueUs: number;
+  /** The deadline of the request, or of the current call in its transfer. */
+  dueUs: number;
   gateway: number;
   /** The gateways tried so far. */
   askedOf: Peer[];
   attempt: number;
   isFragile: boolean;
-  /** The hashes of the versions that a read returned. */
+  mayBeStale: boolean;
+  /** The hash of the last chunk of each version that a read returned. */
   found: readonly string[];
   /** −1 while the request is open. */
   code: number;
   endedUs: number;
+}
+
+/** A call that moves one chunk. It has its own request id. */
+export interface ChunkCall {
+  readonly n: number;
+  readonly index: number;
+  /** The version that a download takes the chunk from. */
+  readonly version: Version | null;
+  readonly body: object;
+  gateway: number;
+  attempt: number;
+}
+
+export interface Transfer {
+  /** Null during the final write. */
+  call: ChunkCall | null;
+  calls: number;
+  /** When the current call was first sent. */
+  sinceUs: number;
+  /** The number of rewinds and repeated final writes. */
+  setbacks: number;
+  /** True if a call went unanswered, so that a gateway may still be working on it. */
+  wasRetried: boolean;
+  /** The reply that a download completes, and the hashes of the versions received so far. */
+  readonly reply: PodFound | null;
+  readonly hashes: string[];
 }
 
 const DONE = {
@@ -78,6 +115,8 @@ export interface OwnedPod {
   readonly requests: PodRequest[];
   /** The version vector of each of the owner's devices. */
   readonly contexts: Dot[][];
+  /** The writes that each device has last read or made. */
+  readonly latest: (readonly PodRequest[])[];
   /** The number of the latest blanket consent withdrawal, or 0. */
   revokedTo: number;
   /** The access receipts that the owner has fetched. `taken` has the last receipt from each host. */
@@ -99,6 +138,7 @@ export function createPod(
     policies: [],
     requests: [],
     contexts: [[], []],
+    latest: [[], []],
     revokedTo: 0,
     log: [],
     taken: [],
@@ -111,6 +151,11 @@ export function createPod(
 
 const REQUEST_DEFAULTS = {
   content: null,
+  chunks: [],
+  abandonsAt: Infinity,
+  parents: [],
+  transfer: null,
+  mayBeStale: false,
   policyVersion: 0,
   kind: 0,
   body: null,
@@ -136,4 +181,9 @@ export function timeoutCodeOf({ act }: PodRequest): ErrorCode {
 /** Returns a request's overall goal. Changing a policy can take several requests. */
 export function goalOf({ act, toward }: PodRequest): PodAction {
   return toward > 0 ? 'rule' : act;
+}
+
+/** Returns all chunks of a write, in order. Other requests have none. */
+export function contentsOf({ chunks, content }: PodRequest): Ref[] {
+  return content === null ? [] : [...chunks, content];
 }

@@ -1,3 +1,4 @@
+import { hexWord } from '../../../core/kernel/digest.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../../core/schema/kinds.ts';
 import { authorisationHash, understandingHash } from '../../../core/consent/consent.ts';
@@ -13,6 +14,8 @@ import {
   UNKNOWN_OUTCOME,
 } from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
+import { chunkBytesOf, countChunks } from '../../base/pod-sizes.ts';
+import { keyOfName } from '../../engine/seeds.ts';
 import { forge } from './intruders.ts';
 import { permit, signProposal } from '../consent/signed-consent.ts';
 import type { OwnedPod, PodAction, PodRequest } from './owned-pod.ts';
@@ -104,15 +107,29 @@ export function signPolicy(
   return { terms, signature: identities.mint(owner, policyHash(identities, terms)) };
 }
 
+export function deadlineOf({ nowUs }: World): { timeLeftUs: number; notAfterWallUs: number } {
+  return { timeLeftUs: POD_TIMEOUT_US, notAfterWallUs: WALL_EPOCH_US + nowUs + POD_TIMEOUT_US };
+}
+
+/** Gives a write its contents, which no other write has. */
+export function fillWrite(request: PodRequest, group: ResolvedPods): void {
+  const hash = `pod-${hexWord(keyOfName(request.pod.id))}-${hexWord(request.index)}`;
+  const [length, sizeBytes] = [countChunks(group) - 1, chunkBytesOf(group)];
+  request.chunks = Array.from({ length }, (_, i) => ({ hash: `${hash}-${i}`, sizeBytes, keyId: 0 }));
+  request.content = { hash, sizeBytes: group.sizeBytes - length * sizeBytes, keyId: 0 };
+}
+
 /** Builds a request's body, without the gateway-specific `opening`. `region` is the region of the pod's cluster. */
 export function bodyOf(world: World, request: PodRequest, policy: PodPolicy, region: string): object {
-  const { identities, nowUs } = world;
-  const { act, pod, person, content, isConsented, flow, device, n } = request;
+  const { identities } = world;
+  const { act, pod, person, content, chunks, isConsented, flow, device, n } = request;
   const { owner, number, contexts, taken } = pod;
-  const time = { timeLeftUs: POD_TIMEOUT_US, notAfterWallUs: WALL_EPOCH_US + nowUs + POD_TIMEOUT_US };
+  const time = deadlineOf(world);
   switch (act) {
-    case 'write':
-      return { policy, content, context: contexts[device], opening: null, ...time };
+    case 'write': {
+      const file = chunks.length === 0 ? null : { chunks: chunks.length, details: `file ${n}` };
+      return { policy, content, context: contexts[device], opening: null, file, ...time };
+    }
     case 'read': {
       const permission =
         person === owner
@@ -129,6 +146,7 @@ export function bodyOf(world: World, request: PodRequest, policy: PodPolicy, reg
         region: '',
         opening: null,
         agreement: '',
+        options: { chunk: null },
         ...time,
       };
     }
@@ -172,7 +190,8 @@ function permitVisit(
 /** For an encrypted pod, adds the owner's signed permission for this one gateway to decrypt it. */
 export function withDecryptConsent(
   { identities, nowUs }: World,
-  { act, person, pod, body }: PodRequest,
+  { act, person, pod }: PodRequest,
+  body: unknown,
   gateway: Peer,
 ): unknown {
   const { owner, id, policies } = pod;

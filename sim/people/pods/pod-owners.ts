@@ -1,4 +1,4 @@
-import { Digest, hexWord } from '../../../core/kernel/digest.ts';
+import { Digest } from '../../../core/kernel/digest.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
@@ -6,22 +6,15 @@ import { READING_USE } from '../../../core/schema/consent-documents.ts';
 import { podIdOf } from '../../../core/schema/pod-documents.ts';
 import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import { acknowledgeReceipts } from '../../../core/pods/base/receipts.ts';
-import type { PodDeleted, PodFound, PodWritten } from '../../../core/schema/pod-records.ts';
-import { vectorOf, type Dot } from '../../../core/schema/pod-version.ts';
-import {
-  CONSENT_REQUIRED,
-  NOT_READY,
-  OK,
-  UNKNOWN_OUTCOME,
-  type ErrorCode,
-} from '../../../core/schema/outcomes.ts';
+import type { PodFound } from '../../../core/schema/pod-records.ts';
+import type { Version } from '../../../core/schema/pod-version.ts';
+import { CONSENT_REQUIRED, OK, type ErrorCode } from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { ConsentFlow } from '../consent/consent-flow.ts';
 import { CONSENT_FLOW_BOOT } from '../consent/consent-requests.ts';
 import { EXPONENTIAL_PPM } from '../../engine/exponential.ts';
 import {
   goalOf,
-  timeoutCodeOf,
   createPod,
   createPodRequest,
   type OwnedPod,
@@ -37,10 +30,11 @@ import {
   signPolicy,
   nextPolicyStep,
   POD_TIMEOUT_US,
-  withDecryptConsent,
+  fillWrite,
   firstGatewayOf,
 } from './pod-actions.ts';
-import { isWrittenAgain, hasConcurrentWrite, usesSecondDevice } from './pod-sampling.ts';
+import { CALLS, CHUNK_BOOT, receiveReply, retryCall, RETRY_US, sendCall, startCalls } from './pod-calls.ts';
+import { drawAbandonment, isWrittenAgain, hasConcurrentWrite, usesSecondDevice } from './pod-sampling.ts';
 import { namePod } from './pod-names.ts';
 import type { ResolvedConsent, ResolvedPods } from '../../scenario/pods/resolved-pods.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../../engine/seeds.ts';
@@ -48,9 +42,7 @@ import type { Population } from '../population.ts';
 import type { World } from '../../world/world.ts';
 import { sendForgedChange } from './intruders.ts';
 
-/** The retry interval, the grace period after a deadline, and the delay before following up on an unfinished operation. */
-const RETRY_US = 3_000_000;
-const GRACE_US = 3_000_000;
+/** The delay before following up on an unfinished operation. */
 const FOLLOW_UP_US = 5_000_000;
 const NEXT_STEP_US = 100_000;
 /** An owner acknowledges the access receipts once this many have accumulated. */
@@ -121,9 +113,15 @@ export class PodOwners implements Population {
     return this.groups[this.groupOf[person - this.firstPeer]].cluster;
   }
 
+  /** Returns the request that a message belongs to. The calls of a transfer belong to their read or write. */
   requestOf({ origin, originBoot, n }: Pick<Envelope, 'origin' | 'originBoot' | 'n'>): PodRequest | null {
     if (originBoot === CONSENT_FLOW_BOOT || origin < this.firstPeer) return null;
-    return this.ofPerson[origin - this.firstPeer]?.[n - 1] ?? null;
+    const number = originBoot === CHUNK_BOOT ? Math.floor(n / CALLS) : n;
+    return this.ofPerson[origin - this.firstPeer]?.[number - 1] ?? null;
+  }
+
+  writeOf({ writer: origin, writerBoot: originBoot, n }: Version): PodRequest | null {
+    return this.requestOf({ origin, originBoot, n });
   }
 
   consentOf({ group }: OwnedPod): ResolvedConsent {
@@ -171,32 +169,12 @@ export class PodOwners implements Population {
     }
     const request = this.requestOf(envelope);
     if (request === null || request.endedUs > 0 || envelope.to !== request.person) return;
-    const { kind, body } = envelope;
-    const { pod } = request;
-    if (kind === kinds.REFUSED) this.refuse(request, (body as kinds.Refused).code);
-    else if (kind === kinds.POD_WRITTEN && request.act === 'write') {
-      const { vector, isFragile } = body as PodWritten;
-      request.isFragile = isFragile;
-      pod.contexts[request.device] = vector as Dot[];
-      this.end(request, OK);
-    } else if (kind === kinds.POD_FOUND && request.act === 'read') {
-      const { copy } = body as PodFound;
-      request.found = copy.versions.map(({ content }) => content.hash);
-      if (request.person === pod.owner)
-        pod.contexts[request.device] = vectorOf(this.world.identities, copy.versions);
-      this.end(request, OK);
-      if (copy.receipts.length >= MANY_USES) this.keepLog(pod, copy);
-    } else if (kind === kinds.POD_CONSENTED && request.act === 'log') {
-      this.end(request, OK);
-    } else if (kind === kinds.POD_RULED && request.act === 'rule') {
-      pod.policies[pod.policies.length - 1].inForceUs = this.world.nowUs;
-      this.end(request, OK);
-    } else if (kind === kinds.POD_DELETED && request.act === 'delete') {
-      const { isCertified, missing } = body as PodDeleted;
-      pod.unconfirmed = missing;
-      if (isCertified) pod.certifiedUs = Math.min(pod.certifiedUs, this.world.nowUs);
-      this.end(request, OK);
-    }
+    const code = receiveReply(this.world, request, envelope);
+    if (code === null) return;
+    this.end(request, code);
+    if (envelope.kind !== kinds.POD_FOUND) return;
+    const { copy } = request.transfer?.reply ?? (envelope.body as PodFound);
+    if (copy.receipts.length >= MANY_USES) this.keepLog(request.pod, copy);
   }
 
   /** Stores and acknowledges the receipts, before hosts reach their limit and refuse further accesses. */
@@ -204,16 +182,6 @@ export class PodOwners implements Population {
     pod.log.push(...receipts);
     pod.taken = acknowledgeReceipts(this.world.identities, taken, receipts);
     this.ask(pod, 'log', pod.owner, true);
-  }
-
-  /** Handles a rejection. If a write was retried, an earlier attempt may have succeeded, so its outcome is unknown. */
-  private refuse(request: PodRequest, code: ErrorCode): void {
-    if (code === NOT_READY) {
-      // The gateway may stay unready for a long time, so the next retry uses another gateway.
-      request.gateway++;
-      return;
-    }
-    this.end(request, request.act === 'write' && request.attempt > 1 ? UNKNOWN_OUTCOME : code);
   }
 
   /** Makes the next retry use another gateway. */
@@ -275,7 +243,7 @@ export class PodOwners implements Population {
     if (policy !== null) this.addPolicy(pod, policy);
     this.ask(pod, policy === null ? 'delete' : 'rule', pod.owner, true);
     pod.open!.gateway++;
-    this.say(pod.open!);
+    sendCall(this.world, pod.open!);
     return true;
   }
 
@@ -333,8 +301,10 @@ export class PodOwners implements Population {
     const { document } = isUnderNext ? pod.policies[pod.policies.length - 1] : known[known.length - 1];
     request.policyVersion = document.terms.version;
     if (act === 'write') {
-      const hash = `pod-${hexWord(keyOfName(pod.id))}-${hexWord(request.index)}`;
-      request.content = { hash, sizeBytes: group.pods.sizeBytes, keyId: 0 };
+      fillWrite(request, group.pods);
+      request.parents = pod.latest[request.device];
+      if (aim === 'write')
+        request.abandonsAt = drawAbandonment(group, personKey, request.n, request.chunks.length);
     } else if (act === 'delete') pod.deletedUs = Math.min(pod.deletedUs, nowUs);
     const { region } = this.world.scenario.clusters[group.cluster];
     request.kind = KIND_OF_ACTION[act];
@@ -344,7 +314,7 @@ export class PodOwners implements Population {
     own.push(request);
     pod.open = request;
     this.open++;
-    this.say(request);
+    startCalls(this.world, request);
     if (!isConsented) sendForgedChange(this.world, request);
     this.scheduleLook(request, RETRY_US);
     if (
@@ -356,27 +326,12 @@ export class PodOwners implements Population {
       this.ask(pod, 'write', pod.owner, true);
   }
 
-  private say(request: PodRequest): void {
-    const { world } = this;
-    const { person, kind, pod } = request;
-    const { cluster } = this.groups[pod.group];
-    const { peer } = world.client.gatewayOf(person, cluster, request.gateway);
-    const body = withDecryptConsent(world, request, peer);
-    if (!request.askedOf.includes(peer)) request.askedOf.push(peer);
-    world.client.say(person, cluster, request, kind, body);
-  }
-
   /** Retries or times out an open request, or continues an unfinished deletion or policy change. */
   private look(request: PodRequest): void {
-    const { nowUs } = this.world;
     const { pod, person } = request;
     if (request.endedUs === 0) {
-      if (nowUs >= request.dueUs + GRACE_US) this.end(request, timeoutCodeOf(request));
-      else if (nowUs < request.dueUs) {
-        // Fail over after the second unanswered attempt.
-        if (request.attempt > 1) request.gateway++;
-        this.say(request);
-      }
+      const code = retryCall(this.world, request);
+      if (code !== null) this.end(request, code);
       this.scheduleLook(request, RETRY_US);
       return;
     }

@@ -5,6 +5,8 @@ import { drawKeyed } from '../../engine/seeds.ts';
 const DEVICE = 4;
 const AGAIN = 5;
 const MEANWHILE = 6;
+const ABANDONED = 7;
+const ABANDONED_AT = 8;
 
 interface Group {
   readonly pods: ResolvedPods;
@@ -26,4 +28,10 @@ export function isWrittenAgain(group: Group, person: number, n: number): boolean
 
 export function hasConcurrentWrite(group: Group, person: number, n: number): boolean {
   return isDrawn(group, person, MEANWHILE, n, group.pods.meanwhilePpm);
+}
+
+/** Returns the number of chunks after which an upload is abandoned, from 1 to `chunks`, or Infinity. */
+export function drawAbandonment(group: Group, person: number, n: number, chunks: number): number {
+  if (!isDrawn(group, person, ABANDONED, n, group.pods.abandonedPpm)) return Infinity;
+  return 1 + (drawKeyed(group.root, person, ABANDONED_AT, n) % chunks);
 }

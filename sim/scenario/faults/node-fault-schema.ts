@@ -84,6 +84,10 @@ export const nodeFaultFields = {
     'Disks acknowledge syncs without performing them, so a crash loses those writes.',
   ).optional(),
   bitRot: nodesField('Corrupts the stored records.').optional(),
+  damage: nodesOrMap('Silently damages the stored chunks of pods, or their keys.', {
+    chunks: probabilityField('Share of the chunks. Default 100%, or 0% if keys is set.').optional(),
+    keys: probabilityField('Share of the keys. Default 0%.').optional(),
+  }).optional(),
   fullDisk: nodesField('Disks reject all writes.').optional(),
   stalledDisk: nodesOrMap('Delays disk operations, by default until the fault ends.', {
     by: durationField('The delay of each disk operation.', 1, 3_600_000_000, 'a time from 1us to 1h'),

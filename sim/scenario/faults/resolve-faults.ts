@@ -9,7 +9,7 @@ import type { SourcePath } from '../../../formats/source.ts';
 
 const EFFECTS: ResolveEffects<ResolvedFault> = { ...LINK_EFFECTS, ...NODE_EFFECTS };
 
-const MOMENTS: readonly FaultKind[] = ['heal', 'restart', 'bitRot'];
+const MOMENTS: readonly FaultKind[] = ['heal', 'restart', 'bitRot', 'damage'];
 
 /** Returns all faults, sorted by start time. */
 export function resolveFaults(items: readonly Item<Fault>[], ground: ResolveContext): ResolvedFault[] {

@@ -5,6 +5,8 @@ import type { ResolvedNodeFault } from './resolved-node-faults.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { resolveNodeNames } from '../places/resolve-node-names.ts';
 
+const ALL_PPM = 1_000_000;
+
 type Written<K extends keyof Fault> = NonNullable<Fault[K]>;
 type NodesKind = {
   [K in ResolvedNodeFault['kind']]: Written<K> extends readonly string[] ? K : never;
@@ -60,6 +62,14 @@ export const NODE_EFFECTS: ResolveEffects<ResolvedNodeFault> = {
   tornWrite: onNodes('tornWrite'),
   lostWrite: onNodes('lostWrite'),
   bitRot: onNodes('bitRot'),
+  damage: (written, place, stage) => {
+    if (isList(written))
+      return [
+        { kind: 'damage', chunksPpm: ALL_PPM, keysPpm: 0, nodes: resolveNodeNames(written, place, stage) },
+      ];
+    const { keys, chunks = keys === undefined ? ALL_PPM : 0 } = written;
+    return [{ kind: 'damage', chunksPpm: chunks, keysPpm: keys ?? 0, nodes: nodesOf(written, place, stage) }];
+  },
   fullDisk: onNodes('fullDisk'),
   stalledDisk: (written, place, stage) =>
     isList(written)

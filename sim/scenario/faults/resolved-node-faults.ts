@@ -38,6 +38,13 @@ export type ResolvedNodeFault =
   | ({ readonly kind: 'lostWrite' } & OnNodes)
   /** Stored records fail their checksums until they are rewritten. */
   | ({ readonly kind: 'bitRot'; readonly nodes: readonly string[] } & InstantFault)
+  /** These shares of the stored pod chunks and pod keys become unreadable. The node notices only when it reads them. */
+  | ({
+      readonly kind: 'damage';
+      readonly nodes: readonly string[];
+      readonly chunksPpm: number;
+      readonly keysPpm: number;
+    } & InstantFault)
   | ({ readonly kind: 'fullDisk' } & OnNodes)
   /** Delays disk operations by `byUs`, or until the fault ends if `byUs` is null. */
   | ({ readonly kind: 'stalledDisk'; readonly byUs: number | null } & OnNodes)

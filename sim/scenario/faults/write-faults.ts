@@ -136,6 +136,10 @@ const EFFECTS: Effects = {
   tornWrite: nodes,
   lostWrite: nodes,
   bitRot: nodes,
+  damage: nodesAnd(({ chunksPpm, keysPpm }) => ({
+    chunks: writeShare(chunksPpm),
+    keys: writeShare(keysPpm),
+  })),
   fullDisk: nodes,
   stalledDisk: (fault, harmed) =>
     fault.byUs === null

@@ -65,6 +65,13 @@ export const podsSchema = mapField('A group of users who store pods in their clu
   people: countField('Number of people in each cluster.', 1, 100_000),
   each: countField('Number of pods per person. Default 1.', 1, 1_000).optional(),
   size: sizeField('Size of each pod. Default 1MB.', 1).optional(),
+  chunk: sizeField(
+    'Size of the chunks in which larger pods are transferred. Default 4MiB, or 1/257 of the pod if that is more.',
+    1,
+  ).optional(),
+  abandoned: probabilityField(
+    'Share of uploads in several chunks that their owners abandon midway. Default 0%.',
+  ).optional(),
   rate: rateField(
     'Rate of pod operations of the group in each cluster. At most 1000/s.',
     1_000,

@@ -1,4 +1,6 @@
 import { findPolicyFault, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
+import { CHUNK_BYTES, MAX_CHUNKS } from '../../../core/schema/pod-version.ts';
+import { leastChunkBytesOf } from '../../base/pod-sizes.ts';
 import type { PodPolicyWritten, Pods } from './pods-schema.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
 import { checkGateway, type WorkloadContext } from '../places/workload-context.ts';
@@ -40,6 +42,19 @@ export function resolvePods({ place, value }: Item<Pods>, town: WorkloadContext)
       'at most 100% in total',
     );
   checkConsent({ place, value }, town);
+  const sizeBytes = value.size ?? SIZE_BYTES;
+  if (value.chunk !== undefined && value.chunk < leastChunkBytesOf(sizeBytes))
+    problems.add(
+      place.at('chunk'),
+      `a pod would have more than ${MAX_CHUNKS + 1} chunks`,
+      `at least ${leastChunkBytesOf(sizeBytes)}B`,
+    );
+  if (value.abandoned && value.chunk === undefined && sizeBytes <= CHUNK_BYTES)
+    problems.add(
+      place.at('abandoned'),
+      'these pods fit in one chunk, so no upload can be abandoned',
+      'a "chunk" that is smaller than "size"',
+    );
   const policies = [value.policy ?? {}, ...(value.policies ?? [])].map(policyOf);
   return names.map((cluster) => {
     const homeRegion = value.home ?? clusters.get(cluster)?.value?.region ?? '';
@@ -55,7 +70,9 @@ export function resolvePods({ place, value }: Item<Pods>, town: WorkloadContext)
       cluster,
       people: value.people,
       each: value.each ?? 1,
-      sizeBytes: value.size ?? SIZE_BYTES,
+      sizeBytes,
+      ...(value.chunk === undefined ? {} : { chunkBytes: value.chunk }),
+      ...(value.abandoned === undefined ? {} : { abandonedPpm: value.abandoned }),
       fromUs,
       untilUs,
       meanGapUs: value.rate,

@@ -7,6 +7,10 @@ export interface ResolvedPods {
   /** Number of pods per person. */
   readonly each: number;
   readonly sizeBytes: number;
+  /** Overrides the default size of a chunk; see `chunkBytesOf`. */
+  readonly chunkBytes?: number;
+  /** Share of uploads in several chunks that are abandoned before their final write. */
+  readonly abandonedPpm?: number;
   readonly fromUs: number;
   readonly untilUs: number;
   /** Mean time between operations for the whole group. The gaps are exponentially distributed. */
@@ -34,6 +38,9 @@ export interface ResolvedPods {
   /** Age of the pods at the start of the run, which counts towards their retention limit. */
   readonly ageUs?: number;
 }
+
+/** The settings of uploads and downloads that the fuzzer may randomise. */
+export type PodTransfers = Required<Pick<ResolvedPods, 'chunkBytes' | 'abandonedPpm'>>;
 
 /** The pod settings that the fuzzer may randomise. */
 export type PodWorkload = Pick<

@@ -1,4 +1,4 @@
-import type { PodWorkload, ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
+import type { PodTransfers, PodWorkload, ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
 import type { ResolvedWorkload, ResolvedNode } from '../resolved.ts';
 import type { AgentWorkload } from '../agents/resolved-agents.ts';
 import { writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
@@ -23,6 +23,10 @@ export function writePodWorkload({
     meanwhile: writeShare(meanwhilePpm),
     ...(consent === undefined ? {} : { consent: writeConsent(consent) }),
   };
+}
+
+export function writePodTransfers({ chunkBytes, abandonedPpm }: PodTransfers): object {
+  return { chunk: writeSize(chunkBytes), abandoned: writeShare(abandonedPpm) };
 }
 
 function writeConsent(consent: ResolvedConsent): object {

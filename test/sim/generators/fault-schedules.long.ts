@@ -34,7 +34,7 @@ describe('random fault schedules', function () {
 
   for (const kind of DRAWN_KINDS) {
     it(`${kind}: fires inside the fault window and has an effect`, () => {
-      const scenario = tinyScenario();
+      const scenario = kind === 'damage' ? podScenario() : tinyScenario();
       expectTouch(scenario, stormsOver(scenario, [kind], []), ({ malice }, world) => {
         expect(malice).to.deep.equal([]);
         let touched = 0;

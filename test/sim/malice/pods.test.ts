@@ -37,7 +37,7 @@ describe('adversaries among pod hosts', () => {
       expect(certified).to.have.length.greaterThan(0);
       const holders = world.machines.filter((machine) =>
         certified.some(({ requests }) =>
-          requests.some(({ content }) => content !== null && canRead(world, machine, content.hash)),
+          requests.some((one) => one.act === 'write' && canRead(world, [machine], one)),
         ),
       );
       expect(holders.map(({ spec }) => spec.name)).to.deep.equal(['france/host-2']);

@@ -21,6 +21,8 @@ const FATES: Readonly<Record<Fate, string>> = {
   'inbox full': "the receiver's inbox is full",
   'other version': 'the receiver uses another wire format',
   forged: 'its sender is forged',
+  'buffer full': "the receiver's memory for pod data is full",
+  damaged: "its pod data is damaged on the sender's disk",
   withheld: 'the Byzantine receiver discards it',
 };
 

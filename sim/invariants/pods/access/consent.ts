@@ -5,12 +5,11 @@ import type { ConsentFlow } from '../../../people/consent/consent-flow.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
-import { refsIn } from '../../../base/contents.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import type { Machine } from '../../../world/machine.ts';
-import { keyOf, isWithinNode } from '../support/envelopes.ts';
+import { keyOf, isWithinNode, versionsIn } from '../support/envelopes.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
 
 /** Slack for one tick, plus the 0.1 % margin that a node adds when it waits for a lease to expire. */
@@ -60,7 +59,7 @@ export class PodConsentRequiredCheck extends Guarantee {
   }
 
   private checkServed(world: World, envelope: Envelope): void {
-    const { from, to, origin, kind, body } = envelope;
+    const { from, to, origin, body } = envelope;
     const isHost = from < world.machines.length && world.machines[from].spec.types.includes('pod-host');
     if (
       !isHost ||
@@ -81,7 +80,7 @@ export class PodConsentRequiredCheck extends Guarantee {
     const signature = this.grounds.get(keyOf(envelope)) ?? '';
     this.checkAge(world, envelope, signature);
     this.checkKnown(world, world.machines[from], signature);
-    for (const { hash } of refsIn(kind, body)) {
+    for (const { hash } of versionsIn(body as PodFound).map(({ content }) => content)) {
       const pod = this.lineage.podOf(hash);
       if (pod !== undefined)
         this.check(world, pod, world.consentFlows.flowOf(signature), signature, 'it is served');
@@ -104,7 +103,7 @@ export class PodConsentRequiredCheck extends Guarantee {
     const round = flow?.rounds.find(({ proposal }) => proposal.signature === signature);
     if (flow === undefined || round === undefined) return;
     const { writtenByWallUs } = round.proposal.terms;
-    if ((body as PodFound).copy.versions.some(({ wallUs }) => wallUs > writtenByWallUs))
+    if (versionsIn(body as PodFound).some(({ wallUs }) => wallUs > writtenByWallUs))
       this.violate(
         world,
         `${nameOf(flow.pod)}: ${world.machines[from].spec.name} serves data written after the time that the consent covers`,

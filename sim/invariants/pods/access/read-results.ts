@@ -3,9 +3,10 @@ import { POD_CONSENTED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodConsented, PodFound, PodMetadata } from '../../../../core/schema/pod-records.ts';
 import type { Dot, Version } from '../../../../core/schema/pod-version.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
+import { isChunkCall } from '../../../people/pods/pod-calls.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode } from '../support/envelopes.ts';
+import { isWithinNode, versionsIn } from '../support/envelopes.ts';
 import { InternalCheck, mayRegress } from '../../support/invariant.ts';
 import { copyOn, findLostFromPolicies, isSameDot, latestOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
@@ -22,7 +23,8 @@ export class ReadResultsCheck extends InternalCheck {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     // A gateway relays any host's reply to users, or to models on its own machine.
-    if (machine === undefined) return;
+    // `versions-whole` checks the chunks of a download.
+    if (machine === undefined || isChunkCall(world, envelope)) return;
     if (to >= world.machines.length || isWithinNode(envelope)) {
       if (kind === POD_FOUND) this.checkShown(world, machine, body as PodFound);
       return;
@@ -48,8 +50,7 @@ export class ReadResultsCheck extends InternalCheck {
     if (adversary !== null) return;
     this.checked++;
     const isAsWritten = copy.versions.every(
-      ({ content, writer: origin, writerBoot: originBoot, n }) =>
-        world.podOwners.requestOf({ origin, originBoot, n })?.content?.hash === content.hash,
+      (version) => world.podOwners.writeOf(version)?.content?.hash === version.content.hash,
     );
     if (!isAsWritten || keys.length > 0)
       this.violate(world, `${spec.name} returns a pod with altered contents or with its keys`);
@@ -94,14 +95,15 @@ export class ReadResultsCheck extends InternalCheck {
     { origin, originBoot, n, body }: Envelope,
   ): void {
     const { copy, keys } = body as PodFound;
+    const versions = versionsIn(body as PodFound);
     const held = copyOn(machine, pod.id);
     const isGiven = ({ dot, content }: Version): boolean =>
-      copy.versions.some((one) => isSameDot(one.dot, dot) && one.content.hash === content.hash);
+      versions.some((one) => isSameDot(one.dot, dot) && one.content.hash === content.hash);
     const complain = (what: string): void =>
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} serves it ${what}`);
     this.checked++;
     const last = latestOf(held?.versions ?? []);
-    if (!copy.versions.every((version) => last.some(({ dot }) => isSameDot(dot, version.dot))))
+    if (!versions.every((version) => last.some(({ dot }) => isSameDot(dot, version.dot))))
       complain('with a version that is overwritten or not on its disk');
     // Other readers get the versions named in their receipt, unless those have been overwritten.
     const receipt = held?.receipts.find(

@@ -4,8 +4,9 @@ import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodFound, PodOffer, PodRead, Receipt } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
+import { isChunkCall } from '../../../people/pods/pod-calls.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode, keyOf } from '../support/envelopes.ts';
+import { isWithinNode, keyOf, versionsIn } from '../support/envelopes.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { DiskLosses } from '../support/disk-losses.ts';
 import { losesSyncedWrites, Guarantee } from '../../support/invariant.ts';
@@ -142,6 +143,16 @@ export class PodReceiptsCheck extends Guarantee {
     const request = keyOf(envelope);
     const hasIt = (machine: Machine): Receipt | undefined =>
       receiptsOn(machine, pod).find((one) => requestOf(one) === request && one.dot.host === host.peer);
+    const versions = versionsIn(envelope.body as PodFound);
+    const coversChunk = (one: Receipt): boolean =>
+      one.reader === terms.proposer && one.versions.some((named) => isSameDot(named, versions[0].dot));
+    // The receipt of a read also covers the download of its chunks.
+    if (
+      isChunkCall(world, envelope) &&
+      hasIt(host) === undefined &&
+      [...receiptsOn(host, pod), ...pod.log].some(coversChunk)
+    )
+      return;
     const isDouble = hostsOf(world, host).some((other) => other !== host && hasIt(other) !== undefined);
     const key = `${host.index} ${request}`;
     this.given.set(key, { pod, host, isDouble });
@@ -155,7 +166,6 @@ export class PodReceiptsCheck extends Guarantee {
     }
     if (!isDouble && (this.hadAnother(world, host, pod) || this.awaitsAnother(world, host, pod, receipt)))
       this.violate(world, `${nameOf(pod)}: ${host.spec.name} serves it with the receipt on only one disk`);
-    const { versions } = (envelope.body as PodFound).copy;
     const { pattern } = permission;
     const authorisation = pattern?.terms.authorisation ?? EXPLICIT;
     const isTrue =

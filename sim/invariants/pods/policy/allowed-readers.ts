@@ -10,6 +10,9 @@ import { mayBeExpired } from '../support/retention-period.ts';
 import { NO_ELIGIBLE_NODE } from '../../support/constants.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 
+/** The reasons for which a reader is rejected wherever it is. */
+const IN_EVERY_REGION: readonly unknown[] = ['no-pod-host', 'version-too-large', 'version-overwritten'];
+
 /** Checks that readers in allowed regions are not rejected, as they would be if a policy were misapplied (R6.1-2). */
 export class AllowedReadersCheck extends Guarantee {
   readonly name = 'pods-in-reach';
@@ -35,8 +38,7 @@ export class AllowedReadersCheck extends Guarantee {
       return;
     this.checked++;
     if ((body as Refused).code !== NO_ELIGIBLE_NODE) return;
-    // A gateway that knows no pod host rejects readers in every region.
-    if (codeOf((body as Refused).detail) === 'no-pod-host') return;
+    if (IN_EVERY_REGION.includes(codeOf((body as Refused).detail))) return;
     // Skip adversaries, and encrypted pods, which may be refused to agents in any region (R6.1-4).
     const isHonest = [world.machines[from], asker].every(({ adversary }) => adversary === null);
     const isSealed = pod.policies.some(({ document }) => document.terms.policy.encryptionRequired);

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_DELETED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodDeleted, PodFound } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
+import { contentsOf, type OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { findExemptRole } from '../../support/exemptions.ts';
 import { Guarantee, mayRegress } from '../../support/invariant.ts';
@@ -68,8 +68,7 @@ export class DeletionCertificatesCheck extends Guarantee {
     for (const machine of world.machines) {
       if (this.certified.get(pod)!.includes(machine.peer)) continue;
       if (hasKey(machine, pod)) this.see(world, pod, machine, what, 'one of its keys');
-      for (const { content } of pod.requests) {
-        if (content === null) continue;
+      for (const content of pod.requests.flatMap(contentsOf)) {
         this.checked++;
         if (hasCopy(world, machine, content.hash)) this.see(world, pod, machine, what, content.hash);
       }

@@ -14,7 +14,7 @@ import type {
   PodWrite,
   PodWritten,
 } from '../../../../core/schema/pod-records.ts';
-import type { Version } from '../../../../core/schema/pod-version.ts';
+import { chunksOf, type Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
@@ -120,6 +120,8 @@ export class PodAcknowledgementsCheck extends Guarantee {
     else if (kind === kinds.POD_LAW) policies = (body as PodMetadataUpdate).law;
     else if (kind === kinds.POD_CONSENT)
       policies = { pod: '', policy: null, deletion: null, book: (body as PodConsent).told } as PodMetadata;
+    // A host acknowledges a listing without the versions that the sender cannot supply.
+    if (kind === kinds.POD_COPY) copy = withoutDamaged(copy!, (body as PodCopied).listing?.damaged ?? []);
     if (copy === null && policies === null && kind !== kinds.POD_RULE) return;
     const said =
       kind === kinds.POD_RULE || kind === kinds.POD_CONSENT ? changeKeyOf(body as PodRule | PodConsent) : '';
@@ -376,6 +378,12 @@ function changeKeyOf(body: PodRule | PodConsent): string {
     ...told.withdrawals.map(({ target, wallUs }) => (target === EVERYTHING ? wallUs : target)),
   ];
   return JSON.stringify([owner, number, told.all?.wallUs, words]);
+}
+
+function withoutDamaged(copy: PodCopy, damaged: readonly string[]): PodCopy {
+  const isIntact = (version: Version): boolean =>
+    chunksOf(version).every(({ hash }) => !damaged.includes(hash));
+  return { ...copy, versions: copy.versions.filter(isIntact) };
 }
 
 function saysNothing({ book: { matters, patterns, withdrawals, all } }: PodMetadata): boolean {

@@ -6,6 +6,7 @@ import { isWithinNode, keyOf, POD_REPLIES } from '../support/envelopes.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { Guarantee, OK } from '../../support/invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
+import { damagedUsOn } from '../support/stored-data.ts';
 import { nameOf } from '../support/policies.ts';
 import { canReachHosts, findStableHosts, type StableHosts } from './stable-hosts.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED, TRUST_TOO_LOW, UNKNOWN_OUTCOME } from '../../support/constants.ts';
@@ -83,7 +84,9 @@ export class PodAvailabilityCheck extends Guarantee {
     const isUncertified = kind === kinds.POD_DELETED && !(body as PodDeleted).isCertified;
     const code =
       kind === kinds.REFUSED ? causeOf(body as kinds.Refused) : isUncertified ? UNKNOWN_OUTCOME : OK;
-    this.check(world, operation, code);
+    // A download cannot continue once its version has been overwritten.
+    if (kind !== kinds.REFUSED || codeOf((body as kinds.Refused).detail) !== 'version-overwritten')
+      this.check(world, operation, code);
   }
 
   private check(world: World, operation: PodOperation, code: number): void {
@@ -134,7 +137,10 @@ function isExcused(world: World, operation: PodOperation, stable: StableHosts, c
   if (maxPodRequests <= FEW_REQUESTS && (code === OVERLOADED || code === OK)) return true;
   if (code === TRUST_TOO_LOW) return [operation.gateway, ...stable.up].some((one) => wasDemoted(world, one));
   const isSlow = network.lossPpm > 0 || pods![operation.pod.group].sizeBytes > SMALL_BYTES;
-  if (code === OK) return isSlow || !stable.isWhole || mayWaitForLeases(world, operation, stable);
+  // A reply with a damaged chunk is dropped, which costs a timeout.
+  const wasDamaged = stable.up.some((host) => damagedUsOn(host, operation.pod) >= 0);
+  if (code === OK)
+    return isSlow || wasDamaged || !stable.isWhole || mayWaitForLeases(world, operation, stable);
   if (code !== UNKNOWN_OUTCOME && code !== DEADLINE_EXCEEDED) return false;
   const isInUse = mayWaitForLeases(world, operation, { ...stable, isWhole: true });
   return (

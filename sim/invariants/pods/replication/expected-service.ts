@@ -12,6 +12,8 @@ import { bytesOf, isDurable, isKnown, mayFillUp, mayBePrimary } from '../support
 import { copyOn, isSeenBy, policiesOn } from '../support/record-order.ts';
 import { allows, isHold, applicablePolicies } from '../support/policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
+import { isBeyondRepair } from '../support/stored-data.ts';
+import { countChunks } from '../../../base/pod-sizes.ts';
 import type { StableHosts } from './stable-hosts.ts';
 import { COMMUNITY } from '../../support/constants.ts';
 
@@ -39,7 +41,8 @@ export function isDue(world: World, operation: PodOperation, stable: StableHosts
   const { policies } = pod;
   if (kind === POD_DELETE) return stable.isWhole && !policies.some(isHold);
   const policy = policies[policies.length - 1];
-  if (pod.deletedUs < Infinity || mayBeExpired(world, pod)) return false;
+  if (pod.deletedUs < Infinity || mayBeExpired(world, pod) || isBeyondRepair(world, pod, stable.up))
+    return false;
   // An owner encrypts a plaintext pod in several steps, during which it is not replicated.
   if (policies.some((one) => isSealed(one) !== isSealed(policy))) return false;
   if (!stable.up.every((host) => isKnown(world, host))) return false;
@@ -113,10 +116,12 @@ function isReadDue(
   up: readonly Machine[],
 ): boolean {
   const { gateway, pod, origin, body, atUs } = operation;
-  const { permission, use, isResultEncrypted } = body as PodRead;
+  const { permission, use, isResultEncrypted, options } = body as PodRead;
   const isExposed = use === AGENT_USE && isResultEncrypted !== true;
   if (!allows(policy, gateway.spec.region)) return false;
   if (origin === pod.owner) return true;
+  // Models read only versions of one chunk.
+  if (!options && countChunks(world.scenario.pods![pod.group]) > 1) return false;
   if (permission === null || (isExposed && isSealed(policy)) || !hasRoom(world, pod, up)) return false;
   // The version named in a receipt may be overwritten before the receipt is durable.
   if (isWrittenSince(pod, atUs)) return false;

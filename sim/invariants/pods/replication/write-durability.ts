@@ -11,7 +11,7 @@ import { DiskLosses, REPAIR_US } from '../support/disk-losses.ts';
 import { losesSyncedWrites, Guarantee, OK } from '../../support/invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
 import { copyOn, hadRecentDiskFault, podHostsOf, policiesOn } from '../support/record-order.ts';
-import { canRead, isReadable } from '../support/stored-data.ts';
+import { canRead, damagedUsOn } from '../support/stored-data.ts';
 import { allows, isHold, nameOf, applicablePolicies } from '../support/policies.ts';
 import { endOf, isErasedEarly, mayBeExpired } from '../support/retention-period.ts';
 import { isLeaving } from '../support/host-views.ts';
@@ -93,13 +93,16 @@ export class WriteDurabilityCheck extends Guarantee {
       const isDeleted =
         this.unguarded.has(pod) &&
         world.machines.some((host) => (policiesOn(host, pod.id)?.deletion ?? null) !== null);
-      for (const { content, askedUs } of isDeleted ? [] : heldWrites(pod)) {
+      for (const write of isDeleted ? [] : heldWrites(pod)) {
         this.checked++;
         // Data on two disks is guaranteed only while at most one is lost.
-        if (!isReadable(world, content!.hash) && !this.areLost(world, { hosts: [], atUs: askedUs }))
+        if (
+          !canRead(world, world.machines, write) &&
+          !this.areLost(world, pod, { hosts: [], atUs: write.askedUs })
+        )
           this.violate(
             world,
-            `${nameOf(pod)}: ${content!.hash} is under legal hold, but no disk has it any more`,
+            `${nameOf(pod)}: ${write.content!.hash} is under legal hold, but no disk has it any more`,
           );
       }
       const last = lastSafeWrite(pod);
@@ -136,19 +139,19 @@ export class WriteDurabilityCheck extends Guarantee {
       applicablePolicies(world, pod).every((policy) => allows(policy, spec.region));
     let kept = this.kept.get(pod);
     const isMoving = kept?.hash === hash && !kept.hosts.some(mayHave);
-    if (kept?.hash === hash && !isMoving && kept.hosts.every((host) => hasSound(world, host, pod, hash))) {
+    if (kept?.hash === hash && !isMoving && kept.hosts.every((host) => hasSound(world, host, last))) {
       kept.atUs = world.nowUs;
     } else {
-      const hosts = world.machines.filter((host) => hasSound(world, host, pod, hash));
+      const hosts = world.machines.filter((host) => hasSound(world, host, last));
       if (hosts.length > 1 || (isMoving && hosts.some(mayHave)))
         this.kept.set(pod, (kept = { hash, hosts, atUs: world.nowUs }));
     }
-    if (!isReadable(world, hash)) {
+    if (!canRead(world, world.machines, last)) {
       const had =
         kept?.hash === hash
           ? { hosts: kept.hosts.filter(mayHave), atUs: kept.atUs }
           : { hosts: [], atUs: last.askedUs };
-      if (!this.areLost(world, had) && (kept?.hash === hash || !mayBeMisnumbered(world, pod, last)))
+      if (!this.areLost(world, pod, had) && (kept?.hash === hash || !mayBeMisnumbered(world, pod, last)))
         this.violate(world, `${nameOf(pod)}: ${hash} was acknowledged, but no disk has it any more`);
       return;
     }
@@ -156,9 +159,13 @@ export class WriteDurabilityCheck extends Guarantee {
   }
 
   /** Returns true if all known holders have since lost data, or any two disks if no holder was observed. */
-  private areLost({ machines }: World, { hosts, atUs }: Pick<Kept, 'hosts' | 'atUs'>): boolean {
+  private areLost(
+    { machines }: World,
+    pod: OwnedPod,
+    { hosts, atUs }: Pick<Kept, 'hosts' | 'atUs'>,
+  ): boolean {
     const isGone = (machine: Machine): boolean =>
-      machine.diskLostUs >= atUs || (this.losses.leftUs.get(machine) ?? -1) >= atUs;
+      Math.max(machine.diskLostUs, damagedUsOn(machine, pod), this.losses.leftUs.get(machine) ?? -1) >= atUs;
     // An adversary may drop its replica, and a leaving host may hand over to a single other host.
     if (hosts.length > 0) return hosts.every((host) => host.adversary !== null || isGone(host));
     return machines.filter(isGone).length > 1;
@@ -201,8 +208,8 @@ function mayBeMisnumbered(world: World, { id }: OwnedPod, { endedUs }: PodReques
 }
 
 /** Returns true if the disk has the write and its key in an uncorrupted record. */
-function hasSound(world: World, host: Machine, { id }: OwnedPod, hash: string): boolean {
-  return canRead(world, host, hash) && !host.platter.isRotten(`pod/${id}`);
+function hasSound(world: World, host: Machine, write: PodRequest): boolean {
+  return canRead(world, [host], write) && !host.platter.isRotten(`pod/${write.pod.id}`);
 }
 
 /** Returns the safe writes that were overwritten under a legal hold that is still in force (R6.1-5). */

@@ -7,6 +7,7 @@ import { COMMUNITY, PEER } from '../../support/constants.ts';
 
 export const POD_REPLIES = [
   kinds.POD_WRITTEN,
+  kinds.POD_UPLOADED,
   kinds.POD_FOUND,
   kinds.POD_DELETED,
   kinds.POD_RULED,

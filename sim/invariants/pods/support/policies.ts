@@ -10,7 +10,7 @@ const SKEW_US = 31_000_000;
  * the policy of each request that may still be in progress.
  *
  * A request may still be in progress if its outcome is unknown, if it is a read that timed out, or if it is a write
- * that moved to another gateway. The first gateway may continue it for as long as the maximum clock skew.
+ * that moved to another gateway or had to repeat a chunk. The first gateway may continue it for as long as the maximum clock skew.
  */
 export function applicablePolicies({ nowUs }: World, { policies, requests }: OwnedPod): OwnedPolicy[] {
   if (policies.length === 1) return policies;
@@ -18,10 +18,10 @@ export function applicablePolicies({ nowUs }: World, { policies, requests }: Own
   const doubtful = new Set(
     requests
       .filter(
-        ({ act, code, dueUs, attempt }) =>
+        ({ act, code, dueUs, attempt, transfer }) =>
           ((code === UNKNOWN_OUTCOME || code < 0 || (act === 'read' && code === DEADLINE_EXCEEDED)) &&
             nowUs < dueUs + SKEW_US) ||
-          (act === 'write' && attempt > 2 && nowUs < dueUs + SKEW_US),
+          (act === 'write' && (attempt > 2 || transfer?.wasRetried === true) && nowUs < dueUs + SKEW_US),
       )
       .map(({ policyVersion }) => policyVersion),
   );

@@ -9,7 +9,7 @@ import { ceilingKnownTo, wasDemoted, hasFixedTrust, trustOf } from '../../trust/
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { isCovered, OK } from '../../support/invariant.ts';
 import { copyOn, isSameDot } from './record-order.ts';
-import { canRead } from './stored-data.ts';
+import { canRead, isBeyondRepair, stores } from './stored-data.ts';
 import { allows, applicablePolicies, isHold } from './policies.ts';
 import { sizeOf, type Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
@@ -44,7 +44,7 @@ export function neededLimitOf(world: World, pod: OwnedPod): number {
   return Math.max(0, ...storedVersionsOf(world, pod).map(sizeOf));
 }
 
-function storedVersionsOf({ machines }: World, { id }: OwnedPod): Version[] {
+export function storedVersionsOf({ machines }: World, { id }: OwnedPod): Version[] {
   const all: Version[] = [];
   // Two partitioned hosts may each have created a version for one write. Both take space.
   for (const host of machines)
@@ -68,8 +68,9 @@ export function countCopies(
   world: World,
   asked: readonly Machine[],
   pod: OwnedPod,
-  { content, person, n }: PodRequest,
+  write: PodRequest,
 ): Copies | null {
+  const { person, n } = write;
   const cluster = world.podOwners.clusterOf(pod.owner);
   const [policy, ...others] = applicablePolicies(world, pod);
   if (others.length > 0) return null;
@@ -86,7 +87,16 @@ export function countCopies(
       (spec.podStorage.encryption || !encryptionRequired),
   );
   // A host outside `asked` may still hold a replica, which counts towards the total.
-  const holders = allowed.filter((host) => canRead(world, host, content!.hash));
+  // So does a damaged replica, whose repair `unrepairedDamage` checks.
+  const holders = allowed.filter((host) => canRead(world, [host], write, stores));
+  if (
+    isBeyondRepair(
+      world,
+      pod,
+      allowed.filter((host) => asked.includes(host)),
+    )
+  )
+    return null;
   if (holders.length > 0 && !holders.some((host) => asked.includes(host))) return null;
   const versions = holders.flatMap((host) => copyOn(host, pod.id)?.versions ?? []);
   // No other host accepts plaintext that was written while the owner was encrypting the pod.

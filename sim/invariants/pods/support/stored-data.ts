@@ -1,9 +1,11 @@
 /** Finds a pod's data on disks, using the simulator's own record of which key encrypts which blob. */
+import { chunksOf, type Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
+import { contentsOf, type OwnedPod, type PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { copyOn } from './record-order.ts';
 
-/** Returns true if the disk has the blob, in plaintext or encrypted. */
+/** Returns true if the disk has the blob, in plaintext or encrypted, even if it is damaged. */
 export function hasCopy(
   { sealedContents }: Pick<World, 'sealedContents'>,
   { platter }: Machine,
@@ -17,19 +19,42 @@ export function hasKey({ platter }: Machine, { id }: OwnedPod): boolean {
   return false;
 }
 
-/** Returns true if the blob is recoverable from all disks together: in plaintext, or encrypted with its key on some disk. */
-export function isReadable({ sealedContents, machines }: World, hash: string): boolean {
-  if (machines.some(({ platter }) => platter.holds(hash))) return true;
-  return sealedContents.sealsOf(hash).some((sealed) => {
-    const { keyId } = sealedContents.sealed.get(sealed)!;
-    const isKept = machines.some(({ platter }) => platter.holds(sealed));
-    return isKept && machines.some(({ platter }) => platter.keys.has(keyId));
-  });
+/** Returns true if the disk has this blob or key, damaged or not. */
+export function stores({ platter }: Machine, hashOrKeyId: string | number): boolean {
+  return typeof hashOrKeyId === 'string' ? platter.holds(hashOrKeyId) : platter.keys.has(hashOrKeyId);
 }
 
-/** Returns true if the blob is recoverable from this machine alone. */
-export function canRead({ sealedContents }: World, { platter }: Machine, hash: string): boolean {
+export function storesIntact(machine: Machine, hashOrKeyId: string | number): boolean {
+  return stores(machine, hashOrKeyId) && !machine.platter.isDamaged(hashOrKeyId);
+}
+
+/** Returns true if these disks together have every chunk of a write: in plaintext, or encrypted and with its key. */
+export function canRead(
+  { sealedContents }: World,
+  machines: readonly Machine[],
+  write: PodRequest,
+  has = storesIntact,
+): boolean {
+  const isStored = (name: string | number): boolean => machines.some((machine) => has(machine, name));
   const isOpen = (sealed: string): boolean =>
-    platter.holds(sealed) && platter.keys.has(sealedContents.sealed.get(sealed)!.keyId);
-  return platter.holds(hash) || sealedContents.sealsOf(hash).some(isOpen);
+    isStored(sealed) && isStored(sealedContents.sealed.get(sealed)!.keyId);
+  return contentsOf(write).every(({ hash }) => isStored(hash) || sealedContents.sealsOf(hash).some(isOpen));
+}
+
+/** Returns when a fault last damaged the pod on this disk, or −1. */
+export function damagedUsOn({ spec, platter }: Machine, { id }: OwnedPod): number {
+  return spec.podStorage === null ? -1 : (platter.damagedUs.get(id) ?? -1);
+}
+
+/** Returns the chunks and keys that a replica's versions need. */
+export function partsOf(versions: readonly Version[]): (string | number)[] {
+  return versions.flatMap(chunksOf).flatMap(({ hash, keyId }) => (keyId === 0 ? [hash] : [hash, keyId]));
+}
+
+/** Returns true if a damaged pod has a version that these hosts cannot restore, because no disk has some part intact. */
+export function isBeyondRepair({ machines }: World, pod: OwnedPod, hosts: readonly Machine[]): boolean {
+  if (machines.every((machine) => damagedUsOn(machine, pod) < 0)) return false;
+  return partsOf(machines.flatMap((machine) => copyOn(machine, pod.id)?.versions ?? [])).some(
+    (part) => !hosts.some((host) => storesIntact(host, part) && !host.platter.isRotten(`pod/${pod.id}`)),
+  );
 }

@@ -1,0 +1,60 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { DESTROY_KEYS, STORE, VERIFY, VERIFY_KEYS, type Store } from '../../../../core/schema/kinds.ts';
+import type { Verify, VerifyKeys } from '../../../../core/schema/pod-chunks.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { parameterRangesOf } from '../../support/node-conditions.ts';
+import { nameOf } from '../support/policies.ts';
+import { copyOn, hadRecentDiskFault, isSeenBy, podHostsOf } from '../support/record-order.ts';
+import { mayBeExpired } from '../support/retention-period.ts';
+import { partsOf, storesIntact } from '../support/stored-data.ts';
+
+/** Compares the disks whenever a host erases a replica or its keys (R6.1-9). */
+export class VerifiedErasuresCheck extends Guarantee {
+  readonly name = 'erasures-verified';
+  override readonly subject = 'pods';
+  readonly promise =
+    'unless a pod is deleted or expired, a host erases an intact chunk or key only if another host has it intact, or has just read it intact';
+  readonly watches = { sent: [STORE, DESTROY_KEYS, VERIFY, VERIFY_KEYS] } as const;
+  /** When each host last read each chunk or key intact. Damage may strike between that read and the erasure. */
+  private readonly readUs = new Map<string, number>();
+
+  override onSent(world: World, { kind, from, body }: Envelope): void {
+    const host = world.machines[from];
+    if (host.spec.podStorage === null) return;
+    if (kind === VERIFY || kind === VERIFY_KEYS) {
+      for (const part of kind === VERIFY ? [(body as Verify).chunk.hash] : (body as VerifyKeys).keys)
+        if (storesIntact(host, part)) this.readUs.set(`${from} ${part}`, world.nowUs);
+    } else if (kind === DESTROY_KEYS) this.check(world, host, (body as { pod: string }).pod, 'number');
+    else
+      for (const { key, record } of (body as Store).writes)
+        if (record === null && key.startsWith('pod/')) this.check(world, host, key.slice(4), 'string');
+  }
+
+  /** `sort` is the type of the erased parts' names: a key has a number, and a chunk a hash. */
+  private check(world: World, host: Machine, id: string, sort: 'number' | 'string'): void {
+    const [pod, copy] = [world.podOwners.podOf(id), copyOn(host, id)];
+    if (pod === undefined || copy === null || host.adversary !== null || host.platter.isRotten(`pod/${id}`))
+      return;
+    const others = podHostsOf(world, host.cluster).filter((other) => other !== host);
+    if (pod.deletedUs < Infinity || mayBeExpired(world, pod) || hadRecentDiskFault(world, others)) return;
+    this.checked++;
+    const later = others.flatMap((other) => copyOn(other, id)?.versions ?? []);
+    const needed = copy.versions.filter(({ dot }) => !later.some(({ context }) => isSeenBy(context, dot)));
+    const sinceUs = world.nowUs - parameterRangesOf(world)[1].podRepairAfterUs;
+    const isSafe = (part: string | number): boolean =>
+      others.some(
+        (other) =>
+          storesIntact(other, part) || (this.readUs.get(`${other.index} ${part}`) ?? -Infinity) >= sinceUs,
+      );
+    const last = partsOf(needed).find(
+      (part) => typeof part === sort && storesIntact(host, part) && !isSafe(part),
+    );
+    if (last !== undefined)
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${host.spec.name} erases the last intact copy of ${sort === 'number' ? 'a key' : last}`,
+      );
+  }
+}

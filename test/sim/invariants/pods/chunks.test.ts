@@ -1,0 +1,117 @@
+import { expect } from 'chai';
+import { Envelope } from '../../../../core/kernel/envelope.ts';
+import { SECOND_US } from '../../../../core/kernel/time.ts';
+import { recordOf } from '../../../../core/schema/disk-records.ts';
+import { POD_CHUNK, POD_FOUND, STORE, VERIFY } from '../../../../core/schema/kinds.ts';
+import type { Version } from '../../../../core/schema/pod-version.ts';
+import { FreshReadsCheck } from '../../../../sim/invariants/pods/access/fresh-reads.ts';
+import { DataResidencyCheck } from '../../../../sim/invariants/pods/policy/data-residency.ts';
+import { RepairMemoryCheck } from '../../../../sim/invariants/pods/replication/repair-memory.ts';
+import { VerifiedErasuresCheck } from '../../../../sim/invariants/pods/replication/verified-erasures.ts';
+import { WholeVersionsCheck } from '../../../../sim/invariants/pods/replication/whole-versions.ts';
+import { copyOn } from '../../../../sim/invariants/pods/support/record-order.ts';
+import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
+import { podScenario } from '../../support/pod-scenario.ts';
+
+const [FRONT, HOST, ABROAD, DISK] = [0, 1, 4, -1];
+
+function setUp() {
+  const { world, checker } = simulate(podScenario({ chunkBytes: 300, abandonedPpm: 300_000 }));
+  const [pod] = world.podOwners.pods;
+  const copy = copyOn(world.machines[HOST], pod.id)!;
+  const say = (kind: number, from: number, to: number, body: object, more = {}): Envelope =>
+    Object.assign(new Envelope(), { kind, from, to, origin: from, body }, more);
+  return { world, lineage: checker.lineage, pod, copy, version: copy.versions[0], say };
+}
+
+const breachesOf = ({ breaches }: Invariant): string => breaches.map(({ what }) => what).join('\n');
+
+describe('invariants of chunked pods', () => {
+  it('pods-at-home detects a chunk that is sent to a forbidden region', () => {
+    const { world, lineage, pod, version, say } = setUp();
+    const invariant = new DataResidencyCheck(lineage);
+    const [chunk] = version.chunks!;
+    invariant.onSent(world, say(POD_CHUNK, HOST, ABROAD, { pod: pod.id, hash: chunk.hash, chunk }));
+    expect(breachesOf(invariant)).to.match(/which its policy forbids/);
+  });
+
+  it('reads-fresh detects an overwritten version in a read that is not marked', () => {
+    const { world, lineage, pod, copy, version, say } = setUp();
+    const { n } = world.podOwners.read(pod, 0);
+    const read = (listed: Version, mayBeStale: true | null): string => {
+      const invariant = new FreshReadsCheck(lineage);
+      const body = { copy: { ...copy, versions: [] }, listed: [listed], mayBeStale };
+      invariant.onHandled(world, say(POD_FOUND, FRONT, pod.owner, body, { origin: pod.owner, n }));
+      return breachesOf(invariant);
+    };
+    const old = { ...version, n: world.podOwners.writeOf(version)!.parents[0].n };
+    expect([read(version, null), read(old, true)]).to.deep.equal(['', '']);
+    expect(read(old, null)).to.match(/lacks the acknowledged write/);
+  });
+
+  it('versions-whole detects missing and reordered chunks, and bytes that a host never received', () => {
+    const { world, lineage, pod, copy, version, say } = setUp();
+    const store = (host: number, chunks: Version['chunks']): string => {
+      const invariant = new WholeVersionsCheck(lineage);
+      const record = recordOf({
+        pod: { pod: pod.id, copy: { ...copy, versions: [{ ...version, chunks: chunks! }] } },
+      });
+      invariant.onSent(world, say(STORE, host, DISK, { writes: [{ key: `pod/${pod.id}`, record }] }));
+      return breachesOf(invariant);
+    };
+    expect(store(HOST, version.chunks)).to.equal('');
+    expect(store(HOST, version.chunks!.slice(1))).to.match(/not a finished upload/);
+    expect(store(HOST, version.chunks!.toReversed())).to.match(/not a finished upload/);
+    expect(store(ABROAD, version.chunks)).to.match(/without the bytes/);
+  });
+
+  it('versions-whole detects an abandoned upload that outlives its time limit', () => {
+    const { world, lineage } = setUp();
+    const invariant = new WholeVersionsCheck(lineage);
+    const after = (seconds: number): string => {
+      world.nowUs += seconds * SECOND_US;
+      invariant.onTick(world);
+      return breachesOf(invariant);
+    };
+    expect([after(0), after(600)]).to.deep.equal(['', '']);
+    expect(after(60)).to.match(/still stores an abandoned upload/);
+  });
+
+  it('erasures-verified detects the erasure of the last intact chunk, unless another was just read intact', () => {
+    const { world, lineage, pod, version, say } = setUp();
+    const invariant = new VerifiedErasuresCheck(lineage);
+    const erase = (): string => {
+      invariant.onSent(world, say(STORE, HOST, DISK, { writes: [{ key: `pod/${pod.id}`, record: null }] }));
+      return breachesOf(invariant);
+    };
+    const chunk = version.chunks![1];
+    world.machines[HOST + 1].platter.damaged.add(chunk.hash);
+    expect(erase()).to.equal('');
+    invariant.onSent(world, say(VERIFY, HOST + 2, DISK, { pod: pod.id, chunk }));
+    world.machines[HOST + 2].platter.damaged.add(chunk.hash);
+    expect(erase()).to.equal('');
+    world.nowUs += 60 * SECOND_US;
+    expect(erase()).to.match(/host-1 erases the last intact copy/);
+  });
+
+  it('repair-bounded detects pulled chunks that overflow the buffer', () => {
+    const { world, lineage, pod, say } = setUp();
+    const invariant = new RepairMemoryCheck(lineage);
+    const host = world.machines[HOST];
+    const pull = (hash: string): boolean => {
+      const envelope = say(POD_CHUNK, HOST + 1, HOST, {
+        pod: pod.id,
+        hash,
+        chunk: { hash, sizeBytes: 4 * 2 ** 20, keyId: 0 },
+      });
+      const isAdmitted = host.platter.podBuffer.admit(world, host, envelope);
+      invariant.onHandled(world, envelope);
+      return isAdmitted;
+    };
+    for (let i = 0; i < 12; i++) expect(pull(`chunk-${i}`)).to.equal(true);
+    expect(breachesOf(invariant)).to.equal('');
+    expect(pull('one more')).to.equal(false);
+    expect(breachesOf(invariant)).to.match(/pulled bytes filled its buffer/);
+  });
+});
