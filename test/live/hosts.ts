@@ -214,7 +214,7 @@ export class Hosts {
 
   /** The latest warnings and errors of every node, to explain a failure. */
   problems(): string {
-    const isProblem = (line: string): boolean => !/"level":(30|"info")|^$/.test(line);
+    const isProblem = (line: string): boolean => !/"level":(30|"info")|self-signed|^$/.test(line);
     return this.all.flatMap(({ log }) => log.split('\n').filter(isProblem).slice(-8)).join('\n');
   }
 
