@@ -68,8 +68,13 @@ const BENCHMARKS: Record<string, Benchmark> = {
   },
   pods: {
     summary:
-      'CPU time to simulate replica repair after a region of pod hosts is lost  [--pods P] [--nodes N]',
+      'idle cost, memory, copy rate and chat latency of live pod hosts  [--only PART] [--pods N] [--megabytes M] [--seconds S]',
     load: () => import('./pods.ts'),
+  },
+  'region-loss': {
+    summary:
+      'CPU time to simulate replica repair after a region of pod hosts is lost  [--pods P] [--nodes N]',
+    load: () => import('./region-loss.ts'),
   },
   heartbeats: {
     summary:
