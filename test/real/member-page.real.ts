@@ -314,6 +314,7 @@ describe('the member page @browser', function () {
     await unfold(ann, 'More');
     await choose(ann, 'Replace contents', 'new.txt', DIARY);
     await ann.locator('details').getByText('is stored').waitFor();
+    await see(ann, `${DIARY.length} bytes, application/octet-stream, last changed`);
     await seeReplicas(ann);
     expect(readFileSync(await download(ann, 'Download'))).to.deep.equal(DIARY);
     await checkScreen(ann, 'files');

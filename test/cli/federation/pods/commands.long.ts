@@ -94,7 +94,7 @@ describe('watershed pod commands', function () {
       expect(shown).to.match(line);
     const freed = run(['policy', 'kept', '--no-hold', '--no-days', '--no-encrypt', ...at]);
     expect(freed.out).to.equal('kept is stored only in eu/de: confirmed by every pod host\n');
-    expect(run(['delete', 'kept', ...at]).err).to.equal('');
+    expect(run(['delete', 'kept', ...at]).err).to.match(/^note: the certificate does not cover/);
   });
 
   it('policy builds on the current policy, even if another device set it', () => {
