@@ -21,7 +21,7 @@ import { awaitsEncryption, hasCiphertext } from '../access/exports.ts';
 import { findDecryptFault, sendPodContents } from '../access/keys.ts';
 import { authoriseRead, continuesRead, receiptFor, receiptOf, type RequestOrigin } from '../access/reads.ts';
 import { fault, GONE, refuse, type Fault } from '../base/errors.ts';
-import { hostsSharingLimits, isAlive } from '../base/placement.ts';
+import { eligibleHosts, hostsSharingLimits, isAlive } from '../base/placement.ts';
 import { addUse } from '../base/receipts.ts';
 import { POLLING, READING, type Operation } from '../base/request-state.ts';
 import { knowsChunks, placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
@@ -119,7 +119,7 @@ export function onVersionsWanted(step: Step, pods: PodHost, envelope: Envelope):
 }
 
 export function onVersions(step: Step, pods: PodHost, { from, originBoot, body }: Envelope): void {
-  const { node } = step;
+  const { node, now } = step;
   const { key, writes, isStuck } = body as PodVersions;
   const operation = pods.works.entries().find((one) => one.key === key && one.what === POLLING);
   if (operation?.silent.includes(from) !== true || originBoot !== node.bootCount) return;
@@ -128,8 +128,13 @@ export function onVersions(step: Step, pods: PodHost, { from, originBoot, body }
   operation.silent = operation.silent.filter((host) => host !== from);
   if (!isStuck) operation.reported = [...operation.reported, ...unknown].slice(0, MAX_VERSIONS);
   else if (unknown.length > 0) operation.mayBeStale = true;
-  // Any live host may have a fragile write, so each gets the time to reply.
-  if (!operation.silent.some((host) => canReport(node, pods, host))) endPoll(step, pods, operation);
+  const awaited = operation.silent.filter((host) => canReport(node, pods, host));
+  if (awaited.length === 0) return endPoll(step, pods, operation);
+  if (!hasHeardEnough(node, pods, now, operation)) return;
+  // The last host gets the time to reply if the policy allows it a replica, because it may have a fragile write.
+  const rule = placementRuleOf(entry.law);
+  const eligible = rule === null ? [] : eligibleHosts(node, pods.peerHosts, now, entry.pod, rule);
+  if (eligible.every(({ peer }) => peer !== awaited[0])) endPoll(step, pods, operation);
 }
 
 /** A write on two hosts is found if at most one host is silent. That host must not be a holder, which may have a fragile write. */

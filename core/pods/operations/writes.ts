@@ -80,7 +80,7 @@ function addVersion(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelo
   if (version === null) {
     const upload = findUpload(entry, id, content);
     const chunks = upload?.chunks.slice(0, file?.chunks ?? 0) ?? [];
-    if (mark('upload-rewound', chunks.length < (file?.chunks ?? 0)))
+    if (chunks.length < (file?.chunks ?? 0))
       return reply(step, envelope, POD_UPLOADED, { chunks: chunks.length });
     const dot = allocateWriteDot(node, entry, context);
     const parts = { chunks: chunks.length === 0 ? null : chunks, details: file?.details ?? null };

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import { accountStatusOf } from '../../../../core/economy/usage/account-status.ts';
+import { sizeOf } from '../../../../core/schema/pod-version.ts';
 import { archiveOf } from '../../../../sim/devices/archive.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import type { Machine } from '../../../../sim/world/machine.ts';
@@ -15,7 +16,7 @@ clusters:
   france:
     region: eu/fr
     nodes: { host: { types: [gateway, pod-host, index], podStorage: 100GB, maxPod: 2GB, trust: verified, count: 3 } }
-pods: [{ in: france, people: 1, each: 1, rate: 60/min, reads: 0%, home: eu/fr, size: 1GB, until: 15s }]
+pods: [{ in: france, people: 1, each: 1, rate: 60/min, reads: 0%, home: eu/fr, size: 300MB, until: 15s }]
 economy: { fixed: 1EUR, storage: 2EUR, people: { income: 1000EUR, late: 0% } }
 parameters: { billingDay: 36s, billingMonth: 36s }
 `;
@@ -30,7 +31,7 @@ describe('pod storage metering', () => {
       ({ node }) => node.pods!.entries.get(world.podOwners.pods[0].id)!.copy ?? [],
     );
     expect(copies).to.have.length(3);
-    const bytes = copies[0].versions.reduce((sum, { content }) => sum + content.sizeBytes, 0);
+    const bytes = copies[0].versions.reduce((sum, version) => sum + sizeOf(version), 0);
     // A day is a hundredth of an hour.
     const mibHours = Math.ceil(bytes / 1_048_576 / 100);
     const ids = new Set(account.uses.map(({ id }) => id));
