@@ -94,7 +94,7 @@ export function replay(
   return { label, measured, predicted };
 }
 
-export interface Comparison {
+interface Comparison {
   readonly name: string;
   readonly measured: number;
   readonly predicted: number;

@@ -12,7 +12,7 @@ interface BatchTiming extends BatchSetting {
   readonly decodeUs: number;
 }
 
-export interface BatchTimings {
+interface BatchTimings {
   readonly rows: readonly BatchTiming[];
   /** The settings that failed. No setting that is at least as large in both respects was tried afterwards. */
   readonly failures: readonly (BatchSetting & { readonly reason: string })[];
