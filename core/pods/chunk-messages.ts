@@ -20,14 +20,15 @@ export const POD_CHUNK_MESSAGES: readonly Message<Step>[] = [
     saidBy: 'anybody',
     on: atClientOrHost(onClientReply),
   },
+  // The window limits these two. In the class of offers, a burst of offers would drop them and stall every pull.
   {
     ...{ kind: kinds.POD_CHUNK_WANTED, operation: 'pod-chunk-wanted', section: 'R6.1-6', ...BETWEEN_HOSTS },
-    ...{ body: bodies.podChunkWantedBody, class: REPLICATION },
+    ...{ body: bodies.podChunkWantedBody, class: CONTROL },
     on: atHost(fromPeerHost(onChunkWanted)),
   },
   {
     ...{ kind: kinds.POD_CHUNK, operation: 'pod-chunk', section: 'R6.1-6', ...BETWEEN_HOSTS },
-    ...{ body: bodies.podChunkBody, class: REPLICATION },
+    ...{ body: bodies.podChunkBody, class: CONTROL },
     on: atHost(fromPeerHost(onPodChunk)),
   },
   {

@@ -15,6 +15,8 @@ export const JOURNAL_LIMITS: JournalLimits = { bytes: 64_000_000, parts: 8 };
 
 /** Delay before a new journal is started after a write failure. */
 const RETRY_MS = 60_000;
+/** A file's entries are at least this many times as large as the pods in its snapshot. */
+const SNAPSHOTS_PER_PART = 2;
 const NAME = /^journal-(\d{1,15})(?:\.(\d{1,9}))?\.jsonl$/;
 
 export interface JournalId {
@@ -47,18 +49,29 @@ export interface JournalRingOptions {
   readonly room: JournalLimits;
   readonly header: JournalHeader;
   readonly saveState: () => NodeSnapshot;
+  /** Estimates the part of a snapshot that grows with the node's pods. */
+  readonly podStateBytes?: () => number;
   readonly sign: (hash: string) => string;
   /** Called with the cause when journaling is first suspended. */
   readonly onGivenUp: (error: Error) => void;
+  /** Called when journaling ends for this boot, with the size limit that would let it continue. */
+  readonly onOutgrown?: (neededBytes: number) => void;
 }
 
-/** Write errors never reach the node. Journaling pauses, and later resumes from a new snapshot. */
+/**
+ * Write errors never reach the node. Journaling pauses, and later resumes from a new snapshot.
+ *
+ * A snapshot of many pods would stall the node and multiply its disk writes. Such a host therefore stays in its current file,
+ * and ends the journal when that file reaches the limit. Every file that exists can still be replayed.
+ */
 export class JournalRing {
   /** Entries written in this boot. */
   entries = 0;
   private readonly options: JournalRingOptions;
   private readonly partBytes: number;
   private part = 0;
+  /** The size of the current file's entries at which the limits are checked next. */
+  private dueBytes = 0;
   private writer: JournalWriter | null = null;
   private restUntilMs = 0;
   private isOver = false;
@@ -79,8 +92,10 @@ export class JournalRing {
     }
     // The state after a failed step may be inconsistent, so do not take a snapshot of it.
     if (step.broken !== null) return;
-    if (this.writer === null ? performance.now() < this.restUntilMs : this.writer.entryBytes < this.partBytes)
+    if (this.writer === null ? performance.now() < this.restUntilMs : this.writer.entryBytes < this.dueBytes)
       return;
+    const stateBytes = this.options.podStateBytes?.() ?? 0;
+    if (stateBytes * SNAPSHOTS_PER_PART > this.partBytes) return this.extend(stateBytes);
     this.writer?.close(this.options.sign);
     this.writer = null;
     this.rotate();
@@ -98,6 +113,25 @@ export class JournalRing {
     this.writer?.leave();
   }
 
+  /** Lets the current file grow by another part, or ends the journal if there is no room for that. */
+  private extend(stateBytes: number): void {
+    const { boot, room, onOutgrown } = this.options;
+    this.dueBytes += this.partBytes;
+    try {
+      if (
+        this.writer !== null &&
+        this.dueBytes < room.bytes &&
+        this.makeRoom(nameOfJournal({ boot, part: this.part }))
+      )
+        return;
+    } catch (error) {
+      this.writer?.leave();
+      return this.suspend(error as Error);
+    }
+    this.close();
+    onOutgrown?.(stateBytes * SNAPSHOTS_PER_PART * room.parts);
+  }
+
   private rotate(): void {
     try {
       this.begin({ ...this.options.header, state: this.options.saveState() });
@@ -109,6 +143,7 @@ export class JournalRing {
   private begin(header: JournalHeader): void {
     const { folder, boot } = this.options;
     const name = nameOfJournal({ boot, part: ++this.part });
+    this.dueBytes = this.partBytes;
     try {
       this.makeRoom(name);
       const writer = new JournalWriter(join(folder, name), header, (error) => this.suspend(error));
@@ -129,8 +164,8 @@ export class JournalRing {
     if (isNew) this.options.onGivenUp(error);
   }
 
-  /** Deletes the oldest files, except the current one, until another part fits. */
-  private makeRoom(current: string): void {
+  /** Deletes the oldest files, except the current one, until another part fits. Returns false if it does not. */
+  private makeRoom(current: string): boolean {
     const { folder, room } = this.options;
     const files = listJournals(folder).map((name) => join(folder, name));
     const sizes = files.map((path) => statSync(path).size);
@@ -140,5 +175,6 @@ export class JournalRing {
       rmSync(path, { force: true });
       usedBytes -= sizes[i]!;
     });
+    return usedBytes + this.partBytes <= room.bytes;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Stores pods' data keys, one immutable file each, in a separate folder that backup archives exclude. A key is destroyed by
+ * Stores pods' data keys, one file each, in a separate folder that backup archives exclude. A key is destroyed by
  * overwriting its file with random bytes, syncing and deleting it. Copy-on-write file systems, data journals, snapshots
  * and flash wear levelling can keep older copies, so use full-disk encryption on those.
  */
@@ -8,6 +8,7 @@ import {
   closeSync,
   existsSync,
   fsyncSync,
+  ftruncateSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -34,6 +35,10 @@ export interface HeldKey {
 export class KeyFiles {
   readonly held = new Map<number, HeldKey>();
   private readonly folder: string;
+  /** The ids of each pod's key files, including damaged ones. */
+  private readonly idsByPod = new Map<string, number[]>();
+  /** The ids of the held keys in ascending order, or null after a change. */
+  private sorted: number[] | null = null;
 
   /** Loads the keys, and erases files that a crash left half written or half destroyed. */
   constructor(folder: string) {
@@ -43,7 +48,9 @@ export class KeyFiles {
       const found = readKey(folder, file);
       if (found !== null) this.held.set(found.keyId, found);
       // A damaged key is not used, but it stays until its pod is deleted: it may be the last copy, with one bit flipped.
-      else if (!FILE.test(file)) this.erase(file);
+      const [, pod, name] = FILE.exec(file) ?? [];
+      if (pod === undefined) this.erase(file);
+      else this.noteFile(pod, parseInt(name!, 16));
     }
   }
 
@@ -51,8 +58,9 @@ export class KeyFiles {
   add(pod: string, key: Uint8Array): number {
     if (!POD.test(pod)) throw new Error(`a pod id must be a SHA-256 hash, found ${pod}`);
     const keyId = idOfKey(key);
-    if (this.held.has(keyId)) return keyId;
-    writeDurably(join(this.folder, keyFileName(pod, keyId)), key, 0o600);
+    if (this.verify(keyId)) return keyId;
+    this.write(keyFileName(pod, keyId), key);
+    this.noteFile(pod, keyId);
     this.held.set(keyId, { pod, keyId, key: Buffer.from(key) });
     return keyId;
   }
@@ -62,41 +70,66 @@ export class KeyFiles {
     const held = this.held.get(keyId);
     if (held === undefined) return false;
     const file = keyFileName(held.pod, keyId);
-    if (readKey(this.folder, file) !== null) return true;
-    // If the write throws, the key counts as lost, so that a key from another host is written again.
-    this.held.delete(keyId);
-    if (existsSync(join(this.folder, file))) this.erase(file);
-    makeFolderDurably(this.folder, 0o700);
-    this.add(held.pod, held.key);
+    if (readKey(this.folder, file) === null) this.write(file, held.key);
     return true;
+  }
+
+  /** Returns up to `most` ids of held keys above `after`, in ascending order. */
+  list(after: number, most: number): number[] {
+    const sorted = (this.sorted ??= [...this.held.keys()].sort((left, right) => left - right));
+    let [from, to] = [0, sorted.length];
+    while (from < to) {
+      const middle = (from + to) >>> 1;
+      if (sorted[middle]! > after) to = middle;
+      else from = middle + 1;
+    }
+    return sorted.slice(from, from + most);
   }
 
   /** Erases all keys of a pod from disk and memory. */
   destroy(pod: string): void {
-    for (const file of readdirSync(this.folder)) if (file.startsWith(`${pod}-`)) this.erase(file);
-    for (const [keyId, { pod: of, key }] of this.held) {
-      if (of !== pod) continue;
-      key.fill(0);
+    for (const keyId of this.idsByPod.get(pod) ?? []) {
+      const file = keyFileName(pod, keyId);
+      if (existsSync(join(this.folder, file))) this.erase(file);
+      if (this.held.get(keyId)?.pod !== pod) continue;
+      this.held.get(keyId)!.key.fill(0);
       this.held.delete(keyId);
     }
+    this.idsByPod.delete(pod);
+    this.sorted = null;
+  }
+
+  private noteFile(pod: string, keyId: number): void {
+    this.idsByPod.set(pod, [...new Set(this.idsByPod.get(pod)).add(keyId)]);
+    this.sorted = null;
+  }
+
+  /** A damaged file is overwritten in place, which needs no free space and leaves no nearly intact key behind. */
+  private write(file: string, key: Uint8Array): void {
+    const path = join(this.folder, file);
+    if (existsSync(path)) return overwrite(path, key);
+    makeFolderDurably(this.folder, 0o700);
+    writeDurably(path, key, 0o600);
   }
 
   private erase(file: string): void {
     // Renamed first, so that a start after a crash can distinguish this file from a damaged key.
     const path = join(this.folder, `${file}.erasing`);
     renameSync(join(this.folder, file), path);
-    const { size } = statSync(path);
-    const opened = openSync(path, 'r+');
-    try {
-      const noise = randomBytes(size);
-      for (let written = 0; written < size;)
-        written += writeSync(opened, noise, written, size - written, written);
-      fsyncSync(opened);
-    } finally {
-      closeSync(opened);
-    }
+    overwrite(path, randomBytes(statSync(path).size));
     unlinkSync(path);
     syncFolder(this.folder);
+  }
+}
+
+function overwrite(path: string, bytes: Uint8Array): void {
+  const opened = openSync(path, 'r+');
+  try {
+    for (let at = 0; at < bytes.length;) at += writeSync(opened, bytes, at, bytes.length - at, at);
+    ftruncateSync(opened, bytes.length);
+    fsyncSync(opened);
+  } finally {
+    closeSync(opened);
   }
 }
 
@@ -115,7 +148,8 @@ function readKey(folder: string, file: string): HeldKey | null {
     const keyId = parseInt(name, 16);
     return key.length === KEY_BYTES && idOfKey(key) === keyId ? { pod, keyId, key } : null;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'EIO') return null;
     throw error;
   }
 }

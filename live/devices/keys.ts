@@ -111,9 +111,7 @@ export class Keys implements Device {
   }
 
   private pageOf(after: number): kinds.KeysListed {
-    const names = [...this.files.held.keys()]
-      .filter((name) => name > after)
-      .sort((left, right) => left - right);
+    const names = this.files.list(after, kinds.MAX_KEYS_PAGE + 1);
     const page = names.slice(0, kinds.MAX_KEYS_PAGE);
     const keys = page.map((keyId) => ({ pod: this.files.held.get(keyId)!.pod, keyId }));
     return { keys, next: names.length > page.length ? page[page.length - 1] : 0 };

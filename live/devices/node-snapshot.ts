@@ -4,6 +4,7 @@ import { findDeviceCallers } from '../../core/node/device-answers.ts';
 import { NO_FEATURES } from '../../core/node/feature-states.ts';
 import { type Node, nodeStateShape } from '../../core/node/node-state.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
+import { CHUNK_BYTES } from '../../core/schema/pod-version.ts';
 import type { LiveIds } from '../base/identity.ts';
 
 /** A JSON primitive, or a reference to an object: its index in a one-element list. */
@@ -28,6 +29,17 @@ export function saveNode(node: Node, ids: LiveIds): NodeSnapshot {
   const state: Record<string, unknown> = {};
   for (const name of stateNames) state[name] = node[name];
   return { ids: ids.all, objects: new Saver().save(state) };
+}
+
+/** The size of a pod with one small version on three hosts, and of each further chunk's name. */
+const POD_BYTES = 2_500;
+const CHUNK_NAME_BYTES = 150;
+
+/** Estimates the part of a snapshot that describes pods, without visiting them. */
+export function estimatePodState({ pods }: Node): number {
+  return pods === null
+    ? 0
+    : pods.entries.size * POD_BYTES + Math.floor(pods.usedBytes / CHUNK_BYTES) * CHUNK_NAME_BYTES;
 }
 
 /** Restores a snapshot into a node that has the same configuration and peer numbers. */

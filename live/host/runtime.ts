@@ -79,6 +79,10 @@ export class NodeRuntime {
       onNoted: (envelope, wallUs) => runtime.onNoted(envelope, wallUs),
       onFailed: (error) => events.onFailed(error),
       onUnwritten: ({ message: reason }) => log.warn({ reason }, 'cannot write the journal; retrying later'),
+      onJournalEnded: (neededBytes) =>
+        log.warn(
+          `the journal ends until the next start, because this host has too many pods for a snapshot; to keep journaling, set \`journals\` in node.yaml to more than ${Math.ceil(neededBytes / 1e6)}MB`,
+        ),
       onUnloadable: (model, reason) => log.warn({ model, reason }, 'cannot load a model; retrying'),
       onLoading: (model, seconds) => {
         log.info({ model, seconds }, 'still loading a model');

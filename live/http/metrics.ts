@@ -60,6 +60,12 @@ export class Metrics {
       return compute === null ? 0 : compute.jobs.length - compute.running;
     });
     this.gauge('contents_bytes', 'Bytes of prompts and answers in memory', () => contents.totalBytes);
+    this.gaugeBy(
+      'pod_buffer_bytes',
+      'Bytes of pod data in memory',
+      'budget',
+      () => new Map(Object.entries(contents.pods.usedBytes)),
+    );
     this.gaugeBy('members', 'Cluster members known to this node', 'state', () =>
       named(MEMBER_STATES, this.view.members),
     );

@@ -37,6 +37,8 @@ interface Arrival {
 }
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
+/** A turn starts no further step after this time, because some steps wait for the disk. */
+const MAX_TURN_MS = 20;
 
 export class Driver {
   readonly node: Node;
@@ -119,12 +121,14 @@ export class Driver {
   /** Runs a bounded number of steps, so that sockets and timers are served between turns. */
   private takeTurn(): void {
     this.turn = null;
+    const endMs = performance.now() + MAX_TURN_MS;
     for (let i = 0; i < STEPS_PER_TURN && this.isRunning; i++) {
       const arrival = this.inbox.take();
       if (arrival === undefined) break;
       const { envelope, bytes, release } = arrival;
       this.step('receive', bytes, () => receive(this.node, this.now, envelope, this.out));
       release?.();
+      if (performance.now() > endMs) break;
     }
     // Queued envelopes go first, but a due timer runs in every turn so that it cannot starve.
     if (this.isAlarmDue && this.isRunning) {

@@ -33,7 +33,7 @@ import { JOURNAL_FORMAT } from '../devices/journal.ts';
 import { JOURNAL_LIMITS, JournalRing } from '../devices/journal-ring.ts';
 import { Keys } from '../devices/keys.ts';
 import { NetworkDevice } from '../net/network-device.ts';
-import { saveNode } from '../devices/node-snapshot.ts';
+import { estimatePodState, saveNode } from '../devices/node-snapshot.ts';
 import { OpenPrompts } from './open-prompts.ts';
 import { PodBlobs } from './pod-blobs.ts';
 import { DiskSpace, keepReserve } from '../devices/reserve.ts';
@@ -56,6 +56,8 @@ export interface LiveNodeEvents {
   onMigrating?(progress: string): void;
   /** Called when the journal cannot be written, e.g. on a full disk. The node keeps running. */
   onUnwritten?(error: Error): void;
+  /** Called when the node has too many pods to continue its journal, unless journals may take `neededBytes`. */
+  onJournalEnded?(neededBytes: number): void;
   /** Called periodically while a model takes long to load. */
   onLoading?(model: string, seconds: number): void;
   onUnloadable?(model: string, reason: string): void;
@@ -207,6 +209,8 @@ export class LiveNode {
         node: nodeJson,
       },
       saveState: () => saveNode(this.driver.node, this.ids),
+      podStateBytes: () => estimatePodState(this.driver.node),
+      onOutgrown: (neededBytes) => this.events.onJournalEnded?.(neededBytes),
       sign: (hash) => signHash(this.identity, hash),
       onGivenUp: (error) => {
         this.room.doubt();

@@ -2,7 +2,12 @@ import { mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { JOURNAL_FORMAT, type JournalHeader } from '../../../live/devices/journal.ts';
-import { JournalRing, listJournals, type JournalLimits } from '../../../live/devices/journal-ring.ts';
+import {
+  JournalRing,
+  listJournals,
+  type JournalLimits,
+  type JournalRingOptions,
+} from '../../../live/devices/journal-ring.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 
 const HEADER: JournalHeader = {
@@ -22,7 +27,12 @@ describe('the journals of a live node', () => {
   const givenUp: string[] = [];
   after(() => removeFolder(folder));
 
-  function open(name: string, boot: number, room = ROOM): JournalRing {
+  function open(
+    name: string,
+    boot: number,
+    room = ROOM,
+    more: Partial<JournalRingOptions> = {},
+  ): JournalRing {
     return new JournalRing({
       folder: join(folder, name),
       boot,
@@ -31,6 +41,7 @@ describe('the journals of a live node', () => {
       saveState: () => ({ ids: ['somebody'], objects: [] }),
       sign: () => 'signed',
       onGivenUp: ({ message }) => givenUp.push(message),
+      ...more,
     });
   }
 
@@ -66,6 +77,25 @@ describe('the journals of a live node', () => {
       expect('state' in (JSON.parse(own[0]!) as object), names[i]).to.equal(!isBoot);
       expect(JSON.parse(own.at(-1)!)).to.include({ sealed: true, entries: own.length - 2 });
     }
+  });
+
+  it('take no snapshot of many pods, and end with a sealed file at the limit', () => {
+    mkdirSync(join(folder, 'pods'));
+    const needed: number[] = [];
+    const ring = open('pods', 1, ROOM, {
+      podStateBytes: () => 60_000,
+      saveState: () => expect.fail('the snapshot is too large'),
+      onOutgrown: (bytes) => needed.push(bytes),
+    });
+    write(ring, 300);
+    expect([listJournals(join(folder, 'pods')), needed, givenUp]).to.deep.equal([
+      ['journal-1.jsonl'],
+      [480_000],
+      [],
+    ]);
+    const text = readFileSync(join(folder, 'pods', 'journal-1.jsonl'), 'utf8');
+    expect(text.length).to.be.within(ROOM.bytes / 2, ROOM.bytes);
+    expect(JSON.parse(text.trimEnd().split('\n').at(-1)!)).to.include({ sealed: true });
   });
 
   it('are not written if the size limit is 0', () => {

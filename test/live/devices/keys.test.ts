@@ -172,6 +172,45 @@ describe('the KEYS device of a live node', () => {
     expect(first.ask(kinds.DESTROY_KEYS, { pod: POD })).to.deep.equal({ pod: POD, isDone: true });
   });
 
+  it('R6.1-9: rewrites a damaged or missing key file from memory, and reports a key that it lacks', () => {
+    const { first, keyId } = stage();
+    const path = join(folder, 'first', 'keys', readdirSync(join(folder, 'first', 'keys'))[0]);
+    const key = readFileSync(path);
+    for (const damage of [() => writeFileSync(path, Buffer.alloc(40)), () => rmSync(path)]) {
+      damage();
+      const verified = first.ask(kinds.VERIFY_KEYS, { pod: POD, keys: [keyId, keyId + 1] });
+      expect(verified).to.deep.equal({ pod: POD, keys: [keyId + 1] });
+      expect(readFileSync(path)).to.deep.equal(key);
+    }
+  });
+
+  it('encrypts and decrypts while the buffers are full, so that no key is taken for a wrong one', () => {
+    const { first, gateway, keyId } = stage();
+    const content = gateway.contents.putPrivate(Buffer.alloc(1_000))!;
+    for (const put of ['put', 'putPod'] as const)
+      for (let size = 4 * 2 ** 20, n = 0; size > 128; n++)
+        if (gateway.contents[put](Buffer.alloc(size, `${n} `)) === null) size /= 2;
+    const { agreement } = gateway;
+    const { wrapped } = first.ask<kinds.Wrapped>(kinds.WRAP, { pod: POD, keyId, agreement });
+    expect(gateway.contents.pods.offer('relayed', wrapped!, first.contents.get(wrapped!)!)).to.equal(true);
+    const asked = { pod: POD, keyId, wrapped, content, bound: BOUND };
+    const sealed = gateway.ask<kinds.Sealed>(kinds.SEAL, asked).content;
+    expect(gateway.ask(kinds.OPEN, { ...asked, content: sealed })).to.deep.equal({ content });
+  });
+
+  it('lists its keys in pages, also after a change', () => {
+    const asked = new Asked(folder);
+    const create = (i: number): number =>
+      asked.ask<kinds.Keyed>(kinds.NEW_KEY, { pod: hashBytes(`${i}`) }).keyId;
+    const ids = Array.from({ length: kinds.MAX_KEYS_PAGE + 1 }, (_, i) => create(i));
+    expect(asked.listed).to.have.length(kinds.MAX_KEYS_PAGE);
+    asked.ask(kinds.DESTROY_KEYS, { pod: hashBytes('0') });
+    const held = [...ids.slice(1), create(-1)].sort((left, right) => left - right);
+    const first = asked.ask<kinds.KeysListed>(kinds.LIST_KEYS, { after: 0 });
+    const second = asked.ask<kinds.KeysListed>(kinds.LIST_KEYS, { after: first.next });
+    expect([[...first.keys, ...second.keys].map(({ keyId }) => keyId), second.next]).to.deep.equal([held, 0]);
+  });
+
   it('leaves no partial key if the node is killed while writing or destroying it', () => {
     const home = join(folder, 'keys');
     const script = fileURLToPath(new URL('./killed-keys.ts', import.meta.url));

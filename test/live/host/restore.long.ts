@@ -67,7 +67,8 @@ describe('a pod host that is restored from its backup', function () {
     ).to.equal(0);
     const { records } = new RecordLog(join(paris!.folder, 'records.log'), new LiveIds([]));
     const named = [...records.values()].flatMap(({ record }) => refsOf(record)).map(({ hash }) => hash);
-    expect(list('contents')).to.include.members([...named, hashBytes('pod 1')]);
+    const listHashes = () => list('contents').map((name) => name.split('-')[1]);
+    expect(listHashes()).to.include.members([...named, hashBytes('pod 1')]);
     expect(list('.')).not.to.include('keys');
 
     await federation.restart(paris!.name);
@@ -75,7 +76,7 @@ describe('a pod host that is restored from its backup', function () {
     for (const number of [1, 2]) expect((await refusalOf(atParis.read(number))).message).to.match(/delet/i);
     expect(readFileSync(join(paris!.folder, 'node.log'), 'utf8')).to.contain('restored backup');
     await until(() => list('contents').length === 2 && list('keys').length === 1, 90_000);
-    expect(list('contents')).to.have.length(2).and.not.include(hashBytes('pod 1'));
+    expect(listHashes()).to.have.length(2).and.not.include(hashBytes('pod 1'));
     expect(list('keys'), 'the key of the remaining encrypted pod').to.have.length(1);
     expect(Buffer.from((await atParis.read(3)).versions[0]!.bytes).toString()).to.equal('pod 3');
   });

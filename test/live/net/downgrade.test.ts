@@ -2,7 +2,9 @@ import { expect } from 'chai';
 import { LEDGER_GOSSIP } from '../../../core/economy/ledger/gossip.ts';
 import { Encoder } from '../../../core/node/codec.ts';
 import { RULINGS_GOSSIP } from '../../../core/rulings/replication.ts';
-import { downgrade } from '../../../live/net/downgrade.ts';
+import { LEASED, POD_CHUNK_WANTED } from '../../../core/schema/kinds.ts';
+import { OWN_GREETING, readGreeting } from '../../../live/net/greeting.ts';
+import { downgrade, emitParcel } from '../../../live/net/downgrade.ts';
 import { ANN, BEN, cast, documentOf, subscriptionOf } from '../../core/economy/fixtures.ts';
 import { envelopeOf } from '../../support/rig.ts';
 
@@ -38,5 +40,28 @@ describe('gossip for a node of release 0.2.0', () => {
       ...known,
       audit: { report: 'r', disclosure: 'd', promisedPpm: 1 },
     });
+  });
+});
+
+describe('pod messages for a node of release 0.3.0', () => {
+  const earlier = readGreeting({ ...OWN_GREETING, release: '0.3.0', kinds: undefined });
+  const leased = (inventorySeq: number | null) => {
+    const host = { boot: 1, seen: 0, isComplete: true, laws: [], region: 'eu', trust: 4, attestations: [] };
+    const body = { ...host, agreement: '', isLeaving: false, isQuarantined: true, inventorySeq };
+    return envelopeOf(LEASED, ANN, BEN, body, { n: 1 });
+  };
+  const encode = (inventorySeq: number | null) => new Encoder(cast).envelope(leased(inventorySeq));
+
+  it('lack the inventory position, which a node that knows chunks gets whatever its release', () => {
+    const sent: unknown[] = [];
+    const parcel = { kind: LEASED, bytes: encode(7), legacyBytes: downgrade(leased(7), cast), contents: [] };
+    for (const greeting of [earlier, { ...OWN_GREETING, release: '0.3.0' }])
+      emitParcel({ emit: (_event, bytes) => sent.push(bytes) }, greeting, parcel);
+    expect(sent).to.deep.equal([null, 7].map((seq) => Buffer.from(encode(seq)).toString('base64')));
+  });
+
+  it('are withheld if it cannot decode their kind', () => {
+    const parcel = { kind: POD_CHUNK_WANTED, bytes: new Uint8Array(), contents: [] };
+    expect(emitParcel({ emit: () => expect.fail('sent') }, earlier, parcel)).to.equal('unsupported by peer');
   });
 });

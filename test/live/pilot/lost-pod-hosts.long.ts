@@ -133,8 +133,9 @@ describe('live pods after host failures', function () {
     await federation.restart('union/lyon');
     expect(await placesWhen(1, (holders) => holders.length === 3)).to.deep.equal([...FRENCH].sort());
     for (const name of FRENCH) {
-      const path = join(nodeOf(name).folder, 'contents', hashBytes(text));
-      expect(readFileSync(path, 'utf8'), name).to.equal(text);
+      const contents = join(nodeOf(name).folder, 'contents');
+      const file = readdirSync(contents).find((one) => one.endsWith(hashBytes(text)))!;
+      expect(readFileSync(join(contents, file), 'utf8'), name).to.equal(text);
     }
     expect(nodesWith(text), 'R6.1-2: only hosts in allowed regions store the text').to.deep.equal(
       [...FRENCH].sort(),
