@@ -1,5 +1,5 @@
 /** Follows the upgrade runbook on pilots of earlier releases, while old and current clients keep using them. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
@@ -11,10 +11,18 @@ import { IN_THE_EU, Pilot, type PilotNode } from '../compat/pilot.ts';
 import { CURRENT, RELEASE_0_2, RELEASE_0_3 } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
 
+const refusalOf = (call: Promise<unknown>): Promise<Error> =>
+  call.then(
+    () => expect.fail('the call succeeded'),
+    (error: Error) => error,
+  );
+
 const MODEL = 'watershed/hashed-ngrams-v1';
 const REGIONS = { paris: 'eu/fr', lyon: 'eu/fr', berlin: 'eu/de' };
 /** Number of further writes and answers that each client must get before the next node is upgraded. */
 const PROGRESS = 6;
+/** A file of several chunks, and the number of its pod. */
+const [LARGE, LARGE_POD] = [Buffer.alloc(5_000_000, 'river'), 900_000];
 
 interface Receipt {
   readonly id: string;
@@ -30,6 +38,8 @@ interface Bill {
 class Load {
   /** The contents of each pod. A pod is written once, so that no later write can hide a lost one. */
   readonly written = new Map<number, string>();
+  /** The pods whose file name a host has confirmed. */
+  readonly named = new Set<number>();
   readonly receipts: Receipt[] = [];
   readonly failedWrites: Error[] = [];
   readonly failedAsks: Error[] = [];
@@ -40,7 +50,11 @@ class Load {
     const write = async (n: number): Promise<void> => {
       const [number, terms] = [firstPod + n, { ...IN_THE_EU, encryptionRequired: n % 4 === 3 }];
       const { pods } = await connect();
-      await pods.write(pods.signPolicy(number, 1, 'eu/fr', terms), Buffer.from(`page ${number}`));
+      const [policy, bytes] = [pods.signPolicy(number, 1, 'eu/fr', terms), Buffer.from(`page ${number}`)];
+      // Clients of earlier releases cannot store a file's name.
+      if (pods.upload === undefined) await pods.write(policy, bytes);
+      else if ((await pods.upload(policy, bytes, { file: { name: `${number}.txt` } })).hasDetails)
+        this.named.add(number);
       this.written.set(number, `page ${number}`);
     };
     const ask = async (n: number): Promise<void> => {
@@ -79,6 +93,36 @@ for (const previous of [RELEASE_0_2, RELEASE_0_3])
     const makeProgress = () => Promise.all(loads.map((load) => load.makeProgress()));
     const stopLoad = () => Promise.all(loads.map((load) => load.stop()));
 
+    async function writeLarge(): Promise<void> {
+      const { pods } = await pilot.connect(CURRENT, ...nodes);
+      await pods.upload(pods.signPolicy(LARGE_POD, 1, 'eu/fr', IN_THE_EU, 1), LARGE);
+    }
+
+    /** Writes until each host has been the primary of a plain and an encrypted pod, and checks every host's files. */
+    async function expectReplication(firstPod: number): Promise<void> {
+      const { pods } = await pilot.connect(CURRENT, ...nodes);
+      const primaries = new Map<string, number>();
+      for (let number = firstPod; primaries.size < 2 * nodes.length; number++) {
+        expect(number, [...primaries.keys()].join()).to.be.below(firstPod + 200);
+        const encryptionRequired = number % 2 === 0;
+        const policy = pods.signPolicy(number, 1, 'eu/fr', { ...IN_THE_EU, encryptionRequired });
+        const { primary } = await eventually(
+          'a write',
+          () => pods.upload(policy, Buffer.from(`${number}`), { file: { name: 'a.txt' } }),
+          90_000,
+        );
+        primaries.set(`${primary} ${encryptionRequired}`, number);
+      }
+      for (const [primary, number] of primaries)
+        await eventually(`the replicas of a pod from ${primary}`, async () => {
+          const hashes = (await pods.where(number)).map((replica) => replica.hashes);
+          expect(hashes[0]).to.have.length(1);
+          expect(hashes).to.deep.equal(nodes.map(() => hashes[0]));
+          for (const { name } of number % 2 === 0 ? nodes : [])
+            expect(readdirSync(join(pilot.cwd, name, 'keys')).join()).to.contain(pods.podId(number));
+        });
+    }
+
     before(async () => {
       pilot = new Pilot();
       for (const [name, region] of Object.entries(REGIONS)) {
@@ -106,20 +150,25 @@ for (const previous of [RELEASE_0_2, RELEASE_0_3])
       if (this.currentTest?.state === 'failed') pilot.printProblems();
     });
 
-    for (const [i, name] of Object.keys(REGIONS).entries())
+    for (const [i, name] of Object.keys(REGIONS).entries()) {
       it(`keeps serving while ${name} is upgraded`, async () => {
         const node = nodes[i];
         expect(await node.daemon!.stop()).to.equal(0);
         await makeProgress();
         node.release = CURRENT;
         await pilot.start(node);
-        await eventually('the status', async () => {
-          const status = JSON.parse((await CURRENT.run(`node status ${name} --json`, pilot)).out);
-          // The test machine's free disk space has nothing to do with the upgrade.
-          expect(status.problems.filter(({ area }: { area: string }) => area !== 'disk')).to.deep.equal([]);
-          const releases = new Map([...status.members, status].map((one) => [one.id, one.release]));
-          expect([...releases.values()]).to.have.members(nodes.map(({ release }) => release.version));
-        });
+        await eventually(
+          'the status',
+          async () => {
+            const status = JSON.parse((await CURRENT.run(`node status ${name} --json`, pilot)).out);
+            // The test machine's free disk space has nothing to do with the upgrade.
+            expect(status.problems.filter(({ area }: { area: string }) => area !== 'disk')).to.deep.equal([]);
+            expect(status.pods).to.include({ behind: 0, sole: 0, confined: 0 });
+            const releases = new Map([...status.members, status].map((one) => [one.id, one.release]));
+            expect([...releases.values()]).to.have.members(nodes.map(({ release }) => release.version));
+          },
+          120_000,
+        );
         if (i === 0 && previous === RELEASE_0_2)
           expect((await CURRENT.run('ledger invite', pilot.at(node))).said).to.contain(
             'release 0.3.0 on every node',
@@ -127,14 +176,46 @@ for (const previous of [RELEASE_0_2, RELEASE_0_3])
         await makeProgress();
       });
 
+      if (name === 'berlin') continue;
+      it(`replicates small pods in both directions after ${name}, and explains why it refuses a large one`, async () => {
+        await expectReplication(800_000 + 1_000 * i);
+        expect((await refusalOf(writeLarge())).message).to.contain('once all pod hosts are upgraded');
+      });
+
+      if (name === 'lyon')
+        it('keeps the replicas of a leaving host while their holder cannot verify them', async () => {
+          const { code, said } = await CURRENT.run('node leave lyon', pilot);
+          expect(code, said).to.equal(1);
+          expect(said).to.match(/has not left.*cannot verify its replicas, so upgrade it first/);
+          await makeProgress();
+        });
+    }
+
     it('has every acknowledged write afterwards', async () => {
       await stopLoad();
       const { pods } = await pilot.connect(CURRENT, ...nodes);
-      for (const [number, text] of loads.flatMap(({ written }) => [...written]))
-        await eventually(`pod ${number}`, async () => {
-          const { versions } = await pods.read(number);
-          expect(versions.map(({ bytes }) => Buffer.from(bytes).toString())).to.deep.equal([text]);
-        });
+      for (const { written, named } of loads)
+        for (const [number, text] of written)
+          await eventually(`pod ${number}`, async () => {
+            const { versions, mayBeStale } = await pods.read(number);
+            expect(versions.map(({ bytes }) => Buffer.from(bytes).toString())).to.deep.equal([text]);
+            expect(mayBeStale).to.equal(false);
+            if (named.has(number)) expect(versions[0].file?.name).to.equal(`${number}.txt`);
+            const hashes = (await pods.where(number)).map((replica) => replica.hashes);
+            expect(hashes).to.deep.equal(nodes.map(() => hashes[0]));
+          });
+      expect(loads.at(-1)!.named).not.to.have.length(0);
+    });
+
+    it('stores a large pod afterwards, and tells a client of the previous release why it cannot read it', async () => {
+      await writeLarge();
+      const { versions } = await (await pilot.connect(CURRENT, ...nodes)).pods.read(LARGE_POD);
+      expect(versions.map(({ bytes }) => LARGE.equals(bytes))).to.deep.equal([true]);
+      const { pods } = await pilot.connect(previous, ...nodes);
+      for (const call of [() => pods.read(LARGE_POD), () => pods.look(LARGE_POD)])
+        expect((await refusalOf(call())).message).to.match(/5000000 bytes.*too large.*release 0\.3\.0/);
+      const [[number, text]] = loads.at(-1)!.written;
+      expect(Buffer.from((await pods.read(number)).versions[0].bytes).toString()).to.equal(text);
     });
 
     it('opens an account from a voucher afterwards, which a client of the previous release can use', async () => {

@@ -169,6 +169,12 @@ for (const commit of COMMITS)
       await daemons[1].waitFor(READY);
       const atLyon = '--gateway https://127.0.0.1:27442 --ca lyon/users-cert.pem';
       expect((await must(`pod read diary ${atLyon}`)).out).to.equal(DIARY);
+      await eventually('the restored replicas', async () => {
+        const { pods, stop } = JSON.parse((await run('node status lyon --json')).out);
+        expect({ ...pods, ...stop }).to.include({ held: 3, keyless: 0, damageFound: 0, isSafe: true });
+      });
+      const backup = 'node backup lyon new.backup --pod-keys lyon.keys --passphrase-file passphrase.txt';
+      expect(await said(backup)).to.contain('3 of 3 pods can be restored');
     });
   });
 
