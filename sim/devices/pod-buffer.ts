@@ -26,7 +26,7 @@ export function carriesPodData({ kind }: Envelope): boolean {
 }
 
 /** Returns the chunk size to which the budgets are scaled. They shrink only if both the chunks and the window do. */
-export function bufferUnitOf({ pods = [], parameters }: ResolvedScenario): number {
+function bufferUnitOf({ pods = [], parameters }: ResolvedScenario): number {
   return Math.max(Math.min(CHUNK_BYTES, parameters.podWindowBytes / 2), ...pods.map(chunkBytesOf));
 }
 
@@ -34,6 +34,8 @@ export function bufferUnitOf({ pods = [], parameters }: ResolvedScenario): numbe
 export class PodBuffer {
   /** The most bytes of pulled chunks that were in memory when a message was dropped. */
   pulledAtOverflowBytes = 0;
+  /** The size of a chunk in the budgets, or 0 before the first message. */
+  unitBytes = 0;
   private readonly held = new Map<string, Held>();
 
   has(hash: string): boolean {
@@ -44,16 +46,15 @@ export class PodBuffer {
     this.held.clear();
   }
 
-  /** Takes the blobs of an arriving message. Returns false if they do not fit. */
-  admit({ machines, scenario }: World, machine: Machine, { kind, from, body }: Envelope): boolean {
-    const budget = kind === POD_FOUND || from >= machines.length ? 'relayed' : 'stored';
+  /** Blobs that are no longer needed are freed only when space runs short. */
+  admit({ kind, body }: Envelope, budget: Held['budget'], listNeeded: () => Ref[]): boolean {
     const refs = refsIn(kind, body);
     const fits = (): boolean => {
       const added = sumOf(refs.filter(({ hash, sizeBytes }) => sizeBytes > MAX_KEY_BYTES && !this.has(hash)));
       const used = sumOf([...this.held.values()].filter((one) => one.budget === budget));
-      return added === 0 || used + added <= CHUNKS[budget] * bufferUnitOf(scenario);
+      return added === 0 || used + added <= CHUNKS[budget] * this.unitBytes;
     };
-    if (this.held.size >= 2 * CHUNKS.relayed || !fits()) this.collect(machine);
+    if (this.held.size >= 2 * CHUNKS.relayed || !fits()) this.collect(listNeeded());
     if (!fits()) {
       const pulledBytes = sumOf([...this.held.values()].filter(({ isPulled }) => isPulled));
       this.pulledAtOverflowBytes = Math.max(this.pulledAtOverflowBytes, pulledBytes);
@@ -72,25 +73,37 @@ export class PodBuffer {
     for (const { hash } of refsIn(kind, body)) this.held.get(hash)!.unhandled--;
   }
 
-  /** Frees the blobs that no message, open request or unfinished disk write needs. */
-  private collect({ node: { pods, podClient }, platter }: Machine): void {
-    const needed: Ref[] = [];
-    for (const { wanted, writing, storing, staged } of pods?.entries.values() ?? []) {
-      if (storing === 0) continue;
-      const versions = [wanted, writing].flatMap((copy) => copy?.versions ?? []);
-      const uploaded = staged?.uploads.flatMap(({ chunks }) => chunks) ?? [];
-      needed.push(...[...versions.flatMap(chunksOf), ...uploaded].filter(({ hash }) => !platter.holds(hash)));
-      needed.push(...(staged?.arrived ?? []), ...(staged?.flying ?? []));
-    }
-    for (const { key, kind } of podClient?.pending.entries() ?? []) {
-      const found = podClient!.found.byKey.get(key);
-      if (kind === POD_WRITE) needed.push(...refsIn(kind, podClient!.bodies.byKey.get(key)));
-      else if (found !== undefined) needed.push(...refsIn(POD_FOUND, found));
-    }
+  private collect(needed: readonly Ref[]): void {
     const hashes = new Set(needed.map(({ hash }) => hash));
     for (const [hash, { unhandled }] of this.held)
       if (unhandled === 0 && !hashes.has(hash)) this.held.delete(hash);
   }
+}
+
+/** Takes the blobs of an arriving message into the node's buffer. Returns false if they do not fit. */
+export function admitPodData({ machines, scenario }: World, machine: Machine, envelope: Envelope): boolean {
+  const { podBuffer } = machine.platter;
+  podBuffer.unitBytes ||= bufferUnitOf(scenario);
+  const budget = envelope.kind === POD_FOUND || envelope.from >= machines.length ? 'relayed' : 'stored';
+  return podBuffer.admit(envelope, budget, () => findNeeded(machine));
+}
+
+/** Returns the blobs that the node's open requests and unfinished disk writes need. */
+function findNeeded({ node: { pods, podClient }, platter }: Machine): Ref[] {
+  const needed: Ref[] = [];
+  for (const { wanted, writing, storing, staged } of pods?.entries.values() ?? []) {
+    if (storing === 0) continue;
+    const versions = [wanted, writing].flatMap((copy) => copy?.versions ?? []);
+    const uploaded = staged?.uploads.flatMap(({ chunks }) => chunks) ?? [];
+    needed.push(...[...versions.flatMap(chunksOf), ...uploaded].filter(({ hash }) => !platter.holds(hash)));
+    needed.push(...(staged?.arrived ?? []), ...(staged?.flying ?? []));
+  }
+  for (const { key, kind } of podClient?.pending.entries() ?? []) {
+    const found = podClient!.found.byKey.get(key);
+    if (kind === POD_WRITE) needed.push(...refsIn(kind, podClient!.bodies.byKey.get(key)));
+    else if (found !== undefined) needed.push(...refsIn(POD_FOUND, found));
+  }
+  return needed;
 }
 
 function sumOf(blobs: readonly { readonly sizeBytes: number }[]): number {

@@ -2,7 +2,6 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { POD_FOUND, POD_READ } from '../../core/schema/kinds.ts';
 import type { PodRead } from '../../core/schema/pod-records.ts';
 import type { ConsentFlow } from '../people/consent/consent-flow.ts';
-import { isChunkCall } from '../people/pods/pod-calls.ts';
 import type { Fact } from './frame.ts';
 import { nameRequest } from '../base/names.ts';
 import type { World } from '../world/world.ts';
@@ -20,7 +19,7 @@ export class PodAccesses {
 
   onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, origin, originBoot, n } = envelope;
-    if ((kind !== POD_FOUND && kind !== POD_READ) || isChunkCall(world, envelope)) return;
+    if ((kind !== POD_FOUND && kind !== POD_READ) || world.podOwners.isChunkCall(envelope)) return;
     const key = `${origin}/${originBoot}/${n}`;
     if (kind === POD_READ) {
       const signature = (envelope.body as PodRead).permission?.proposal.signature;

@@ -17,7 +17,7 @@ import { BatchedAccelerators } from './batched-accelerators.ts';
 import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower, mountDisk } from '../devices/disk.ts';
 import { completeKeys } from '../devices/keys.ts';
-import { carriesPodData } from '../devices/pod-buffer.ts';
+import { admitPodData, carriesPodData } from '../devices/pod-buffer.ts';
 import { dropIfDamaged } from '../devices/pod-damage.ts';
 import { haveSameVersion } from '../faults/node-faults.ts';
 import { supplyGatewayList } from '../people/economy/gateway-list.ts';
@@ -150,9 +150,7 @@ export class Stepper {
     const isOfNode = from < world.machines.length;
     if (isOfNode && !haveSameVersion(world.machines[from], machine)) return 'other version';
     if (machine.adversary !== null && !machine.adversary.letsIn(envelope)) return 'withheld';
-    return !carriesPodData(envelope) || machine.platter.podBuffer.admit(world, machine, envelope)
-      ? null
-      : 'buffer full';
+    return !carriesPodData(envelope) || admitPodData(world, machine, envelope) ? null : 'buffer full';
   }
 
   /** Handles the next envelope in the inbox, unless this event is stale. */

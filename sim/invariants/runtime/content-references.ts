@@ -1,9 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { NOTED, NOTES } from '../../../core/schema/kinds.ts';
+import { NOTED, NOTES, VERIFIED, VERIFY } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
-import { ref, type Ref, type Shape } from '../../../core/kernel/shape.ts';
-import { chunkHash } from '../../../core/schema/pod-chunks.ts';
-import { chunkNameShape } from '../../../core/schema/pod-version.ts';
+import type { Ref, Shape } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
@@ -53,8 +51,11 @@ export class ContentReferencesCheck extends InternalCheck {
 
   private compare(world: World, shape: Shape, value: unknown, say: (found: string) => void): void {
     // Pod hosts name chunks without sending them.
-    if (shape === chunkNameShape) shape = ref;
-    if (shape === chunkHash) [shape, value] = [ref, { hash: value }];
+    if (shape === CHUNK_NAME || shape === CHUNK_HASH) {
+      const hash = shape === CHUNK_HASH ? (value as string) : (value as Ref).hash;
+      if (!this.isThere(world, hash)) say(`names ${hash}, which does not exist`);
+      return;
+    }
     switch (shape.tag) {
       case 'ref': {
         const { hash } = value as Ref;
@@ -126,6 +127,13 @@ const MAX_CLEAN = 65_536;
 
 /** A prompt's hash ends in `>` and the length of its answer. */
 const BETWEEN_HASHES = /[^\w>-]+/;
+
+function fieldShapeOf(kind: number, name: string): Shape {
+  const { names, shapes } = KINDS[kind]!.body as Extract<Shape, { tag: 'record' }>;
+  return shapes[names.indexOf(name)];
+}
+
+const [CHUNK_NAME, CHUNK_HASH] = [fieldShapeOf(VERIFY, 'chunk'), fieldShapeOf(VERIFIED, 'hash')];
 
 const PERIOD_US = 60_000_000;
 

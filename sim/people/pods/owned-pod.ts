@@ -182,8 +182,3 @@ export function timeoutCodeOf({ act }: PodRequest): ErrorCode {
 export function goalOf({ act, toward }: PodRequest): PodAction {
   return toward > 0 ? 'rule' : act;
 }
-
-/** Returns all chunks of a write, in order. Other requests have none. */
-export function contentsOf({ chunks, content }: PodRequest): Ref[] {
-  return content === null ? [] : [...chunks, content];
-}

@@ -22,7 +22,7 @@ import {
   type Version,
 } from '../../../core/schema/pod-version.ts';
 import type { World } from '../../world/world.ts';
-import { contentsOf, timeoutCodeOf, type PodRequest } from './owned-pod.ts';
+import { timeoutCodeOf, type PodRequest } from './owned-pod.ts';
 import { deadlineOf, POD_TIMEOUT_US, withDecryptConsent } from './pod-actions.ts';
 
 /** The boot number in the ids of chunk calls. Their `n` is the request's `n` times `CALLS`, plus a counter. */
@@ -33,11 +33,6 @@ export const RETRY_US = 3_000_000;
 const GRACE_US = 3_000_000;
 /** An upload fails after this many rewinds and repeated final writes. */
 const MAX_SETBACKS = 3;
-
-/** Returns true for the messages that move one chunk of an upload or download. */
-export function isChunkCall({ podOwners }: World, { origin, originBoot }: Envelope): boolean {
-  return originBoot === CHUNK_BOOT && origin >= podOwners.firstPeer;
-}
 
 /** Sends a request's first call. */
 export function startCalls(world: World, request: PodRequest): void {
@@ -135,7 +130,7 @@ function startTransfer(request: PodRequest, reply: PodFound | null): void {
 function upload(world: World, request: PodRequest, index: number): void {
   const { chunks, n } = request;
   if (index >= chunks.length) return startCall(world, request, null);
-  const chunk = { boot: 0, n, index, totalBytes: totalBytesOf(contentsOf(request)) };
+  const chunk = { boot: 0, n, index, totalBytes: totalBytesOf([...chunks, request.content!]) };
   startCall(world, request, { index, version: null, fields: { content: chunks[index], chunk, file: null } });
 }
 

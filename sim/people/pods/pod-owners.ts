@@ -120,6 +120,11 @@ export class PodOwners implements Population {
     return this.ofPerson[origin - this.firstPeer]?.[number - 1] ?? null;
   }
 
+  /** Returns true for the messages that move one chunk of an upload or download. */
+  isChunkCall({ origin, originBoot }: Envelope): boolean {
+    return originBoot === CHUNK_BOOT && origin >= this.firstPeer;
+  }
+
   writeOf({ writer: origin, writerBoot: originBoot, n }: Version): PodRequest | null {
     return this.requestOf({ origin, originBoot, n });
   }

@@ -13,8 +13,8 @@ import { Guarantee } from '../../support/invariant.ts';
 import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
 import { HOUR_US } from '../../support/constants.ts';
 import type { PodCopy } from '../../../../core/schema/pod-records.ts';
-import { sizeOf } from '../../../../core/schema/pod-version.ts';
 import { copyOn } from '../../pods/support/record-order.ts';
+import { sizeOf } from '../../pods/support/chunks.ts';
 
 /** Time for gateways to receive the pod hosts' end-of-day usage records. */
 const REPLICATION_US = 10_000_000;

@@ -1,13 +1,11 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_FOUND } from '../../../../core/schema/kinds.ts';
-import { OK } from '../../../../core/schema/outcomes.ts';
 import type { PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { PodRequest } from '../../../people/pods/owned-pod.ts';
-import { isChunkCall } from '../../../people/pods/pod-calls.ts';
 import type { World } from '../../../world/world.ts';
 import { hadAdversary } from '../../support/exemptions.ts';
-import { Guarantee, losesSyncedWrites } from '../../support/invariant.ts';
+import { Guarantee, losesSyncedWrites, OK } from '../../support/invariant.ts';
 import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
 import { hadClusterFault, NEWS_US } from '../../support/undisturbed.ts';
 import { versionsIn } from '../support/envelopes.ts';
@@ -29,7 +27,7 @@ export class FreshReadsCheck extends Guarantee {
   override onHandled(world: World, envelope: Envelope): void {
     const read = envelope.to < world.machines.length ? null : world.podOwners.requestOf(envelope);
     const found = envelope.body as PodFound;
-    if (read === null || found.mayBeStale === true || isChunkCall(world, envelope)) return;
+    if (read === null || found.mayBeStale === true || world.podOwners.isChunkCall(envelope)) return;
     // A consent may exclude the latest versions.
     const coveredUs = (read.body as PodRead).permission?.proposal.terms.writtenByWallUs ?? Infinity;
     if (coveredUs < WALL_EPOCH_US + world.nowUs + CLOCKS_APART_US) return;

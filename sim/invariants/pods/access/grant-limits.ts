@@ -3,7 +3,6 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { ConsentFlow, ConsentRound } from '../../../people/consent/consent-flow.ts';
-import { isChunkCall } from '../../../people/pods/pod-calls.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
@@ -66,7 +65,7 @@ export class GrantLimitsCheck extends Guarantee {
     if (usesOf(ground) > 0 || ground.flow.lastsUs < Infinity) this.checked++;
     this.checkEnd(world, host, ground);
     // A download is one use, however many chunks it has. `receipts-true` checks that a read has preceded them.
-    if (usesOf(ground) === 0 || isChunkCall(world, envelope)) return;
+    if (usesOf(ground) === 0 || world.podOwners.isChunkCall(envelope)) return;
     const [use, division] = [
       `${from} ${key}`,
       divisionAt(world, host, (body as PodFound).policy.terms.version),

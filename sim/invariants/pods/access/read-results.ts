@@ -3,7 +3,6 @@ import { POD_CONSENTED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodConsented, PodFound, PodMetadata } from '../../../../core/schema/pod-records.ts';
 import type { Dot, Version } from '../../../../core/schema/pod-version.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
-import { isChunkCall } from '../../../people/pods/pod-calls.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, versionsIn } from '../support/envelopes.ts';
@@ -24,7 +23,7 @@ export class ReadResultsCheck extends InternalCheck {
     const machine = world.machines[from];
     // A gateway relays any host's reply to users, or to models on its own machine.
     // `versions-whole` checks the chunks of a download.
-    if (machine === undefined || isChunkCall(world, envelope)) return;
+    if (machine === undefined || world.podOwners.isChunkCall(envelope)) return;
     if (to >= world.machines.length || isWithinNode(envelope)) {
       if (kind === POD_FOUND) this.checkShown(world, machine, body as PodFound);
       return;

@@ -4,7 +4,6 @@ import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodFound, PodOffer, PodRead, Receipt } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
-import { isChunkCall } from '../../../people/pods/pod-calls.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf, versionsIn } from '../support/envelopes.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
@@ -148,7 +147,7 @@ export class PodReceiptsCheck extends Guarantee {
       one.reader === terms.proposer && one.versions.some((named) => isSameDot(named, versions[0].dot));
     // The receipt of a read also covers the download of its chunks.
     if (
-      isChunkCall(world, envelope) &&
+      world.podOwners.isChunkCall(envelope) &&
       hasIt(host) === undefined &&
       [...receiptsOn(host, pod), ...pod.log].some(coversChunk)
     )

@@ -2,13 +2,14 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_DELETED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodDeleted, PodFound } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
-import { contentsOf, type OwnedPod } from '../../../people/pods/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { findExemptRole } from '../../support/exemptions.ts';
 import { Guarantee, mayRegress } from '../../support/invariant.ts';
 import { hasCopy, hasKey } from '../support/stored-data.ts';
 import { isQualified, mayBeRemoved } from '../support/removed-hosts.ts';
 import { nameOf } from '../support/policies.ts';
+import { chunksOf } from '../support/chunks.ts';
 
 /** Lost writes or a restored backup can bring back erased data. A running host must erase it again within this time. */
 const AGAIN_US = 60_000_000;
@@ -68,7 +69,7 @@ export class DeletionCertificatesCheck extends Guarantee {
     for (const machine of world.machines) {
       if (this.certified.get(pod)!.includes(machine.peer)) continue;
       if (hasKey(machine, pod)) this.see(world, pod, machine, what, 'one of its keys');
-      for (const content of pod.requests.flatMap(contentsOf)) {
+      for (const content of pod.requests.flatMap(chunksOf)) {
         this.checked++;
         if (hasCopy(world, machine, content.hash)) this.see(world, pod, machine, what, content.hash);
       }

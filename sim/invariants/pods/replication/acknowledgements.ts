@@ -14,7 +14,7 @@ import type {
   PodWrite,
   PodWritten,
 } from '../../../../core/schema/pod-records.ts';
-import { chunksOf, type Version } from '../../../../core/schema/pod-version.ts';
+import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
@@ -40,6 +40,7 @@ import { DRIFT_US, KEPT } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
 import { circleOn, isLeaving, knowsGone, viewOf } from '../support/host-views.ts';
 import { PerBoot } from '../../support/per-boot.ts';
+import { chunksOf } from '../support/chunks.ts';
 
 /** Marks a withdrawal of all consents, which is identified by its time. Other withdrawals are identified by their target. */
 const EVERYTHING = 'everything';

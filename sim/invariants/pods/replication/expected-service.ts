@@ -13,7 +13,6 @@ import { copyOn, isSeenBy, policiesOn } from '../support/record-order.ts';
 import { allows, isHold, applicablePolicies } from '../support/policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { isBeyondRepair } from '../support/stored-data.ts';
-import { countChunks } from '../../../base/pod-sizes.ts';
 import type { StableHosts } from './stable-hosts.ts';
 import { COMMUNITY } from '../../support/constants.ts';
 
@@ -121,7 +120,7 @@ function isReadDue(
   if (!allows(policy, gateway.spec.region)) return false;
   if (origin === pod.owner) return true;
   // Models read only versions of one chunk.
-  if (!options && countChunks(world.scenario.pods![pod.group]) > 1) return false;
+  if (!options && pod.requests.some(({ chunks }) => chunks.length > 0)) return false;
   if (permission === null || (isExposed && isSealed(policy)) || !hasRoom(world, pod, up)) return false;
   // The version named in a receipt may be overwritten before the receipt is durable.
   if (isWrittenSince(pod, atUs)) return false;

@@ -1,7 +1,6 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_WRITE, POD_WRITTEN, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
 import type { PodRequest } from '../../../people/pods/owned-pod.ts';
-import { isChunkCall } from '../../../people/pods/pod-calls.ts';
 import type { World } from '../../../world/world.ts';
 import { keyOf } from '../support/envelopes.ts';
 import { Guarantee } from '../../support/invariant.ts';
@@ -34,7 +33,12 @@ export class RejectedWritesCheck extends Guarantee {
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
-    if (machine === undefined || machine.adversary !== null || from === to || isChunkCall(world, envelope))
+    if (
+      machine === undefined ||
+      machine.adversary !== null ||
+      from === to ||
+      world.podOwners.isChunkCall(envelope)
+    )
       return;
     const key = keyAt(world, from, envelope);
     if (kind === POD_WRITE) {

@@ -1,6 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_CHUNK } from '../../../../core/schema/kinds.ts';
-import { bufferUnitOf } from '../../../devices/pod-buffer.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
@@ -18,10 +17,10 @@ export class RepairMemoryCheck extends Guarantee {
   private readonly reported = new Set<Machine>();
 
   override onHandled(world: World, { to }: Envelope): void {
-    const [host, unitBytes] = [world.machines[to], bufferUnitOf(world.scenario)];
+    const host = world.machines[to];
+    const { unitBytes, pulledAtOverflowBytes: bytes } = host.platter.podBuffer;
     if (parameterRangesOf(world)[1].podWindowBytes > 2 * unitBytes || this.reported.has(host)) return;
     this.checked++;
-    const bytes = host.platter.podBuffer.pulledAtOverflowBytes;
     if (bytes <= MOST_CHUNKS * unitBytes) return;
     this.reported.add(host);
     this.violate(

@@ -1,9 +1,9 @@
-import { sizeOf } from '../../../../core/schema/pod-version.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { copyOn, latestOf } from '../support/record-order.ts';
 import { OWNER_SHARE } from '../support/replica-counts.ts';
 import { nameOf } from '../support/policies.ts';
+import { sizeOf } from '../support/chunks.ts';
 
 /** Checks storage limits. Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
 export class StorageQuotaCheck extends Guarantee {

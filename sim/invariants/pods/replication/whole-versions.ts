@@ -2,14 +2,13 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Ref } from '../../../../core/kernel/shape.ts';
 import { POD_FOUND, STORE, type Store } from '../../../../core/schema/kinds.ts';
 import type { PodFound } from '../../../../core/schema/pod-records.ts';
-import { chunksOf, type Version } from '../../../../core/schema/pod-version.ts';
-import { contentsOf } from '../../../people/pods/owned-pod.ts';
-import { CHUNK_BOOT } from '../../../people/pods/pod-calls.ts';
+import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { versionsIn } from '../support/envelopes.ts';
+import { chunksOf } from '../support/chunks.ts';
 
 /** Compares the versions that hosts store and readers get with the chunks that their owners sent (R6.1-6). */
 export class WholeVersionsCheck extends Guarantee {
@@ -37,17 +36,17 @@ export class WholeVersionsCheck extends Guarantee {
   }
 
   override onHandled(world: World, envelope: Envelope): void {
-    const { from, to, originBoot, n, body } = envelope;
+    const { from, to, n, body } = envelope;
     const read = to < world.machines.length ? null : world.podOwners.requestOf(envelope);
     const gateway = world.machines[from];
     if (read === null || gateway.adversary !== null) return;
     const versions = versionsIn(body as PodFound);
     const call = read.transfer?.call;
-    if (originBoot !== CHUNK_BOOT)
+    if (!world.podOwners.isChunkCall(envelope))
       for (const one of versions) this.checkVersion(world, gateway, 'returns', one);
     else if (call?.n === n) {
       const write = world.podOwners.writeOf(call.version!);
-      if (write !== null && versions.at(0)?.content.hash !== contentsOf(write)[call.index]?.hash)
+      if (write !== null && versions.at(0)?.content.hash !== chunksOf(write)[call.index]?.hash)
         this.violate(
           world,
           `${gateway.spec.name} returns a wrong chunk ${call.index} of ${write.content!.hash}`,
@@ -60,10 +59,7 @@ export class WholeVersionsCheck extends Guarantee {
     if (write === null) return;
     this.checked++;
     const plainOf = ({ hash }: Ref): string => world.sealedContents.sealed.get(hash)?.plain.hash ?? hash;
-    if (
-      write.attempt === 0 ||
-      chunksOf(version).map(plainOf).join() !== contentsOf(write).map(plainOf).join()
-    )
+    if (write.attempt === 0 || chunksOf(version).map(plainOf).join() !== chunksOf(write).map(plainOf).join())
       this.violate(
         world,
         `${spec.name} ${does} a version that is not a finished upload of ${write.content?.hash}`,

@@ -11,9 +11,10 @@ import { isCovered, OK } from '../../support/invariant.ts';
 import { copyOn, isSameDot } from './record-order.ts';
 import { canRead, isBeyondRepair, stores } from './stored-data.ts';
 import { allows, applicablePolicies, isHold } from './policies.ts';
-import { sizeOf, type Version } from '../../../../core/schema/pod-version.ts';
+import type { Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
 import { knowsAlive, viewOf } from './host-views.ts';
+import { sizeOf } from './chunks.ts';
 
 const FEW_VERSIONS = 4;
 /** The largest share of a host's space that one owner can use. */

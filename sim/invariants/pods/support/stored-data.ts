@@ -1,9 +1,10 @@
 /** Finds a pod's data on disks, using the simulator's own record of which key encrypts which blob. */
-import { chunksOf, type Version } from '../../../../core/schema/pod-version.ts';
+import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
-import { contentsOf, type OwnedPod, type PodRequest } from '../../../people/pods/owned-pod.ts';
+import type { OwnedPod, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { copyOn } from './record-order.ts';
+import { chunksOf } from './chunks.ts';
 
 /** Returns true if the disk has the blob, in plaintext or encrypted, even if it is damaged. */
 export function hasCopy(
@@ -38,7 +39,7 @@ export function canRead(
   const isStored = (name: string | number): boolean => machines.some((machine) => has(machine, name));
   const isOpen = (sealed: string): boolean =>
     isStored(sealed) && isStored(sealedContents.sealed.get(sealed)!.keyId);
-  return contentsOf(write).every(({ hash }) => isStored(hash) || sealedContents.sealsOf(hash).some(isOpen));
+  return chunksOf(write).every(({ hash }) => isStored(hash) || sealedContents.sealsOf(hash).some(isOpen));
 }
 
 /** Returns when a fault last damaged the pod on this disk, or −1. */

@@ -4,6 +4,7 @@ import { SECOND_US } from '../../../../core/kernel/time.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
 import { POD_CHUNK, POD_FOUND, STORE, VERIFY } from '../../../../core/schema/kinds.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
+import { admitPodData } from '../../../../sim/devices/pod-buffer.ts';
 import { FreshReadsCheck } from '../../../../sim/invariants/pods/access/fresh-reads.ts';
 import { DataResidencyCheck } from '../../../../sim/invariants/pods/policy/data-residency.ts';
 import { RepairMemoryCheck } from '../../../../sim/invariants/pods/replication/repair-memory.ts';
@@ -105,7 +106,7 @@ describe('invariants of chunked pods', () => {
         hash,
         chunk: { hash, sizeBytes: 4 * 2 ** 20, keyId: 0 },
       });
-      const isAdmitted = host.platter.podBuffer.admit(world, host, envelope);
+      const isAdmitted = admitPodData(world, host, envelope);
       invariant.onHandled(world, envelope);
       return isAdmitted;
     };
