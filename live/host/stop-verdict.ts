@@ -1,7 +1,7 @@
 /** Decides whether a node can be stopped without making data unavailable. It performs no I/O. */
 import type { NodeReport } from './node-report.ts';
 
-export interface StopReason {
+interface StopReason {
   readonly message: string;
   /** Null if the reason needs no warning: waiting does not help, as on a sole host, or another warning covers it. */
   readonly remedy: string | null;

@@ -3,7 +3,7 @@ import type { ResolvedUse } from '../extensions/definition.ts';
 import { guard, type ResultCheck } from '../extensions/guard.ts';
 import type { InvariantContext, InvariantResult } from '../extensions/invariant.ts';
 import { KeyedRandom, randomRoot } from '../extensions/random.ts';
-import { findDefinition, type Found } from '../extensions/registry.ts';
+import { findInvariant, type Found } from '../extensions/registry.ts';
 import { RunViews } from '../extensions/run-view.ts';
 import { Guarantee, type Invariant } from '../invariants/support/invariant.ts';
 import type { UserRequest } from '../people/users/users.ts';
@@ -38,14 +38,14 @@ class ExtensionInvariant extends Guarantee {
   ) {
     super(lineage);
     this.name = name;
-    this.promise = findDefinition(scenario, 'invariants', name).definition.statement ?? '';
+    this.promise = findInvariant(scenario, name).definition.statement ?? '';
     this.views = views;
     const random = new KeyedRandom(randomRoot(scenario.seed, 'invariants'), keyOfName(name));
     this.context = { parameters: { ...parameters }, random, state: {} };
   }
 
   override onTick(world: World): void {
-    this.found ??= findDefinition(world.scenario, 'invariants', this.name);
+    this.found ??= findInvariant(world.scenario, this.name);
     const { definition } = this.found;
     for (const request of definition.onRequest === undefined ? [] : this.takeEnded(world)) {
       const view = this.views.request(world, request);

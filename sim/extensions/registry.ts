@@ -84,18 +84,32 @@ export function describeExtension(id: ExtensionId): string {
 
 /** Lists the definitions of one kind that a scenario can use: the built-in ones, then those of its extensions. */
 export function listDefinitions<K extends Kind>(scenario: UsesExtensions, kind: K): Found<K>[] {
-  const all = [null, ...extensionsOf(scenario)].flatMap((extension) => {
-    const named = extension === null ? BUILT_INS[kind] : (extension.definitions[kind] ?? {});
-    return Object.entries(named as Record<string, Definitions[K]>).map(([name, definition]) =>
-      Object.freeze({ kind, name, extension, definition }),
-    );
-  });
-  return all.filter((one) => one.extension !== null || all.findLast(({ name }) => name === one.name) === one);
+  const added = listAdded(scenario, kind);
+  const builtIn = describeAll(kind, null, BUILT_INS[kind]);
+  return [...builtIn.filter((one) => added.every(({ name }) => name !== one.name)), ...added];
+}
+
+function listAdded<K extends Kind>(scenario: UsesExtensions, kind: K): Found<K>[] {
+  return extensionsOf(scenario).flatMap((one) => describeAll(kind, one, one.definitions[kind] ?? {}));
+}
+
+function describeAll<K extends Kind>(kind: K, extension: Found<K>['extension'], named: object): Found<K>[] {
+  return Object.entries(named as Record<string, Definitions[K]>).map(([name, definition]) =>
+    Object.freeze({ kind, name, extension, definition }),
+  );
 }
 
 /** Looks up a definition. Call it once per run. Throws ExtensionError if there is none with this name. */
 export function findDefinition<K extends Kind>(scenario: UsesExtensions, kind: K, name: string): Found<K> {
-  const all = listDefinitions(scenario, kind);
+  return findAmong(listDefinitions(scenario, kind), kind, name);
+}
+
+/** Like `findDefinition`, for invariants, which only extensions define. */
+export function findInvariant(scenario: UsesExtensions, name: string): Found<'invariants'> {
+  return findAmong(listAdded(scenario, 'invariants'), 'invariants', name);
+}
+
+function findAmong<K extends Kind>(all: readonly Found<K>[], kind: K, name: string): Found<K> {
   const found = all.find((one) => one.name === name);
   if (found !== undefined) return found;
   const names = all.map((one) => one.name);

@@ -58,7 +58,7 @@ export interface PodRequest {
 }
 
 /** A call that moves one chunk. It has its own request id. */
-export interface ChunkCall {
+interface ChunkCall {
   readonly n: number;
   readonly index: number;
   /** The version that a download takes the chunk from. */
@@ -68,7 +68,7 @@ export interface ChunkCall {
   attempt: number;
 }
 
-export interface Transfer {
+interface Transfer {
   /** Null during the final write. */
   call: ChunkCall | null;
   calls: number;
