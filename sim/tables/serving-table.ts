@@ -49,7 +49,11 @@ export const SERVING: Table<Interval> = {
     count('busy_slot_ms', 'The part of slot_ms in use', ({ busySlotMs }) => busySlotMs),
     count('context_tokens', 'Prompt tokens of the jobs that ended', ({ promptTokens }) => promptTokens),
     optional('cached_tokens', 'Prompt tokens from a prefix cache', 'cachedTokens', 'prefixCache'),
-    count('generated_tokens', 'Output tokens of the jobs that ended', ({ outputTokens }) => outputTokens),
+    count(
+      'generated_tokens',
+      'Output tokens, including those of unfinished jobs',
+      ({ outputTokens }) => outputTokens,
+    ),
     optional('judged', "Its users' requests that ended without being cancelled", 'judged', 'objective'),
     optional('within_objective', 'Requests answered within the objective', 'good', 'objective'),
     optional('energy_joules', 'Energy of the compute nodes', 'joules', 'power'),

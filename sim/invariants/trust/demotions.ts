@@ -14,7 +14,7 @@ import {
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { isEmptyChunk, trustToHold } from '../pods/support/envelopes.ts';
+import { isEmptyChunk, trustToHold } from '../support/pod-transfers.ts';
 import { COMMUNITY, PEER, VERIFIED, SKEW_US } from '../support/constants.ts';
 import { Guarantee, trustFor } from '../support/invariant.ts';
 import { isHonest, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { PodWritten } from '../../../core/schema/pod-records.ts';
 import type { World } from '../../world/world.ts';
-import { isEmptyChunk, trustToHold } from '../pods/support/envelopes.ts';
+import { isEmptyChunk, trustToHold } from '../support/pod-transfers.ts';
 import { Guarantee, labelOf } from '../support/invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
 import { highestCeiling } from './written-rulings.ts';

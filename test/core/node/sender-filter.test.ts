@@ -62,6 +62,12 @@ const MEMBERS_ONLY = [
   'REPLICATE/pod-law',
   'REPLICATE/pod-law-kept',
   'REPLICATE/pod-key',
+  'REPLICATE/pod-chunk-wanted',
+  'REPLICATE/pod-chunk',
+  'DISCOVER/pod-inventory',
+  'ANNOUNCE/pod-inventory',
+  'DISCOVER/pod-versions',
+  'ANNOUNCE/pod-versions',
   'HEARTBEAT/beat',
 ];
 /** Kinds that non-members may send, each with the check that protects it. */
@@ -91,6 +97,7 @@ const OPEN: Readonly<Record<string, string>> = {
   'RESPONSE/joined': 'it must match a pending request and carry a certificate',
   'RESPONSE/pending': 'it must match a pending request',
   'RESPONSE/pod-written': 'it must match a pending pod request',
+  'RESPONSE/pod-uploaded': 'it must match a pending pod request',
   'RESPONSE/pod': 'it must match a pending pod request',
   'RESPONSE/pod-deleted': 'it must match a pending pod request',
   'RESPONSE/pod-policy': 'it must match a pending pod request',

@@ -70,7 +70,11 @@ describe('the tables of a run', () => {
     expect(served.of('serving')).to.have.length(20);
     expect(sumOf('serving', 'gpu_ms')).to.equal(16 * 95_000);
     expect(sumOf('serving', 'carbon_ug')).to.be.closeTo(carbonKg! * 1e9, 2);
-    expect(sumOf('serving', 'generated_tokens')).to.equal(sumOf('requests', 'generated_tokens'));
+    // The jobs that are still running at the end have generated a part of their answers.
+    const unfinished = served.of('requests').filter((row) => row.generated_tokens === '');
+    const longest = Math.max(...served.of('requests').map((row) => Number(row.generated_tokens)));
+    const early = sumOf('serving', 'generated_tokens') - sumOf('requests', 'generated_tokens');
+    expect(early).to.be.within(1, unfinished.length * longest);
     expect(sumOf('serving', 'within_objective')).to.equal(withinObjective).and.be.above(0);
     expect(served.of('requests').filter((row) => /true/i.test(row.within_objective))).to.have.length(
       withinObjective,

@@ -6,7 +6,7 @@ import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
 import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
 import { podHostsOf } from '../support/record-order.ts';
-import { isEmptyChunk } from '../support/envelopes.ts';
+import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { nameOf } from '../support/policies.ts';
 
 /** The disk key of a node's list of known pod hosts. */

@@ -8,7 +8,8 @@ import { trustOf } from '../../trust/attested-trust.ts';
 import { InternalCheck } from '../../support/invariant.ts';
 import { isKnown } from '../support/replica-counts.ts';
 import { nameOf } from '../support/policies.ts';
-import { isEmptyChunk, trustToHold, versionsIn } from '../support/envelopes.ts';
+import { versionsIn } from '../support/envelopes.ts';
+import { isEmptyChunk, trustToHold } from '../../support/pod-transfers.ts';
 import { VERIFIED } from '../../support/constants.ts';
 
 /** Checks where pod data goes against the hosts' true trust levels, and stored documents against their owners' (R8.1-2). */

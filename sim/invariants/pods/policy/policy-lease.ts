@@ -27,7 +27,8 @@ import type {
 } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { isEmptyChunk, isWithinNode } from '../support/envelopes.ts';
+import { isWithinNode } from '../support/envelopes.ts';
+import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { InternalCheck, mayRegress, OK } from '../../support/invariant.ts';
 import { hadRecentDiskFault, OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';

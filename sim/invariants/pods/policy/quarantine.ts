@@ -24,7 +24,7 @@ import {
   SECOND_US,
 } from '../../support/node-conditions.ts';
 import { InternalCheck, mayLoseData, mayRegress } from '../../support/invariant.ts';
-import { isEmptyChunk } from '../support/envelopes.ts';
+import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { copyOn, podHostsOf, policiesOn } from '../support/record-order.ts';
 import { mayBeRemoved } from '../support/removed-hosts.ts';
 import { endOf } from '../support/retention-period.ts';

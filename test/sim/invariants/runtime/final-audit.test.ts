@@ -76,7 +76,7 @@ describe('final-audit', () => {
     };
     expect(audit(scenario, wipe).faults).to.deep.equal([]);
     expect(audit(scenario, wipe, lose(['REPLICATE/uses'], 25)).faults.join()).to.match(
-      /node-1 keeps the account of user .* but its bill lacks \d+ receipts/,
+      /node-1 still marks the bill of user .* as possibly incomplete/,
     );
   });
 });
