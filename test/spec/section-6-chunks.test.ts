@@ -202,6 +202,19 @@ describe('§6.1 Transfers between pod hosts', () => {
     expect(chunksOn(rig, 'host-2')).to.have.members(arrived);
   });
 
+  it('offers a slow host only about as many pods as it pulls', () => {
+    const { rig, ann } = startHosts(['eu/fr', 'eu/fr'], {}, { podScrubBytes: 0 });
+    for (let n = 1; n <= 600; n++) ann.write(signPolicy(rig.cast, ann.peer, n, 1), `pod-${n}`, [], 0);
+    restart(rig, 'host-2', { isWiped: true });
+    const from = rig.sent.length;
+    rig.drops = ({ kind }) => kind === kinds.POD_CHUNK;
+    rig.advance(6 * SECOND_US);
+    expect(rig.sent.slice(from).filter(({ kind }) => kind === kinds.POD_COPY).length).to.be.within(100, 300);
+    rig.drops = () => false;
+    rig.advance(MINUTE_US);
+    expect(chunksOn(rig, 'host-2')).to.have.length(600);
+  });
+
   it('does not use one pod’s chunks for another', () => {
     const { rig, ann, home } = startHosts(['eu/fr', 'eu/fr']);
     new Upload(ann, home, fileOf('film', 2)).run();

@@ -30,6 +30,7 @@ import {
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { mayExport } from './exports.ts';
 import { diskFault, fault, GONE, refuse, type Fault } from '../base/errors.ts';
+import { countOffers } from '../base/pacing.ts';
 import { mayAcceptReplica } from '../metadata/lease.ts';
 import { packReply } from './contents.ts';
 import { findUseFault, omitsVersion, readReplyFor, versionsForOwner } from './reads.ts';
@@ -283,6 +284,7 @@ export function pushKeys(
     if (!mayHaveKey(place) || lacking.length === 0 || wasSentRecently) continue;
     if (!mayExport(node, pods, entry, now, place, byWallUs)) continue;
     entry.others.set(peer, { ...(other ?? createReplicaPeer()), keyToldUs: now.monoUs });
+    countOffers(pods, peer, 1);
     for (const keyId of lacking) {
       if (pods.keyAsks.size >= node.config.parameters.maxPodRequests) return;
       const id = { to: peer, origin: node.self, originBoot: node.bootCount, n: node.nextN++, attempt: 0 };

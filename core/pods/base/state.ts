@@ -172,6 +172,8 @@ const peerHostShape = record({
   inventorySeen: integer,
   /** Replies to requests before this sequence number may come from the host's previous boot. */
   sinceN: integer,
+  /** The offers and keys that the host has not finished with; see pacing.ts. */
+  openOffers: integer,
 });
 export type PeerHost = Of<typeof peerHostShape>;
 

@@ -11,6 +11,7 @@ import { reply, send } from '../../base/send.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { EXPERIMENTAL, keepSigned, ownTrust } from '../../trust/attestation.ts';
 import { isEmptyLog } from '../../consent/consent-log.ts';
+import { countOffers, OFFERS_PER_LEASE } from '../base/pacing.ts';
 import { hasUnconfirmedClock, onPeerClock } from './absence.ts';
 import { learnMetadata } from './metadata.ts';
 import { countedHosts, isRemovedHost, noteAgreement, retireHosts } from './removals.ts';
@@ -173,6 +174,7 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
       inventorySeq: null,
       inventorySeen: 0,
       sinceN: 0,
+      openOffers: 0,
     };
     peerHosts.set(peer, peerHost);
   }
@@ -289,6 +291,7 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope): void {
     dropConfirmations(pods, envelope.from);
     Object.assign(peerHost, { inventorySeen: 0, sinceN: node.nextN });
   }
+  countOffers(pods, envelope.from, -OFFERS_PER_LEASE);
   let isAllTaken = true;
   for (const law of laws) if (learnMetadata(step, pods, law) === null) isAllTaken = false;
   // Invalid metadata, or metadata that does not fit, means that this reply grants no lease.

@@ -26,6 +26,7 @@ import {
 import type { PodChunk, PodChunkWanted } from '../../schema/pod-chunks.ts';
 import {
   KEPT,
+  NOT_KEPT,
   PULLING,
   RECORDS_WANTED,
   VERIFYING,
@@ -34,6 +35,7 @@ import {
   type PodKept,
   type PodOffer,
 } from '../../schema/pod-records.ts';
+import { countOffers, isBusy } from '../base/pacing.ts';
 import { READING } from '../base/request-state.ts';
 import { isDamaged } from '../base/staging.ts';
 import {
@@ -78,8 +80,9 @@ export function pushEntry(step: Step, pods: PodHost, entry: PodEntry): void {
   // Retry rarely to a host that is not accepting the pod, unless a write is waiting or no other host can take a
   // receipt.
   const isUrgent = byWallUs > 0 || (isUsed && !targets.some(isTrusted));
-  if (entry.copy !== null) pushReplica(step, pods, entry, targets, byWallUs, isUrgent);
-  pushKeys(step, pods, entry, targets, byWallUs);
+  const ready = byWallUs > 0 || isUsed ? targets : targets.filter(({ peer }) => !isBusy(pods, peer));
+  if (entry.copy !== null) pushReplica(step, pods, entry, ready, byWallUs, isUrgent);
+  pushKeys(step, pods, entry, ready, byWallUs);
 }
 
 function pushReplica(
@@ -127,6 +130,7 @@ export function sendOffer(step: Step, pods: PodHost, entry: PodEntry, peer: Peer
     wantsVerified: wantsVerified(step, pods, entry, peer),
   };
   send(step, POD_OFFER, peer, body);
+  countOffers(pods, peer, 1);
 }
 
 /**
@@ -189,6 +193,7 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope): PodEnt
     countRefusal(node, REFUSAL_LATE);
     return null;
   }
+  if (keeping === KEPT || keeping === NOT_KEPT) countOffers(pods, from, -1);
   if (law !== null && law.pod === pod) learnMetadata(step, pods, law);
   const other = entry.others.get(from);
   if (other === undefined || n < Math.max(other.sinceN, pods.peerHosts.get(from)?.sinceN ?? 0)) return null;

@@ -8,6 +8,7 @@ import { mayOffer } from '../access/exports.ts';
 import { keysOf } from '../access/keys.ts';
 import { holdersFor, isAlive, mayHaveKey, mayHold, ownPlace, type PlacementHost } from '../base/placement.ts';
 import { bytesOf, knowsChunks, replicaRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
+import { isBusy } from '../base/pacing.ts';
 import { hasLease } from '../metadata/lease.ts';
 import { dropReplica, save } from '../metadata/metadata.ts';
 import type { Node, Step } from '../node.ts';
@@ -34,6 +35,7 @@ export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void
     for (const other of entry.others.values()) other.verified = 0;
   }
   for (const place of holdersFor(node, pods, entry, now)) {
+    if (isBusy(pods, place.peer)) continue;
     const { revision, verified } = entry.others.get(place.peer) ?? {};
     if (revision === entry.revision && verified !== revision && mayOffer(node, pods, entry, now, place, 0))
       sendOffer(step, pods, entry, place.peer);

@@ -210,6 +210,7 @@ describe('properties of pods', () => {
         inventorySeq: 0,
         inventorySeen: 0,
         sinceN: 0,
+        openOffers: 0,
       };
       const peerHosts: PeerHosts = new Map();
       for (const [i, region] of places.entries()) {
