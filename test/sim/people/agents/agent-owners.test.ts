@@ -95,7 +95,7 @@ describe('simulated agents', () => {
     // The outcome is unknown if a node crashed while handling the start request.
     const { 'done after 3': done, UNKNOWN_OUTCOME: unknown = 0, ...others } = ends;
     expect(others).to.deep.equal({});
-    expect(done).to.be.greaterThan(3 * unknown);
+    expect(done).to.be.at.least(3 * Math.max(1, unknown));
     const { checked, violated } = checker.counts()['agent-steps-once'];
     expect([checked > 20, violated]).to.deep.equal([true, 0]);
   });
