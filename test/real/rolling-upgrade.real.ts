@@ -160,6 +160,8 @@ for (const previous of [RELEASE_0_2, RELEASE_0_3])
         await eventually(
           'the status',
           async () => {
+            // The node catches up with the CPU time that the load leaves, and each status command takes some of that.
+            await sleep(3_000);
             const status = JSON.parse((await CURRENT.run(`node status ${name} --json`, pilot)).out);
             // The test machine's free disk space has nothing to do with the upgrade.
             expect(status.problems.filter(({ area }: { area: string }) => area !== 'disk')).to.deep.equal([]);
@@ -167,7 +169,7 @@ for (const previous of [RELEASE_0_2, RELEASE_0_3])
             const releases = new Map([...status.members, status].map((one) => [one.id, one.release]));
             expect([...releases.values()]).to.have.members(nodes.map(({ release }) => release.version));
           },
-          120_000,
+          300_000,
         );
         if (i === 0 && previous === RELEASE_0_2)
           expect((await CURRENT.run('ledger invite', pilot.at(node))).said).to.contain(

@@ -146,7 +146,7 @@ const later = ({ items }: { items: { incarnation: number }[] }) => ({
   items: items.map((one) => ({ ...one, incarnation: one.incarnation + 1 })),
 });
 const refusing = (one: Envelope): Envelope =>
-  one.kind === kinds.WORKING ? { ...one, kind: kinds.REFUSED, body: { code: 2 } } : one;
+  one.kind === kinds.WORKING ? { ...one, kind: kinds.REFUSED, body: { code: 2, struck: [] } } : one;
 
 /** Hides all but the first `most` goodbye messages of the newcomer. */
 function goodbyes(most: number): Lie {
