@@ -18,7 +18,7 @@ import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower, mountDisk } from '../devices/disk.ts';
 import { completeKeys } from '../devices/keys.ts';
 import { admitPodData, carriesPodData } from '../devices/pod-buffer.ts';
-import { dropIfDamaged } from '../devices/pod-damage.ts';
+import { dropIfDamaged } from '../devices/damaged-sends.ts';
 import { haveSameVersion } from '../faults/node-faults.ts';
 import { supplyGatewayList } from '../people/economy/gateway-list.ts';
 import type { Machine } from './machine.ts';

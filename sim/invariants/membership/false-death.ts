@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { NOTE_DEAD, type Noted, JOIN, LEAVE } from '../../../core/schema/kinds.ts';
+import { NOTE_DEAD, type Noted, JOINED, LEAVE } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
@@ -14,15 +14,20 @@ const AFTERMATH_US = 300_000_000;
 export class FalseDeathCheck extends Guarantee {
   readonly name = 'no-false-death';
   readonly promise = 'a member that never stopped, froze or was partitioned is never declared dead';
-  readonly watches = { handled: [LEAVE, JOIN], notes: [NOTE_DEAD], ticks: true } as const;
+  readonly watches = { handled: [LEAVE], sent: [JOINED], notes: [NOTE_DEAD], ticks: true } as const;
 
   private readonly dismissed = new Set<number>();
   private readonly faulty = new Set<number>();
   /** The last fault on the links within each cluster. */
   private readonly linkFaultUs = new Map<string, number>();
 
-  override onHandled({ operators }: World, { kind, from, to }: Envelope): void {
-    if (operators.holds(from)) this.dismissed[kind === LEAVE ? 'add' : 'delete'](to);
+  override onHandled({ operators }: World, { from, to }: Envelope): void {
+    if (operators.holds(from)) this.dismissed.add(to);
+  }
+
+  /** A node is a member again once it tells its operator that it has joined, which may be long after the command. */
+  override onSent({ operators }: World, { from, to }: Envelope): void {
+    if (operators.holds(to)) this.dismissed.delete(from);
   }
 
   override onTick(world: World): void {

@@ -124,7 +124,7 @@ describe('status of pods, models and trust in the dashboard @browser', function 
   });
 
   it('models are counted by cluster and version', async () => {
-    const tried = finalStateOf(await fetchView(models, 40 * SECOND_US));
+    const tried = finalStateOf(await fetchView(models, 38 * SECOND_US));
     expect(tried.models).to.deep.equal({ 'lifeos/memory-retriever-v1': { france: { 1: 5, 2: 1 } } });
     const back = finalStateOf(await fetchView(models, 80 * SECOND_US));
     expect(back.models).to.deep.equal({ 'lifeos/memory-retriever-v1': { france: { 1: 6 } } });
@@ -186,7 +186,7 @@ describe('status of pods, models and trust in the dashboard @browser', function 
   });
 
   it('dashboard lists models by cluster and version, and nodes by trust level', async () => {
-    const page = await openPage(models, 40);
+    const page = await openPage(models, 38);
     await page.click('[data-test="tab-models"]');
     await page.waitForSelector('[data-test="entry-model"]');
     const rows = await page.locator('[data-test="entry-model"]').allTextContents();
