@@ -6,6 +6,7 @@ import { ANSWER, REFUSED, WORKING, type Answer, type Inferred } from '../schema/
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { optional, integer, list, record, type Of } from '../kernel/shape.ts';
+import { KeepAlives } from '../base/keep-alives.ts';
 import { reply } from '../base/send.ts';
 import { countJob, findVersion } from '../models/model-host.ts';
 import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
@@ -290,7 +291,7 @@ function reasonOfFailure({ failure, error }: Inferred): JobFault {
 }
 
 export function onComputeAlarm(step: Step, compute: Compute): void {
-  const { node, now, out } = step;
+  const { node, now } = step;
   onConsentAlarm(step);
   // Recheck the queue, because a model may have finished loading or a deadline may have passed.
   if (node.models !== null || now.monoUs >= compute.nextWorkingUs) fillSlots(step, compute);
@@ -300,11 +301,11 @@ export function onComputeAlarm(step: Step, compute: Compute): void {
     return;
   }
   compute.nextWorkingUs = now.monoUs + node.config.parameters.workingUs;
-  compute.jobs.forEach((job, ahead) => {
-    if (job.stop === STOP_AND_DISCARD) return;
-    const body = { by: node.self, ahead };
-    out.send(WORKING, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, body);
+  const keepAlives = new KeepAlives(step);
+  compute.jobs.forEach(({ stop, asker, origin, originBoot, n, attempt }, ahead) => {
+    if (stop !== STOP_AND_DISCARD) keepAlives.add(asker, { origin, originBoot, n, attempt, ahead });
   });
+  keepAlives.flush();
 }
 
 /** Starts queued jobs, and then a trial job if a slot is left. */

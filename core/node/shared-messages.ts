@@ -1,6 +1,7 @@
 /** The messages that several roles share: jobs, their replies, and calls to the disk, the keys and the observer. */
 import { isStepWanted, onStepAnswered, termsOfStep } from '../agents/agent-host.ts';
 import { relayToOwner } from '../agents/agent-relay.ts';
+import { splitKeepAlive } from '../base/keep-alives.ts';
 import { atRole, CHECK_US, type Message } from '../base/message.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { onPodReadResult, onRun } from '../inference/compute.ts';
@@ -48,7 +49,9 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
   {
     ...{ kind: kinds.WORKING, operation: 'working', direction: 'compute → caller, and back along the path' },
     ...{ section: 'R5.3-1', body: workingBody, class: REQUESTS, costUs: CHECK_US + 10, saidBy: 'anybody' },
-    on: onReply,
+    on(step, _, envelope) {
+      for (const one of splitKeepAlive(envelope)) onReply(step, one.body, one);
+    },
   },
   {
     ...{ kind: kinds.ANSWER, operation: 'answer', direction: 'compute → caller, and back along the path' },

@@ -43,7 +43,8 @@ import {
   type CachedOutcome,
 } from '../base/duplicate-cache.ts';
 import { errorOfRejections } from './decide.ts';
-import { closeSearch, isOfOneCluster, onSearchDue, onSearcherAlarm, openSearch } from './search.ts';
+import { closeSearch, isOfOneCluster, onSearchDue, openSearch } from './search.ts';
+import { onSearcherAlarm } from './keep-alives.ts';
 import {
   createSearcher,
   SCOPE_INWARD,

@@ -20,7 +20,8 @@ import {
   UNKNOWN_MODEL,
 } from '../schema/outcomes.ts';
 import { refusal, replyOutcome, type Outcome } from '../base/request-outcome.ts';
-import { closeSearch, onSearchDue, onSearcherAlarm, openSearch } from './search.ts';
+import { closeSearch, onSearchDue, openSearch } from './search.ts';
+import { onSearcherAlarm } from './keep-alives.ts';
 import { cancelled, cancelSearch, findSearchOfSender } from './cancellation.ts';
 import {
   createSearcher,

@@ -5,17 +5,10 @@ import * as kinds from '../schema/kinds.ts';
 import { endCrossing } from './bridge.ts';
 import { abandonSender } from './cancellation.ts';
 import { endSearch } from './gateway.ts';
+import { onWorking } from './keep-alives.ts';
 import type { Step } from './node.ts';
 import type { Search, Searcher } from './search-state.ts';
-import {
-  findWaitingSearch,
-  onAgentStarted,
-  onAnswer,
-  onFound,
-  onPiece,
-  onRefused,
-  onWorking,
-} from './search.ts';
+import { findWaitingSearch, onAgentStarted, onAnswer, onFound, onPiece, onRefused } from './search.ts';
 
 export function receivePiece(step: Step, envelope: Envelope): void {
   if (receiveForSearch(step, envelope)) return;

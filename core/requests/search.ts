@@ -7,7 +7,7 @@ import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED } from '../base/refusals.ts';
 import { note, noteRequest, reply } from '../base/send.ts';
 import type { AgentState, Plan } from '../schema/agent-plan.ts';
-import { noteFailure, noteJob, noteRoundTrip, noteSuccess } from './breaker.ts';
+import { noteFailure, noteJob, noteSuccess } from './breaker.ts';
 import {
   ANY_CLUSTER,
   recordLength,
@@ -43,7 +43,6 @@ import {
 } from '../schema/outcomes.ts';
 import {
   hasStreamed,
-  prolongWait,
   releasePeer,
   SCOPE_ALL,
   SCOPE_OUTWARD,
@@ -56,7 +55,8 @@ import { cacheLookup, recordIndexTimeout } from './index-cache.ts';
 import { advance, isPastDeadline, estimateRetryUs } from './stages.ts';
 import { slotsFor, type Priority } from '../schema/priority.ts';
 import { STREAM_STALL_US, type RequestSpec } from '../schema/request-spec.ts';
-import { abandonAttempt, cancelled, repeatCancel } from './cancellation.ts';
+import { abandonAttempt, cancelled } from './cancellation.ts';
+import { onWorking } from './keep-alives.ts';
 import { MODEL_RESTARTED, brokenStream, expiredStream, takePiece } from './streams.ts';
 import { boundGeneratedTokens, boundPromptTokens } from './token-bounds.ts';
 import { because, codeOf, type Reason } from '../wording/reason.ts';
@@ -156,14 +156,6 @@ export function onFound(step: Step, searcher: Searcher, search: Search, envelope
   search.foundUs = step.now.monoUs;
   search.bridges = found.bridges;
   return advance(step, searcher, search);
-}
-
-export function onWorking(step: Step, searcher: Searcher, search: Search): void {
-  if (search.isFinding) return;
-  repeatCancel(step, search);
-  if (search.askedUs > 0) noteRoundTrip(searcher.targets, search.asked, step.now.monoUs - search.askedUs);
-  search.askedUs = 0;
-  prolongWait(searcher, search, step.now, step.node.config.parameters.silenceUs);
 }
 
 export function onPiece(step: Step, searcher: Searcher, search: Search, envelope: Envelope): Outcome | null {
@@ -354,22 +346,6 @@ export function onSearchDue(step: Step, searcher: Searcher, search: Search): Out
   }
   if (hasStreamed(search)) return expiredStream(search, now);
   return advance(step, searcher, search);
-}
-
-/** Sends a keep-alive to the caller of each open search, every `workingUs`. */
-export function onSearcherAlarm({ node, now, out }: Step, searcher: Searcher): void {
-  if (now.monoUs < searcher.nextWorkingUs) return;
-  if (searcher.searches.size === 0) {
-    searcher.nextWorkingUs = NEVER_US;
-    return;
-  }
-  searcher.nextWorkingUs = now.monoUs + node.config.parameters.workingUs;
-  for (const { asker, origin, originBoot, n, askerAttempt } of searcher.searches.entries()) {
-    out.send(kinds.WORKING, node.self, asker, origin, originBoot, n, askerAttempt, {
-      by: node.self,
-      ahead: 0,
-    });
-  }
 }
 
 export function closeSearch(step: Step, searcher: Searcher, search: Search, outcome: Outcome): void {

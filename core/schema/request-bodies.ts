@@ -68,11 +68,26 @@ export const foundShape = record({
   bridges: list(peer, MAX_BRIDGES),
   isModelKnown: flag,
 });
-export const workingBody = record({ by: peer, ahead: integer });
+/** An attempt that a node is working on, and the number of jobs before it in a compute node's queue. */
+const openCallShape = record({
+  origin: peer,
+  originBoot: integer,
+  n: integer,
+  attempt: integer,
+  ahead: integer,
+});
+export type OpenCall = Readonly<Of<typeof openCallShape>>;
+export const MAX_OTHER_CALLS = 127;
+export const workingBody = record({
+  by: peer,
+  ahead: integer,
+  /** The receiver's further open requests at the sender. Users, and nodes up to release 0.3.0, get a message for each. */
+  others: trailingField(list(openCallShape, MAX_OTHER_CALLS)),
+});
 /**
  * RESPONSE/piece: the next part of a streamed answer (R5.3-5).
  *
- * The ACCELERATOR sends pieces to its node under the id of the INFER, numbered from 0, at most one every `PIECE_INTERVAL_US`,
+ * The ACCELERATOR sends pieces to its node under the id of the INFER, numbered from 0, at most one every `pieceUs`,
  * and none after INFERRED. A piece may have empty text, as a keep-alive. Each hop relays it under the request's id, and the
  * gateway sends the user pieces in order, each once. The last pieces may never arrive, and a short answer may have none: the
  * ANSWER is always whole, so the client takes the rest from it.
@@ -138,6 +153,6 @@ export const refusedShape = record({
 });
 
 export type Found = Readonly<Of<typeof foundShape>>;
-export type Working = Readonly<Of<typeof workingBody>>;
+export type Working = WithOptional<Of<typeof workingBody>, 'others'>;
 export type Answer = WithOptional<Of<typeof answerFields>, 'run'>;
 export type Refused = Readonly<Of<typeof refusedShape>>;

@@ -1,10 +1,11 @@
 /** Rewrites or withholds envelopes for nodes of earlier releases, which drop a message that they cannot decode. */
+import { splitKeepAlive } from '../../core/base/keep-alives.ts';
 import { LEDGER_GOSSIP, type LedgerGossip } from '../../core/economy/ledger/gossip.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import { RULINGS_GOSSIP, type Gossip } from '../../core/rulings/replication.ts';
-import { CROSS, LEASED, RUN, type Cross } from '../../core/schema/kinds.ts';
+import { CROSS, LEASED, RUN, WORKING, type Cross, type Working } from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { knowsChunks, type Greeting } from './greeting.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
@@ -29,6 +30,12 @@ export function emitParcel(
     ...bareFrame(parcel, parcel.kind === LEASED ? !knowsChunks(greeting) : isLegacy(greeting)),
   );
   return null;
+}
+
+/** Returns the separate keep-alives that a peer up to release 0.3.0 needs instead of a batch, or null. */
+export function unbatch(envelope: Envelope, greeting: Greeting | undefined): Envelope[] | null {
+  const isBatch = envelope.kind === WORKING && Boolean((envelope.body as Working).others);
+  return isBatch && !knowsChunks(greeting) ? splitKeepAlive(envelope) : null;
 }
 
 export function isLegacy({ release }: Greeting): boolean {

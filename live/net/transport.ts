@@ -8,7 +8,7 @@ import type { Server as HttpsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { Server, type Socket } from 'socket.io';
-import { decodeEnvelope, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
+import { decodeEnvelope, Encoder, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { ContentTransfer, refsOf, type Fault } from './content-transfer.ts';
@@ -17,7 +17,7 @@ import { readBareFrame, type FrameContent } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity, type LiveIds } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, unsentBytesOf, urlOf } from './link.ts';
-import { downgrade, emitParcel, type Parcel } from './downgrade.ts';
+import { downgrade, emitParcel, unbatch, type Parcel } from './downgrade.ts';
 import { knowsChunks, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
@@ -175,6 +175,9 @@ export class Transport {
   /** Sends an envelope, or drops it and counts why. */
   send(envelope: Envelope, bytes: Uint8Array): void {
     const to = this.options.ids.idOf(envelope.to);
+    const singles = unbatch(envelope, this.greetings.get(to));
+    if (singles !== null)
+      return singles.forEach((one) => this.send(one, new Encoder(this.options.ids).envelope(one)));
     if (isWelcome(envelope)) this.welcomedMs.set(to, performance.now());
     const reason = this.trySend(envelope, bytes, to);
     this.countOf(to).sent++;

@@ -1,4 +1,5 @@
 /** Determines which request, deletion or proposal a message concerns, and summarises its content. */
+import { splitKeepAlive } from '../../core/base/keep-alives.ts';
 import type { GovernanceDocument, Entry, Proposal } from '../../core/governance/documents/documents.ts';
 import { NO, OUTCOMES, YES } from '../../core/governance/documents/documents.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
@@ -41,7 +42,8 @@ export class TopicFinder {
         contents: described.map(([, text]) => text),
       };
     }
-    const topics = [...requestTopics(world, envelope), ...podTopics(world, envelope)];
+    const parts = envelope.kind === kinds.WORKING ? splitKeepAlive(envelope) : [envelope];
+    const topics = [...parts.flatMap((one) => requestTopics(world, one)), ...podTopics(world, envelope)];
     return topics.length === 0
       ? NONE
       : { topics: [...new Set(topics)], contents: contentsOf(world, envelope) };

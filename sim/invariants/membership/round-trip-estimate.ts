@@ -6,6 +6,7 @@ import type { Searcher } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { InternalCheck } from '../support/invariant.ts';
+import { callsIn } from '../support/open-work.ts';
 
 /** Tolerance for rounded averages and for clock drift while the peer holds a message. */
 const SLACK_US = 5_000;
@@ -121,18 +122,20 @@ export class RoundTripEstimateCheck extends InternalCheck {
   }
 
   override onHandled(world: World, envelope: Envelope): void {
-    const { kind, from, to, origin, originBoot, n, attempt } = envelope;
+    const { kind, from, to, origin, n } = envelope;
     const machine = world.machines[to];
     const { nowUs } = world;
     if (machine === undefined || machine.wire !== null || from < 0) return;
     if (kind === WORKING) {
       // Only the first reply measures a round trip. Later ones are keep-alives.
       if (this.asked.size === 0) return;
-      const key = `${to} ${from} ${origin} ${originBoot} ${n} ${attempt}`;
-      const atUs = this.asked.get(key);
-      if (atUs === undefined) return;
-      this.asked.delete(key);
-      this.note(this.requests, machine, from, nowUs - atUs);
+      for (const call of callsIn(envelope)) {
+        const key = `${to} ${from} ${call.origin} ${call.originBoot} ${call.n} ${call.attempt}`;
+        const atUs = this.asked.get(key);
+        if (atUs === undefined) continue;
+        this.asked.delete(key);
+        this.note(this.requests, machine, from, nowUs - atUs);
+      }
     } else if (kind === ACK) {
       const probe = this.probed[to];
       if (origin === to && probe?.to === from && probe.n === n)

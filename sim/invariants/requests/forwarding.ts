@@ -16,6 +16,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users/users.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import type { World } from '../../world/world.ts';
+import { callsIn } from '../support/open-work.ts';
 import { OVERLOADED } from '../support/constants.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
 import { deleteKeysBelow, InternalCheck, labelOf, trustFor } from '../support/invariant.ts';
@@ -129,6 +130,7 @@ export class ForwardingCheck extends InternalCheck {
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, attempt, body } = envelope;
+    if (kind === WORKING) return this.onKeepAlive(world, envelope);
     const request = world.users.requestOf(envelope);
     if (request === null || from >= world.machines.length || world.machines[from].adversary !== null) return;
     if (kind === RUN || kind === CROSS) {
@@ -161,11 +163,23 @@ export class ForwardingCheck extends InternalCheck {
       const key = keyOf(world, request, from, role);
       const holding = this.holdings.get(key);
       if (holding === undefined || !isAsker(holding, to, attempt)) continue;
-      if (kind === WORKING) holding.saidUs = world.nowUs;
-      else if (kind === PIECE) holding.timeLeftUs = request.want.timeLeftUs + LONGEST_STREAM_US;
+      if (kind === PIECE) holding.timeLeftUs = request.want.timeLeftUs + LONGEST_STREAM_US;
       else {
         this.holdings.delete(key);
         this.ended.add(key);
+      }
+    }
+  }
+
+  private onKeepAlive(world: World, envelope: Envelope): void {
+    const { from, to } = envelope;
+    if (world.machines[from]?.adversary !== null) return;
+    for (const call of callsIn(envelope)) {
+      const request = world.users.requestOf(call);
+      if (request === null) continue;
+      for (let role = 0; role < ROLES; role++) {
+        const holding = this.holdings.get(keyOf(world, request, from, role));
+        if (holding !== undefined && isAsker(holding, to, call.attempt)) holding.saidUs = world.nowUs;
       }
     }
   }

@@ -17,6 +17,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { InternalCheck, labelOf } from '../support/invariant.ts';
 import { isHonest, searchersOf, SECOND_US } from '../support/node-conditions.ts';
+import { callsIn, type CallId } from '../support/open-work.ts';
 import { INVALID_REQUEST } from '../support/constants.ts';
 
 /** The number of pieces that a compute node keeps and a gateway buffers. */
@@ -71,7 +72,8 @@ export class StreamRelayCheck extends InternalCheck {
   private readonly received = new WeakMap<Search, Received>();
   private readonly produced = new WeakMap<Job, IndexSet>();
   private readonly cancelled = new WeakSet<Search>();
-  private step: { event: number; machine: Machine; request: UserRequest; duties: Duty[] } | null = null;
+  /** The open duties of the current step. A keep-alive may cause some for several requests. */
+  private steps: { event: number; machine: Machine; request: UserRequest; duties: Duty[] }[] = [];
 
   override onHandled(world: World, envelope: Envelope): void {
     this.onTick(world);
@@ -82,16 +84,18 @@ export class StreamRelayCheck extends InternalCheck {
       from === ACCELERATOR
         ? machine.node.compute?.jobs.find(({ number, stop }) => number === n && stop !== DISCARDED)
         : undefined;
-    const request = world.users.requestOf(job ?? envelope);
-    if (request === null) return;
-    const duties =
-      job !== undefined
-        ? this.dutiesToModel(job, envelope.body as Piece)
-        : kind === RESEND || kind === CANCEL
-          ? this.dutiesToCaller(machine, envelope)
-          : this.dutiesToCallee(world, machine, envelope);
-    this.checked += duties.length;
-    if (duties.length > 0) this.step = { event: world.events, machine, request, duties };
+    for (const call of callsIn(envelope)) {
+      const request = world.users.requestOf(job ?? call);
+      if (request === null) continue;
+      const duties =
+        job !== undefined
+          ? this.dutiesToModel(job, envelope.body as Piece)
+          : kind === RESEND || kind === CANCEL
+            ? this.dutiesToCaller(machine, envelope)
+            : this.dutiesToCallee(world, machine, envelope, call);
+      this.checked += duties.length;
+      if (duties.length > 0) this.steps.push({ event: world.events, machine, request, duties });
+    }
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -101,20 +105,22 @@ export class StreamRelayCheck extends InternalCheck {
         const stream = this.received.get(search);
         if (stream !== undefined) stream.resendDueUs = world.nowUs + SECOND_US;
       }
-    const { step } = this;
+    // Messages to the accelerator carry the job's number instead of the request's id.
+    const request = this.steps.length > 0 && to >= 0 ? world.users.requestOf(envelope) : undefined;
+    const step = this.steps.find((one) => to < 0 || one.request === request);
     if (step?.event !== world.events) return;
     const { index } = body as Partial<Piece>;
     // An error ends the stream, but the next hop must still be stopped.
     const isDone = (duty: Duty): boolean =>
       kind === REFUSED ? duty[0] !== CANCEL : duty[0] === kind && duty[1] === to && duty[2] === index;
-    if (step.duties.every(isDone)) this.step = null;
+    if (step.duties.every(isDone)) this.steps.splice(this.steps.indexOf(step), 1);
     else step.duties = step.duties.filter((duty) => !isDone(duty));
   }
 
   override onTick(world: World): void {
-    if (this.step === null) return;
-    const { machine, request, duties } = this.step;
-    this.step = null;
+    if (this.steps.length === 0) return;
+    const [{ machine, request, duties }] = this.steps;
+    this.steps = [];
     const [kind, to, index] = duties[0];
     const message = nameOfKind(kind) + (index === undefined ? '' : ` ${index}`);
     const receiver = to < 0 ? 'its accelerator' : (world.machines[to]?.spec.name ?? 'the user');
@@ -161,9 +167,9 @@ export class StreamRelayCheck extends InternalCheck {
     return [[kind, search.asked, index], ...(isAbandoned === true ? refusal : [])];
   }
 
-  private dutiesToCallee(world: World, machine: Machine, envelope: Envelope): Duty[] {
+  private dutiesToCallee(world: World, machine: Machine, envelope: Envelope, call: CallId): Duty[] {
     const { kind, from, body } = envelope;
-    const search = findCall(machine, envelope);
+    const search = findCall(machine, from, call);
     if (search?.isFinding === true) return [];
     if (kind === REFUSED)
       return search !== undefined && (body as Refused).code === INVALID_REQUEST
@@ -195,7 +201,11 @@ export class StreamRelayCheck extends InternalCheck {
 }
 
 /** Returns the search that awaits this reply. */
-function findCall({ node }: Machine, { from, origin, originBoot, n, attempt }: Envelope): Search | undefined {
+function findCall(
+  { node }: Machine,
+  from: number,
+  { origin, originBoot, n, attempt }: CallId,
+): Search | undefined {
   for (const { searches } of searchersOf(node)) {
     const search = searches.get(origin, originBoot, n);
     if (search?.asked === from && search.attempt === attempt) return search;

@@ -5,6 +5,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
+import { callsIn } from '../support/open-work.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
 
 /** A call in progress. `heardUs` is the time of the call or its last keep-alive. */
@@ -48,24 +49,26 @@ export class TimeoutsCheck extends InternalCheck {
     }
   }
 
-  override onHandled(world: World, { kind, from, to, origin, n, attempt, body }: Envelope): void {
+  override onHandled(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
     const { nowUs, machines } = world;
     if (to >= machines.length) return;
     if (kind === kinds.DIALLED) {
-      for (const own of n === 0 ? this.waits.values() : [])
+      for (const own of envelope.n === 0 ? this.waits.values() : [])
         for (const wait of own)
           if (wait.machine.peer === to && wait.asked === (body as kinds.Dialled).peer)
             wait.refusedUs = Math.min(wait.refusedUs, nowUs);
       return;
     }
-    for (const wait of this.waits.get(keyOf(world, to, origin, n)) ?? []) {
-      const { search, asked } = wait;
-      if (asked === from && search.n === n && search.origin === origin && wait.attempt === attempt) {
-        wait.heardUs = nowUs;
-        // A message sent before the node went down may arrive after the refusal.
-        if (wait.refusedUs < Infinity) wait.refusedUs = -Infinity;
+    for (const { origin, n, attempt } of callsIn(envelope))
+      for (const wait of this.waits.get(keyOf(world, to, origin, n)) ?? []) {
+        const { search, asked } = wait;
+        if (asked === from && search.n === n && search.origin === origin && wait.attempt === attempt) {
+          wait.heardUs = nowUs;
+          // A message sent before the node went down may arrive after the refusal.
+          if (wait.refusedUs < Infinity) wait.refusedUs = -Infinity;
+        }
       }
-    }
   }
 
   /** Checks a timeout, which is noted as a rejection with code 0. */

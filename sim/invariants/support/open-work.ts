@@ -8,6 +8,14 @@ import { PerBoot } from './per-boot.ts';
 
 export type Call = Pick<Envelope, 'kind' | 'from' | 'origin' | 'originBoot' | 'n' | 'attempt' | 'body'>;
 
+export type CallId = Pick<Envelope, 'origin' | 'originBoot' | 'n' | 'attempt'>;
+
+/** Returns the calls that a reply refers to. A keep-alive may list several. */
+export function callsIn(reply: Envelope): readonly CallId[] {
+  const others = reply.kind === kinds.WORKING ? (reply.body as kinds.Working).others : null;
+  return others ? [reply, ...others] : [reply];
+}
+
 class Work {
   /** The requests that the node is routing, and the jobs that wait for its accelerator. */
   readonly routed: Call[] = [];

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { splitKeepAlive } from '../../../core/base/keep-alives.ts';
 import { loadOf } from '../../../core/inference/load.ts';
 import { ACCELERATOR } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
@@ -216,7 +217,9 @@ describe('a compute node', () => {
     const said = rig.sent.filter(
       ({ kind, from }) => kind === kinds.WORKING && from === rig.peer('compute-1'),
     );
-    expect(said.map(({ n, body }) => [n, (body as kinds.Working).ahead])).to.deep.equal(
+    expect(
+      said.flatMap(splitKeepAlive).map(({ n, body }) => [n, (body as kinds.Working).ahead]),
+    ).to.deep.equal(
       Array.from({ length: 3 }, () => [
         [1, 0],
         [2, 1],
