@@ -52,11 +52,12 @@ export function measure(args: string[]): BenchmarkResults {
     if (trace === undefined) return { ...results, azureHour: 'not measured; name the trace with --trace' };
     copyFileSync(trace, join(folder, 'trace.csv'));
     writeFileSync(join(folder, 'hour.yaml'), AZURE_HOUR);
-    const before = time(baseline, 'run', 'hour.yaml');
+    const onHour = (...options: string[]): object =>
+      compare(time(baseline, 'run', 'hour.yaml', ...options), time(ROOT, 'run', 'hour.yaml', ...options));
     return {
       ...results,
-      azureHour: compare(before, time(ROOT, 'run', 'hour.yaml')),
-      azureHourFast: compare(before, time(ROOT, 'run', 'hour.yaml', '--fast')),
+      azureHour: onHour(),
+      azureHourFast: onHour('--fast'),
     };
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -136,6 +136,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'a llama-server, profiled by URL, against its simulation  --gguf FILE [--plot FILE] [--requests N] [--rounds N] [--seed N]',
     load: () => import('./llama.ts'),
   },
+  agreement: {
+    summary: 'coarse stream pieces and fast mode against the full simulation  [--only SCENARIO]',
+    load: () => import('./agreement.ts'),
+  },
   routing: {
     summary:
       'routing against three baselines and an ideal queue  [--only baselines|ideal] [--loads LIST] [--seeds N] [--first N]',

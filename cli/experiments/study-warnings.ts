@@ -9,6 +9,7 @@ import { columnOf, type CompactResult } from '../../sim/study/results.ts';
 import { findOriginals, isLargeDesign, type Variant } from '../../sim/study/variant.ts';
 import { counted, formatNumber } from '../terminal/lines.ts';
 import { listOmissions } from '../../sim/base/fast-mode.ts';
+import { describePieces, reportPieces } from '../../sim/base/stream-pieces.ts';
 
 export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] {
   const { variants, results, progress } = study;
@@ -21,6 +22,7 @@ export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] 
     ...(variants[0].scenario.expectations.checks === 'guarantees'
       ? ['checks   guarantees only; the internal checks were skipped']
       : []),
+    ...new Set(variants.flatMap(({ scenario }) => describePieces(reportPieces(scenario)))),
     ...new Set(
       variants.flatMap(({ scenario }) => listOmissions(scenario).map((one) => `Fast mode omitted ${one}.`)),
     ),

@@ -1,3 +1,4 @@
+import { describePieces } from '../../sim/base/stream-pieces.ts';
 import type { ResolvedExpectations } from '../../sim/scenario/expect/resolved-expectations.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { LineCounts } from '../../sim/record/files.ts';
@@ -64,6 +65,8 @@ export function printSummary(
   if (untold > 0) say(`         and ${untold} more, in summary.json`);
   for (const warning of summary.warnings ?? [])
     wrap(warning, 69).forEach((line, i) => say((i === 0 ? 'warning' : '').padEnd(9) + line));
+  for (const text of describePieces(summary))
+    wrap(text, 69).forEach((line, i) => say((i === 0 ? 'pieces' : '').padEnd(9) + line));
   summary.fast?.omits
     .flatMap((omission) => wrap(`omits ${omission}`, 69))
     .forEach((line, i) => say((i === 0 ? 'fast' : '').padEnd(9) + line));

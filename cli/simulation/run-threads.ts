@@ -4,10 +4,11 @@ import { divideClusters } from '../../sim/world/divide-clusters.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { USAGE } from '../terminal/load-scenario.ts';
-import { printError, printNote, counted, formatNumber } from '../terminal/lines.ts';
+import { printError, printLine, printNote, counted, formatNumber } from '../terminal/lines.ts';
 import { printRequests } from './report.ts';
 import { readRun, type RunOptions } from './run.ts';
 import { reportFastMode } from '../../sim/base/fast-mode.ts';
+import { describePieces, reportPieces } from '../../sim/base/stream-pieces.ts';
 
 /** `watershed run FILE --jobs 2`: splits one run across threads. No invariants are checked, so the verdict is unknown. */
 export async function runOnCores(file: string, jobs: number, options: RunOptions): Promise<number> {
@@ -38,13 +39,23 @@ export async function runOnCores(file: string, jobs: number, options: RunOptions
   const size = { nodes: nodes.length, clusters: clusters.length };
   if (options.json === true) {
     const told = { scenario: name, seed, version: VERSION, digest, verdict: 'unknown', events, wallMs };
-    console.log(JSON.stringify({ ...told, ...reportFastMode(scenario), cores, ...size, requests }));
+    console.log(
+      JSON.stringify({
+        ...told,
+        ...reportFastMode(scenario),
+        ...reportPieces(scenario),
+        cores,
+        ...size,
+        requests,
+      }),
+    );
   } else if (options.quiet === true) console.log(`unknown ${digest}`);
   else {
     const mode = scenario.isFast === true ? ', in fast mode' : '';
     const where = `${counted(size.nodes, 'node')} in ${counted(size.clusters, 'cluster')}`;
     console.log(`\n${name}, seed ${seed}: ${where}, on ${counted(cores, 'core')}${mode}\n`);
     if (requests.total > 0) printRequests({ requests }, console.log);
+    for (const text of describePieces(reportPieces(scenario))) printLine(text);
     console.log(`${formatNumber(events)} events in ${(wallMs / 1_000).toFixed(1)} s\n`);
     console.log('verdict  unknown   (a run on several cores has no checks and writes no files)');
     console.log(`digest   ${digest}   (the same on one core)`);

@@ -87,6 +87,7 @@ export function startJob({ node, now, out }: Step, compute: Compute, job: Job, v
     timeLeftUs: job.deadlineUs - now.monoUs,
     budgetTokens: job.budgetTokens,
     resultKey: job.resultKey,
+    pieceUs: job.want.isStreamed === true ? node.config.parameters.pieceUs : null,
   };
   watchConsent(node, now, job);
   out.send(INFER, node.self, ACCELERATOR, node.self, node.bootCount, job.number, 0, body);

@@ -55,6 +55,8 @@ export const inferBody = record({
   budgetTokens: trailingField(integer),
   /** For an agent's step: the public key for which the accelerator encrypts the answer. */
   resultKey: trailingField(agreementKey),
+  /** For a stream: the minimum interval between pieces. Null means the parameter's default. */
+  pieceUs: trailingField(integer),
 });
 /** The accelerator's one answer to each INFER, also after a CANCEL. */
 export const inferredBody = record({
@@ -105,7 +107,7 @@ export type Loaded = Readonly<Of<typeof loadedBody>>;
 export type Stored = Readonly<Of<typeof storedBody>>;
 export type Infer = WithOptional<
   Of<typeof inferBody>,
-  'isStreamed' | 'timeLeftUs' | 'budgetTokens' | 'resultKey'
+  'isStreamed' | 'timeLeftUs' | 'budgetTokens' | 'resultKey' | 'pieceUs'
 >;
 export type Inferred = WithOptional<Of<typeof inferredBody>, 'promptTokens' | 'failure' | 'waitedUs'>;
 export type Sign = Readonly<Of<typeof signBody>>;

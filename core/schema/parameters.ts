@@ -33,6 +33,15 @@ export const PARAMETERS = {
   workingUs: us(SECOND_US, MINUTE_US, 'own', 'keep-alive interval while a node processes a request'),
   silenceUs: us(3 * SECOND_US, MINUTE_US, 'own',
     'timeout since a peer’s last message, after which the request is retried elsewhere'),
+  pieceUs: {
+    default: 100 * MS_US,
+    unit: 'us',
+    least: 10 * MS_US,
+    // A batch may send a piece one interval late, and two intervals must be less than `STREAM_STALL_US`.
+    most: 20 * SECOND_US,
+    source: 'own',
+    about: 'minimum interval between the pieces of a streamed answer; the first piece and the end are never delayed',
+  },
   leaveAfterUs: {
     default: 750 * MS_US,
     unit: 'us',

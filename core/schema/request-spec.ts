@@ -24,8 +24,6 @@ import { priorityShape } from './priority.ts';
 export const MAX_DEADLINE_US = 60_000_000;
 /** A stream may continue for this long after its first piece (R5.3-5). */
 export const MAX_STREAM_US = 600_000_000;
-/** The accelerator sends at most one piece of a job in this interval. */
-export const PIECE_INTERVAL_US = 100_000;
 /** A stream that has begun ends with an error if no piece arrives for this long. */
 export const STREAM_STALL_US = 60_000_000;
 /** Wall clocks are assumed to differ by no more than this (R5.3-3). */

@@ -8,7 +8,8 @@ import {
   FAILURE_OVER_BUDGET,
   FAILURE_TIMED_OUT,
 } from '../../core/schema/infer-failures.ts';
-import { MAX_DEADLINE_US, MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
+import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
+import { MAX_DEADLINE_US, MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import {
   InvalidRequest,
   type Backend,
@@ -75,7 +76,7 @@ export class InferenceJobs {
         (us - Math.min(MAX_REPORT_US, us * REPORT_SHARE)) / 1_000,
       );
     let timer = expireAfter(infer.timeLeftUs ?? MAX_DEADLINE_US);
-    const pieces = new PieceBatcher((index, delta) => {
+    const pieces = new PieceBatcher(infer.pieceUs ?? DEFAULT_PARAMETERS.pieceUs, (index, delta) => {
       const content = this.contents.put(encodePiece(delta));
       if (content === null) return false;
       if (index === 0) {
@@ -163,13 +164,15 @@ export class InferenceJobs {
 
 /** Batches streamed text: the first piece is sent at once, and then at most one piece per interval. */
 class PieceBatcher {
+  private readonly intervalUs: number;
   private readonly send: (index: number, delta: TextDelta) => boolean;
   private index = 0;
   private pending: TextDelta | null = null;
   private timer: NodeJS.Timeout | null = null;
 
   /** @param send returns false if the piece could not be sent. Its text is then kept for the next piece. */
-  constructor(send: (index: number, delta: TextDelta) => boolean) {
+  constructor(intervalUs: number, send: (index: number, delta: TextDelta) => boolean) {
+    this.intervalUs = intervalUs;
     this.send = send;
   }
 
@@ -196,7 +199,7 @@ class PieceBatcher {
       this.index++;
       this.pending = null;
     }
-    this.timer = setTimeout(() => this.flush(), PIECE_INTERVAL_US / 1_000);
+    this.timer = setTimeout(() => this.flush(), this.intervalUs / 1_000);
   }
 }
 

@@ -8,6 +8,7 @@ import type { Logger } from 'pino';
 import type { Billing } from '../../core/economy/billing/calendar.ts';
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
+import { undoTracePieces } from '../../sim/base/stream-pieces.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { FrameSource } from '../../viz/data/frame-source.ts';
 import { isFull } from '../base/durable-file.ts';
@@ -86,7 +87,10 @@ export async function startFederation(
   if (scenario.extensions !== undefined)
     throw new Error('extensions run only in simulations; load the scenario without them');
   try {
-    return await startIn(scenario, options);
+    return await startIn(
+      { ...scenario, parameters: { ...scenario.parameters, ...undoTracePieces(scenario) } },
+      options,
+    );
   } catch (error) {
     if (!isFull(error)) throw error;
     const told = `${options.folder}: the disk is full; free some space so that the nodes can start. Their data is unchanged`;

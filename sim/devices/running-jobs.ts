@@ -1,5 +1,6 @@
 import type { Infer, Inferred, Piece } from '../../core/schema/kinds.ts';
 import { FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
+import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import { because } from '../../core/wording/reason.ts';
 import type { ModelRates } from './model-rates.ts';
@@ -61,18 +62,23 @@ export class RunningJob {
     return this.pieces > 0;
   }
 
+  /** Returns the interval between this job's pieces, which fast mode may lengthen. */
+  pieceUs(minPieceUs: number): number {
+    return Math.max(minPieceUs, this.infer.pieceUs ?? DEFAULT_PARAMETERS.pieceUs);
+  }
+
   /** @param sharedLeftUs the work that is left if the job shares a processor, or null if it has its own accelerator */
-  advance(nowUs: number, sharedLeftUs: number | null, pieceIntervalUs: number): Progress {
+  advance(nowUs: number, sharedLeftUs: number | null, minPieceUs: number): Progress {
     const leftUs = sharedLeftUs ?? this.whole.computedUs - (nowUs - this.startedUs);
     const tokens = this.tokensAt(nowUs, sharedLeftUs);
     this.advancedTokens = tokens;
     const inferred = this.resultAt(nowUs, tokens, leftUs <= 0);
     if (inferred !== null) return { piece: null, inferred, nextUs: 0 };
-    const piece = this.takePiece(nowUs, tokens, pieceIntervalUs);
+    const piece = this.takePiece(nowUs, tokens, minPieceUs);
     return {
       piece,
       inferred,
-      nextUs: Math.min(leftUs, this.limitUs - nowUs, this.untilPieceUs(leftUs, pieceIntervalUs)),
+      nextUs: Math.min(leftUs, this.limitUs - nowUs, this.untilPieceUs(leftUs, this.pieceUs(minPieceUs))),
     };
   }
 
@@ -121,10 +127,10 @@ export class RunningJob {
   }
 
   /** Returns the next piece of a streamed job that has generated `tokens`, if one is due. */
-  takePiece(nowUs: number, tokens: number, intervalUs: number): Piece | null {
+  takePiece(nowUs: number, tokens: number, minPieceUs: number): Piece | null {
     const sinceUs = this.pieces === 0 ? null : nowUs - this.lastPieceUs;
-    const isDue =
-      tokens > this.sentTokens ? (sinceUs ?? Infinity) >= intervalUs : (sinceUs ?? 0) >= KEEP_ALIVE_US;
+    const hasNews = tokens > this.sentTokens || (sinceUs ?? 0) >= KEEP_ALIVE_US;
+    const isDue = hasNews && (sinceUs ?? Infinity) >= this.pieceUs(minPieceUs);
     if (this.infer.isStreamed !== true || !isDue) return null;
     if (this.pieces === 0) this.limitUs = nowUs + MAX_STREAM_US;
     // `join` returns a flat string, which is faster to read than a concatenated one.

@@ -1,3 +1,4 @@
+import { undoTracePieces } from '../base/stream-pieces.ts';
 import { isTraced } from '../base/trace-rows.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
@@ -206,6 +207,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
     ...voting,
     ...money,
     parameters: {
+      ...undoTracePieces(scenario),
       ...random.parameters,
       ...(isStrained ? drawLimits(seed) : {}),
       ...morePods.limits,

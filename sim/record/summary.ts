@@ -33,6 +33,7 @@ import { measureExtensions } from '../extensions/measure.ts';
 import type { MetricValue } from '../extensions/metric.ts';
 import type { Distribution } from '../base/distribution.ts';
 import { reportFastMode, type FastReport } from '../base/fast-mode.ts';
+import { listPieceWarnings, reportPieces } from '../base/stream-pieces.ts';
 
 /** Latency percentiles of successful requests, in ms. They are null if no request succeeded, and within 0.05 % above 20,000 requests. */
 export interface Latencies {
@@ -66,6 +67,8 @@ export interface Summary {
   readonly checks?: Checks;
   /** Present if the run used fast mode, which checks only some of the guarantees. */
   readonly fast?: FastReport;
+  /** The interval between stream pieces. Present if it is longer than in a live chat, as it is by default for traces. */
+  readonly pieceUs?: number;
   /** Number of simulation events processed. */
   readonly events: number;
   /** Simulated time reached. */
@@ -211,7 +214,7 @@ export function summarize(
   for (const entry of KINDS) {
     if (entry !== undefined && tally.sent[entry.kind] > 0) messages[entry.name] = tally.sent[entry.kind];
   }
-  const warnings = listRoutingWarnings(world);
+  const warnings = [...listRoutingWarnings(world), ...listPieceWarnings(scenario)];
   const summary = {
     scenario: scenario.name,
     seed: scenario.seed,
@@ -222,6 +225,7 @@ export function summarize(
     ...(checker === null ? {} : { checks: checksOf(scenario) }),
     ...(warnings.length > 0 ? { warnings } : {}),
     ...reportFastMode(scenario),
+    ...reportPieces(scenario),
     events: world.events,
     simulatedUs: world.nowUs,
     wallMs: Math.round(wallMs),

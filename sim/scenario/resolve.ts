@@ -1,5 +1,6 @@
 import { readParameters, parametersSchema } from './base/parameters-schema.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
+import { streamsOnlyTraces, TRACE_PIECE_US } from '../base/stream-pieces.ts';
 import { MAX_MODELS } from '../../core/schema/manifest.ts';
 import { checkAggregateLevel, checkMessageLevel } from './fidelity-checks.ts';
 import { resolveAggregate } from './aggregate/resolve-aggregate.ts';
@@ -181,6 +182,8 @@ export function resolveSections(
   const policies = resolveClusterPolicies(town);
   if (problems.isAggregate) checkAggregateLevel(reader.main, problems);
   if (problems.list.length > 0) return null;
+  const hasTracePieces =
+    !problems.isAggregate && changed.pieceUs === undefined && streamsOnlyTraces(workloads);
   const scenario: ResolvedScenario = {
     format: 1,
     name: name!,
@@ -188,7 +191,8 @@ export function resolveSections(
     seed: seed ?? 1,
     durationUs,
     ...(start === undefined || start === null ? {} : { start }),
-    parameters,
+    ...(hasTracePieces ? { hasTracePieces } : {}),
+    parameters: hasTracePieces ? { ...parameters, pieceUs: TRACE_PIECE_US } : parameters,
     regions: usedRegions,
     network,
     ...(topology === undefined ? {} : { topology: topology! }),

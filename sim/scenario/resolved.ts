@@ -51,6 +51,8 @@ export interface ResolvedScenario {
   readonly aggregate?: ResolvedAggregate;
   /** Set by `--fast`, which omits most keep-alives, probes, stream pieces and checks. */
   readonly isFast?: true;
+  /** Set if `parameters.pieceUs` has its default for traces, which `fuzz` and `live` do not use. */
+  readonly hasTracePieces?: true;
   /** Remarks for the user, such as the keys that the chosen fidelity ignores. */
   readonly notes?: readonly string[];
   /** `settled` nodes have already discovered each other at time 0. The default, `cold`, boots them at time 0. */

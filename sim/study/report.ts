@@ -12,6 +12,7 @@ import type { Study } from './study.ts';
 import type { RunLabel, Seeds } from './variant.ts';
 import { countWarnings, type VariantWarning } from './warnings.ts';
 import { reportFastMode, type FastReport } from '../base/fast-mode.ts';
+import { reportPieces } from '../base/stream-pieces.ts';
 
 /** The state of a study after its runs. */
 export type StudyOutcome = Pick<Study, 'build' | 'variants' | 'seeds' | 'progress' | 'results'>;
@@ -20,6 +21,8 @@ export interface VariantReport extends RunLabel {
   readonly checks: Checks;
   /** Present if the variant ran in fast mode. */
   readonly fast?: FastReport;
+  /** The interval between stream pieces. Present if it is longer than in a live chat, as it is by default for traces. */
+  readonly pieceUs?: number;
   readonly runs: readonly Pick<RunResult, 'run' | 'seed' | 'digest' | 'verdict'>[];
   /** The warnings of its runs. Absent in studies from before 0.3.0. */
   readonly warnings?: readonly VariantWarning[];
@@ -60,6 +63,7 @@ export function reportStudy(study: StudyOutcome, analysis: Analysis): StudyRepor
     ...variant,
     checks: checksOf(variant.scenario),
     ...reportFastMode(variant.scenario),
+    ...reportPieces(variant.scenario),
   }));
   return {
     ...{ version: VERSION, build, seeds, done, total },

@@ -167,7 +167,7 @@ export class BatchedAccelerators {
         if (job.joinsUs === Infinity && job.sequence.phase === 'waiting')
           job.waitedUs += nowUs - device.wokenUs;
     batch.advance(device.batchUsAt(nowUs));
-    const { pieceIntervalUs } = this.world.pace;
+    const { minPieceUs } = this.world.pace;
     let nextUs = Infinity;
     for (const [n, job] of jobs) {
       const { running, sequence } = job;
@@ -184,14 +184,14 @@ export class BatchedAccelerators {
         this.send(job.reply, job.cause, INFERRED, withWait(inferred, job.waitedUs));
         continue;
       }
-      const piece = running.takePiece(nowUs, sequence.tokens, pieceIntervalUs);
+      const piece = running.takePiece(nowUs, sequence.tokens, minPieceUs);
       if (piece !== null) this.send(job.reply, events, PIECE, piece);
       const isStreaming = job.isStreamed && sequence.hasReadPrompt;
       nextUs = Math.min(
         nextUs,
         job.joinsUs,
         running.limitUs,
-        isStreaming ? nowUs + pieceIntervalUs : Infinity,
+        isStreaming ? nowUs + running.pieceUs(minPieceUs) : Infinity,
       );
     }
     device.dueUs = Infinity;

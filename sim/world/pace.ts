@@ -1,14 +1,12 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { configInForce } from '../../core/node/config-in-force.ts';
 import { plainConfig } from '../../core/schema/config.ts';
-import type { ParameterName, Parameters } from '../../core/schema/parameters.ts';
-import { PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
+import { PARAMETERS, type ParameterName, type Parameters } from '../../core/schema/parameters.ts';
 import { listDisturbances, STRETCHED_INTERVALS, STRETCHED_TIMEOUTS, type Period } from '../base/fast-mode.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Machine } from './machine.ts';
 
-/** A batch may send a piece up to one interval late, so two intervals must be less than `STREAM_STALL_US`. */
-const LONG_INTERVAL_US = 20 * SECOND_US;
+const LONG_INTERVAL_US = PARAMETERS.pieceUs.most;
 const LONG_TIMEOUT_US = 30 * SECOND_US;
 
 /**
@@ -19,8 +17,8 @@ const LONG_TIMEOUT_US = 30 * SECOND_US;
  * is left.
  */
 export class Pace {
-  /** The time between a stream's pieces. The first piece is never delayed. */
-  pieceIntervalUs = PIECE_INTERVAL_US;
+  /** The lower bound for the time between a stream's pieces. It also applies to running jobs. */
+  minPieceUs = 0;
   /** The lower bound for users' timeouts. */
   minTimeoutUs = 0;
   private readonly usual: Parameters;
@@ -44,10 +42,10 @@ export class Pace {
       ({ fromUs, untilUs }) => untilUs <= nowUs || fromUs >= nextUs + 2 * LONG_TIMEOUT_US,
     );
     if (isQuiet) this.longTimeoutsUntilUs = nextUs + LONG_TIMEOUT_US;
-    const pieceIntervalUs = isQuiet ? LONG_INTERVAL_US : PIECE_INTERVAL_US;
+    const minPieceUs = isQuiet ? LONG_INTERVAL_US : 0;
     const minTimeoutUs = nowUs < this.longTimeoutsUntilUs ? LONG_TIMEOUT_US : 0;
-    if (pieceIntervalUs === this.pieceIntervalUs && minTimeoutUs === this.minTimeoutUs) return;
-    this.pieceIntervalUs = pieceIntervalUs;
+    if (minPieceUs === this.minPieceUs && minTimeoutUs === this.minTimeoutUs) return;
+    this.minPieceUs = minPieceUs;
     this.minTimeoutUs = minTimeoutUs;
     const parameters = { ...this.usual };
     if (isQuiet) for (const name of this.intervals) parameters[name] = LONG_INTERVAL_US;

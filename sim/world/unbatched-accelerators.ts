@@ -102,7 +102,7 @@ export class UnbatchedAccelerators {
     const progress = job.advance(
       atUs,
       computer?.runsModels === true ? computer.workOn(slot, nowUs) : null,
-      this.world.pace.pieceIntervalUs,
+      this.world.pace.minPieceUs,
     );
     if (progress.inferred !== null) {
       computer?.finishWork(slot, nowUs);

@@ -1,6 +1,7 @@
 /** Reads a study folder into the data of its page and figures. */
 import { rollups } from 'd3-array';
 import { join } from 'node:path';
+import { describePieces } from '../../sim/base/stream-pieces.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { StudyReport } from '../../sim/study/report.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
@@ -71,7 +72,7 @@ export async function readStudyData(
       ({ name }) => name,
     ).map(([, one]) => one),
     extensions: scenario.extensions ?? [],
-    notes,
+    notes: [...new Set([...notes, ...study.variants.flatMap(describePieces)])],
     currency: [...new Set(scenarios.flatMap(({ aggregate }) => aggregate?.currency ?? []))].join(' or '),
   };
 }

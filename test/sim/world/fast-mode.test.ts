@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { compareModes, loadAgreementScenario, MODES, runWorld } from '../../../bench/agreement.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { OK } from '../../../core/schema/outcomes.ts';
 import { FAST_GUARANTEES, listObstacles, withFastMode } from '../../../sim/base/fast-mode.ts';
@@ -7,7 +8,6 @@ import { simulate } from '../../../sim/run/simulate.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { World } from '../../../sim/world/world.ts';
 import { itLong } from '../../support/long.ts';
-import { compareModes, generateScenario, runWorld } from './support/fast-agreement.ts';
 import { useFolders } from '../extensions/support.ts';
 
 /** Five minutes in which one server streams an answer of about 100 s every 20 s. */
@@ -16,6 +16,7 @@ function longStreams(more = ''): ResolvedScenario {
   const text = `
 scenario: long-streams
 duration: 5min
+parameters: { piece: 100ms }
 include: [regions.yaml, models.yaml, machines.yaml, gpus.yaml, llm-demand.yaml]
 clusters:
   fr: { region: eu/fr, nodes: { gateway: 1, index: 1, a100: 1 } }
@@ -103,21 +104,25 @@ clusters:
 peerings: full-mesh
 users:
   - { in: fr, people: 9, rate: 1/s, streamed: 100%, demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1, regions: [eu] }] }`;
-    const { disagreements, noisy, eventShare } = compareModes(
-      loadScenarioText(text, 'scaled.yaml', { extensions }),
-    );
-    expect([...disagreements, ...noisy]).to.deep.equal([]);
-    expect(eventShare).to.be.below(0.85);
+    expectAgreement(loadScenarioText(text, 'scaled.yaml', { extensions }), [MODES.fast]);
   });
 
-  for (let seed = 1; seed <= 18; seed++)
-    for (const hasFault of [false, true])
-      (seed === 3 || seed === 7 ? it : itLong)(
-        `agrees with the full simulation of generated scenario ${seed} ${hasFault ? 'with' : 'without'} a fault`,
-        () => {
-          const { disagreements, eventShare } = compareModes(generateScenario(seed, hasFault));
-          expect(disagreements).to.deep.equal([]);
-          expect(eventShare).to.be.below(0.85);
-        },
-      );
+  it('agrees with the full simulation at a steady load, as coarse pieces do', () => {
+    expectAgreement(
+      { ...loadAgreementScenario('steady'), durationUs: 120 * SECOND_US },
+      Object.values(MODES),
+    );
+  });
+
+  for (const name of ['pauses', 'loss'] as const)
+    itLong(`agrees with the full simulation despite ${name}`, () => {
+      expectAgreement(loadAgreementScenario(name), [MODES.fast]);
+    });
 });
+
+function expectAgreement(...args: Parameters<typeof compareModes>): void {
+  for (const { differences, eventShare } of compareModes(...args)) {
+    expect(differences.filter(({ agrees }) => !agrees)).to.deep.equal([]);
+    expect(eventShare).to.be.below(0.85);
+  }
+}

@@ -1,3 +1,4 @@
+import { describePieces } from '../../../sim/base/stream-pieces.ts';
 import { listCounts } from '../../../sim/invariants/aliases.ts';
 import { formatCount } from '../../words/clock.ts';
 import { element, headingOf, messageOf, textOf } from '../elements.ts';
@@ -37,6 +38,7 @@ export function drawVerdict(store: Store, name: string): HTMLElement[] {
       `The run exercised ${tested.length} of ${all.length} invariants, and checked them ${formatCount(checks)} times.`,
     ),
     ...(summary.fast?.omits ?? []).map((omission) => paragraphOf(`Fast mode omitted ${omission}.`)),
+    ...describePieces(summary).map((text) => paragraphOf(text)),
     // `reasons` starts with the violations, which are listed below.
     ...(summary.reasons ?? []).slice(violations.length).map((reason) => paragraphOf(reason)),
     listOf([

@@ -1,0 +1,55 @@
+/** The interval between stream pieces. A replayed trace times only first and last tokens, so it needs few pieces. */
+import { SECOND_US } from '../../core/kernel/time.ts';
+import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
+import type { ResolvedFault, ResolvedScenario, ResolvedWorkload } from '../scenario/resolved.ts';
+import { isTraced } from './trace-rows.ts';
+
+export const TRACE_PIECE_US = 5 * SECOND_US;
+
+function isStreamed({ streaming }: ResolvedWorkload): boolean {
+  return (streaming?.streamedPpm ?? 0) > 0;
+}
+
+/** Returns true if there are streams, and all come from traces. */
+export function streamsOnlyTraces(workloads: readonly ResolvedWorkload[]): boolean {
+  return workloads.some(isStreamed) && workloads.filter(isStreamed).every(isTraced);
+}
+
+/** Returns the parameter that undoes the default for traces. An interval that the scenario sets itself stays. */
+export function undoTracePieces({ hasTracePieces }: ResolvedScenario): Partial<Parameters> {
+  return hasTracePieces === true ? { pieceUs: DEFAULT_PARAMETERS.pieceUs } : {};
+}
+
+/** Returns the `pieceUs` field of a summary or report, if streams have fewer pieces than in a live chat. */
+export function reportPieces({ parameters: { pieceUs }, workloads }: ResolvedScenario): { pieceUs?: number } {
+  return pieceUs > DEFAULT_PARAMETERS.pieceUs && workloads.some(isStreamed) ? { pieceUs } : {};
+}
+
+/** Returns the sentence for a report that has `pieceUs`. */
+export function describePieces({ pieceUs }: { readonly pieceUs?: number }): string[] {
+  return pieceUs === undefined
+    ? []
+    : [
+        `Streams sent a piece every ${pieceUs / SECOND_US} s after the first token. For the interval of a live chat, set parameters.piece to 100ms.`,
+      ];
+}
+
+/**
+ * Warns of the faults whose effect depends on the interval (`bench agreement`). Pieces also act as keep-alives, and a
+ * lost first piece is noticed only when the second arrives.
+ */
+export function listPieceWarnings(scenario: ResolvedScenario): string[] {
+  if (reportPieces(scenario).pieceUs === undefined) return [];
+  const { faults, network, parameters } = scenario;
+  const isBrief = (fault: ResolvedFault): boolean => {
+    if (fault.kind === 'loss') return true;
+    if (fault.kind !== 'pause' && fault.kind !== 'hold' && fault.kind !== 'cut' && fault.kind !== 'cutLink')
+      return false;
+    const wholeUs = fault.after?.forUs ?? (fault.untilUs ?? Infinity) - fault.atUs;
+    return Math.min(wholeUs, ...(fault.flap?.onUs ?? [])) <= parameters.silenceUs;
+  };
+  if (network.lossPpm === 0 && !faults.some(isBrief)) return [];
+  return [
+    'with coarse stream pieces, message loss and brief interruptions break more streams, and loss delays first tokens more; set parameters.piece to 100ms to study these faults',
+  ];
+}
