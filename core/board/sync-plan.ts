@@ -7,7 +7,7 @@ import type { Seed } from '../schema/admission-documents.ts';
 import { isRemoved } from '../trust/genesis.ts';
 import type { Board } from './board.ts';
 import { currentRecordOf } from './relations.ts';
-import { hasAddress, isListedBridge, memberCardsOf } from './supply.ts';
+import { hasAddress, isListedBridge } from './supply.ts';
 
 /** The interval at which a driver calls `SyncPlan.start`. */
 export const TICK_US = SECOND_US / 2;
@@ -100,9 +100,13 @@ export class SyncPlan {
   }
 }
 
-/** Returns the other live members that accept connections. */
+/**
+ * Returns the other live members that accept connections. That includes a member whose card says that it has left: it may
+ * have cancelled its departure, and only an exchange brings its new card.
+ */
 export function liveContactsOf(board: Board, { membership, self }: Node): Contact[] {
-  return memberCardsOf(board).flatMap(({ node: peer, address }) => {
+  const cards = [...board.grants.keys()].flatMap((peer) => board.cards.get(peer) ?? []);
+  return cards.flatMap(({ node: peer, address }) => {
     const row = membership?.table.find(peer) ?? -1;
     return peer !== self && hasAddress({ address }) && row >= 0 && membership!.table.isLiveAt(row)
       ? [{ peer, address }]
