@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Left } from '../../../core/membership/affiliation-bodies.ts';
-import { JOIN, LEAVE, LEFT } from '../../../core/schema/kinds.ts';
+import { JOIN, LEAVE, LEFT, STORE, type Store } from '../../../core/schema/kinds.ts';
 import { codeOf, type ReasonCode } from '../../../core/wording/reason.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -19,8 +19,8 @@ const KINDS: readonly (readonly [RegExp, ReasonCode])[] = [
 interface Order {
   readonly life: number;
   readonly atUs: number;
-  /** The keys on the node's disk when it was told to leave. */
-  readonly keys: readonly string[];
+  /** The keys on the node's disk when it was told to leave, except those that it has deleted since. */
+  readonly keys: Set<string>;
 }
 
 /** Compares the disk of a node that has left with the disks of the other members (R5.1-3). */
@@ -28,7 +28,7 @@ export class HandoverCheck extends Guarantee {
   readonly name = 'state-handed-over';
   readonly promise =
     'when a node has left, a node that has not left stores its usage records, ledger, API keys, decisions, settlements and pod policies, unless they were reported as remaining';
-  readonly watches = { handled: [JOIN, LEAVE], sent: [LEFT] } as const;
+  readonly watches = { handled: [JOIN, LEAVE], sent: [LEFT, STORE] } as const;
   private readonly orders = new Map<Machine, Order>();
   /** The nodes that have left, with the kinds of records that they reported. */
   private readonly gone = new Map<
@@ -46,13 +46,18 @@ export class HandoverCheck extends Guarantee {
       this.orders.set(machine, {
         life: machine.lives,
         atUs: nowUs,
-        keys: [...machine.platter.records.keys()],
+        keys: new Set(machine.platter.records.keys()),
       });
   }
 
-  override onSent(world: World, { from, body }: Envelope): void {
+  override onSent(world: World, { kind, from, body }: Envelope): void {
     const leaver = world.machines[from];
     const order = this.orders.get(leaver);
+    if (kind === STORE) {
+      // A stalled disk may still hold a deleted record, such as a decision that a fork has undone.
+      for (const { key, record } of (body as Store).writes) if (record === null) order?.keys.delete(key);
+      return;
+    }
     this.orders.delete(leaver);
     // A node that replies at once was not a member.
     if (order?.life !== leaver.lives || this.orderEvent === world.events) return;
@@ -72,7 +77,7 @@ export class HandoverCheck extends Guarantee {
         );
       });
       if (heirs.includes(leaver)) continue;
-      const keys = order.keys.filter((key) => pattern.test(key) && leaver.platter.records.has(key));
+      const keys = [...order.keys].filter((key) => pattern.test(key) && leaver.platter.records.has(key));
       this.checked += keys.length;
       const lost = keys.find((key) => !heirs.some(({ platter }) => platter.records.has(key)));
       if (lost !== undefined)
