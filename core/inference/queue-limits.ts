@@ -11,7 +11,7 @@ import { baseJobUs, expectedJobUs, LEAST_SAMPLES, timesOf } from './service-time
 /** An elastic queue grows beyond `queueLimit` until it holds this much work for every slot, or this many jobs. */
 export const ELASTIC_WORK_US = 20_000_000;
 export const ELASTIC_JOBS = 1_024;
-/** Fewer running jobs than this are not taken for a queue inside the engine. */
+/** Fewer jobs without output than this are not taken for a queue inside the engine. */
 const LEAST_CROWD = 4;
 /** The wait inside an engine varies by about this factor. Without a margin, many accepted jobs would end just too late. */
 const ENGINE_MARGIN = 1.25;
@@ -54,7 +54,9 @@ export function wouldMissDeadline({ config }: Node, compute: Compute, want: Run)
  * job ends after as many intervals between answers as there are jobs (Little's law).
  */
 function isEngineTooSlow({ jobs, times, running, answerGapUs }: Compute, want: Run): boolean {
-  if (running < LEAST_CROWD || !timesOf(times, want.model)!.isCongested) return false;
+  // Engines serve in order, so no job before one that has produced output is still waiting.
+  const mayWait = running - 1 - jobs.findLastIndex(({ pieces }) => pieces !== null);
+  if (mayWait < LEAST_CROWD || !timesOf(times, want.model)!.isCongested) return false;
   const durationUs = ENGINE_MARGIN * (running + 1) * answerGapUs;
   if (want.isStreamed !== true) {
     const baseUs = baseJobUs(times, want);

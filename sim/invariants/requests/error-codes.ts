@@ -35,6 +35,8 @@ const LEAST_WAIT_US = 1_000_000;
 /** The share of a gateway's capacity that the lowest priority may use. */
 const LEAST_SHARE = 5 / 8;
 const TRUST = 3;
+/** The documented number of jobs from which a node may suspect a queue inside its engine. */
+const ENGINE_QUEUE_JOBS = 4;
 
 /** Checks that each rejection has the right error code, reasons and retry delay (R5.3-1). */
 export class RejectionCodesCheck extends InternalCheck {
@@ -206,9 +208,12 @@ function faultToAsker(
   if (code === DEADLINE_EXCEEDED && isInTime) return 'as too late, although there is time';
   if (code === NO_ELIGIBLE_NODE && isCovered(spec.region, want.allowedRegions))
     return 'for its region, which is allowed';
-  // Only a job that would have to queue may be refused for its deadline.
+  // Only a job that may have to wait is refused for its deadline: for a slot, or in the engine behind jobs without output.
+  const { jobs } = compute;
   const isFull =
-    compute.jobs.length >= spec.slots + (codeOf(detail) === 'queue-too-slow' ? 0 : spec.queueLimit);
+    codeOf(detail) === 'queue-too-slow'
+      ? jobs.length >= spec.slots || jobs.filter(({ pieces }) => pieces === null).length >= ENGINE_QUEUE_JOBS
+      : jobs.length >= spec.slots + spec.queueLimit;
   if (code === OVERLOADED && !isFull && want.minTrust !== PEER) return 'as overloaded, although it has room';
   if (code === TRUST_TOO_LOW && ownLevelOf(world, machine) >= trustFor(want))
     return 'for its trust level, which is sufficient';
