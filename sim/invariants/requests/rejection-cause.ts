@@ -27,7 +27,7 @@ interface RoutingState {
   readonly tried: number[];
   /** Nodes that declined to compute the request. They may still be called as bridges. */
   readonly declined: number[];
-  /** Bridges that have not replied. A node that times out in one role is not called in the other. */
+  /** Bridges that have not replied, and candidates skipped as dead. A node that times out in one role is not called in the other. */
   readonly silent: Set<number>;
   triedAs: number;
   /** True if the last node called is a bridge. `isFinal`: other bridges would return the same error. */
@@ -97,6 +97,10 @@ export class RejectionCauseCheck extends InternalCheck {
       )
         this.checkUntried(world, request, envelope, routing, 'sent it to another cluster');
       if (path.length === 0) noteTried(routing, envelope, true);
+      // A candidate that counts as dead now may be alive again by the time that the bridge replies.
+      if (path.length === 0 && waitUs === null)
+        for (const { peer } of routing.found?.candidates ?? NONE)
+          if (isGone(world, world.machines[from], peer)) routing.silent.add(peer);
     } else {
       if (this.cancelEvent !== world.events) this.check(world, request, envelope, routing);
       if (isLastWord) this.routings.delete(key);
