@@ -1,0 +1,162 @@
+/** Sends a pending request to one pod host after another, and returns the decrypted result to its sender. */
+import { NOBODY } from '../../kernel/peers.ts';
+import * as kinds from '../../schema/kinds.ts';
+import type { Step } from '../node.ts';
+import { NO_ELIGIBLE_NODE, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
+import { candidatesFor, explainNoHost } from './candidates.ts';
+import { AT_HOST, FETCHING_KEY, DECRYPTING, type PendingRequest, type PodClient } from './state.ts';
+import { fault, type Fault } from '../base/errors.ts';
+import type { PodFound, PodRead, PodWrite } from '../../schema/pod-records.ts';
+import { bodyForHost, canServe, needsUpgrade } from './earlier-hosts.ts';
+import { requestDecrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
+import { because, type Reason } from '../../wording/reason.ts';
+import { check } from '../../kernel/check.ts';
+
+/** Retry delay after every host has rejected the request. */
+export const ROUND_US = 500_000;
+/** The delay grows by this much per attempt, up to a limit, so that a lasting refusal does not flood the hosts. */
+const BACKOFF_US = 100_000;
+const MAX_ROUND_US = 2_000_000;
+
+/** The host's deadline is this much earlier than the client's, so that its reply arrives in time. */
+const REPLY_MARGIN_US = 300_000;
+
+/** Sends the request to the next host. After all hosts, it waits and starts again, until the deadline. */
+export function askNext(step: Step, client: PodClient, request: PendingRequest): void {
+  const { node, now } = step;
+  const body = client.bodies.byKey.get(request.key);
+  const places = candidatesFor(node, client.peerHosts, now, request, body).filter(({ peer }) =>
+    canServe(node, peer, request.kind, body),
+  );
+  if (needsUpgrade(node, places, request.kind, body)) {
+    const refused = {
+      ...fault(request.isDoubtful ? UNKNOWN_OUTCOME : NO_ELIGIBLE_NODE, because('chunks-need-upgrade')),
+      retryAfterUs: 0,
+      struck: [],
+    };
+    return finish(step, client, request, kinds.REFUSED, refused);
+  }
+  const next = places.find(({ peer }) => !request.tried.includes(peer));
+  // Discard a result that could not be decrypted.
+  if (request.stage === DECRYPTING) client.found.byKey.delete(request.key);
+  request.stage = AT_HOST;
+  request.asking = 0;
+
+  // Only stray replicas (plaintext under a policy that requires encryption) were found, so return those.
+  if (next === undefined && client.found.byKey.has(request.key)) {
+    request.opened = [];
+    decryptNext(step, client, request);
+    return;
+  }
+  if (next === undefined || client.agreement === '') {
+    // Record the error to return at the deadline.
+    if (places.length === 0)
+      recordFault(request, explainNoHost(node, client.peerHosts, now, request.kind, body));
+    // If no host will have room before the deadline, refuse now.
+    if (request.retryAfterUs > request.dueUs - now.monoUs) request.dueUs = now.monoUs;
+    check?.(
+      'owners-advised',
+      client.agreement === '' || places.every(({ peer }) => request.tried.includes(peer)),
+      'a round ends before every host was asked',
+    );
+    request.tried = [];
+    request.asked = NOBODY;
+    const delayUs = Math.min(MAX_ROUND_US, Math.max(ROUND_US, request.tries * BACKOFF_US));
+    client.pending.deadlines.set(request.key, Math.min(request.dueUs, now.monoUs + delayUs));
+    return;
+  }
+
+  check?.('owners-advised', !request.tried.includes(next.peer), 'a host is asked twice in one round');
+  request.tried.push(next.peer);
+  request.asked = next.peer;
+  const { agreement } = client;
+  if (needsEncryption(request.kind, body)) {
+    const { policy, opening, notAfterWallUs } = body as PodWrite;
+    const { region } = node.config.manifest;
+    request.stage = FETCHING_KEY;
+    sendToHost(step, client, request, kinds.POD_KEY, {
+      policy,
+      opening,
+      agreement,
+      region,
+      notAfterWallUs,
+    });
+  } else {
+    const isReading = request.kind === kinds.POD_READ;
+    sendToHost(step, client, request, request.kind, {
+      ...(body as object),
+      ...(isReading ? { agreement } : {}),
+    });
+  }
+}
+
+/** Sends a message to the request's current host and starts the timeout. */
+export function sendToHost(
+  { node, now, out }: Step,
+  client: PodClient,
+  request: PendingRequest,
+  kind: number,
+  body: object,
+): void {
+  const timeLeftUs = Math.max(1, request.dueUs - now.monoUs - REPLY_MARGIN_US);
+  request.tries++;
+  // The timeout also fires if the host is merely waiting for other hosts. Retrying the request elsewhere is still safe.
+  const silentAtUs = Math.min(request.dueUs, now.monoUs + node.config.parameters.podSilenceUs);
+  client.pending.deadlines.set(request.key, silentAtUs);
+  check?.(
+    'owners-advised',
+    client.pending.deadlines.nextUs <= now.monoUs + node.config.parameters.podSilenceUs,
+    'a request waits for a host beyond the timeout',
+  );
+  const { asked, origin, originBoot, n, tries } = request;
+  out.send(
+    kind,
+    node.self,
+    asked,
+    origin,
+    originBoot,
+    n,
+    tries,
+    bodyForHost(node, asked, kind, { ...body, timeLeftUs }),
+  );
+}
+
+export function recordFault(request: PendingRequest, { code, detail, retryAfterUs = 0 }: Fault): void {
+  Object.assign(request, { code, detail, retryAfterUs });
+}
+
+/** Decrypts the next version, or replies once all are decrypted. */
+export function decryptNext(step: Step, client: PodClient, request: PendingRequest): void {
+  const found = client.found.byKey.get(request.key) as PodFound;
+  let version = nextVersion(found, request.opened);
+  for (; version !== null && version.content.keyId === 0; version = nextVersion(found, request.opened))
+    request.opened.push(version.content);
+  if (version === null) {
+    finish(step, client, request, kinds.POD_FOUND, withPlaintext(found, request.opened));
+    return;
+  }
+  request.stage = DECRYPTING;
+  const read = client.bodies.byKey.get(request.key) as PodRead;
+  request.asking = requestDecrypt(step, request.pod, read, found, version);
+  if (request.asking === 0) skipHost(step, client, request, because('decryption-key-missing'));
+}
+
+/** Skips a host whose reply was unusable, and tries the next. */
+export function skipHost(step: Step, client: PodClient, request: PendingRequest, detail: Reason): void {
+  recordFault(request, fault(NO_ELIGIBLE_NODE, detail));
+  askNext(step, client, request);
+}
+
+export function finish(
+  { node, out }: Step,
+  client: PodClient,
+  request: PendingRequest,
+  kind: number,
+  body: unknown,
+): void {
+  const { origin, originBoot, n, attempt } = request;
+  client.pending.delete(request);
+  client.bodies.byKey.delete(request.key);
+  client.found.byKey.delete(request.key);
+  out.send(kind, node.self, origin, origin, originBoot, n, attempt, body);
+}

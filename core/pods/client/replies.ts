@@ -1,0 +1,117 @@
+/** Handles the replies of pod hosts and of the KEYS device to a pending request. */
+import { NOBODY } from '../../kernel/peers.ts';
+import { mark } from '../../kernel/marks.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
+import * as kinds from '../../schema/kinds.ts';
+import type { Step } from '../node.ts';
+import {
+  DEADLINE_EXCEEDED,
+  isRetryable,
+  NO_CAPABLE_NODE,
+  NOT_READY,
+  OVERLOADED,
+  UNKNOWN_OUTCOME,
+} from '../../schema/outcomes.ts';
+import {
+  AT_HOST,
+  FETCHING_KEY,
+  DECRYPTING,
+  ENCRYPTING,
+  type PendingRequest,
+  type PodClient,
+} from './state.ts';
+import type { PodFound, PodKeyGiven, PodRead, PodWrite } from '../../schema/pod-records.ts';
+import { markedReply } from './earlier-hosts.ts';
+import { requestEncrypt } from './encryption.ts';
+import { isStray, mergeReadReplies } from '../replication/strays.ts';
+import { because } from '../../wording/reason.ts';
+import { check } from '../../kernel/check.ts';
+import { askNext, decryptNext, finish, recordFault, sendToHost, skipHost } from './attempts.ts';
+
+/** Handles a pod host's reply. Returns false if no request is waiting for it. */
+export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): boolean {
+  const { origin, originBoot, n, from, kind, body } = envelope;
+  const request = client.pending.get(origin, originBoot, n);
+  if (request === undefined || (from !== step.node.self && !client.peerHosts.has(from))) return false;
+  if (request.stage === ENCRYPTING || request.stage === DECRYPTING) return true;
+
+  if (kind === kinds.POD_KEY_GIVEN) {
+    if (request.stage === FETCHING_KEY && request.asked === from) {
+      const write = client.bodies.byKey.get(request.key) as PodWrite;
+      request.stage = ENCRYPTING;
+      request.asking = requestEncrypt(step, request, write, body as PodKeyGiven);
+    }
+    return true;
+  }
+  if (kind === kinds.POD_FOUND) {
+    const read = client.bodies.byKey.get(request.key) as PodRead;
+    const stray = client.found.byKey.get(request.key) as PodFound | undefined;
+    const found = markedReply(step.node, from, read, body as PodFound);
+    request.opened = [];
+    client.found.byKey.set(
+      request.key,
+      stray === undefined ? found : mergeReadReplies(step.node, read, stray, found),
+    );
+    if (origin !== read.owner || !isStray(found)) decryptNext(step, client, request);
+    else if (request.asked === from || request.asked === NOBODY) askNext(step, client, request);
+    return true;
+  }
+  if (kind !== kinds.REFUSED) {
+    finish(step, client, request, kind, body);
+    return true;
+  }
+  onHostRefusal(step, client, request, envelope);
+  return true;
+}
+
+/** Ends the request if the host's refusal is final, and otherwise tries the next host. */
+function onHostRefusal(step: Step, client: PodClient, request: PendingRequest, envelope: Envelope): void {
+  const { from, kind, body } = envelope;
+  const { code } = body as kinds.Refused;
+  if (code === UNKNOWN_OUTCOME) request.isDoubtful = true;
+  if (!isRetryable(code) || code === UNKNOWN_OUTCOME || code === DEADLINE_EXCEEDED) {
+    check?.(
+      'owners-advised',
+      code !== NO_CAPABLE_NODE && code !== OVERLOADED && code !== NOT_READY,
+      'one host’s temporary error ends a request',
+    );
+    // An earlier host that timed out may have applied the write.
+    const mayBeApplied = request.isDoubtful && request.kind === kinds.POD_WRITE;
+    mark('write-in-doubt', mayBeApplied);
+    const refusal = { ...(body as kinds.Refused), code: mayBeApplied ? UNKNOWN_OUTCOME : code };
+    finish(step, client, request, kind, refusal);
+    return;
+  }
+
+  const hadCause = request.code === OVERLOADED || request.code === NOT_READY;
+  // Keep the earlier host's error. This host's refusal only says that it is not responsible.
+  const isExplained = request.tried.length > 1 && hadCause && code === NO_CAPABLE_NODE;
+  if (!isExplained) recordFault(request, body as kinds.Refused);
+  check?.(
+    'owners-advised',
+    code === NO_CAPABLE_NODE
+      ? !hadCause || request.tried.length <= 1 || request.code !== code
+      : request.code === code && request.retryAfterUs === (body as kinds.Refused).retryAfterUs,
+    'a host’s error or retry delay is lost',
+  );
+  if (request.asked === from) askNext(step, client, request);
+}
+
+/** Handles content that the KEYS device has encrypted or decrypted. */
+export function onClientCipherResult(step: Step, client: PodClient, { kind, n, body }: Envelope): void {
+  // Ignore id 0, which would match every request that has no pending KEYS call.
+  if (n === 0) return;
+  const request = client.pending.entries().find(({ asking }) => asking === n);
+  if (request === undefined) return;
+  request.asking = 0;
+  const { content } = body as kinds.Sealed;
+  if (content === null) skipHost(step, client, request, because('decryption-failed'));
+  else if (kind === kinds.SEALED) {
+    const write = client.bodies.byKey.get(request.key) as PodWrite;
+    request.stage = AT_HOST;
+    sendToHost(step, client, request, kinds.POD_WRITE, { ...write, content, opening: null });
+  } else {
+    request.opened.push(content);
+    decryptNext(step, client, request);
+  }
+}
