@@ -34,8 +34,11 @@ function* podReasons({ pods }: NodeReport): Generator<StopReason> {
       message: "The node's replicas are in quarantine.",
       remedy: 'Run `watershed pod hosts` for the cause.',
     };
-  if (pods.isComparing)
+  if (pods.isComparing) {
     yield { message: "The node is still comparing its pods with the other hosts'.", remedy: WAIT };
+    // The other reasons would count live hosts as missing, only because they have not replied yet.
+    return;
+  }
   if (behind > 0)
     yield {
       message: `The node is still catching up on ${podsText(behind)}.`,

@@ -238,7 +238,7 @@ describe("the operator's guide", function () {
     expect(hasOnDisk('lyon', secrets['recipes']!), 'the backup predates the deletion').to.equal(true);
     await startNode('lyon');
     await logged('lyon', '"msg":"ready"');
-    await step('node status');
+    await until(take('node status'), /No problems/);
     await eventually('the erasure', () => !hasOnDisk('lyon', secrets['recipes']!));
     await until(whereIsDiary, /lyon +eu\/fr +1 version/);
     expect(hasOnDisk('berlin', secrets['diary']!)).to.equal(false);
@@ -251,7 +251,7 @@ describe("the operator's guide", function () {
     expect((await machines.run('Uma', read, { LINE })).out.trim()).to.equal(secrets['diary']);
     await startNode('paris');
     await logged('paris', '"msg":"ready"');
-    await step('node status');
+    await until(take('node status'), /No problems/);
   });
 
   it('sends no personal request to a demoted node', async () => {

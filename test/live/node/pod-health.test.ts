@@ -107,6 +107,18 @@ describe('the status of a pod host', () => {
       expectAllSafe(rig);
     });
 
+  it('does not call live hosts unreachable just after a restart', () => {
+    const { rig } = start(3);
+    rig.drops = ({ kind }) => kind === kinds.LEASED;
+    rig.crash('host-3');
+    rig.boot('host-3');
+    rig.pump();
+    rig.advance(2 * SECOND_US);
+    expect(statusAt(rig, 'host-3').reasons).to.equal(
+      "The node is still comparing its pods with the other hosts'.",
+    );
+  });
+
   it('reports damage and the only intact replica until the repair', () => {
     const { rig } = start(2);
     expect(statusAt(rig, 'host-2').pods.scrubbed).to.equal(0);
