@@ -14,6 +14,8 @@ export interface Holding {
   readonly claims?: readonly Claim[];
   /** The items that this node confirms to a leaving member. The default is `claims`. */
   readonly stored?: readonly Claim[];
+  /** The model version whose files this node must read before it confirms `stored` (R6.1-9). */
+  readonly model?: string;
   /** The number of items left, for state whose own protocol acknowledges the transfer. */
   readonly unmoved?: number;
   /** True if the state does not move until an operator acts. */

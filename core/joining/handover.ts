@@ -19,6 +19,7 @@ import { MAX_CLAIMS, MAX_REMAINING, type Claims } from '../membership/affiliatio
 import { DRAINING, isDeparting, noteHandoverProgress, type Leaving } from '../membership/affiliation.ts';
 import { isLiveState, LEFT } from '../membership/member.ts';
 import { membersOf, memberStateOf } from '../membership/members.ts';
+import { verifyCopy } from '../models/verification.ts';
 import { CLAIMS, CLAIMS_HELD } from '../schema/kinds.ts';
 import { NODE_TYPES } from '../schema/manifest.ts';
 import type { Reason } from '../wording/reason.ts';
@@ -32,6 +33,9 @@ type Item = Claims['items'][number];
 function itemOf([name, version = 0]: Claim): Item {
   return { key: new Digest().text(name).hex(), version };
 }
+
+/** In a reply, this replaces an item that the member is still reading from disk. Earlier releases ignore it. */
+const VERIFYING = itemOf(['verifying']);
 
 /** Returns the members that could take a holding over, including those that are down. */
 function heirsOf(node: Node, { heirs = NODE_TYPES }: Holding): Peer[] {
@@ -93,6 +97,11 @@ export function onClaims(step: Step, envelope: Envelope): void {
   const own = holdings.flatMap(({ claims = [], stored = claims }) => stored.map(itemOf));
   const versions = new Map(own.map(({ key, version }) => [key, version]));
   const items = asked.filter(({ key, version }) => (versions.get(key) ?? -1) >= version);
+  for (const { model, stored } of holdings) {
+    if (model === undefined) continue;
+    const at = items.map(({ key }) => key).indexOf(itemOf(stored![0]).key);
+    if (at >= 0 && !verifyCopy(step, node.models!, model)) items[at] = VERIFYING;
+  }
   reply(step, envelope, CLAIMS_HELD, { items, isLeaving } satisfies Claims);
 }
 
@@ -103,6 +112,7 @@ export function onClaimsHeld(step: Step, envelope: Envelope): void {
   const { items, isLeaving } = envelope.body as Claims;
   const others = leaving.leavers.filter((peer) => peer !== from);
   leaving.leavers = isLeaving ? [from, ...others].slice(0, MAX_CLAIMS) : others;
+  if (items.some(({ key }) => key === VERIFYING.key)) leaving.progressUs = step.now.monoUs;
   const news = items.filter(({ key, version }) => (leaving.confirmed.get(key) ?? -1) < version);
   for (const { key, version } of news) leaving.confirmed.set(key, version);
   if (news.length > 0) reviewHandover(step, leaving);

@@ -26,6 +26,7 @@ export function modelHoldings({ models: host, config }: Node, now: Now): Holding
         heirs: KEEPERS,
         claims: isNeeded(host, id, now) ? stored : [],
         stored,
+        model: id,
         needsOperator: true,
       };
     });

@@ -28,7 +28,7 @@ export function chunksOf(host: ModelHost, id: string): Ref[] {
 export function openLocalCopy(host: ModelHost, id: string, entry: ModelEntry): LocalCopy {
   let held = host.held.get(id);
   if (held === undefined) {
-    held = { pages: entry.pages.map(() => null), isWhole: false };
+    held = { pages: entry.pages.map(() => null), isWhole: false, verification: null };
     host.held.set(id, held);
   }
   return held;
@@ -66,7 +66,7 @@ export function storePage(step: Step, entry: ModelEntry, id: string, held: Local
 /** Restores a page from disk. `checkRestored` validates it later, once the entries are known. */
 export function restoreLocalCopy(host: ModelHost, { id, page, hashes, chunks }: HeldRecord): void {
   let held = host.held.get(id);
-  if (held === undefined) host.held.set(id, (held = { pages: [], isWhole: false }));
+  if (held === undefined) host.held.set(id, (held = { pages: [], isWhole: false, verification: null }));
   while (held.pages.length <= page) held.pages.push(null);
   const kept = new Set(chunks.map(({ hash }) => hash));
   const have = hashes.hashes.map((hash) => kept.has(hash));

@@ -4,7 +4,7 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import type { Node, Step } from './node.ts';
 import { idOfEntry } from './hashes.ts';
-import { checkRestored, deleteLocalCopy, hasCompleteCopy, restoreLocalCopy } from './local-copies.ts';
+import { checkRestored, hasCompleteCopy, restoreLocalCopy } from './local-copies.ts';
 import { isLoaded, onModelLoaded, ensureLoaded } from './loading.ts';
 import type { ModelLoaded } from '../schema/model-bodies.ts';
 import { noteStarted } from './model-notes.ts';
@@ -14,7 +14,6 @@ import { onRemovalAlarm, answerCommands } from './commands.ts';
 import { keepsRegistry, onRoundAlarm } from './registry.ts';
 import {
   createActiveVersion,
-  onActiveVersionLost,
   onRolloutAlarm,
   onVerdictSigned,
   endTrial,
@@ -25,6 +24,7 @@ import { resumeRelays } from './relay.ts';
 import { onUploadStored } from './upload.ts';
 import { nextPullUs, onPullAlarm, onPullStored } from './transfer.ts';
 import { approvedPinnedModels, mayServeVersion } from './approval.ts';
+import { discardDamagedCopy } from './verification.ts';
 import { because } from '../wording/reason.ts';
 
 /**
@@ -86,13 +86,10 @@ export function startModels(step: Step): void {
 export function onLoadEnded(step: Step, host: ModelHost, envelope: Envelope): void {
   if (onModelLoaded(step.node, host, step.now, envelope) === '') return;
   const { id, isUnread } = envelope.body as ModelLoaded;
-  for (const [name, current] of host.currents) {
-    if (current.id !== id) continue;
-    if (isUnread) onActiveVersionLost(step, host, name, current);
-    else if (current.isTrial && host.signing === null)
+  if (isUnread) return discardDamagedCopy(step, host, id);
+  for (const [name, current] of host.currents)
+    if (current.id === id && current.isTrial && host.signing === null)
       endTrial(step, host, name, current, false, because('load-failed'));
-  }
-  if (isUnread) deleteLocalCopy(step, host, id);
 }
 
 /** Handles the disk's reply. Only pulls and uploads wait for their writes. */

@@ -47,6 +47,8 @@ const heldShape = record({
   pages: list(optional(heldPageShape), MAX_PAGES),
   /** True once every chunk is on disk. An incomplete copy is never served. */
   isWhole: flag,
+  /** The last verification: the intact chunks so far, the pending VERIFY or 0, and the expiry of its result. */
+  verification: optional(record({ count: integer, asking: integer, untilUs: integer })),
 });
 export type LocalCopy = Of<typeof heldShape>;
 

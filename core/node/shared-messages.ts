@@ -8,7 +8,9 @@ import { onPodReadResult, onRun } from '../inference/compute.ts';
 import { onSponsorAnswer } from '../joining/joining.ts';
 import { Envelope } from '../kernel/envelope.ts';
 import { isTestRequest } from '../membership/testers.ts';
-import { onClientReply } from '../pods/handlers.ts';
+import { onModelChunkVerified } from '../models/verification.ts';
+import { atClientOrHost, onClientReply } from '../pods/handlers.ts';
+import { onVerified } from '../pods/replication/verification.ts';
 import { abandonSender } from '../requests/cancellation.ts';
 import { receiveForSearch } from '../requests/replies.ts';
 import { agentStateShape } from '../schema/agent-plan.ts';
@@ -23,6 +25,7 @@ import {
 import { storeShape } from '../schema/disk-records.ts';
 import * as kinds from '../schema/kinds.ts';
 import { CONTROL, DEVICES, REQUESTS, TELEMETRY } from '../schema/message-classes.ts';
+import { verifiedBody, verifyBody } from '../schema/pod-chunks.ts';
 import { answerBody, foundShape, refusedShape, workingBody } from '../schema/request-bodies.ts';
 import { runShape } from '../schema/request-spec.ts';
 import { onSigned, onStored } from './device-answers.ts';
@@ -68,6 +71,15 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     ...{ kind: kinds.AGENT_STATE, operation: 'agent', direction: 'compute → gateway → user' },
     ...{ section: 'R4-6', body: agentStateShape, class: REQUESTS, costUs: CHECK_US + 15, saidBy: 'members' },
     on: onReply,
+  },
+  {
+    ...{ kind: kinds.VERIFY, operation: 'verify', direction: 'node → DISK', section: 'R6.1-9' },
+    ...{ body: verifyBody, class: CONTROL, costUs: 0 },
+  },
+  {
+    ...{ kind: kinds.VERIFIED, operation: 'verified', direction: 'DISK → node', section: 'R6.1-9' },
+    ...{ body: verifiedBody, class: DEVICES, costUs: 10, saidBy: 'DISK' },
+    on: atClientOrHost(onModelChunkVerified, onVerified),
   },
   {
     ...{ kind: kinds.STORE, operation: 'store', direction: 'node → DISK', section: 'R4-3' },

@@ -9,7 +9,7 @@ import { onVersions, onVersionsWanted } from './operations/reading.ts';
 import { onInventory, onInventoryWanted } from './replication/inventory.ts';
 import { onPodChunk } from './replication/receiving.ts';
 import { onChunkWanted } from './replication/replication.ts';
-import { onKeysVerified, onVerified } from './replication/verification.ts';
+import { onKeysVerified } from './replication/verification.ts';
 
 const BETWEEN_HOSTS = { direction: 'pod host → pod host', saidBy: 'members', costUs: CHECK_US + 15 } as const;
 
@@ -50,15 +50,6 @@ export const POD_CHUNK_MESSAGES: readonly Message<Step>[] = [
     ...{ kind: kinds.POD_VERSIONS, operation: 'pod-versions', section: 'R6.1-8', ...BETWEEN_HOSTS },
     ...{ body: bodies.podVersionsBody, class: CONTROL },
     on: atHost(fromPeerHost(onVersions)),
-  },
-  {
-    ...{ kind: kinds.VERIFY, operation: 'verify', direction: 'node → DISK', section: 'R6.1-9' },
-    ...{ body: bodies.verifyBody, class: CONTROL, costUs: 0 },
-  },
-  {
-    ...{ kind: kinds.VERIFIED, operation: 'verified', direction: 'DISK → node', section: 'R6.1-9' },
-    ...{ body: bodies.verifiedBody, class: DEVICES, costUs: 10, saidBy: 'DISK' },
-    on: atHost(onVerified),
   },
   {
     ...{ kind: kinds.VERIFY_KEYS, operation: 'verify-keys', direction: 'node → KEYS', section: 'R6.1-9' },

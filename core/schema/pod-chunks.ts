@@ -57,7 +57,7 @@ export const stagedRecordShape = record({
 });
 export const stagedKey = (pod: string): string => `pod-staged/${pod}`;
 
-/** Asks the disk to read a stored chunk and compare it with its hash. */
+/** Asks the disk to read a stored chunk and compare it with its hash. `pod` is '' for a model's chunk. */
 export const verifyBody = record({ pod: podId, chunk: chunkNameShape });
 export type Verify = Readonly<Of<typeof verifyBody>>;
 /** The disk also sends this unasked, with sequence number 0, when a read finds damage. `pod` is then '' if it is unknown. */

@@ -77,6 +77,12 @@ export class ContentFiles {
     }
   }
 
+  /** Reads the file in a later turn of the event loop, so that other work runs between the chunks of a model. */
+  async verify(content: Ref): Promise<boolean> {
+    await new Promise(setImmediate);
+    return this.read(content) !== undefined;
+  }
+
   /** Updates the reference counts when a record is replaced. Deletes unreferenced blobs. */
   replace(old: DiskRecord | null, record: DiskRecord | null): void {
     for (const { hash } of refsOf(record)) {

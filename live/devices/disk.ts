@@ -112,7 +112,7 @@ export class Disk implements Device {
       else if (asked.kind === STORE) this.store(this.log, asked.body as Store, respond);
       else if (asked.kind === VERIFY) {
         const { pod, chunk } = asked.body as Verify;
-        this.pods!.verify(pod, chunk).then(
+        (pod === '' ? this.files.verify(chunk) : this.pods!.verify(pod, chunk)).then(
           (isIntact) => respond(VERIFIED, { pod, hash: chunk.hash, isIntact }),
           this.fail,
         );

@@ -3,15 +3,17 @@ import fc from 'fast-check';
 import { DOCUMENTS } from '../../../core/documents/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { USES_PUSH } from '../../../core/economy/usage/replication.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import type { Left } from '../../../core/membership/affiliation-bodies.ts';
 import { hostsSharingLimits } from '../../../core/pods/base/placement.ts';
 import { placementRuleOf } from '../../../core/pods/base/state.ts';
 import { hasLease } from '../../../core/pods/metadata/lease.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
-import { CLAIMS, CLAIMS_HELD, LEAVE, LEFT } from '../../../core/schema/kinds.ts';
+import { CHUNK, CLAIMS, CLAIMS_HELD, LEAVE, LEFT, VERIFIED } from '../../../core/schema/kinds.ts';
 import type { CodedReason } from '../../../core/wording/reason.ts';
 import { podCluster, PodOwner, signPolicy } from '../../support/pods.ts';
+import { createCluster, putOnDisk, release, versionAt } from '../../support/publisher.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../support/rig.ts';
 import { ANN, subscriptionOf, useOf } from '../economy/fixtures.ts';
 import { GATEWAYS, startMetered } from '../economy/metered-rig.ts';
@@ -137,5 +139,44 @@ describe('the handover of a leaving node', function () {
     rig.boot('host-3');
     rig.pump();
     expect(rights()).to.deep.equal([true, 1]);
+  });
+});
+
+describe('the handover of a model', () => {
+  const CHUNKS = 300;
+
+  function start() {
+    const rig = createCluster(2);
+    const first = release(rig, 1, CHUNKS);
+    for (const name of ['c1', 'c2']) putOnDisk(rig, name, first, true);
+    rig.start();
+    rig.advance(10 * SECOND_US);
+    return { rig, hashes: first.hashes };
+  }
+
+  it('R6.1-9: waits until the other holder has read every chunk, however slow its disk is', () => {
+    const { rig } = start();
+    const verdicts: Envelope[] = [];
+    rig.drops = (envelope) => envelope.kind === VERIFIED && verdicts.push(envelope) > 0;
+    order(rig, 'c1', LEAVE);
+    rig.advance(SECOND_US);
+    for (let i = 0; i < CHUNKS; i++) {
+      rig.advance(SECOND_US / 10);
+      expect(remainingAt(rig, 'c1')).to.equal(null);
+      rig.deliver(verdicts[i]);
+      rig.pump();
+    }
+    rig.advance(10 * SECOND_US);
+    expect(remainingAt(rig, 'c1')).to.deep.equal([]);
+  });
+
+  it('R6.1-9: does not count a damaged copy, which its holder discards', () => {
+    const { rig, hashes } = start();
+    rig.damage.of(rig.station('c2').disk).add(hashes[CHUNKS - 1]);
+    rig.drops = ({ kind }) => kind === CHUNK;
+    order(rig, 'c1', LEAVE);
+    rig.advance(20 * SECOND_US);
+    expect(remainingAt(rig, 'c1')).to.deep.equal(['unmoved-model']);
+    expect(versionAt(rig, 'c2')).to.equal(0);
   });
 });

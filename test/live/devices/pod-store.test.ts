@@ -56,6 +56,14 @@ describe("pods on a live node's disk", () => {
     expect(statSync(pathOf(POD, diary)).size).to.equal(DIARY.length);
   });
 
+  it("R6.1-9: verifies a model's chunk, which belongs to no pod", async () => {
+    await restart();
+    disk.contents.files!.adopt(diary, DIARY);
+    expect(await isIntact('', diary)).to.equal(true);
+    writeFileSync(join(folder, 'contents', diary.hash), 'X', { flag: 'r+' });
+    expect(await isIntact('', diary)).to.equal(false);
+  });
+
   it('gives equal pods their own files, so that damage or deletion affects only one', async () => {
     for (const pod of [POD, OTHER, THIRD]) await disk.store([DIARY], replicaOf(pod, [diary]));
     damage(POD, diary);
