@@ -51,7 +51,7 @@ export class PodCalls {
 
   /** Makes one call of a transfer in chunks. While its outcome is unknown, it is repeated for `extraMs` longer. */
   async persist(call: Call, extraMs = 0): Promise<Uint8Array> {
-    let isDoubtful = false;
+    let [isDoubtful, pendingMs] = [false, 0];
     for (let sinceMs = Infinity; ; await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))) {
       try {
         const { answer, url } = await this.gateways.askAny({
@@ -65,9 +65,11 @@ export class PodCalls {
         if (!(error instanceof GatewayRefused)) throw error;
         isDoubtful ||= !error.definite;
         sinceMs = Math.min(sinceMs, performance.now());
-        const isPending = error.code === 'UNKNOWN_OUTCOME';
-        const untilMs = sinceMs + (TRANSFER_PATIENCE - 1) * this.patienceMs + (isPending ? extraMs : 0);
-        const isTransient = error.retryable || isPending || error.code === 'DEADLINE_EXCEEDED';
+        // The code is the last gateway's, which may have had no time left to reach a host.
+        if (!error.definite && error.code !== 'UNREACHABLE')
+          pendingMs = Math.min(extraMs, performance.now() - sinceMs);
+        const untilMs = sinceMs + pendingMs + (TRANSFER_PATIENCE - 1) * this.patienceMs;
+        const isTransient = error.retryable || ['UNKNOWN_OUTCOME', 'DEADLINE_EXCEEDED'].includes(error.code);
         if (!isTransient || performance.now() + error.retryAfterMs > untilMs)
           throw new GatewayRefused({ ...error, detail: error.message, definite: !isDoubtful });
       }
