@@ -21,7 +21,7 @@ import {
   Upload,
 } from '../support/large-pods.ts';
 import { holdersOf, PodOwner, propose, signPolicy } from '../support/pods.ts';
-import { SECOND_US } from '../support/rig.ts';
+import { envelopeOf, SECOND_US } from '../support/rig.ts';
 
 const MINUTE_US = 60 * SECOND_US;
 const FRANCE = ['eu/fr', 'eu/fr', 'eu/fr'];
@@ -213,6 +213,19 @@ describe('§6.1 Transfers between pod hosts', () => {
     rig.drops = () => false;
     rig.advance(MINUTE_US);
     expect(chunksOn(rig, 'host-2')).to.have.length(600);
+  });
+
+  it('asks a holder to verify no more pods than the slowest holder is asked', () => {
+    const { rig, ann } = startHosts(FRANCE, {}, { podScrubBytes: 0, podRepairUs: SECOND_US / 2 });
+    for (let n = 1; n <= 600; n++) ann.write(signPolicy(rig.cast, ann.peer, n, 1), `pod-${n}`, [], 0);
+    rig.drops = ({ kind, to }) => kind === kinds.POD_OFFER && to === rig.peer('host-2');
+    const operator = rig.peer(`operator 1 of ${rig.node('host-1').config.manifest.cluster}`);
+    rig.deliver(envelopeOf(kinds.LEAVE, operator, rig.peer('host-1'), {}));
+    rig.advance(6 * SECOND_US);
+    expect(rig.damage.verifiedBytes.length).to.be.within(100, 300);
+    rig.drops = () => false;
+    rig.advance(MINUTE_US);
+    expect(chunksOn(rig, 'host-1')).to.deep.equal([]);
   });
 
   it('does not use one pod’s chunks for another', () => {

@@ -27,6 +27,11 @@ export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void
   )
     return;
   if (entry.copy === null) return dropReplica(step, pods, entry);
+  const holders = holdersFor(node, pods, entry, now).filter(
+    ({ peer }) => entry.others.get(peer)?.revision === entry.revision,
+  );
+  // With many pods, a round expires before the next pass, so the other holders would read their replicas in vain.
+  if (holders.some(({ peer }) => isBusy(pods, peer))) return;
   // A round is also repeated if its replies would suffice by now, because a holder may since have lost its disk.
   if (now.monoUs >= entry.verifyUntilUs || mayDropReplica(node, pods, entry, now)) {
     entry.verifyFromN = node.nextN;
@@ -34,12 +39,12 @@ export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void
       now.monoUs + node.config.parameters.podRepairAfterUs + Math.ceil(bytesOf(entry.copy) / BYTES_PER_US);
     for (const other of entry.others.values()) other.verified = 0;
   }
-  for (const place of holdersFor(node, pods, entry, now)) {
-    if (isBusy(pods, place.peer)) continue;
-    const { revision, verified } = entry.others.get(place.peer) ?? {};
-    if (revision === entry.revision && verified !== revision && mayOffer(node, pods, entry, now, place, 0))
+  for (const place of holders)
+    if (
+      entry.others.get(place.peer)!.verified !== entry.revision &&
+      mayOffer(node, pods, entry, now, place, 0)
+    )
       sendOffer(step, pods, entry, place.peer);
-  }
 }
 
 /** Handles a holder's acknowledgement: the last verified one erases the replica, and the last plain one starts a round. */
