@@ -134,11 +134,15 @@ export class Host {
   }
 
   /** Waits until the node has booted, and is a member or is not. */
-  async until(isMember: boolean): Promise<void> {
-    await eventually(`${this.name} is ${isMember ? 'a' : 'no'} member`, async () => {
-      const state = await callAdmin<{ isMember: boolean }>(this.folder, 'GET', '/v1/cluster/membership');
-      if (state.isMember !== isMember) throw new Error(this.log.slice(-2_000));
-    });
+  async until(isMember: boolean, withinMs?: number): Promise<void> {
+    await eventually(
+      `${this.name} is ${isMember ? 'a' : 'no'} member`,
+      async () => {
+        const state = await callAdmin<{ isMember: boolean }>(this.folder, 'GET', '/v1/cluster/membership');
+        if (state.isMember !== isMember) throw new Error(this.log.slice(-2_000));
+      },
+      withinMs,
+    );
   }
 }
 

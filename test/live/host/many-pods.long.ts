@@ -108,7 +108,8 @@ describe(`three live hosts with ${MB} MB in ${POD_COUNT} pods`, function () {
   async function killAndRestart(host: Host, why: string): Promise<void> {
     await kill(host, why);
     await sleep(1_000);
-    await host.start().until(true);
+    // Loading 16,000 pods takes about 9 s of CPU time, for which the other processes compete.
+    await host.start().until(true, WAIT_MS);
   }
 
   async function forEach<T>(verb: string, items: readonly T[], act: (item: T) => Promise<unknown>) {
@@ -144,6 +145,7 @@ describe(`three live hosts with ${MB} MB in ${POD_COUNT} pods`, function () {
           !FULL.test(error.message);
         if (!isTransient || hasFailed || Date.now() > endMs)
           throw new Error(`pod ${number}: ${(error as Error).message}`, { cause: error });
+        if (number === 1) say(`repeating the largest file: ${(error as Error).message}`);
       }
   }
 

@@ -2,7 +2,7 @@
 import { createCipheriv } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { ByteSource } from '../../../live/base/byte-source.ts';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { connect, type Client } from '../../../live/client/client.ts';
@@ -24,7 +24,8 @@ export function seededBytes(seed: number, size: number): ByteSource {
     const [counter, skipped] = [Buffer.alloc(BLOCK_BYTES), start % BLOCK_BYTES];
     counter.writeUInt32BE(Math.floor(start / BLOCK_BYTES), BLOCK_BYTES - 4);
     const bytes = createCipheriv('aes-128-ctr', key, counter).update(Buffer.alloc(end - start + skipped));
-    return Promise.resolve(bytes.subarray(skipped));
+    // Yield as a file would, or hashing a large source would block the scripted model in this process.
+    return setImmediate(bytes.subarray(skipped));
   };
   return { size, read };
 }
