@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { openStdoutLog } from '../../live/base/log.ts';
 import { describeListenFailure } from '../../live/host/diagnosis.ts';
 import { NodeHost } from '../../live/host/node-host.ts';
@@ -14,6 +15,9 @@ const STOP_MS = 5_000;
 
 /** `watershed node start`: runs a node until it is stopped or fails. Returns the exit code. */
 export async function start(folder: string, onBooted?: (runtime: NodeRuntime) => void): Promise<number> {
+  // V8 counts the buffers of transfers against the heap's headroom. With its default, a host that moves chunks marks
+  // the records of all its pods every few megabytes.
+  setFlagsFromString('--heap-growing-percent=100');
   const log = openStdoutLog();
   let end: (code: number) => void;
   const ended = new Promise<number>((resolve) => (end = resolve));
