@@ -95,6 +95,8 @@ async function resume(agent: PeerAgent, url: URL, part: PartialDownload, token: 
       timer.refresh();
       part.add(more as Uint8Array);
       if (part.isOver) break;
+      // Node would otherwise decrypt and hash up to 2 MiB per connection in one turn, which delays each hop of a request.
+      await new Promise(setImmediate);
     }
   } catch {
     // The connection broke or timed out. The next attempt keeps the bytes received so far.

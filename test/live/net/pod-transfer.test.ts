@@ -107,6 +107,17 @@ describe('pod chunks between nodes', function () {
         expect([contents.totalBytes, contents.pods.usedBytes]).to.deep.equal([0, { relayed: 0, stored: 0 }]);
     });
 
+  it('are received in small pieces, between which other work runs', async () => {
+    const { sender, receiver, sendChunks } = await connect();
+    // From memory, the sender fills the connection at once.
+    sender.disk.contents.pods.hold([sender.disk.contents.putPod(CHUNKS[0])!]);
+    sendChunks(REFS.slice(0, 1));
+    while (sender.transport.carrier.servedBytes === 0) await new Promise(setImmediate);
+    let turns = 0;
+    for (; receiver.arrivals.length === 0; turns++) await new Promise(setImmediate);
+    expect(turns).to.be.at.least(24);
+  });
+
   it('are downloaded only once the receiver has room, and once each', async () => {
     const { receiver, probe, sendChunks } = await connect();
     const { pods } = receiver.disk.contents;
