@@ -215,6 +215,17 @@ describe('§6.1 Transfers between pod hosts', () => {
     expect(chunksOn(rig, 'host-2')).to.have.length(600);
   });
 
+  it('does not take the pages of a restarted host’s metadata as room for more offers', () => {
+    const { rig, ann } = startHosts(['eu/fr', 'eu/fr'], {}, { podScrubBytes: 0 });
+    for (let n = 1; n <= 600; n++) ann.write(signPolicy(rig.cast, ann.peer, n, 1), `pod-${n}`, [], 0);
+    rig.advance(5 * SECOND_US);
+    const other = rig.node('host-1').pods!.peerHosts.get(rig.peer('host-2'))!;
+    other.openOffers = 128;
+    restart(rig, 'host-2');
+    while (other.boot !== rig.node('host-2').bootCount) rig.advance(SECOND_US / 10);
+    expect(other.openOffers).to.equal(96);
+  });
+
   it('asks a holder to verify no more pods than the slowest holder is asked', () => {
     const { rig, ann } = startHosts(FRANCE, {}, { podScrubBytes: 0, podRepairUs: SECOND_US / 2 });
     for (let n = 1; n <= 600; n++) ann.write(signPolicy(rig.cast, ann.peer, n, 1), `pod-${n}`, [], 0);

@@ -6,7 +6,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import type { PodHost } from './state.ts';
 
 const MAX_OPEN_OFFERS = 128;
-/** Each lease reply writes off this many, because some offers get no final reply. */
+/** Each lease renewal writes off this many, because some offers get no final reply. */
 export const OFFERS_PER_LEASE = 32;
 
 export function isBusy({ peerHosts }: PodHost, host: Peer): boolean {

@@ -291,7 +291,8 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope): void {
     dropConfirmations(pods, envelope.from);
     Object.assign(peerHost, { inventorySeen: 0, sinceN: node.nextN });
   }
-  countOffers(pods, envelope.from, -OFFERS_PER_LEASE);
+  // After a restart, hundreds of pages follow each other without a pause, so only the last one counts.
+  if (isComplete || laws.length === 0) countOffers(pods, envelope.from, -OFFERS_PER_LEASE);
   let isAllTaken = true;
   for (const law of laws) if (learnMetadata(step, pods, law) === null) isAllTaken = false;
   // Invalid metadata, or metadata that does not fit, means that this reply grants no lease.
