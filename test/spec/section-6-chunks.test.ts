@@ -229,6 +229,7 @@ describe('§6.1 Transfers between pod hosts', () => {
   it('asks a holder to verify no more pods than the slowest holder is asked', () => {
     const { rig, ann } = startHosts(FRANCE, {}, { podScrubBytes: 0, podRepairUs: SECOND_US / 2 });
     for (let n = 1; n <= 600; n++) ann.write(signPolicy(rig.cast, ann.peer, n, 1), `pod-${n}`, [], 0);
+    rig.advance(10 * SECOND_US);
     rig.drops = ({ kind, to }) => kind === kinds.POD_OFFER && to === rig.peer('host-2');
     const operator = rig.peer(`operator 1 of ${rig.node('host-1').config.manifest.cluster}`);
     rig.deliver(envelopeOf(kinds.LEAVE, operator, rig.peer('host-1'), {}));
