@@ -21,14 +21,13 @@ const COPY = 'pod/';
 
 /** The hosts on which a write was last seen replicated, or the single host that it was handed to. */
 interface Kept {
-  readonly hash: string;
   readonly hosts: readonly Machine[];
   atUs: number;
 }
 
 /**
  * Checks durability (R6.1-6). A write on two disks survives the loss of one and is then replicated again. It may be
- * lost only if it was acknowledged as fragile, or if all its disks are lost before repair.
+ * lost only if it was acknowledged as fragile, or if all the disks that its policy allowed are lost before repair.
  */
 export class WriteDurabilityCheck extends Guarantee {
   readonly name = 'writes-survive';
@@ -37,7 +36,9 @@ export class WriteDurabilityCheck extends Guarantee {
     'a write acknowledged as safe stays on a disk, with its key, until the owner overwrites or deletes it, and replicas on a lost disk are soon replaced';
   readonly watches = { handled: [POD_DELETE], sent: [STORE], ticks: true } as const;
   private readonly losses = new DiskLosses();
-  private readonly kept = new Map<OwnedPod, Kept>();
+  private readonly kept = new Map<PodRequest, Kept>();
+  /** Writes that were lost with all their disks. A later policy does not change which disks those were. */
+  private readonly destroyed = new Set<PodRequest>();
   /** The pod hosts that are cluster members, and have not been demoted below the level that a replica needs. */
   private hosts: readonly Machine[] = [];
   private hostsSinceUs = 0;
@@ -95,11 +96,7 @@ export class WriteDurabilityCheck extends Guarantee {
         world.machines.some((host) => (policiesOn(host, pod.id)?.deletion ?? null) !== null);
       for (const write of isDeleted ? [] : heldWrites(pod)) {
         this.checked++;
-        // Data on two disks is guaranteed only while at most one is lost.
-        if (
-          !canRead(world, world.machines, write) &&
-          !this.areLost(world, pod, { hosts: [], atUs: write.askedUs })
-        )
+        if (this.observe(world, write) === 'missing')
           this.violate(
             world,
             `${nameOf(pod)}: ${write.content!.hash} is under legal hold, but no disk has it any more`,
@@ -133,37 +130,41 @@ export class WriteDurabilityCheck extends Guarantee {
   }
 
   private check(world: World, pod: OwnedPod, last: PodRequest): void {
-    const { hash } = last.content!;
+    const state = this.observe(world, last);
+    if (state === 'stored') this.checkCopies(world, pod, last);
+    else if (state === 'missing' && (this.kept.has(last) || !mayBeMisnumbered(world, pod, last)))
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${last.content!.hash} was acknowledged, but no disk has it any more`,
+      );
+  }
+
+  /** Records which hosts have a write. It is `missing` if no disk has it and disk faults do not explain that. */
+  private observe(world: World, write: PodRequest): 'stored' | 'destroyed' | 'missing' {
+    const { pod } = write;
     // A host that is no longer allowed to hold the pod drops it, even if only one eligible host remains.
     const mayHave = ({ spec }: Machine): boolean =>
       applicablePolicies(world, pod).every((policy) => allows(policy, spec.region));
-    let kept = this.kept.get(pod);
-    const isMoving = kept?.hash === hash && !kept.hosts.some(mayHave);
-    if (kept?.hash === hash && !isMoving && kept.hosts.every((host) => hasSound(world, host, last))) {
+    let kept = this.kept.get(write);
+    const isMoving = kept !== undefined && !kept.hosts.some(mayHave);
+    if (!isMoving && kept?.hosts.every((host) => hasSound(world, host, write))) {
       kept.atUs = world.nowUs;
     } else {
-      const hosts = world.machines.filter((host) => hasSound(world, host, last));
+      const hosts = world.machines.filter((host) => hasSound(world, host, write));
       if (hosts.length > 1 || (isMoving && hosts.some(mayHave)))
-        this.kept.set(pod, (kept = { hash, hosts, atUs: world.nowUs }));
+        this.kept.set(write, (kept = { hosts, atUs: world.nowUs }));
     }
-    if (!canRead(world, world.machines, last)) {
-      const had =
-        kept?.hash === hash
-          ? { hosts: kept.hosts.filter(mayHave), atUs: kept.atUs }
-          : { hosts: [], atUs: last.askedUs };
-      if (!this.areLost(world, pod, had) && (kept?.hash === hash || !mayBeMisnumbered(world, pod, last)))
-        this.violate(world, `${nameOf(pod)}: ${hash} was acknowledged, but no disk has it any more`);
-      return;
+    if (canRead(world, world.machines, write)) {
+      this.destroyed.delete(write);
+      return 'stored';
     }
-    this.checkCopies(world, pod, last);
+    const had = { hosts: kept?.hosts.filter(mayHave) ?? [], atUs: kept?.atUs ?? write.askedUs };
+    if (this.areLost(world, pod, had)) this.destroyed.add(write);
+    return this.destroyed.has(write) ? 'destroyed' : 'missing';
   }
 
   /** Returns true if all known holders have since lost data, or any two disks if no holder was observed. */
-  private areLost(
-    { machines }: World,
-    pod: OwnedPod,
-    { hosts, atUs }: Pick<Kept, 'hosts' | 'atUs'>,
-  ): boolean {
+  private areLost({ machines }: World, pod: OwnedPod, { hosts, atUs }: Kept): boolean {
     const isGone = (machine: Machine): boolean =>
       Math.max(machine.diskLostUs, damagedUsOn(machine, pod), this.losses.leftUs.get(machine) ?? -1) >= atUs;
     // An adversary may drop its replica, and a leaving host may hand over to a single other host.

@@ -144,6 +144,42 @@ describe('pod invariants', () => {
     ).to.match(/no disk has it any more/);
   });
 
+  for (const then of ['allows more regions', 'overwrites it under legal hold'])
+    it(`writes-survive allows the loss of a write with its only permitted disk, if the owner then ${then}`, () => {
+      const judge = (isDiskLost: boolean): number => {
+        const { world, lineage, last, pod } = setPods();
+        const invariant = new WriteDurabilityCheck(lineage);
+        const { document } = pod.policies[0];
+        const allow = (...allowedRegions: string[]): void => {
+          const retention = { maxDays: null, legalHold: true };
+          const policy = { ...HOME, allowedRegions, crossBorderAllowed: true, retention };
+          const terms = { ...document.terms, policy };
+          pod.policies.push({
+            document: { ...document, terms },
+            askedUs: world.nowUs,
+            inForceUs: world.nowUs,
+          });
+        };
+        const tick = (): void => {
+          world.nowUs += 1_000_000;
+          invariant.onTick(world);
+        };
+        allow('americas');
+        world.machines[ABROAD].platter.contents.set(last.content!.hash, 1);
+        tick();
+        for (const { platter } of world.machines) platter.contents.delete(last.content!.hash);
+        if (isDiskLost) world.machines[ABROAD].loseDisk(world.nowUs, true);
+        if (then === 'allows more regions') {
+          tick();
+          allow('americas', 'eu');
+        } else pod.requests.push({ ...last, askedUs: world.nowUs, isFragile: true });
+        tick();
+        return invariant.violated;
+      };
+      expect(judge(true)).to.equal(0);
+      expect(judge(false)).to.be.above(0);
+    });
+
   it('writes-survive detects a replica that is not repaired in time after a disk loss', () => {
     const { world, lineage, last } = setPods();
     const invariant = new WriteDurabilityCheck(lineage);
