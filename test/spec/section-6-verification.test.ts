@@ -77,6 +77,23 @@ describe('§6.1 Verification of replicas', () => {
     expect(remainingOn(rig, 'host-2')).to.deep.equal(['damaged-pods']);
   });
 
+  it('R6.1-9: a holder does not verify again and again for a host that cannot repair its damage', () => {
+    const { rig, ann, home, damagedOn } = stage(['eu/fr', 'eu/fr']);
+    rig.crash('host-2');
+    rig.advance(40 * SECOND_US);
+    new Upload(ann, home, fileOf('sibling', 2)).run();
+    damagedOn('host-1').add('sibling-0');
+    rig.advance(2 * MINUTE_US);
+    restart(rig, 'host-2');
+    rig.advance(20 * SECOND_US);
+    let reads = 0;
+    rig.drops = ({ kind }) => kind === kinds.VERIFIED && ++reads > 100;
+    leave(rig, 'host-2');
+    rig.advance(20 * SECOND_US);
+    expect(reads).to.be.below(10);
+    expect(holdersOf(rig, ann.podId())).to.have.length(2);
+  });
+
   it('R6.1-9: a leaving host waits for a holder of an earlier release, and says why', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr'], {}, { podMoveUs: MINUTE_US });
     rig.drops = (envelope) => {

@@ -108,8 +108,10 @@ function confirm(step: Step, pods: PodHost, entry: PodEntry, offered: Offered, w
   const isSurplus =
     !knowsChunks(pods.peerHosts, sender) &&
     holdersFor(step.node, pods, entry, step.now).every(({ peer }) => peer !== sender);
-  if (wantsVerified || isSurplus) verifyFor(step, pods, offered);
-  else answerOffer(step, offered, KEPT);
+  if (!wantsVerified && !isSurplus) answerOffer(step, offered, KEPT);
+  // The sender's replica did not repair the damage, and a failed verification would request it again at once.
+  else if (isDamaged(entry)) answerOffer(step, offered, NOT_KEPT);
+  else verifyFor(step, pods, offered);
 }
 
 export function onPodCopy(step: Step, pods: PodHost, envelope: Envelope): void {
