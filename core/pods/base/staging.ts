@@ -6,6 +6,7 @@
 import { noteDecision } from '../../base/send.ts';
 import { mark } from '../../kernel/marks.ts';
 import type { Ref } from '../../kernel/shape.ts';
+import { MS_US, type Now } from '../../kernel/time.ts';
 import { recordOf, type DiskWrite } from '../../schema/disk-records.ts';
 import { NOTE_POD_DAMAGED, NOTE_POD_REPAIRED } from '../../schema/kinds.ts';
 import { stagedKey } from '../../schema/pod-chunks.ts';
@@ -19,12 +20,14 @@ import type { Staged } from './transfer-state.ts';
 
 /** The pause after pulled bytes could not be stored. It keeps a full disk from being sent the same chunks again and again. */
 const PAUSE_US_PER_BYTE = 30;
+/** A write has stalled after this long, plus the time to store its chunks at 1 MB/s. */
+const STALL_US = 500 * MS_US;
 
 /** Returns the entry's staged state for a change, which the caller must then save. */
 export function changeStaged(entry: PodEntry): Staged {
   entry.staged ??= {
     ...{ uploads: [], pulled: [], pulledUntilUs: 0, reservedBytes: 0, damaged: [], arrived: [], flying: [] },
-    ...{ isChanged: false, isOnDisk: false, isWritingRecord: false },
+    ...{ stalledUs: 0, isChanged: false, isOnDisk: false, isWritingRecord: false },
   };
   entry.staged.isChanged = true;
   return entry.staged;
@@ -89,13 +92,14 @@ export function reclaimStaged({ node, now }: Step, pods: PodHost, entry: PodEntr
 }
 
 /** Returns the write of the staged record, if it needs one. It must follow the write of the replica. */
-export function stagedWritesOf(entry: PodEntry): DiskWrite[] {
+export function stagedWritesOf(entry: PodEntry, now: Now): DiskWrite[] {
   const { pod, staged, wanted } = entry;
   if (staged === null) return [];
   const needed = staged.damaged.length === 0 ? null : hashesOf(wanted);
   const damaged = staged.damaged.filter((hash) => needed!.has(hash));
   if (!staged.isChanged && damaged.length === staged.damaged.length) return [];
   staged.flying = staged.arrived.splice(0);
+  staged.stalledUs = now.monoUs + STALL_US + totalBytesOf(staged.flying);
   const repairs = staged.flying.filter(({ hash }) => damaged.includes(hash));
   const chunks = [...staged.uploads.flatMap((upload) => upload.chunks), ...staged.pulled, ...repairs];
   staged.isChanged = false;
@@ -123,7 +127,8 @@ export function onStagedStored(step: Step, pods: PodHost, entry: PodEntry, isWri
     changeStaged(entry).uploads = [];
     return;
   }
-  if (stored.length > 0) pods.pulledUs = Math.max(1, step.now.monoUs);
+  // A stalled write is not progress, so that a host with a failing disk gets substitutes.
+  if (stored.length > 0 && step.now.monoUs < staged.stalledUs) pods.pulledUs = Math.max(1, step.now.monoUs);
   forgetRepaired(step, pods, entry, stored);
   if (staged.isChanged) return;
   staged.isOnDisk = staged.isWritingRecord;

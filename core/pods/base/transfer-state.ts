@@ -29,6 +29,8 @@ export const stagedShape = record({
   /** Received chunks that wait for the next write, and those in the current one. Both count against the window. */
   arrived: list(ref, MAX_POD_CHUNKS),
   flying: list(ref, MAX_POD_CHUNKS),
+  /** If the current write ends later than this, the disk has stalled. */
+  stalledUs: integer,
   isChanged: flag,
   /** True if a record may be on disk, and if the current write leaves one. */
   isOnDisk: flag,

@@ -161,7 +161,7 @@ export function save(step: Step, entry: PodEntry): void {
   if (isDroppingReplica) saveCounters(step.node, entry, copy);
   if (isDroppingReplica || (law.deletion !== null && entry.counted.length > 0))
     writes.push(countersWriteOf(entry));
-  writes.push(...stagedWritesOf(entry));
+  writes.push(...stagedWritesOf(entry, step.now));
   entry.flyingLawSeq = lawSeq;
   entry.writing = wanted;
   entry.flying.push(...entry.queued.splice(0));
