@@ -6,7 +6,7 @@ import { confirmedTime } from '../metadata/absence.ts';
 import { hasLease } from '../metadata/lease.ts';
 import { isDeletedOrExpired, dropReplica, isUnsaved, save } from '../metadata/metadata.ts';
 import { noteMisplaced, notePlacement } from '../base/notes.ts';
-import { holdersFor } from '../base/placement.ts';
+import { holdersFor, type PlacementHost } from '../base/placement.ts';
 import { reclaimStaged } from '../base/staging.ts';
 import {
   entriesInOrder,
@@ -47,18 +47,19 @@ export function onRepairAlarm(step: Step, pods: PodHost): void {
 
 function repair(step: Step, pods: PodHost, entry: PodEntry): void {
   const { node, now } = step;
-  forgetFormerHolders(node, pods, entry, now);
+  // Placement is most of the cost of a scan, so it is computed once for each pod.
+  const holders = holdersFor(node, pods, entry, now);
+  forgetFormerHolders(pods, entry, holders);
   reclaimStaged(step, pods, entry, isDeletedOrExpired(entry, confirmedTime(pods, now)));
   const isHeld = entry.wanted !== null || entry.keys.length > 0;
   if (isHeld && shouldErase(node, pods, entry, now)) dropReplica(step, pods, entry);
   else if (isHeld) {
     if (!pods.isQuarantined) dropSuperseded(entry);
-    pushEntry(step, pods, entry);
-    releaseSurplus(step, pods, entry);
+    pushEntry(step, pods, entry, holders);
+    if (holders.every(({ peer }) => peer !== node.self)) releaseSurplus(step, pods, entry);
   }
   noteMisplaced(step, entry);
-  if (entry.copy !== null && replicaRuleOf(entry) !== null)
-    notePlacement(step, pods, entry, holdersFor(node, pods, entry, now));
+  if (entry.copy !== null && replicaRuleOf(entry) !== null) notePlacement(step, pods, entry, holders);
   // After the keys are destroyed, queued confirmations may be all that is left to do.
   const isAwaited = entry.queued.length > 0 && entry.destroying === 0;
   if ((isUnsaved(entry) || isAwaited) && entry.storing === 0) save(step, entry);
@@ -82,10 +83,9 @@ function shouldErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): bo
 }
 
 /** Former holders erase their replicas silently, so forget their confirmations in case they become holders again. */
-function forgetFormerHolders(node: Node, pods: PodHost, entry: PodEntry, now: Now): void {
+function forgetFormerHolders(pods: PodHost, entry: PodEntry, holders: readonly PlacementHost[]): void {
   if (replicaRuleOf(entry) === null || entry.others.size === 0) return;
   if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return;
-  const holders = holdersFor(node, pods, entry, now);
   for (const peer of [...entry.others.keys()])
     if (!holders.some((holder) => holder.peer === peer)) entry.others.delete(peer);
 }

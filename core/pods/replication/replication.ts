@@ -54,8 +54,13 @@ const RESEND_US = 1_000_000;
 /** While an owner waits, a replica up to this size is sent with its bytes, which saves a round trip. */
 const SMALL_BYTES = 16 * 1024;
 
-/** Sends a pod to the intended holders that have not acknowledged its current revision. */
-export function pushEntry(step: Step, pods: PodHost, entry: PodEntry): void {
+/** Sends a pod to the intended holders that have not acknowledged its current revision. The caller may know the `holders`. */
+export function pushEntry(
+  step: Step,
+  pods: PodHost,
+  entry: PodEntry,
+  holders?: readonly PlacementHost[],
+): void {
   const { node, now } = step;
   const rule = replicaRuleOf(entry);
   if (rule === null || (entry.copy === null && entry.keys.length === 0)) return;
@@ -72,7 +77,10 @@ export function pushEntry(step: Step, pods: PodHost, entry: PodEntry): void {
   const isUsed = pods.works.entries().some(({ pod, what }) => pod === entry.pod && what === READING);
   const targets =
     byWallUs === 0
-      ? (isUsed ? receiptHoldersFor : holdersFor)(node, pods, entry, now).filter(isAway)
+      ? (isUsed
+          ? receiptHoldersFor(node, pods, entry, now)
+          : (holders ?? holdersFor(node, pods, entry, now))
+        ).filter(isAway)
       : eligibleHosts(node, pods.peerHosts, now, entry.pod, rule)
           .filter(isAway)
           .sort((left, right) => priorityOf(right) - priorityOf(left))
