@@ -25,7 +25,12 @@ import type { TimeWindow } from './time-window.ts';
 export interface RunSummary
   extends
     Partial<Money>,
-    Partial<Pick<Summary, 'invariants' | 'breaches' | 'malice' | 'refused' | 'agents' | 'debts' | 'fast'>> {
+    Partial<
+      Pick<
+        Summary,
+        'invariants' | 'breaches' | 'malice' | 'refused' | 'agents' | 'debts' | 'fast' | 'pieceUs'
+      >
+    > {
   readonly verdict: string;
   readonly reasons?: readonly string[];
   readonly digest: string;
