@@ -55,6 +55,7 @@ describe('a compute node', () => {
         maxTokens: 10,
         isStreamed: false,
         resultKey: null,
+        pieceUs: null,
         timeLeftUs: 30 * SECOND_US,
         budgetTokens: null,
       },

@@ -83,13 +83,13 @@ describe('model distribution between live nodes', function () {
       if (name !== 'france/two') return listener;
       return (request, response) => {
         if (request.method === 'GET' && request.url!.startsWith('/v1/contents/') && ++askedOfLiar > 0) {
-          const end = response.end.bind(response) as (part: Uint8Array) => typeof response;
-          response.end = ((part: Uint8Array) => {
+          const write = response.write.bind(response);
+          response.write = ((part: Uint8Array, done: () => void) => {
             const false1 = Uint8Array.from(part);
             false1[false1.length >> 1]! ^= 1;
             lies++;
-            return end(false1);
-          }) as typeof response.end;
+            return write(false1, done);
+          }) as typeof response.write;
         }
         listener(request, response);
       };
@@ -129,12 +129,12 @@ describe('model distribution between live nodes', function () {
       if (name === 'france/puller') return listener;
       return (request, response) => {
         if (request.method === 'GET' && request.url!.startsWith('/v1/contents/') && broken < 3) {
-          response.end = ((part: Uint8Array) => {
+          const write = response.write.bind(response);
+          response.write = ((part: Uint8Array) => {
             broken++;
             // Send half of the requested bytes, then drop the connection.
-            response.write(part.subarray(0, part.length >> 1), () => response.destroy());
-            return response;
-          }) as typeof response.end;
+            return write(part.subarray(0, part.length >> 1), () => response.destroy());
+          }) as typeof response.write;
         }
         listener(request, response);
       };
