@@ -286,7 +286,7 @@ describe("agents that read their owner's pods, over HTTP", function () {
       return path;
     };
     expect((await type('create', 'notes', { home: 'eu/fr' }))[0]).to.equal(0);
-    expect((await type('write', 'notes', file('notes.txt', diary)))[0]).to.equal(0);
+    expect((await type('write', 'notes', file('notes.txt', diary), {}))[0]).to.equal(0);
     const order = orderOf([]);
     const named = { ...order, steps: [{ ...order['steps'][0], pods: ['notes'] }] };
     const [begun, [first, second]] = await type('agent', file('order.json', named), undefined);
