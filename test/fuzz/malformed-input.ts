@@ -88,11 +88,13 @@ class BorderStorm {
     this.checkBounds();
     const counted = countRefusals(node) - before;
     const isCounted = counted > 0;
-    if (!ITEMIZED.has(envelope.kind)) this.checkCount(counted);
+    const isBatch = envelope.kind === kinds.WORKING && Boolean((envelope.body as kinds.Working).others);
+    const isItemized = isBatch || ITEMIZED.has(envelope.kind);
+    if (!isItemized) this.checkCount(counted);
     count(isCounted ? this.counted : this.taken, this.subject.state);
     // A refused message must not change the state, and neither may any message during startup. The exception is an
     // unknown sender, because the node records the membership query that it sends back.
-    const isAllRefused = isCounted && !ITEMIZED.has(envelope.kind) && !this.hasSaid(kinds.FIND_MEMBERS);
+    const isAllRefused = isCounted && !isItemized && !this.hasSaid(kinds.FIND_MEMBERS);
     if (isAllRefused || node.phase !== READY)
       expect(foldWithoutCounts(node), `${nameOfKind(envelope.kind)} was refused`).to.equal(this.fold);
     else this.fold = null;
