@@ -33,7 +33,7 @@ export const STAGES: readonly Stage[] = [
       'cli/{billing/settle,federation/pods/*,simulation/usage-errors,testing/conform}.long.ts',
       'core/**/consensus.long.ts',
       'docs/{*-guide,extend,governance,studies}.long.ts',
-      'fuzz/{coverage,malformed-input,membership,scenarios}.long.ts',
+      'fuzz/{coverage,guarantees,malformed-input,marks,membership,scenarios}.long.ts',
       'live/**/{agent-pods,full-disk,model-sync,restore,stalled}.long.ts',
       'live/conform/conform.long.ts',
       'live/models/{distribution,heterogeneous-rollout,interrupted-download}.long.ts',
@@ -48,10 +48,7 @@ export const STAGES: readonly Stage[] = [
     name: 'fuzz',
     isUntimed: true,
     hasAllCases: true,
-    patterns: [
-      'fuzz/{regressions.test,guarantees.long,marks.long}.ts',
-      'cli/testing/fuzz-{report,generated}.test.ts',
-    ],
+    patterns: ['fuzz/{regressions,guarantees,marks}.test.ts', 'cli/testing/fuzz-{report,generated}.test.ts'],
   },
   {
     name: 'digests',

@@ -1,0 +1,3 @@
+import { testGuarantees } from './guarantees-campaigns.ts';
+
+testGuarantees(['streaming', 'pods-paid']);

@@ -1,0 +1,3 @@
+import { testMarks } from './marks-campaigns.ts';
+
+testMarks(['pods-at-home']);
