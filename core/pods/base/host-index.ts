@@ -22,11 +22,8 @@ export class PodIndex implements Own {
 
   /** Returns up to `most` pod ids after `pod`. Entries are never removed, so a size change detects a stale cache. */
   after(pod: string, most: number, pods: ReadonlyMap<string, unknown>): readonly string[] {
-    // New ids are last in the map. Sorting a list that is nearly in order takes linear time.
     if (this.sorted.length !== pods.size)
-      this.sorted = this.sorted
-        .concat([...pods.keys()].slice(this.sorted.length))
-        .sort((left, right) => (left < right ? -1 : 1));
+      this.sorted = [...pods.keys()].sort((left, right) => (left < right ? -1 : 1));
     let [from, to] = [0, this.sorted.length];
     while (from < to) {
       const middle = (from + to) >>> 1;
