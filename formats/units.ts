@@ -90,7 +90,7 @@ export const POWER = quantity('a power with its unit, e.g. 700W or 5.6kW', 'whol
 /** A frequency. `parseGap` converts it to the time between events, which the simulator needs. */
 export const RATE = quantity(
   'a rate with its unit, e.g. 2/s, 40/min or 600/h',
-  'a rate above 0',
+  'a rate of 0, or of at least 0.00001/d',
   { '/s': SECOND_US, '/min': MINUTE_US, '/h': HOUR_US, '/d': 24 * HOUR_US },
   ['/s', '/min'],
 );
@@ -150,10 +150,14 @@ export function isTooLarge(quantity: Quantity, text: string): boolean {
   return parts !== null && within((parts.digits * parts.factor) / parts.divisor) === null;
 }
 
-/** Converts a rate to the mean time between events, rounded to µs. Returns null for an invalid or zero rate. */
+/** The mean gap that stands for a rate of zero. JSON cannot hold Infinity. */
+export const NEVER_US = Number.MAX_SAFE_INTEGER;
+
+/** Converts a rate to the mean time between events, rounded to µs. Returns null for an invalid rate. */
 export function parseGap(text: string): number | null {
   const parts = splitQuantity(RATE, text);
-  if (parts === null || parts.digits === 0n) return null;
+  if (parts === null) return null;
+  if (parts.digits === 0n) return NEVER_US;
   const twice = (2n * parts.factor * parts.divisor) / parts.digits;
   return within((twice + 1n) / 2n);
 }

@@ -76,7 +76,7 @@ function measurePolicy(setting: Setting, policy: string, seeds: readonly number[
       const { code, askedUs, firstTokenUs, endedUs } = request;
       if (askedUs < WARM_UP_S * 1e6) continue;
       total++;
-      if (isWithinObjective(request, scenario.objective) === true) good++;
+      if (isWithinObjective(request, scenario) === true) good++;
       if (code !== OK) continue;
       firstTokensUs.push((firstTokenUs ?? endedUs) - askedUs);
       latenciesUs.push(endedUs - askedUs);

@@ -1,7 +1,7 @@
 import { isRegionAllowed } from '../../core/schema/regions.ts';
 import { Batch, Sequence } from '../../sim/devices/batch.ts';
 import { decodeUs } from '../../sim/devices/profile-times.ts';
-import type { UserRequest } from '../../sim/people/users/users.ts';
+import type { UserRequest } from '../../sim/people/users/user-request.ts';
 import type { ResolvedModel, ResolvedNode } from '../../sim/scenario/resolved.ts';
 import type { World } from '../../sim/world/world.ts';
 

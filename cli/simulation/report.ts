@@ -34,6 +34,8 @@ export function printSummary(
   say();
   const hasOthers = [summary.pods, summary.agents, summary.decisions].some((one) => one !== undefined);
   const hasRequests = summary.requests.total > 0 || !hasOthers;
+  if (summary.warmUpUs !== undefined)
+    say(`Request and serving metrics exclude a warm-up of ${summary.warmUpUs / 1e6} s.\n`);
   if (hasRequests) printRequests(summary, say);
   printAgents(summary, say);
   printPods(summary, say);

@@ -29,6 +29,13 @@ export function sumCounters(all: readonly ServingCounters[]): ServingCounters {
   );
 }
 
+export function subtractCounters(later: ServingCounters, earlier: ServingCounters): ServingCounters {
+  return countersBetween(
+    [],
+    COUNTERS.map((name) => Math.max(0, later[name] - earlier[name])),
+  );
+}
+
 export function percentOf(part: number, whole: number): number | null {
   return whole === 0 ? null : Math.min(100, (100 * part) / whole);
 }

@@ -1,6 +1,7 @@
 import { OK } from '../../core/schema/outcomes.ts';
-import type { UserRequest } from '../people/users/users.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { ResolvedObjective } from '../scenario/base/serving-schema.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 /**
  * Returns the mean time per output token after the first, in µs. It is null unless a stream was answered with at least two tokens.
@@ -11,9 +12,23 @@ export function timePerToken({ firstTokenUs, endedUs, answer }: UserRequest): nu
   return Math.round((endedUs - firstTokenUs) / (answer.generatedTokens - 1));
 }
 
+/** Returns true if the request's first attempt was sent during the warm-up. */
+export function isWarmUp(request: UserRequest, { warmUpUs = -Infinity }: ResolvedScenario): boolean {
+  return (request.first ?? request).askedUs < warmUpUs;
+}
+
+export function objectiveOf(scenario: ResolvedScenario, workload: number): ResolvedObjective | undefined {
+  return scenario.workloads[workload].objective ?? scenario.objective;
+}
+
 /** Returns null if there is no objective, or if the request is open or was cancelled. A failure misses the objective. */
-export function isWithinObjective(request: UserRequest, objective?: ResolvedObjective): boolean | null {
-  const { code, askedUs, firstTokenUs, endedUs, isCancelled } = request;
+export function isWithinObjective(
+  request: UserRequest,
+  scenario: ResolvedScenario,
+  askedUs = request.askedUs,
+): boolean | null {
+  const objective = objectiveOf(scenario, request.workload);
+  const { code, firstTokenUs, endedUs, isCancelled } = request;
   if (objective === undefined || code < 0 || isCancelled) return null;
   return (
     code === OK &&

@@ -6,7 +6,7 @@ import { KeyedRandom, randomRoot } from '../extensions/random.ts';
 import { findInvariant, type Found } from '../extensions/registry.ts';
 import { RunViews } from '../extensions/run-view.ts';
 import { Guarantee, type Invariant } from '../invariants/support/invariant.ts';
-import type { UserRequest } from '../people/users/users.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { World } from '../world/world.ts';
 import type { Lineage } from './lineage.ts';

@@ -4,7 +4,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Treasurer } from '../people/economy/treasurer.ts';
-import type { UserRequest } from '../people/users/users.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 
 /** A lifeline request must start computing within this time (R2-5). */

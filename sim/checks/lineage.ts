@@ -6,7 +6,7 @@ import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { refsIn } from '../base/contents.ts';
 import type { Machine } from '../world/machine.ts';
 import type { OwnedPod, PodRequest } from '../people/pods/owned-pod.ts';
-import type { UserRequest } from '../people/users/users.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 
 /** The location of a blob: the memory of a running node, or the disk of any node. */

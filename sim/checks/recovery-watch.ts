@@ -6,7 +6,7 @@ import { debtorsOf } from './unmet-money.ts';
 import { countOldJobs, isMember } from './unmet.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { OwnedAgent } from '../people/agents/owned-agent.ts';
-import type { UserRequest } from '../people/users/users.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 

@@ -21,7 +21,7 @@ import { nameRequest } from '../base/names.ts';
 import { arePeered, canConnect } from './reachable-clusters.ts';
 import { missingDecisions } from './unmet-decisions.ts';
 import type { GoalName } from '../scenario/expect/resolved-expectations.ts';
-import type { UserRequest } from '../people/users/users.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
 import { flatMap } from '../invariants/support/lists.ts';

@@ -3,7 +3,7 @@ import type { Searcher } from '../../core/requests/search-state.ts';
 import { STAGES } from '../../core/schema/outcomes.ts';
 import type { Machine } from '../world/machine.ts';
 import { nameRequest } from '../base/names.ts';
-import type { UserRequest } from '../people/users/users.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 
 /** Describes which node is waiting for which on behalf of an open request. */

@@ -1,9 +1,9 @@
 import { OK } from '../../core/schema/outcomes.ts';
 import { Distribution } from '../base/distribution.ts';
 import { seriesMean } from '../base/series.ts';
-import { sumCounters, type ServingCounters } from '../base/serving-counters.ts';
-import { isWithinObjective, timePerToken } from '../base/token-timings.ts';
-import type { UserRequest } from '../people/users/users.ts';
+import { subtractCounters, sumCounters, type ServingCounters } from '../base/serving-counters.ts';
+import { isWarmUp, isWithinObjective, timePerToken } from '../base/token-timings.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
@@ -17,6 +17,8 @@ class ClusterMeter {
   readonly firstTokenUs = new Distribution();
   readonly perTokenUs = new Distribution();
   readonly counters = sumCounters([]);
+  /** The part of `counters` that belongs to the warm-up. */
+  warmUp = sumCounters([]);
   /** The levels below have been constant since this time, and `counters` includes everything before it. */
   sinceUs = 0;
   gpus = 0;
@@ -78,9 +80,14 @@ export class ServingMeter {
     const meter = this.clusters[request.cluster];
     this.fromUs = Math.min(this.fromUs, request.askedUs);
     this.untilUs = request.endedUs;
-    const isGood = isWithinObjective(request, this.world.scenario.objective);
+    const isGood = isWithinObjective(request, this.world.scenario);
     if (isGood !== null) meter.counters.judged++;
     if (isGood === true) meter.counters.good++;
+    if (isWarmUp(request, this.world.scenario)) {
+      if (isGood !== null) meter.warmUp.judged++;
+      if (isGood === true) meter.warmUp.good++;
+      return;
+    }
     if (request.code !== OK || request.firstTokenUs === null) return;
     meter.firstTokenUs.add(request.firstTokenUs - request.askedUs);
     const perTokenUs = timePerToken(request);
@@ -95,11 +102,24 @@ export class ServingMeter {
     return totals;
   }
 
-  /** The time from the first request to the last outcome, or until now while a job runs. */
+  endWarmUp(): void {
+    for (const [i, totals] of this.read().entries()) this.clusters[i].warmUp = totals;
+  }
+
+  /** Returns each cluster's totals since the warm-up. */
+  readMeasured(): ServingCounters[] {
+    const isOver = this.world.nowUs > (this.world.scenario.warmUpUs ?? -Infinity);
+    return this.read().map((totals, i) =>
+      subtractCounters(totals, isOver ? this.clusters[i].warmUp : totals),
+    );
+  }
+
+  /** The time from the first request after the warm-up to the last outcome, or until now while a job runs. */
   get activeUs(): number {
     return Math.max(
       0,
-      (this.jobs.some((count) => count > 0) ? this.world.nowUs : this.untilUs) - this.fromUs,
+      (this.jobs.some((count) => count > 0) ? this.world.nowUs : this.untilUs) -
+        Math.max(this.fromUs, this.world.scenario.warmUpUs ?? -Infinity),
     );
   }
 

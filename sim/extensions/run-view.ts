@@ -1,8 +1,8 @@
 import { READY } from '../../core/node/node-state.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import type { UserRequest } from '../people/users/users.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
-import { isWithinObjective, timePerToken } from '../base/token-timings.ts';
+import { isWarmUp, isWithinObjective, timePerToken } from '../base/token-timings.ts';
 
 /** An inference request, as its user saw it. Times are in seconds. */
 export interface RequestView {
@@ -37,6 +37,10 @@ export interface RequestView {
   readonly cachedTokens: number;
   /** Null if the scenario has no `objective`, or if the request is open or was cancelled. */
   readonly isWithinObjective: boolean | null;
+  /** The `name` of its users or trace, or null. */
+  readonly group: string | null;
+  /** True if it was first sent during `warmUp`, so that the built-in metrics exclude it. */
+  readonly isWarmUp: boolean;
   /** The node that computed the answer, or null if there is no answer. */
   readonly servedBy: { readonly node: string; readonly cluster: string; readonly region: string } | null;
 }
@@ -117,7 +121,9 @@ export function viewRequest({ scenario, identities }: World, request: UserReques
     perToken: perTokenUs === null ? null : perTokenUs / 1e6,
     generatedTokens: answer?.generatedTokens ?? null,
     cachedTokens: request.cachedTokens ?? 0,
-    isWithinObjective: isWithinObjective(request, scenario.objective),
+    isWithinObjective: isWithinObjective(request, scenario),
+    group: scenario.workloads[request.workload].group ?? null,
+    isWarmUp: isWarmUp(request, scenario),
     servedBy:
       answer === null
         ? null

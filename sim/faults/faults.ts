@@ -116,6 +116,7 @@ export class Faults {
     armed.isActing = handlerOf(armed.fault).end !== endInstantFault;
     armed.beganUs = this.world.nowUs;
     this.world.users.totals.onFaultBegun();
+    this.world.users.measured.onFaultBegun();
     if (!armed.isActing) armed.endedUs = this.world.nowUs;
     this.announce('fault.begun', armed);
     this.turn(armed);

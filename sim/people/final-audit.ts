@@ -15,7 +15,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { OwnedPod, PodRequest } from './pods/owned-pod.ts';
 import type { Actor } from './population.ts';
-import type { UserRequest } from './users/users.ts';
+import type { UserRequest } from './users/user-request.ts';
 
 /** The least time between the end of the faults and the audit. Earlier attempts would mostly have to be repeated. */
 const SETTLE_US = 15 * SECOND_US;

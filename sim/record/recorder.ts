@@ -27,7 +27,7 @@ import { PodTraces } from './pod-traces.ts';
 import { PodAccesses } from './pod-accesses.ts';
 import { findLostSessions, MembershipViews } from '../checks/membership-view.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { timeToFirstToken, type UserRequest } from '../people/users/users.ts';
+import { timeToFirstToken, type UserRequest } from '../people/users/user-request.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { refusalOf } from '../../core/schema/notes.ts';

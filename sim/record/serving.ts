@@ -2,6 +2,7 @@
 import { Distribution } from '../base/distribution.ts';
 import { percentOf, sumCounters, type ServingCounters } from '../base/serving-counters.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { DemandCounts, GroupTotals } from '../people/users/demand-totals.ts';
 import type { World } from '../world/world.ts';
 import type { Latencies } from './summary.ts';
 
@@ -13,6 +14,26 @@ export interface ServingReport {
   readonly total: ServingFigures;
   /** Each cluster. Timings and goodput are those of its users, and the rest is the work of its compute nodes. */
   readonly clusters: Readonly<Record<string, ServingFigures>>;
+  /** What became of all the requests that users wanted to send. Absent in older runs. */
+  readonly demand?: DemandCounts;
+  /** Each named group of users. Absent if no group has a name. */
+  readonly groups?: Readonly<Record<string, GroupFigures>>;
+}
+
+/** The metrics of a named group of users. Times start at a request's first attempt, and cover only answers. */
+export interface GroupFigures {
+  /** What became of the requests that the group wanted to send. */
+  readonly demand: DemandCounts;
+  /** Time until the whole answer arrived. */
+  readonly latencyMs: Latencies;
+  /** Time to first token of streamed answers. */
+  readonly firstTokenMs: Latencies;
+  /** Each streamed answer's mean time per output token after the first. */
+  readonly perTokenMs: Latencies;
+  /** Answers per second of the time in which the group sends requests. */
+  readonly answersPerSecond: number;
+  /** The tokens of those answers, per second of the same time. */
+  readonly outputTokensPerSecond: number;
 }
 
 /** The serving metrics of one cluster, or of all. A figure is null if its input is not set or there was nothing to measure. */
@@ -54,14 +75,20 @@ export function isServing({ workloads, agents }: ResolvedScenario): boolean {
 }
 
 /** Returns the inputs that are set for each cluster, in scenario order. */
-export function listServingInputs({ objective, clusters, nodes }: ResolvedScenario): ServingInput[][] {
+export function listServingInputs({
+  objective,
+  workloads,
+  clusters,
+  nodes,
+}: ResolvedScenario): ServingInput[][] {
   const clustersWith = (key: 'power' | 'prefixCache'): Set<string> =>
     new Set(
       nodes.filter(({ accelerator }) => accelerator?.[key] !== undefined).map(({ cluster }) => cluster),
     );
   const [powered, cached] = [clustersWith('power'), clustersWith('prefixCache')];
+  const judged = new Set(workloads.filter((one) => one.objective).map(({ cluster }) => cluster));
   return clusters.map(({ name, carbon }) => {
-    const inputs: ServingInput[] = objective === undefined ? [] : ['objective'];
+    const inputs: ServingInput[] = objective !== undefined || judged.has(name) ? ['objective'] : [];
     if (cached.has(name)) inputs.push('prefixCache');
     if (powered.has(name)) inputs.push('power');
     if (powered.has(name) && carbon !== undefined) inputs.push('carbon');
@@ -69,9 +96,12 @@ export function listServingInputs({ objective, clusters, nodes }: ResolvedScenar
   });
 }
 
-export function reportServing({ scenario, serving }: World): ServingReport {
+export function reportServing({ scenario, serving, users }: World): ServingReport {
+  const groups = [...users.demand.groups].map(
+    ([name, totals]) => [name, reportGroup(scenario, name, totals)] as const,
+  );
   const { activeUs } = serving;
-  const counters = serving.read();
+  const counters = serving.readMeasured();
   const inputs = listServingInputs(scenario);
   const figuresOf = (clusters: readonly number[]): ServingFigures => ({
     firstTokenMs: mergeTimes(clusters.map((i) => serving.clusters[i].firstTokenUs)),
@@ -86,6 +116,23 @@ export function reportServing({ scenario, serving }: World): ServingReport {
     activeUs,
     total: figuresOf([...counters.keys()]),
     clusters: Object.fromEntries(scenario.clusters.map(({ name }, i) => [name, figuresOf([i])])),
+    demand: { ...users.demand.all },
+    ...(groups.length === 0 ? {} : { groups: Object.fromEntries(groups) }),
+  };
+}
+
+function reportGroup(scenario: ResolvedScenario, name: string, totals: GroupTotals): GroupFigures {
+  const own = scenario.workloads.filter(({ group }) => group === name);
+  const fromUs = Math.max(scenario.warmUpUs ?? 0, Math.min(...own.map((one) => one.fromUs)));
+  const spanUs = Math.min(totals.lastUs, Math.max(...own.map(({ untilUs }) => untilUs))) - fromUs;
+  const perSecond = (count: number): number => (spanUs > 0 ? (count * 1e6) / spanUs : 0);
+  return {
+    demand: { ...totals.counts },
+    latencyMs: mergeTimes([totals.latencyUs]),
+    firstTokenMs: mergeTimes([totals.firstTokenUs]),
+    perTokenMs: mergeTimes([totals.perTokenUs]),
+    answersPerSecond: perSecond(totals.counts.answered),
+    outputTokensPerSecond: perSecond(totals.outputTokens),
   };
 }
 

@@ -25,7 +25,7 @@ import { endOf } from '../people/pods/owned-pod.ts';
 import type { Phase } from '../base/phases.ts';
 import { findSinglePoints } from '../base/topology.ts';
 import { Outcomes } from '../people/users/request-totals.ts';
-import type { Users } from '../people/users/users.ts';
+import { isWarmUp } from '../base/token-timings.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { isServing, reportServing, type ServingReport } from './serving.ts';
 import type { World } from '../world/world.ts';
@@ -81,6 +81,8 @@ export interface Summary {
   readonly nodes: number;
   /** Number of clusters. */
   readonly clusters: number;
+  /** The time at the start that the request counts, latencies and serving metrics exclude. Absent without `warmUp`. */
+  readonly warmUpUs?: number;
   /** Counts of users' inference requests. */
   readonly requests: {
     /** Requests sent. */
@@ -208,7 +210,7 @@ export function summarize(
 ): Summary {
   checker ??= findChecker(world.watcher);
   const { scenario, users, tally } = world;
-  const { totals } = users;
+  const totals = users.measured;
   const regions = [...new Set(scenario.clusters.map(({ region }) => region))];
   const messages: Record<string, number> = {};
   for (const entry of KINDS) {
@@ -232,7 +234,8 @@ export function summarize(
     eventsPerSecond: wallMs > 0 ? Math.round((world.events * 1000) / wallMs) : NaN,
     nodes: scenario.nodes.length,
     clusters: scenario.clusters.length,
-    requests: countRequests(users),
+    ...(scenario.warmUpUs === undefined ? {} : { warmUpUs: scenario.warmUpUs }),
+    requests: countRequests(world),
     ...(world.retries.isUsed ? { retries: countRetries(world) } : {}),
     ...(world.owners.agents.length > 0 ? { agents: countAgents(world) } : {}),
     ...(world.podOwners.requests.length > 0 ? { pods: countPods(world) } : {}),
@@ -302,14 +305,16 @@ function markUnrecorded(summary: object, field: CheckerField): void {
   });
 }
 
-export function countRequests({ totals, sent, open }: Users): Summary['requests'] {
-  const { OK: ok = 0, ...errors } = totals.all.counts;
-  return { total: sent, ok, errors, open, servedBy: { ...totals.servedBy } };
+export function countRequests({ users, scenario }: World): Summary['requests'] {
+  const { all, servedBy } = users.measured;
+  const { OK: ok = 0, ...errors } = all.counts;
+  const open = users.openRequests().filter((request) => !isWarmUp(request, scenario)).length;
+  return { total: all.ended + open, ok, errors, open, servedBy: { ...servedBy } };
 }
 
-function countRetries({ users, retries }: World): NonNullable<Summary['retries']> {
-  const { sent, failed, latenciesUs } = retries;
-  return { requests: users.sent - sent, failed, latencyMs: latenciesOf(latenciesUs) };
+function countRetries(world: World): NonNullable<Summary['retries']> {
+  const { sent, failed, latenciesUs } = world.retries;
+  return { requests: countRequests(world).total - sent, failed, latencyMs: latenciesOf(latenciesUs) };
 }
 
 /** Sums the rejection counts over all nodes and boots. */

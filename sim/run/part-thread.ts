@@ -53,5 +53,5 @@ export default function work({ scenario, partOf, own, untilUs, shared, ports }: 
     firstUs = exchange();
     if (doneUs === windowEndUs) windowEndUs += WINDOW_US;
   }
-  return { sums: partDigestsOf(world), events: world.events, requests: countRequests(world.users) };
+  return { sums: partDigestsOf(world), events: world.events, requests: countRequests(world) };
 }

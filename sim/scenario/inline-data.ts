@@ -1,5 +1,6 @@
 /** Writes the data of a resolved scenario back as scenario syntax, so that a derived scenario needs no data files. */
-import { isTraced, TraceReader } from '../base/trace-rows.ts';
+import { replayRows } from '../base/resampled-trace.ts';
+import { isTraced } from '../base/trace-rows.ts';
 import { writeFault } from './faults/write-faults.ts';
 import type { RawScenario } from './raw-scenario.ts';
 import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
@@ -13,7 +14,8 @@ export function inlineData(written: RawScenario, scenario: ResolvedScenario): Ra
   const { outages, ...inlined }: Record<string, unknown> = written;
   if (outages !== undefined)
     inlined['faults'] = scenario.faults.flatMap((fault) => writeFault(fault, { nodes: [] }));
-  if ('traces' in written) inlined['traces'] = scenario.workloads.filter(isTraced).map(writeTrace);
+  if ('traces' in written)
+    inlined['traces'] = scenario.workloads.filter(isTraced).map((one) => writeTrace(one, scenario.seed));
   if ('latencies' in written) inlined['latencies'] = writeLatencies(scenario);
   if (scenario.topology !== undefined) inlined['topology'] = writeTopology(scenario.topology, scenario);
   if (scenario.series !== undefined)
@@ -23,9 +25,9 @@ export function inlineData(written: RawScenario, scenario: ResolvedScenario): Ra
   return inlined;
 }
 
-function writeTrace(workload: ResolvedWorkload): object {
+function writeTrace(workload: ResolvedWorkload, seed: number): object {
   const { cluster, users, fromUs, untilUs, deadlineUs, asks, streaming, prefixBlockTokens } = workload;
-  const all = [...new TraceReader(workload)];
+  const all = [...replayRows(workload, seed)];
   const optional = (['user', 'session', 'prefix'] as const).filter((key) =>
     all.some((row) => row[key] !== undefined),
   );

@@ -2,8 +2,12 @@
 import { groupBy } from '../base/group-by.ts';
 import { objectiveSchema } from './base/serving-schema.ts';
 import type { Problems } from './problems.ts';
-import type { ResolvedScenario } from './resolved.ts';
-import type { Cluster } from './schema.ts';
+import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
+import { scenarioSchema, type Cluster } from './schema.ts';
+import type { Users } from './users-schema.ts';
+import type { WorkloadContext } from './places/workload-context.ts';
+import type { SourcePath } from '../../formats/source.ts';
+import { formatDuration } from '../../formats/units.ts';
 import type { SectionEntries, SectionReader } from './sections.ts';
 
 export function resolveObjective(
@@ -11,11 +15,53 @@ export function resolveObjective(
   problems: Problems,
 ): Pick<ResolvedScenario, 'objective'> {
   const item = reader.single('objective', objectiveSchema);
-  if (item === null || item.value === null) return {};
-  const limits = Object.entries(item.value).map(([name, us]) => [`${name}Us`, us] as const);
+  return item?.value ? resolveLimits(item.value, item.place, problems) : {};
+}
+
+function resolveLimits(
+  value: NonNullable<Users['objective']>,
+  place: SourcePath,
+  problems: Problems,
+): Pick<ResolvedScenario, 'objective'> {
+  const limits = Object.entries(value).map(([name, us]) => [`${name}Us`, us] as const);
   if (limits.length === 0)
-    problems.add(item.place, 'the objective has no limit', 'firstToken, perToken or latency');
+    problems.add(place, 'the objective has no limit', 'firstToken, perToken or latency');
   return { objective: Object.fromEntries(limits) };
+}
+
+/** Resolves the name and the objective of an entry under `users` or `traces`. */
+export function resolveGroup(
+  { name, objective }: Pick<Users, 'name' | 'objective'>,
+  place: SourcePath,
+  { clusters, problems }: WorkloadContext,
+): Pick<ResolvedWorkload, 'group' | 'objective'> {
+  if (name !== undefined && clusters.has(name))
+    problems.add(
+      place.at('name'),
+      `the cluster ${name} already has metrics under this name`,
+      `another name, e.g. ${name}-users`,
+    );
+  return {
+    ...(name === undefined ? {} : { group: name }),
+    ...(objective && resolveLimits(objective, place.at('objective'), problems)),
+  };
+}
+
+export function resolveWarmUp(
+  reader: SectionReader,
+  workloads: readonly ResolvedWorkload[],
+  problems: Problems,
+): Pick<ResolvedScenario, 'warmUpUs'> {
+  const item = reader.single('warmUp', scenarioSchema.shape.warmUp);
+  if (!item?.value || problems.list.length > 0) return {};
+  const lastUs = workloads.reduce((most, { untilUs }) => Math.max(most, untilUs), 0);
+  if (item.value >= lastUs)
+    problems.add(
+      item.place,
+      'no request would be sent after the warm-up',
+      lastUs === 0 ? 'users or traces' : `less than ${formatDuration(lastUs)}, or a longer duration`,
+    );
+  return { warmUpUs: item.value };
 }
 
 export function checkCarbon(
@@ -47,7 +93,8 @@ export function listProfileNotes({ nodes }: ResolvedScenario): string[] {
   });
 }
 
-export function listServingNotes({ objective, workloads, nodes, clusters }: ResolvedScenario): string[] {
+export function listServingNotes(scenario: ResolvedScenario): string[] {
+  const { workloads, nodes, clusters, warmUpUs, pods, agents } = scenario;
   const notes: string[] = [];
   const noteMissing = (metric: string, key: string, all: readonly { readonly name: string }[]): void => {
     const more = all.length > 1 ? ` and ${all.length - 1} more` : '';
@@ -65,8 +112,11 @@ export function listServingNotes({ objective, workloads, nodes, clusters }: Reso
       clusters.filter(({ name, carbon }) => serving.has(name) && carbon === undefined),
     );
   }
-  const isAllStreamed = workloads.every(({ streaming }) => streaming?.streamedPpm === 1_000_000);
-  if ((objective?.firstTokenUs ?? objective?.perTokenUs) !== undefined && !isAllStreamed)
+  if (warmUpUs !== undefined && (pods || agents || clusters.some((one) => one.economy ?? one.governance)))
+    notes.push('warmUp does not apply to the metrics of money, votes, pods and agents');
+  const lacksTimings = ({ streaming, objective = scenario.objective }: ResolvedWorkload): boolean =>
+    (objective?.firstTokenUs ?? objective?.perTokenUs) !== undefined && streaming?.streamedPpm !== 1_000_000;
+  if (workloads.some(lacksTimings))
     notes.push(
       'for requests that are not streamed, objective.firstToken limits the whole answer and objective.perToken does not apply; set "streamed: 100%" to time the tokens',
     );

@@ -2,10 +2,12 @@ import type { Problems } from './problems.ts';
 import { trustOf } from './places/resolve-nodes.ts';
 import { resolvePlaces } from './places/resolve-places.ts';
 import type { QuantileTable, ResolvedAsk, ResolvedWorkload } from './resolved.ts';
-import { MAX_DURATION_US, type Users } from './schema.ts';
+import { resolveGroup } from './resolve-serving.ts';
+import { MAX_DURATION_US } from './schema.ts';
+import type { Users } from './users-schema.ts';
 import type { Item } from './sections.ts';
 import type { SourcePath } from '../../formats/source.ts';
-import { formatDuration } from '../../formats/units.ts';
+import { formatDuration, NEVER_US } from '../../formats/units.ts';
 import { resolveExtensionUse, resolveRetry } from './base/extension-use.ts';
 import {
   checkDeadline,
@@ -32,6 +34,21 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
   const fromUs = value.from ?? FROM_US;
   const untilUs = value.until ?? usersStopUs(durationUs, deadlineUs);
   checkTimes(place, value, fromUs, untilUs, durationUs, problems);
+  const group = resolveGroup(value, place, town);
+  if (value.rate === undefined && value.think === undefined)
+    problems.addOfKey(
+      place.at('rate'),
+      'rate is missing',
+      'a rate, e.g. 40/min, or "think" for people who wait for each answer',
+    );
+  if (value.rate !== undefined && value.think !== undefined)
+    problems.add(
+      place.at('think'),
+      'people who wait for each answer have no fixed rate',
+      '"rate" or "think", but not both',
+    );
+  if (value.asks.every(({ weight }) => weight === 0))
+    problems.add(place.at('asks'), 'every weight is 0', 'a weight above 0, or "rate: 0/s"');
   const shape = demand?.value ?? null;
   if (demand === undefined || shape === null) return [];
   const { gaps, contextTokens, generatedTokens, bytesPerToken } = shape;
@@ -40,22 +57,31 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
     problems.add(demand.place.at('gaps'), 'all gaps between requests are 0%', 'at least one gap above 0%');
     return [];
   }
+  const meanGapUs = value.rate ?? estimateGapUs(value, generatedTokens, town);
   // An invalid duration is treated as infinite, so skip the check in that case.
   if (untilUs <= MAX_DURATION_US && !problems.isAggregate)
-    checkAmount(place, (names.length * (untilUs - fromUs)) / value.rate, problems);
+    checkAmount(
+      place.at(value.rate === undefined ? 'people' : 'rate'),
+      (names.length * (untilUs - fromUs)) / meanGapUs,
+      problems,
+    );
   return names.map((cluster) => ({
     cluster,
     ...resolveGateway(value.gateway, place.at('gateway'), cluster, town),
     users: value.people,
     fromUs,
     untilUs,
-    meanGapUs: value.rate,
+    meanGapUs,
+    ...group,
+    ...(value.think === undefined ? {} : { thinkUs: value.think }),
     gapQuantiles,
     contextTokens,
     generatedTokens,
     bytesPerToken: bytesPerToken ?? BYTES_PER_TOKEN,
     deadlineUs,
-    asks: value.asks.map((ask, i) => resolveAsk(ask, place.at('asks', i), cluster, town)),
+    asks: value.asks
+      .map((ask, i) => resolveAsk(ask, place.at('asks', i), cluster, town))
+      .filter(({ weight }) => weight > 0),
     ...resolveStreaming(value),
     ...resolveRetry(value.retry, place, problems),
     ...(value.maxTokens === undefined ? {} : { maxTokens: value.maxTokens }),
@@ -72,6 +98,22 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
           ),
         }),
   }));
+}
+
+/** Estimates the mean gap of people who wait for each answer, from a median answer on an idle server. */
+function estimateGapUs(
+  { think = 0, people, asks }: Users,
+  tokens: QuantileTable,
+  { models }: WorkloadContext,
+): number {
+  const answerUs = (1e6 * (1 + tokens[tokens.length >> 1])) / (models.get(asks[0].model)?.value?.writes ?? 1);
+  return Math.min(NEVER_US, Math.ceil((think + answerUs) / people));
+}
+
+export function dropEmptyGroups(workloads: readonly ResolvedWorkload[]): ResolvedWorkload[] {
+  return [...workloads.entries()]
+    .filter(([, { users }]) => users > 0)
+    .map(([position, workload], i) => (position === i ? workload : { ...workload, position }));
 }
 
 /** Resolves the users' gateway, which must be a node of their cluster or a group with a single node. */
@@ -137,7 +179,7 @@ function checkAmount(place: SourcePath, requests: number, problems: Problems): v
   if (requests <= MOST_REQUESTS) return;
   const about = `these users would send about ${Math.round(requests / 1e6)} million requests`;
   const expected = `at most ${MOST_REQUESTS / 1e6} million requests in one run`;
-  problems.add(place.at('rate'), about, expected, 'a lower rate, fewer clusters or a shorter time');
+  problems.add(place, about, expected, 'a lower rate, fewer clusters or a shorter time');
 }
 
 function resolveAsk(

@@ -31,9 +31,15 @@ import { INTRA_REGION_US, resolveNetwork, resolveRegions } from './places/resolv
 import { distributionOf, resolveRollouts } from './models/resolve-models.ts';
 import { resolveNodes } from './places/resolve-nodes.ts';
 import { exportsOf, resolvePeerings } from './places/resolve-peerings.ts';
-import { resolveUsers } from './resolve-users.ts';
+import { dropEmptyGroups, resolveUsers } from './resolve-users.ts';
 import { resolveBills } from './economy/resolve-bills.ts';
-import { checkCarbon, listProfileNotes, listServingNotes, resolveObjective } from './resolve-serving.ts';
+import {
+  checkCarbon,
+  listProfileNotes,
+  listServingNotes,
+  resolveObjective,
+  resolveWarmUp,
+} from './resolve-serving.ts';
 import { rolloutSchema } from './models/rollout-schema.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
 import { resolveAgents } from './agents/resolve-agents.ts';
@@ -61,10 +67,10 @@ import {
   roundTripsSchema,
   scenarioSchema,
   templateSchema,
-  usersSchema,
   type Cluster,
   type Model,
 } from './schema.ts';
+import { usersSchema } from './users-schema.ts';
 import { SectionReader, type SectionEntries } from './sections.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
 import { SourcePath, problemOfFile, type Source } from '../../formats/source.ts';
@@ -170,6 +176,7 @@ export function resolveSections(
   });
   const bills = resolveBills(reader, problems);
   const objective = resolveObjective(reader, problems);
+  const warmUp = resolveWarmUp(reader, workloads, problems);
   checkCarbon(clusters, logged.series, problems);
   const prospect = { durationUs, clusters, faults, swarm, problems };
   const expectations = reader.dependent(
@@ -213,7 +220,7 @@ export function resolveSections(
     ...(hasBoards ? { hasBoards } : {}),
     peerings,
     ...(rollouts.length > 0 ? { rollouts } : {}),
-    workloads,
+    workloads: dropEmptyGroups(workloads),
     ...(vouches.length > 0 ? { vouches } : {}),
     ...(audits.length > 0 ? { audits } : {}),
     ...(agents.length > 0 ? { agents } : {}),
@@ -223,6 +230,7 @@ export function resolveSections(
     ...(malice.length > 0 ? { malice } : {}),
     ...(swarm === null ? {} : { swarm }),
     ...objective,
+    ...warmUp,
     ...bills,
     expectations,
     ...(calm === null ? {} : { calm }),

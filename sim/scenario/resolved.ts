@@ -111,6 +111,8 @@ export interface ResolvedScenario {
   readonly malice?: readonly ResolvedMalice[];
   /** The bounds within which faults and adversaries were generated. Loading does not generate them again. */
   readonly swarm?: ResolvedSwarm;
+  /** The request and serving metrics exclude the time before this. */
+  readonly warmUpUs?: number;
   /** The latency objective that defines goodput. */
   readonly objective?: ResolvedObjective;
   /** The prices of the projected monthly bill. */
@@ -324,12 +326,20 @@ export interface ResolvedComputer {
 /** A group of users who send inference requests to one cluster. */
 export interface ResolvedWorkload {
   readonly cluster: string;
+  /** The name under which these requests have their own metrics. */
+  readonly group?: string;
+  /** Replaces the scenario's objective. */
+  readonly objective?: ResolvedObjective;
+  /** The mean pause between a person's answer and their next request. If it is set, `meanGapUs` is only an estimate. */
+  readonly thinkUs?: number;
+  /** The index before groups without people were removed. It selects the random stream, so variants stay paired. */
+  readonly position?: number;
   /** The name of the gateway that these users try first. If absent, they are spread over all gateways. */
   readonly gateway?: string;
   readonly users: number;
   readonly fromUs: number;
   readonly untilUs: number;
-  /** Mean time between requests for the whole group. `gapQuantiles` gives the distribution. */
+  /** Mean time between requests for the whole group. `gapQuantiles` gives the distribution. A rate of 0 gives `NEVER_US`, which is 2^53 − 1. */
   readonly meanGapUs: number;
   readonly gapQuantiles: QuantileTable;
   readonly contextTokens: QuantileTable;
@@ -351,6 +361,8 @@ export interface ResolvedWorkload {
   readonly trace?: ResolvedTrace;
   /** Replaces `trace` if the file has more than 500,000 rows, or if sessions or prefixes are read. See `trace-rows.ts`. */
   readonly packedTrace?: readonly string[];
+  /** If set, each seed resamples this span of the trace in blocks. */
+  readonly resample?: { readonly blockUs: number; readonly fromUs: number; readonly untilUs: number };
   /** The number of prompt tokens that each prefix hash of the trace stands for. */
   readonly prefixBlockTokens?: number;
   /** Absent if no request is streamed, cancelled or invalid. */

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import { DETECTORS } from '../../core/schema/config.ts';
 import { MAX_CHUNK_BYTES } from '../../core/schema/model-documents.ts';
-import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { aggregateSchema, fidelityField } from './aggregate/aggregate-schema.ts';
 import { exploreSchema } from './aggregate/explore-schema.ts';
@@ -21,7 +20,6 @@ import {
   countField,
   durationField,
   flagField,
-  rateField,
   listField,
   mapField,
   MODEL,
@@ -42,20 +40,13 @@ import { federationGovernanceSchema, governanceSchema } from './governance/gover
 import { maliceSchema } from './malice/malice-schema.ts';
 import { orderSchema } from './orders/order-schema.ts';
 import { exportsField, peeringsSchema } from './places/peering-schema.ts';
-import { placesField } from './places/place-fields.ts';
+import { usersSchema } from './users-schema.ts';
 import { auditSchema } from './trust/audit-schema.ts';
 import { vouchSchema } from './trust/vouch-schema.ts';
 import { START_KINDS } from './resolved.ts';
 import { rolloutSchema } from './models/rollout-schema.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
-import {
-  modelName,
-  regionsField,
-  requestFields,
-  TRUST_LEVELS,
-  trustLevel,
-  MAX_VOTERS,
-} from './base/domain-fields.ts';
+import { modelName, TRUST_LEVELS, trustLevel, MAX_VOTERS } from './base/domain-fields.ts';
 import { parametersSchema } from './base/parameters-schema.ts';
 import { extensionUseField } from './base/extension-use.ts';
 import { observerSchema } from './resolve-observers.ts';
@@ -225,7 +216,7 @@ export const templateSchema = mapField('A template for nodes.', nodeFields);
 const MOST_ALIKE = 100_000;
 const groupSchema = mapField('A group of identical nodes. Its fields override those of its template.', {
   like: patternField('Name of the template; the group’s own name by default.', NAME, EXACT_NAME).optional(),
-  count: countField('Number of nodes. Default 1.', 1, MOST_ALIKE).optional(),
+  count: countField('Number of nodes. Default 1.', 0, MOST_ALIKE).optional(),
   region: regionPath(
     "The region of the nodes, inside the cluster's region. Default: the cluster's region.",
   ).optional(),
@@ -275,80 +266,10 @@ export const clusterSchema = mapField('A cluster.', {
   nodes: namedField(
     'Node groups by name. Each value is a number of nodes from the template of that name, or a map of fields.',
     NAME,
-    z.union([countField('Number of nodes.', 1, MOST_ALIKE), groupSchema], {
-      error: `a number of nodes from 1 to ${MOST_ALIKE}, or a map`,
+    z.union([countField('Number of nodes.', 0, MOST_ALIKE), groupSchema], {
+      error: `a number of nodes from 0 to ${MOST_ALIKE}, or a map`,
     }),
   ),
-});
-
-const askSchema = mapField('One kind of request.', {
-  model: modelName('The requested model.'),
-  weight: countField('Relative frequency of this kind of request. Default 1.', 1, 1_000_000).optional(),
-  minTrust: trustLevel(
-    'Minimum trust level of any node that sees the prompt. Default experimental.',
-  ).optional(),
-  regions: regionsField(
-    "Where the request may be computed: home (the cluster's region), anywhere, or a list of regions. Default home.",
-  ).optional(),
-  pods: countField(
-    "Number of other users' pods that the model reads, subject to consent. Default 0.",
-    0,
-    4,
-  ).optional(),
-});
-
-/** Minimum mean time between requests to one cluster. A higher rate is probably a typo. */
-const LEAST_GAP_US = 10;
-
-export const usersSchema = mapField('A group of users who send inference requests.', {
-  in: placesField('The clusters that each get one such group.'),
-  gateway: textField(
-    'The gateway that these users try first, e.g. france/gateway-1. Default: they are spread over all gateways.',
-  ).optional(),
-  people: countField('Number of people in each cluster.', 1, 1_000_000),
-  rate: rateField(
-    'Request rate of the whole group in each cluster. At most 100000/s.',
-    LEAST_GAP_US,
-    Number.MAX_SAFE_INTEGER,
-    'a rate of at most 100000/s',
-  ),
-  from: durationField(
-    'Time of the first requests. Default 10s, which lets nodes discover each other.',
-  ).optional(),
-  until: durationField(
-    'Time of the last requests. Default: early enough for all requests to finish.',
-  ).optional(),
-  demand: patternField('The distributions of request gaps and request lengths.', NAME, EXACT_NAME),
-  demandModel: extensionUseField(
-    'A demand model from an extension, which changes the gaps between requests and their sizes.',
-  ).optional(),
-  ...requestFields(),
-  cancelled: probabilityField(
-    'The share of requests that the user cancels if they have not ended by then. Default 0%.',
-  ).optional(),
-  cancelWithin: durationField(
-    'A user cancels at a uniformly random time within this long after asking. Default 5s.',
-    1,
-    MAX_STREAM_US,
-    'a time of at most 10min',
-  ).optional(),
-  invalid: probabilityField(
-    'The share of requests whose prompt the model rejects as too long. Default 0%.',
-  ).optional(),
-  maxTokens: countField(
-    'The limit that requests set on their answers. Default 0, which means none.',
-    0,
-    1_048_576,
-  ).optional(),
-  conversations: probabilityField(
-    "The share of requests that continue their user's conversation, and so prefer the node that served its last turn. Default 0%, or 100% with turns.",
-  ).optional(),
-  turns: countField(
-    'Turns in each conversation. A prompt then also contains the earlier prompts and answers. Default: prompts do not grow.',
-    1,
-    1_000,
-  ).optional(),
-  asks: listField('The mix of requests.', askSchema, 1),
 });
 
 /** A year, the longest run at the message level. */
@@ -385,6 +306,9 @@ export const scenarioSchema = mapField(
       100 * MAX_DURATION_US,
       'a time from 1us to 365d, or to 100y in aggregate mode',
     ),
+    warmUp: durationField(
+      'The request and serving metrics exclude this much time at the start of the run. Default 0s.',
+    ).optional(),
     start: choiceField(
       'cold: nodes boot at time 0. settled: nodes have already run for 10 s. Default cold; `fuzz` uses both.',
       START_KINDS,
@@ -451,4 +375,3 @@ export type Demand = z.output<typeof demandSchema>;
 export type Template = z.output<typeof templateSchema>;
 export type Group = z.output<typeof groupSchema>;
 export type Cluster = z.output<typeof clusterSchema>;
-export type Users = z.output<typeof usersSchema>;

@@ -5,7 +5,7 @@ import type { TestimonyMessage } from '../../core/schema/standing-documents.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { nameRequest } from '../base/names.ts';
 import { phaseAt, type Phase } from '../base/phases.ts';
-import type { UserRequest } from '../people/users/users.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { Decisions } from '../record/decisions.ts';
 import type { Fact, Frame, RequestStory } from '../record/frame.ts';
 import type { Reel } from '../record/recorder.ts';

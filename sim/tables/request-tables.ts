@@ -2,8 +2,8 @@ import { compareTexts } from '../../core/kernel/texts.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import type { RequestStory, StoryStep } from '../record/frame.ts';
-import { isWithinObjective, timePerToken } from '../base/token-timings.ts';
-import { timeToFirstToken, type UserRequest } from '../people/users/users.ts';
+import { isWarmUp, isWithinObjective, timePerToken } from '../base/token-timings.ts';
+import { timeToFirstToken, type UserRequest } from '../people/users/user-request.ts';
 import type { OutcomeCount, RunRecord } from './record.ts';
 import { count, flag, text, type Table } from './table.ts';
 
@@ -123,8 +123,19 @@ export const REQUESTS: Table<Asked> = {
     flag(
       'within_objective',
       'Whether it was answered within the latency objective',
-      ({ request }, { world }) => isWithinObjective(request, world.scenario.objective),
+      ({ request }, { world }) => isWithinObjective(request, world.scenario),
       'there is no objective, or it is open or was cancelled',
+    ),
+    text(
+      'group',
+      'The name of its users or trace',
+      ({ request }, { world }) => world.scenario.workloads[request.workload].group ?? null,
+      'they have no name',
+    ),
+    flag(
+      'warm_up',
+      'Whether it was first sent during the warm-up, which metrics exclude',
+      ({ request }, { world }) => isWarmUp(request, world.scenario),
     ),
   ],
 };

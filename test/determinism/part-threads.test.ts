@@ -22,7 +22,7 @@ describe('a multi-threaded simulation', function () {
     world.run(untilUs);
     const { digest, requests } = await runInThreads(scenario, [1, 0, 2, 1], untilUs);
     expect(digest).to.equal(world.digest());
-    expect(requests).to.deep.equal(countRequests(world.users));
+    expect(requests).to.deep.equal(countRequests(world));
     expect(requests.ok).to.be.greaterThan(0);
   });
 

@@ -8,7 +8,7 @@ import { startFederation } from '../../live/pilot/federation.ts';
 import { readUpstreamsFile } from '../../live/upstream/config.ts';
 import { loadScenario } from '../../sim/run/load.ts';
 import { simulate } from '../../sim/run/simulate.ts';
-import type { UserRequest } from '../../sim/people/users/users.ts';
+import type { UserRequest } from '../../sim/people/users/user-request.ts';
 import type { ResolvedModel, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { makeFolder, removeFolder } from '../live/support/pilot.ts';
 import { delta, events, ScriptedServer, usage, type Script } from '../live/upstream/scripted-server.ts';

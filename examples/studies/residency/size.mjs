@@ -19,13 +19,22 @@ function writeScenario(name, policy, fleet, window) {
 /** Adds or removes one server at a time, until a fleet meets the objective and the next smaller one does not. */
 function sizeFleet(policy, region) {
   const countries = COUNTRIES.filter((country) => POLICIES[policy](country) === region);
-  const isEnough = (servers) => {
-    const file = writeScenario('trial', policy, spread(countries, servers), peakWindow(countries, 30));
-    const { total } = simulate(loadScenario(file), { fast: true }).summary().serving;
-    const share = total.withinObjective / total.judged;
-    console.log(`${region}, ${servers} servers: ${(100 * share).toFixed(1)} % within the objective`);
-    return share >= REQUIRED_SHARE;
-  };
+  // Every policy is judged on the same requests: those of each country's own busiest half hour.
+  const isEnough = (servers) =>
+    [...new Set(countries.map(({ utc }) => utc))].every((utc) => {
+      const peaking = countries.filter((country) => country.utc === utc);
+      const file = writeScenario('trial', policy, spread(countries, servers), peakWindow(peaking, 30));
+      const { clusters } = simulate(loadScenario(file), { fast: true }).summary().serving;
+      const shares = peaking.map(({ name }) => {
+        const { withinObjective, judged } = clusters[name];
+        const share = withinObjective / judged;
+        console.log(
+          `${region}, ${servers} servers: ${(100 * share).toFixed(2)} % within the objective in ${name}`,
+        );
+        return share;
+      });
+      return Math.min(...shares) >= REQUIRED_SHARE;
+    });
   let servers = 3 * countries.length + 1;
   if (isEnough(servers)) while (isEnough(servers - 1)) servers--;
   else

@@ -61,7 +61,9 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
       // The default end time depends on the deadline, so set the end explicitly before the deadline changes.
       until: writeDuration(DEFAULT_END['users']!(group, scenario.durationUs)),
       ...group,
-      ...writeRequestWorkload(askHabits),
+      ...('think' in group
+        ? { deadline: writeDuration(askHabits.deadlineUs) }
+        : writeRequestWorkload(askHabits)),
     }));
   if (streaming !== undefined && 'users' in raw)
     raw['users'] = (raw['users'] as Entry[]).map((group) => ({

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED, WORKING, type Cross, type Refused } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
-import type { UserRequest } from '../../people/users/users.ts';
+import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';

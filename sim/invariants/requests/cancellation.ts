@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { RUN, CROSS, CANCEL } from '../../../core/schema/kinds.ts';
-import type { UserRequest } from '../../people/users/users.ts';
+import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { REFUSED, RUN, type Refused } from '../../../core/schema/kinds.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
-import type { UserRequest } from '../../people/users/users.ts';
+import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
 import { deleteKeysBelow, InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';

@@ -13,7 +13,7 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
-import type { UserRequest } from '../../people/users/users.ts';
+import type { UserRequest } from '../../people/users/user-request.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import type { World } from '../../world/world.ts';
 import { callsIn } from '../support/open-work.ts';

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { RUN, type Candidate } from '../../../core/schema/kinds.ts';
 import type { RoutingPure } from '../../../core/requests/router.ts';
 import type { Search, Searcher } from '../../../core/requests/search-state.ts';
-import type { UserRequest } from '../../people/users/users.ts';
+import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { InternalCheck, labelOf } from '../support/invariant.ts';

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
-import type { UserRequest } from '../../people/users/users.ts';
+import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
 import { deleteKeysBelow, Guarantee, labelOf, OK } from '../support/invariant.ts';
 import { NOT_ACCEPTED, SKEW_US } from '../support/constants.ts';

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { ASK, AGENT, CROSS, REFUSED, RUN, type Refused } from '../../../core/schema/kinds.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
-import type { UserRequest } from '../../people/users/users.ts';
+import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { NO_NODE_CODES, OVERLOADED, PEER, COMMUNITY } from '../support/constants.ts';

@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import type { UserRequest } from '../../people/users/users.ts';
+import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
 import { deleteKeysBelow, Guarantee, labelOf } from '../support/invariant.ts';
 import { RECEIPT } from '../economy/support/accounts.ts';

@@ -12,7 +12,7 @@ import {
   type Piece,
   type Refused,
 } from '../../../core/schema/kinds.ts';
-import type { UserRequest } from '../../people/users/users.ts';
+import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { InternalCheck, labelOf } from '../support/invariant.ts';

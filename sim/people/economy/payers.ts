@@ -12,7 +12,7 @@ import { outputTokensOf } from '../../devices/accelerator.ts';
 import type { World } from '../../world/world.ts';
 import { incomesOf } from './incomes.ts';
 import { Payer, type PaymentBehaviour } from './payer.ts';
-import type { UserRequest } from '../users/users.ts';
+import type { UserRequest } from '../users/user-request.ts';
 
 /** Salts for random sampling. */
 const ACCOUNT = 1;

@@ -1,4 +1,4 @@
-import type { UserRequest } from './users.ts';
+import type { UserRequest } from './user-request.ts';
 
 /** Finds users' requests by index, or by user and sequence number. A long run releases the oldest ones. */
 export class RequestLog {

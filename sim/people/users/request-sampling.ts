@@ -3,7 +3,7 @@ import { hexWords } from '../../../core/kernel/digest.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { MAX_DEADLINE_US, type RequestSpec } from '../../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
-import type { TraceReader } from '../../base/trace-rows.ts';
+import type { TraceRow } from '../../base/trace-rows.ts';
 import { LENGTH_MARK, OVERLONG_PROMPT_PREFIX } from '../../devices/accelerator.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../../engine/seeds.ts';
 import type { ResolvedAsk, ResolvedWorkload } from '../../scenario/resolved.ts';
@@ -36,20 +36,20 @@ export interface Group {
   readonly totalWeight: number;
   readonly root: number;
   readonly demand: Demand;
-  readonly rows: TraceReader;
+  readonly rows: Iterator<TraceRow, undefined>;
+  /** The trace's row for the next request. */
+  row: TraceRow | undefined;
   readonly conversations: Conversations;
-  asked: number;
 }
 
 /** Returns the group's request number `n` without its pods, and the number of pods that it should read. */
 export function sampleRequest(
   world: World,
-  { workload, root, totalWeight, demand, rows, conversations }: Group,
+  { workload, root, totalWeight, demand, row, conversations }: Group,
   user: Peer,
   n: number,
   draw: (what: number) => number,
 ): { want: RequestSpec; podsAsked: number } {
-  const row = rows.at(n);
   const ask =
     row === undefined ? askAt(workload, (draw(WHAT) * totalWeight) / 4294967296) : workload.asks[row.ask];
   const { contextTokens: messageTokens, generatedTokens } = demand.sizeOf(n, {

@@ -3,7 +3,7 @@ import { Distribution } from '../../base/distribution.ts';
 import { phaseAt, type Phase } from '../../base/phases.ts';
 import type { ResolvedLevel } from '../../scenario/expect/resolved-expectations.ts';
 import type { World } from '../../world/world.ts';
-import type { UserRequest } from './users.ts';
+import type { UserRequest } from './user-request.ts';
 
 /** The outcomes of a set of finished requests. */
 export class Outcomes {

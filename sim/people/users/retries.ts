@@ -1,5 +1,6 @@
 import { OK } from '../../../core/schema/outcomes.ts';
 import { Distribution } from '../../base/distribution.ts';
+import { isWarmUp } from '../../base/token-timings.ts';
 import { drawKeyed } from '../../engine/seeds.ts';
 import { expectNumber, type ResultCheck } from '../../extensions/guard.ts';
 import { Policy } from '../../extensions/policy.ts';
@@ -7,7 +8,7 @@ import { KeyedRandom, randomRoot } from '../../extensions/random.ts';
 import { viewRequest } from '../../extensions/run-view.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
-import type { UserRequest } from './users.ts';
+import type { UserRequest } from './user-request.ts';
 
 /** The shortest delay, so that simulated time advances even if every attempt fails immediately. */
 const LEAST_DELAY_US = 1_000;
@@ -35,24 +36,28 @@ export class Retries implements Actor {
     this.isUsed = this.policies.some((policy) => policy !== undefined);
   }
 
-  onEnded(request: UserRequest): void {
+  /** Returns true if the user intends to try again. */
+  onEnded(request: UserRequest): boolean {
     const { world } = this;
-    if (!this.isUsed) return;
-    if (request.code === OK) return this.latenciesUs.add(world.nowUs - (request.first ?? request).askedUs);
-    const delay = this.chooseDelay(request);
+    if (!this.isUsed) return false;
+    const delay = request.code === OK ? null : this.chooseDelay(request);
     if (delay === null) {
-      this.failed++;
-      return;
+      if (isWarmUp(request, world.scenario)) return false;
+      if (request.code === OK) this.latenciesUs.add(world.nowUs - (request.first ?? request).askedUs);
+      else this.failed++;
+      return false;
     }
     const atUs = world.nowUs + Math.max(LEAST_DELAY_US, Math.round(delay * 1e6));
-    if (atUs >= world.scenario.durationUs) return;
+    if (atUs >= world.scenario.durationUs) return true;
     this.waiting.set(request.index, request);
     world.schedulePlan(this, atUs, request.user, request.index);
+    return true;
   }
 
   act(slot: number): void {
-    this.sent++;
-    this.world.users.repeat(this.waiting.get(slot)!);
+    const failed = this.waiting.get(slot)!;
+    if (!isWarmUp(failed, this.world.scenario)) this.sent++;
+    this.world.users.repeat(failed);
     this.waiting.delete(slot);
   }
 

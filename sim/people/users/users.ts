@@ -10,7 +10,6 @@ import {
   UNKNOWN_OUTCOME,
   type ErrorCode,
 } from '../../../core/schema/outcomes.ts';
-import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { LENGTH_MARK, outputTokensOf } from '../../devices/accelerator.ts';
 import type { ConsentFlow } from '../consent/consent-flow.ts';
@@ -19,10 +18,13 @@ import type { ResolvedAsk } from '../../scenario/resolved.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Population } from '../population.ts';
 import type { RequestId } from '../../base/names.ts';
-import { drawKeyed, keyOfName, valueAtQuantile } from '../../engine/seeds.ts';
+import { drawKeyed, keyOfName } from '../../engine/seeds.ts';
 import type { World } from '../../world/world.ts';
-import { isTraced, TraceReader } from '../../base/trace-rows.ts';
-import type { CacheablePrompt } from '../../devices/prefix-cache.ts';
+import { replayRows } from '../../base/resampled-trace.ts';
+import { isWarmUp } from '../../base/token-timings.ts';
+import { Arrivals } from './arrivals.ts';
+import { DemandTotals } from './demand-totals.ts';
+import type { UserRequest } from './user-request.ts';
 import { Conversations } from './conversations.ts';
 import { Demand } from './demand.ts';
 import { RequestLog } from './request-log.ts';
@@ -30,7 +32,6 @@ import {
   CANCEL_AFTER,
   CANCELLED,
   createProbe,
-  GAP,
   isDrawn,
   POD,
   sampleRequest,
@@ -39,56 +40,7 @@ import {
   type Group,
 } from './request-sampling.ts';
 import { RequestTotals } from './request-totals.ts';
-import { explain, reasonField, type CodedReason } from '../../../core/wording/reason.ts';
-
-export interface UserRequest {
-  /** Index in `requests`, in sending order. */
-  readonly index: number;
-  readonly user: Peer;
-  /** The user's sequence number, from 1. Together with the user it identifies the request. */
-  readonly n: number;
-  readonly workload: number;
-  readonly cluster: number;
-  readonly want: RequestSpec;
-  /** The length of the answer if it runs to its end. Nodes do not know it. */
-  readonly outputTokens: number;
-  /** The prompt's conversation or prefix hashes, if it has any. */
-  readonly cacheable?: CacheablePrompt | undefined;
-  /** The prompt tokens that its latest job found in a prefix cache. */
-  cachedTokens?: number;
-  /** The consent flows for the pods that the request reads. */
-  readonly consentFlows: readonly ConsentFlow[];
-  /** If a retry policy repeated the request: the first attempt, and the number of earlier ones. Otherwise null and 0. */
-  readonly first: UserRequest | null;
-  readonly retries: number;
-  readonly askedUs: number;
-  /** The current gateway, as an offset from the user's default gateway. */
-  gateway: number;
-  attempt: number;
-  lastHeardUs: number;
-  /** True once a gateway has acknowledged the request. */
-  isHeld: boolean;
-  /** When the first piece of a stream arrived, or the whole answer if that came first. Null until then. */
-  firstTokenUs: number | null;
-  /** When the user will cancel the request, or null. */
-  readonly cancelAtUs: number | null;
-  isCancelled: boolean;
-  /** Number of times that the user sent the request or its cancellation. */
-  sends: number;
-  endedUs: number;
-  /** −1 while the request is open, then OK or an error code. */
-  code: number;
-  answer: kinds.Answer | null;
-  /** The refusal as its user sees it: `detail` is in English, and `reason` has the code. */
-  refused:
-    | (Omit<kinds.Refused, 'detail'> & { readonly detail: string; readonly reason?: CodedReason })
-    | null;
-}
-
-/** Returns the time to first token in µs, or null if the request was not streamed or no piece arrived. */
-export function timeToFirstToken({ askedUs, firstTokenUs }: UserRequest): number | null {
-  return firstTokenUs === null ? null : firstTokenUs - askedUs;
-}
+import { explain, reasonField } from '../../../core/wording/reason.ts';
 
 /** A user retries after this long without a message from the gateway. */
 const RETRY_US = 3_000_000;
@@ -98,13 +50,14 @@ const GRACE_US = 5_000_000;
 /** Requested lifetime of a consent. */
 const CONSENT_US = 86_400_000_000;
 
-/**
- * Generates the inference workload. It is open-loop: arrivals depend only on the seed. Even schedule slots are a
- * workload's next arrival, and odd ones poll an open request.
- */
+/** Sends users' inference requests. Even schedule slots belong to `Arrivals`, and odd ones poll an open request. */
 export class Users implements Population {
   readonly log: RequestLog;
   readonly totals: RequestTotals;
+  /** The totals without the warm-up. */
+  readonly measured: RequestTotals;
+  readonly demand: DemandTotals;
+  private readonly arrivals: Arrivals;
   /** The open requests that are `cacheable`, by prompt hash. Simulated prompts have no text, so accelerators look here. */
   readonly byPrompt = new Map<string, UserRequest>();
   readonly digest = new Digest();
@@ -121,6 +74,8 @@ export class Users implements Population {
     this.firstPeer = world.identities.names.length;
     this.log = new RequestLog(this.firstPeer);
     this.totals = new RequestTotals(world);
+    this.measured = world.scenario.warmUpUs === undefined ? this.totals : new RequestTotals(world);
+    this.demand = new DemandTotals(world);
     this.workloads = world.scenario.workloads.map((workload, i) => {
       const users = Array.from({ length: workload.users }, (_, u) => {
         this.groups.push(i);
@@ -130,7 +85,7 @@ export class Users implements Population {
       const cluster = world.scenario.clusters.findIndex(({ name }) => name === workload.cluster);
       const region = world.regionOf(world.scenario.clusters[cluster].region);
       const totalWeight = workload.asks.reduce((sum, { weight }) => sum + weight, 0);
-      const root = drawKeyed(world.roots.users, keyOfName(workload.cluster), i);
+      const root = drawKeyed(world.roots.users, keyOfName(workload.cluster), workload.position ?? i);
       return {
         workload,
         users,
@@ -139,11 +94,12 @@ export class Users implements Population {
         totalWeight,
         root,
         demand: new Demand(world, workload, root),
-        rows: new TraceReader(workload),
+        rows: replayRows(workload, world.scenario.seed),
+        row: undefined,
         conversations: new Conversations(workload, i),
-        asked: 0,
       };
     });
+    this.arrivals = new Arrivals(world, this.workloads);
   }
 
   /** Every request so far, in sending order. Throws if the run does not keep them. */
@@ -163,9 +119,7 @@ export class Users implements Population {
   }
 
   start(): void {
-    this.workloads.forEach((group, i) => {
-      if (this.world.owns(group)) this.scheduleArrival(group, i, 0, group.workload.fromUs);
-    });
+    this.arrivals.start();
   }
 
   in(cluster: number): Peer[] {
@@ -187,7 +141,7 @@ export class Users implements Population {
   }
 
   act(slot: number): void {
-    if ((slot & 1) === 0) this.ask(slot >> 1);
+    if ((slot & 1) === 0) this.arrivals.act(slot >> 1);
     else this.look(this.log.at(slot >> 1), slot);
   }
 
@@ -240,19 +194,17 @@ export class Users implements Population {
     return this.world.client.gatewayOf(request.user, request.cluster, request.gateway);
   }
 
-  private ask(i: number): void {
+  /** Sends request number `n` of workload `i`. Returns null if the user forgoes it because of its price. */
+  ask(i: number, n: number, person?: Peer): UserRequest | null {
     const group = this.workloads[i];
-    const n = group.asked++;
     const draw = (what: number): number => drawKeyed(group.root, n, what);
-    const row = group.rows.at(n);
+    const { row } = group;
     // All requests of a session come from one user.
     const who = row?.session === undefined ? draw(WHO) : drawKeyed(group.root, row.session, WHO);
-    const user = group.users[row?.user ?? Math.floor((who * group.users.length) / 4294967296)];
+    const user = person ?? group.users[row?.user ?? Math.floor((who * group.users.length) / 4294967296)];
     const { want, podsAsked } = sampleRequest(this.world, group, user, n, draw);
-    if (!this.world.payers.asks(user, group.cluster, want, () => draw(WORTH))) {
-      this.scheduleArrival(group, i, n + 1, this.world.nowUs);
-      return;
-    }
+    this.demand.onWanted(i);
+    if (!this.world.payers.asks(user, group.cluster, want, () => draw(WORTH))) return null;
     const consentFlows = podsAsked > 0 ? this.permitted(user, want.model, podsAsked, draw) : [];
     for (const { pod, permission } of consentFlows)
       want.pods.push({ owner: pod.owner, number: pod.number, plan: want.model, permission });
@@ -261,13 +213,22 @@ export class Users implements Population {
       ? this.world.nowUs + Math.floor((draw(CANCEL_AFTER) * cancelWithinUs) / 4294967296)
       : null;
     const cacheable = group.conversations.describe(user, want, row);
-    this.begin({ user, workload: i, want, cacheable, consentFlows, cancelAtUs, first: null, retries: 0 });
-    this.scheduleArrival(group, i, n + 1, this.world.nowUs);
+    return this.begin({
+      user,
+      workload: i,
+      want,
+      cacheable,
+      consentFlows,
+      cancelAtUs,
+      first: null,
+      retries: 0,
+    });
   }
 
   /** Sends a one-token request through the gateway at this offset, outside the user's workload. */
   probe(user: Peer, ask: ResolvedAsk, gateway: number): UserRequest {
     const workload = this.groups[user - this.firstPeer];
+    this.demand.onWanted(workload);
     const want = createProbe(this.world, ask, this.sent);
     const plain = { cacheable: undefined, consentFlows: [], cancelAtUs: null, first: null, retries: 0 };
     return this.begin({ user, workload, want, ...plain }, gateway);
@@ -400,6 +361,10 @@ export class Users implements Population {
     else if (!request.isCancelled) this.world.autoscaler.count(request.cluster, 'failed');
     this.open--;
     this.totals.add(request);
+    if (!isWarmUp(request, this.world.scenario)) {
+      if (this.measured !== this.totals) this.measured.add(request);
+      this.demand.onEnded(request);
+    }
     this.world.serving.onRequestEnded(request);
     this.byPrompt.delete(request.want.prompt.hash);
     // The consent was withdrawn, so a later request asks for it again.
@@ -409,21 +374,12 @@ export class Users implements Population {
     mark.word(code).integer(this.world.nowUs);
     this.digest.add(mark.high, mark.low);
     this.onEnded?.(request);
-    this.world.retries.onEnded(request);
+    if (!this.world.retries.onEnded(request)) this.arrivals.onFinished(request);
     this.world.announce('request.outcome', ERROR_CODES[code]);
   }
 
   private scheduleLook(request: UserRequest): void {
     this.world.schedulePlan(this, this.world.nowUs + this.retryUs, request.user, 2 * request.index + 1);
-  }
-
-  private scheduleArrival(group: Group, i: number, n: number, afterUs: number): void {
-    const { workload } = group;
-    const gapPpm = valueAtQuantile(workload.gapQuantiles, drawKeyed(group.root, n, GAP));
-    const atUs = isTraced(workload)
-      ? (group.rows.at(n)?.atUs ?? Infinity)
-      : afterUs + group.demand.gapUs(n, afterUs, Math.floor((gapPpm * workload.meanGapUs) / 1_000_000));
-    if (atUs < workload.untilUs) this.world.schedulePlan(this, atUs, group.users[0], 2 * i);
   }
 
   requestOf({ origin, originBoot, n }: RequestId): UserRequest | null {

@@ -8,7 +8,7 @@ import { modelName, regionsField, trustLevel } from '../base/domain-fields.ts';
 /** Schema of the `agents` section (R4-6). */
 export const agentsSchema = mapField('A group of users who run agents.', {
   in: placesField('The clusters that each get one such group.'),
-  people: countField('Number of people in each cluster.', 1, 1_000_000),
+  people: countField('Number of people in each cluster.', 0, 1_000_000),
   rate: rateField(
     'Rate at which the group starts agents in each cluster. At most 1000/s.',
     1_000,

@@ -4,7 +4,7 @@ import { trustOf } from '../places/resolve-nodes.ts';
 import { checkGateway, resolveRegions, type WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedAgents } from './resolved-agents.ts';
 import type { Item } from '../sections.ts';
-import { formatDuration } from '../../../formats/units.ts';
+import { NEVER_US, formatDuration } from '../../../formats/units.ts';
 
 const FROM_US = 10_000_000;
 const TIME_US = 60_000_000;
@@ -19,7 +19,7 @@ export function agentsStopUs(durationUs: number, budgetUs = TIME_US): number {
 }
 
 export function resolveAgents({ place, value }: Item<Agents>, town: WorkloadContext): ResolvedAgents[] {
-  if (value === null) return [];
+  if (value === null || value.people === 0 || value.rate === NEVER_US) return [];
   const { problems, clusters, durationUs, models } = town;
   const names = resolvePlaces(value.in, place.at('in'), clusters, problems);
   names.forEach((name) => checkGateway(name, place.at('in'), value.in, town));

@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import { PARAMETERS } from '../../../core/schema/parameters.ts';
 import {
+  NAME,
+  EXACT_NAME,
   probabilityField,
   choiceField,
   countField,
@@ -11,6 +13,7 @@ import {
   regionPath,
 } from '../../../formats/fields.ts';
 import { expandOperators, OPERATOR_RANGE } from './ranges.ts';
+import { objectiveSchema } from './serving-schema.ts';
 import { extensionUseField } from './extension-use.ts';
 
 /** Schema fields for trust levels, regions, models, requests and operators, which several sections share. */
@@ -36,6 +39,14 @@ export const regionsField = (about: string) =>
 
 /** The keys that `users` and `traces` have in common. */
 export const requestFields = () => ({
+  name: patternField(
+    'The name under which these requests get their own metrics. Entries may share a name.',
+    NAME,
+    EXACT_NAME,
+  ).optional(),
+  objective: objectiveSchema
+    .meta({ description: "The latency objective of these requests. It replaces the scenario's." })
+    .optional(),
   deadline: durationField(
     'The request deadline, up to parameters.maxDeadline. Requests that read pods get at most 60s. Default 30s.',
     1,

@@ -74,6 +74,12 @@ export const traceSchema = mapField('A request trace, which is replayed in order
     session: column('the session. It is read only if named here'),
     prefix: column("the hashes of the prompt's blocks. It is read only if named here"),
   }),
+  resample: durationField(
+    'Each seed replays its own sample of the trace, in blocks of this length. Default: every seed replays the same requests.',
+    1_000_000,
+    Number.MAX_SAFE_INTEGER,
+    'a time of at least 1s',
+  ).optional(),
   prefixBlock: countField('Prompt tokens per prefix hash. Default 512.', 1, 10_000_000).optional(),
   ...times('The timestamp at which the replay begins, or an offset into the file. Default: its beginning.'),
   from: durationField('The simulated time at which the replay begins. Default 10s.').optional(),

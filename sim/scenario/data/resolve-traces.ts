@@ -18,6 +18,8 @@ import type { Trace } from './data-schema.ts';
 import { Names } from './names.ts';
 import { TraceBuilder } from './trace-builder.ts';
 import { PREFIX_BLOCK_TOKENS, TraceFile } from './trace-file.ts';
+import { resolveGroup } from '../resolve-serving.ts';
+import { withResampling } from './resolve-resampling.ts';
 import { resolveRetry } from '../base/extension-use.ts';
 
 /** Programs read `workload.trace` as plain lists, so only the files that 0.2.0 refused are packed. */
@@ -53,6 +55,7 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
   const { from: fromUs = FROM_US, deadline: deadlineUs = DEADLINE_US } = value;
   checkDeadline(deadlineUs, place, context);
   const retry = resolveRetry(value.retry, place, problems);
+  const group = resolveGroup(value, place, context);
   const untilUs = value.until ?? usersStopUs(durationUs, deadlineUs);
   if (untilUs > durationUs)
     problems.add(
@@ -98,6 +101,7 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
         untilUs,
         deadlineUs,
         ...retry,
+        ...group,
         asks: [...builder.models].map(([one, i]) => ({
           model: one,
           weight: builder.weights[i] ?? 1,
@@ -112,7 +116,14 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
         ...builder.finish(untilUs - fromUs, people, isPacked),
       };
     });
-    return { workloads, timeline: file.timeline };
+    if (value.resample !== undefined && (hasSessions || hasPrefixes))
+      problems.notes.push(
+        `${name}: resampling repeats and reorders prompts, which distorts the hits of a prefix cache`,
+      );
+    return {
+      workloads: withResampling(workloads, value.resample, place.at('resample'), problems),
+      timeline: file.timeline,
+    };
   });
 }
 

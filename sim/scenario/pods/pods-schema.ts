@@ -62,8 +62,8 @@ const consentSchema = mapField(
 
 export const podsSchema = mapField('A group of users who store pods in their cluster.', {
   in: placesField('The clusters that each get one such group.'),
-  people: countField('Number of people in each cluster.', 1, 100_000),
-  each: countField('Number of pods per person. Default 1.', 1, 1_000).optional(),
+  people: countField('Number of people in each cluster.', 0, 100_000),
+  each: countField('Number of pods per person. Default 1.', 0, 1_000).optional(),
   size: sizeField('Size of each pod. Default 1MB.', 1).optional(),
   chunk: sizeField(
     'Size of the chunks in which larger pods are transferred. Default 4MiB, or 1/257 of the pod if that is more.',

@@ -6,7 +6,7 @@ import { resolvePlaces } from '../places/resolve-places.ts';
 import { checkGateway, type WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
 import type { Item } from '../sections.ts';
-import { formatDuration } from '../../../formats/units.ts';
+import { NEVER_US, formatDuration } from '../../../formats/units.ts';
 import { explain } from '../../../core/wording/reason.ts';
 
 const FROM_US = 10_000_000;
@@ -21,7 +21,7 @@ export function podsStopUs(durationUs: number): number {
 }
 
 export function resolvePods({ place, value }: Item<Pods>, town: WorkloadContext): ResolvedPods[] {
-  if (value === null) return [];
+  if (value === null || value.people === 0 || value.each === 0 || value.rate === NEVER_US) return [];
   const { problems, clusters, nodes, durationUs } = town;
   const names = resolvePlaces(value.in, place.at('in'), clusters, problems);
   names.forEach((name) => checkGateway(name, place.at('in'), value.in, town));

@@ -4,7 +4,7 @@ import { OK, OVERLOADED } from '../../../core/schema/outcomes.ts';
 import { LIFELINE } from '../../../core/schema/priority.ts';
 import type { Run } from '../../../core/schema/request-spec.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
-import type { UserRequest } from '../../../sim/people/users/users.ts';
+import type { UserRequest } from '../../../sim/people/users/user-request.ts';
 import type { Watcher } from '../../../sim/world/watcher.ts';
 import { SECOND_US } from '../../support/rig.ts';
 import { load } from '../support/scenario-text.ts';

@@ -3,7 +3,7 @@ import { ASK } from '../../../core/schema/kinds.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
-import type { UserRequest } from '../../../sim/people/users/users.ts';
+import type { UserRequest } from '../../../sim/people/users/user-request.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 

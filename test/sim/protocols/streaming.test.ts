@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { INVALID_REQUEST, OK } from '../../../core/schema/outcomes.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
-import { timeToFirstToken } from '../../../sim/people/users/users.ts';
+import { timeToFirstToken } from '../../../sim/people/users/user-request.ts';
 import { summarize } from '../../../sim/record/summary.ts';
 import type { ResolvedScenario, ResolvedStreaming } from '../../../sim/scenario/resolved.ts';
 import { measure } from '../../../sim/study/measures.ts';

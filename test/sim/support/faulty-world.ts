@@ -3,7 +3,7 @@ import { NOTES, type Noted } from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import type { UserRequest } from '../../../sim/people/users/users.ts';
+import type { UserRequest } from '../../../sim/people/users/user-request.ts';
 import { World } from '../../../sim/world/world.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 

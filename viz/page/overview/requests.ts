@@ -37,7 +37,7 @@ export function requestsTopic(evidence: Evidence): Topic | null {
   const latency =
     p50 === null || p95 === null
       ? ''
-      : `, with a median latency of ${formatSpan(p50 * 1_000)} (p95 ${formatSpan(p95 * 1_000)})`;
+      : `, with a median latency of ${formatSpan(p50 * 1_000)} (p95 ${formatSpan(p95 * 1_000)})${summary?.warmUpUs ? ' after the warm-up' : ''}`;
   const what =
     answered === total
       ? say`All ${count} were answered${latency}.`
@@ -87,7 +87,9 @@ function countRequests({
 }: Evidence): Record<'total' | 'answered' | 'failed', number> {
   const ok = frames.reduce((sum, { outcomes }) => sum + (outcomes['OK'] ?? 0), 0);
   const failed = failures.requests.reduce((sum, { count }) => sum + count, 0);
-  const { total, ok: answered } = summary?.requests ?? { total: ok + failed, ok };
+  // The dashboard shows the whole run, but the summary leaves out a warm-up.
+  const whole = summary?.warmUpUs === undefined ? summary?.requests : undefined;
+  const { total, ok: answered } = whole ?? { total: ok + failed, ok };
   return { total, answered, failed };
 }
 

@@ -1,7 +1,7 @@
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, ASK, type Answer } from '../../../../core/schema/kinds.ts';
-import type { UserRequest } from '../../../people/users/users.ts';
+import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee, labelOf } from '../../support/invariant.ts';

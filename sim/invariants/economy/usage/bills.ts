@@ -4,7 +4,7 @@ import type { Peer } from '../../../../core/kernel/peers.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Account } from '../../../people/economy/billing.ts';
 import type { Treasurer } from '../../../people/economy/treasurer.ts';
-import type { UserRequest } from '../../../people/users/users.ts';
+import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from '../support/charges.ts';

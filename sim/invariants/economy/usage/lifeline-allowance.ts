@@ -2,7 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ASK, CROSS, REFUSED, RUN, type Refused } from '../../../../core/schema/kinds.ts';
 import type { Run } from '../../../../core/schema/request-spec.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
-import type { UserRequest } from '../../../people/users/users.ts';
+import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { World } from '../../../world/world.ts';
 import { DEADLINE_EXCEEDED, LIFELINE } from '../../support/constants.ts';
 import { Guarantee, INDEFINITE, labelOf, OK } from '../../support/invariant.ts';

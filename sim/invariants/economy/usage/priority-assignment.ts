@@ -4,7 +4,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { AGENT, ASK, CROSS, REFUSED, RUN, type Refused } from '../../../../core/schema/kinds.ts';
 import type { Run } from '../../../../core/schema/request-spec.ts';
-import type { UserRequest } from '../../../people/users/users.ts';
+import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadNodeFault } from '../../support/exemptions.ts';

@@ -1,7 +1,7 @@
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
-import type { UserRequest } from '../../../people/users/users.ts';
+import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, lastFaultUs } from '../../support/node-conditions.ts';

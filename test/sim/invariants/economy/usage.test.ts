@@ -14,7 +14,7 @@ import { LedgerDoubleEntryCheck } from '../../../../sim/invariants/economy/ledge
 import { PriorityOrderCheck } from '../../../../sim/invariants/economy/usage/priority-order.ts';
 import { AnswerMeteringCheck } from '../../../../sim/invariants/economy/usage/answer-metering.ts';
 import { UsageDurabilityCheck } from '../../../../sim/invariants/economy/usage/usage-durability.ts';
-import type { UserRequest } from '../../../../sim/people/users/users.ts';
+import type { UserRequest } from '../../../../sim/people/users/user-request.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';
 import { said } from '../stage.ts';

@@ -17,7 +17,7 @@ import { ContentReferencesCheck } from '../../../../sim/invariants/runtime/conte
 import { PromptResidencyCheck } from '../../../../sim/invariants/requests/prompt-residency.ts';
 import { RequiredTrustCheck } from '../../../../sim/invariants/trust/required-trust.ts';
 import { RequestedTrustCheck } from '../../../../sim/invariants/trust/requested-trust.ts';
-import type { UserRequest } from '../../../../sim/people/users/users.ts';
+import type { UserRequest } from '../../../../sim/people/users/user-request.ts';
 import {
   FRANCE_COMPUTE,
   FRANCE_FRONT,
