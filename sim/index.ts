@@ -58,6 +58,7 @@ export { zoomIn, type Zoom, type ZoomOptions } from './aggregate/zoom.ts';
 export type * from './aggregate/definitions.ts';
 export type {
   ClusterEvent,
+  CohortRecord,
   MonthRecord,
   QuintileRecord,
   RunRecords,

@@ -1,5 +1,6 @@
 import { sumOf } from '../../sim/base/arithmetic.ts';
-import { sumsOver, type VoteRecord } from '../../sim/aggregate/records.ts';
+import { hasUnequalUse } from '../../sim/aggregate/measurements.ts';
+import { sumsOver, type Outcomes, type VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { labelOf } from '../../sim/study/metric.ts';
@@ -40,24 +41,16 @@ export function printAggregate(
   if (scenario.workloads.length > 0 && result.months.length > 0) {
     printPeriods(result);
     if (scenario.clusters.length > 1) printClusters(result, scenario.clusters.length);
-    printQuintiles(result);
+    printPeople(result, scenario);
   }
   printEvents(result);
   printVotes(result.votes);
-  printTable(
-    'Metrics',
-    result.measurements
-      .filter(({ metric }) => !metric.isDetail)
-      .map(({ metric, value }) => [
-        isSurplus(metric) ? `${labelOf(metric)} ${SURPLUS_BASIS}` : labelOf(metric),
-        value === null ? '-' : figure(value),
-      ]),
-  );
+  printMetrics(result);
   printLine(`verdict  ${result.verdict}`);
   for (const reason of reasons.slice(0, MOST_ROWS)) printLine(`       · ${reason}`);
   printLine(`digest   ${result.digest}`);
   printLine(`time     ${(wallMs / 1_000).toFixed(1)} s`);
-  printLine(`results  ${path}/ (months.csv, votes.csv, quintiles.csv)`);
+  printLine(`results  ${path}/ (months.csv, votes.csv, quintiles.csv, cohorts.csv)`);
 }
 
 function figure(value: number): string {
@@ -66,8 +59,8 @@ function figure(value: number): string {
     : value.toFixed(2);
 }
 
-function percent(part: number, whole: number): string {
-  return whole === 0 ? '-' : `${((100 * part) / whole).toFixed(1)} %`;
+function percent(part: number, whole: number, digits = 1): string {
+  return whole === 0 ? '-' : `${((100 * part) / whole).toFixed(digits)} %`;
 }
 
 function printTable(title: string, rows: readonly (readonly string[])[]): void {
@@ -93,13 +86,14 @@ function printPeriods({ months, currency }: AggregateResult): void {
         period,
         formatNumber(closing('subscribers')),
         formatNumber(closing('nodes')),
+        percent(sum('answered'), sum('demand')),
         percent(sum('answered'), sum('sent')),
       ],
       money: [period, ...amounts.map(formatAmount)],
     };
   });
   printTable('All clusters (subscribers and nodes in the last month)', [
-    ['months', 'subscribers', 'nodes', 'answered'],
+    ['months', 'subscribers', 'nodes', 'demand met', 'answered if sent'],
     ...rows.map(({ service }) => service),
   ]);
   printTable(`Money of all clusters (${currency}; without transfers between them)`, [
@@ -132,21 +126,50 @@ function printEvents({ events }: AggregateResult): void {
   printLine();
 }
 
-function printQuintiles({ quintiles }: AggregateResult): void {
-  const rows = ['1 (poorest)', '2', '3', '4', '5 (richest)'].map((label, i) => {
-    const sum = sumsOver(quintiles.filter(({ quintile }) => quintile === i + 1));
-    const burden = sum('income') === 0 ? '-' : `${((100 * sum('paid')) / sum('income')).toFixed(2)} %`;
-    return [
-      label,
-      percent(sum('subscribers'), sum('people')),
-      percent(sum('answered'), sum('wanted')),
-      burden,
-    ];
-  });
-  printTable('Income quintiles', [
-    ['quintile', 'still subscribed', 'demand served', 'share of income paid'],
-    ...rows,
-  ]);
+function printPeople({ quintiles, cohorts, currency }: AggregateResult, scenario: ResolvedScenario): void {
+  const print = (
+    title: string,
+    labels: readonly string[],
+    partOf: (i: number) => readonly Outcomes[],
+  ): void => {
+    const rows = labels.map((label, i) => {
+      const sum = sumsOver(partOf(i));
+      const per = (part: number, whole: number): string => (whole === 0 ? '-' : (part / whole).toFixed(2));
+      return [
+        label,
+        percent(sum('answered'), sum('demand')),
+        per(sum('surplus'), sum('personMonths')),
+        percent(sum('subscriberMonths'), sum('personMonths')),
+        per(sum('charged'), sum('subscriberMonths')),
+        percent(sum('paid'), sum('income'), 2),
+      ];
+    });
+    const header = ['', 'demand met', 'surplus', 'subscribed', 'bill', 'income paid'];
+    printTable(`${title} (${currency} a month; bill and income paid while subscribed)`, [header, ...rows]);
+  };
+  const ranks = (low: string, high: string): string[] => [`1 (${low})`, '2', '3', '4', `5 (${high})`];
+  print('Income quintiles', ranks('poorest', 'richest'), (i) =>
+    quintiles.filter((one) => one.quintile === i + 1),
+  );
+  if (hasUnequalUse(scenario))
+    print('Use quintiles', ranks('lightest', 'heaviest'), (i) =>
+      cohorts.filter((one) => one.useQuintile === i + 1),
+    );
+  const groups = [...new Set(cohorts.flatMap(({ group }) => group || []))];
+  if (groups.length > 0) print('Groups', groups, (i) => cohorts.filter(({ group }) => group === groups[i]));
+}
+
+function printMetrics({ measurements }: AggregateResult): void {
+  const [whole, partial]: string[][][] = [[], []];
+  for (const { metric, value } of measurements.filter((one) => !one.metric.isDetail)) {
+    const label = isSurplus(metric) ? `${labelOf(metric)} ${SURPLUS_BASIS}` : labelOf(metric);
+    const row = [label, value === null ? '-' : figure(value)];
+    const share = measurements.find((one) => one.metric.name === metric.coverage);
+    if (share === undefined) whole.push(row);
+    else partial.push([...row, `covers ${percent(share.numerator!, share.denominator!)}`]);
+  }
+  printTable('Metrics', whole);
+  printTable('Metrics that omit former subscribers or unsent requests', partial);
 }
 
 function printVotes(votes: readonly VoteRecord[]): void {

@@ -181,7 +181,7 @@ export class Cluster {
       this.leave('insolvent');
       this.context.warn(
         `${this.name}, insolvency`,
-        '"answered" and "served" omit its people after it closes; see "subscribed at the end"',
+        '"answered", "served" and "monthly bill" omit its people after it closes; "demand met" includes them',
       );
     } else if (this.status === 'member' && this.treasury.paysLevy && this.wantsToLeave()) {
       if (isLastMember) this.stayAlone();
@@ -271,6 +271,7 @@ export class Cluster {
       limited: Math.round((work.limitedUs / this.context.settings.monthUs) * MICROS) / MICROS,
       nodesSold: this.hardware.nodesSold,
       sales: treasury.month.salesMicros / MICROS,
+      demand: Math.round(totals.demand),
     });
   }
 }

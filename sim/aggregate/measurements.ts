@@ -2,9 +2,11 @@ import { keyOfName } from '../engine/seeds.ts';
 import { expectMetric, metricValueOf } from '../extensions/measure.ts';
 import { count, fromExtension, mean, proportion, type Measurement } from '../record/measurement.ts';
 import { measureVotes } from '../record/vote-measurements.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { sumOf } from '../base/arithmetic.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { FEDERATION, Hook } from './hook.ts';
+import { measurePeople, ratio } from './people-measurements.ts';
 import { sumsOver, type MonthRecord, type RunRecords, type VoteRecord } from './records.ts';
 import type { DecidedProposal } from './voting-body.ts';
 
@@ -22,21 +24,40 @@ export function measureAggregate(
     ...(context.scenario.assemblies ?? []),
   ].some(({ proposals }) => proposals.length > 0);
   return [
-    ...(hasPeople ? measureService(records) : []),
-    ...(hasPeople ? [...measureMoney(records, currency), ...measureFederation(context, records)] : []),
-    ...(hasVotes ? measureDecisions(records.votes) : []),
+    ...(hasPeople ? measurePeople(records, currency, hasUnequalUse(context.scenario)) : []),
+    ...(hasPeople ? measureFederation(context, records) : []),
+    ...(hasVotes
+      ? measureDecisions(
+          records.votes,
+          sumOf(clusters, ({ operators }) => operators?.count ?? 1),
+        )
+      : []),
     ...measureExtensions(context, records),
     ...(clusters.length > 1 ? clusters : []).flatMap(({ name }) =>
       [
-        ...(hasPeople ? measureCluster(records, name, currency) : []),
+        ...(hasPeople ? measureCluster(context, records, name) : []),
         ...(hasVotes ? measureRepresentation(decided, name) : []),
       ].map((one) => detailOf(name, one)),
     ),
   ];
 }
 
+/** Returns true if some people of one cluster want more requests than others. */
+export function hasUnequalUse({ workloads, aggregate }: ResolvedScenario): boolean {
+  const gapsUs = new Map(workloads.map((one) => [one.cluster, one.users * one.meanGapUs]));
+  // Gaps are rounded, so equal rates can differ slightly.
+  const differs = workloads.some(
+    (one) => Math.abs((one.users * one.meanGapUs) / gapsUs.get(one.cluster)! - 1) > 0.01,
+  );
+  return differs || aggregate!.spreadPpm > 0;
+}
+
 function detailOf(cluster: string, { metric, ...values }: Measurement): Measurement {
-  return { metric: { ...metric, name: `${cluster}: ${metric.name}`, isDetail: true }, ...values };
+  const coverage = metric.coverage === undefined ? {} : { coverage: `${cluster}: ${metric.coverage}` };
+  return {
+    metric: { ...metric, name: `${cluster}: ${metric.name}`, ...coverage, isDetail: true },
+    ...values,
+  };
 }
 
 /** Removes the error of floating-point sums, so that amounts that cancel give 0. */
@@ -46,6 +67,16 @@ function roundAmount(value: number): number {
 
 function amount(name: string, currency: string, value: number, meaning: string): Measurement {
   return mean(`${name}, ${currency}`, roundAmount(value), { unit: currency, meaning });
+}
+
+function lowestCash(months: readonly MonthRecord[], currency: string): Measurement {
+  const lowest = months.reduce((least, { cash }) => Math.min(least, cash), months.at(0)?.cash ?? 0);
+  return amount(
+    'lowest cash',
+    currency,
+    lowest,
+    "The lowest of a cluster's cash balances at the end of a month",
+  );
 }
 
 /** Transfers between clusters are neither receipts nor costs of the federation. */
@@ -61,6 +92,8 @@ function measureFederation({ scenario, settings }: RunContext, { months }: RunRe
   };
   const all = [
     ratio('costs covered, %', '%', sum('revenue'), roundAmount(costs), covered, 'spending'),
+    amount('closing cash', currency, closing('cash'), 'Cash of all clusters at the end of the run'),
+    lowestCash(months, currency),
     count('nodes bought', sum('nodesBought'), { meaning: 'Compute nodes that the clusters bought' }),
   ];
   if (settings.divestment !== undefined || settings.insolvency !== undefined)
@@ -76,9 +109,15 @@ function measureFederation({ scenario, settings }: RunContext, { months }: RunRe
   return all;
 }
 
-function measureCluster(all: RunRecords, name: string, currency: string): Measurement[] {
+function measureCluster(
+  { scenario, settings: { currency } }: RunContext,
+  all: RunRecords,
+  name: string,
+): Measurement[] {
   const months = all.months.filter(({ cluster }) => cluster === name);
-  const records = { months, votes: [], quintiles: all.quintiles.filter(({ cluster }) => cluster === name) };
+  const quintiles = all.quintiles.filter(({ cluster }) => cluster === name);
+  const cohorts = all.cohorts.filter(({ cluster }) => cluster === name);
+  const workloads = scenario.workloads.filter(({ cluster }) => cluster === name);
   const [sum, closing] = [sumsOver(months), sumsOver(months.slice(-1))];
   const fromLevy = sum('levyReceived') + sum('levyRefund');
   const earned = sum('revenue') + sum('fromOthers') - fromLevy;
@@ -91,13 +130,13 @@ function measureCluster(all: RunRecords, name: string, currency: string): Measur
     });
   const departure = months.find(({ status }) => status !== 'member');
   return [
-    ...measureService(records),
-    ...measureMoney(records, currency),
+    ...measurePeople({ months, quintiles, cohorts }, currency, hasUnequalUse({ ...scenario, workloads })),
     ratio('costs covered, %', '%', earned, roundAmount(costs), covered, 'costs'),
     count('nodes bought', sum('nodesBought'), { meaning: 'Compute nodes that the cluster bought' }),
     count('nodes sold', sum('nodesSold'), { meaning: 'Compute nodes that the cluster sold' }),
     amount('net levy', currency, sum('levy') - fromLevy, 'Levy paid, minus levy received or refunded'),
     amount('closing cash', currency, closing('cash'), 'Cash at the end of the run'),
+    lowestCash(months, currency),
     amount('owed to peers', currency, closing('owed'), 'Debt to peers at the end of the run'),
     became('left', 'The cluster left the federation'),
     became('insolvent', 'Debt closed the cluster'),
@@ -107,112 +146,7 @@ function measureCluster(all: RunRecords, name: string, currency: string): Measur
   ];
 }
 
-/** Returns a ratio that is not a proportion. A unit of `%` multiplies it by 100. */
-function ratio(
-  name: string,
-  unit: string,
-  numerator: number,
-  denominator: number,
-  meaning: string,
-  per: string,
-): Measurement {
-  const value = denominator === 0 ? null : ((unit === '%' ? 100 : 1) * numerator) / denominator;
-  return mean(name, value, { unit, numerator, denominator, meaning, per });
-}
-
-function measureService({ months, quintiles }: RunRecords): Measurement[] {
-  const sum = sumsOver(months);
-  const served = (
-    name: string,
-    who: string,
-    rows: readonly Pick<MonthRecord, 'answered' | 'wanted'>[],
-  ): Measurement =>
-    proportion(
-      name,
-      sumOf(rows, ({ answered }) => answered),
-      sumOf(rows, ({ wanted }) => wanted),
-      {
-        meaning: `Answered requests of ${who}, as a share of those that they would send if all were free`,
-        per: 'requests wanted',
-      },
-    );
-  return [
-    proportion('answered, %', sum('answered'), sum('sent'), {
-      meaning: 'Requests that were answered',
-      per: 'requests sent',
-    }),
-    served('served, %', 'all subscribers', months),
-    served(
-      'poorest served, %',
-      'the poorest quintile',
-      quintiles.filter(({ quintile }) => quintile === 1),
-    ),
-    served(
-      'richest served, %',
-      'the richest quintile',
-      quintiles.filter(({ quintile }) => quintile === 5),
-    ),
-    // A rate over many people varies little between seeds, so it does not need the interval for rare events.
-    ratio(
-      'monthly churn, %',
-      '%',
-      sum('left'),
-      sum('subscribers'),
-      'Subscribers who leave in a month',
-      'subscriber-months',
-    ),
-    proportion(
-      'subscribed at the end, %',
-      sumOf(quintiles, (one) => one.subscribers),
-      sumOf(quintiles, (one) => one.people),
-      {
-        meaning: 'People who have a subscription at the end of the run',
-        per: 'people',
-      },
-    ),
-  ];
-}
-
-function measureMoney({ months, quintiles }: RunRecords, currency: string): Measurement[] {
-  const sum = sumsOver(months);
-  const burden = (who: string, quintile: number): Measurement => {
-    const total = sumsOver(quintiles.filter((one) => one.quintile === quintile));
-    return ratio(
-      `${who} pay, % of income`,
-      '%',
-      total('paid'),
-      total('income'),
-      `Payments of the ${who} quintile`,
-      'income while subscribed',
-    );
-  };
-  const last = months.filter(({ month }) => month === months.at(-1)!.month);
-  const surplus = 'Value of the answers minus charges, per person and month. Former subscribers count as 0';
-  return [
-    ratio(`consumer surplus, ${currency}`, currency, sum('surplus'), sum('people'), surplus, 'person-months'),
-    ratio(
-      `monthly bill, ${currency}`,
-      currency,
-      sum('charged'),
-      sum('subscribers'),
-      'Mean monthly bill',
-      'subscriber-months',
-    ),
-    burden('poorest', 1),
-    burden('richest', 5),
-    proportion(
-      'in arrears, %',
-      sumOf(last, (one) => one.inArrears),
-      sumOf(last, (one) => one.subscribers),
-      {
-        meaning: 'Subscribers who have debt at the end of the run',
-        per: 'subscribers in the last month',
-      },
-    ),
-  ];
-}
-
-function measureDecisions(votes: readonly VoteRecord[]): Measurement[] {
+function measureDecisions(votes: readonly VoteRecord[], founders: number): Measurement[] {
   const counted = votes.filter(({ outcome }) => outcome !== 'not counted');
   const yesOrNo = counted.filter(({ utility }) => utility !== null);
   const isPassed = ({ outcome }: VoteRecord): boolean => outcome === 'passed';
@@ -221,6 +155,15 @@ function measureDecisions(votes: readonly VoteRecord[]): Measurement[] {
   const lost = sumOf(yesOrNo, (one) => (isPassed(one) === one.utility! > 0 ? 0 : Math.abs(one.utility!)));
   const efficiency = 'Utility gained, on a scale from the worst possible decisions (0) to the best (100)';
   return [
+    // Exits and triggers change the number of votes, which the other metrics divide by.
+    ratio(
+      'total welfare',
+      '',
+      gained,
+      founders,
+      "Operators' utility from all passed proposals, per founding operator",
+      'founding operators',
+    ),
     ratio(
       'welfare',
       '',
@@ -258,10 +201,18 @@ function measureRepresentation(decided: readonly DecidedProposal[], cluster: str
   ];
 }
 
-function measureExtensions(context: RunContext, { months, votes, quintiles }: RunRecords): Measurement[] {
+function measureExtensions(
+  context: RunContext,
+  { months, votes, quintiles, cohorts }: RunRecords,
+): Measurement[] {
   const lastMonth = { scenario: context.scenario, nowUs: context.nowUs, month: context.month - 1 };
   return context.settings.metrics.map((use) => {
-    const view = { months: [...months], votes: [...votes], quintiles: quintiles.map((one) => ({ ...one })) };
+    const view = {
+      months: [...months],
+      votes: [...votes],
+      quintiles: quintiles.map((one) => ({ ...one })),
+      cohorts: cohorts.map((one) => ({ ...one })),
+    };
     const hook = new Hook(lastMonth, 'aggregateMetrics', use);
     const check = expectMetric(hook.definition);
     const result = hook.call(

@@ -60,6 +60,8 @@ export interface MonthRecord {
   readonly nodesSold: number;
   /** The proceeds of the sold nodes. */
   readonly sales: number;
+  /** Requests that all people, subscribed or not, would send if all were free. No policy changes it. */
+  readonly demand: number;
 }
 
 /** A turning point of one cluster. */
@@ -97,11 +99,8 @@ export interface VoteRecord {
   readonly note: string;
 }
 
-/** One income quintile of one cluster, over the whole run. */
-export interface QuintileRecord {
-  readonly cluster: string;
-  /** From 1 (lowest incomes) to 5. */
-  readonly quintile: number;
+/** The totals of a fixed set of people, over the whole run. */
+export interface Outcomes {
   readonly people: number;
   /** Subscribers at the end of the run. */
   readonly subscribers: number;
@@ -111,12 +110,33 @@ export interface QuintileRecord {
   readonly answered: number;
   readonly paid: number;
   readonly surplus: number;
+  /** Like `wanted`, but including the months without a subscription. */
+  readonly demand: number;
+  readonly charged: number;
+  readonly personMonths: number;
+  readonly subscriberMonths: number;
+}
+
+/** One income quintile of one cluster. */
+export interface QuintileRecord extends Outcomes {
+  readonly cluster: string;
+  /** From 1 (lowest incomes) to 5. */
+  readonly quintile: number;
+}
+
+/** The people of an income quintile who are in the same group of users and the same quintile of use. */
+export interface CohortRecord extends QuintileRecord {
+  /** The name of their entry in `users`, or empty. */
+  readonly group: string;
+  /** From 1 (the cluster's lowest demand at a price of 0) to 5. */
+  readonly useQuintile: number;
 }
 
 export interface RunRecords {
   readonly months: readonly MonthRecord[];
   readonly votes: readonly VoteRecord[];
   readonly quintiles: readonly QuintileRecord[];
+  readonly cohorts: readonly CohortRecord[];
 }
 
 /** Returns a function that sums a numeric field over the records. */

@@ -169,10 +169,12 @@ export class AggregateSimulation {
   result(): AggregateResult {
     const { context, clusters, bodies, violations } = this;
     const { scenario, settings } = context;
+    const people = clusters.map(({ subscribers }) => subscribers.report());
     const records: RunRecords = {
       months: [...this.months],
       votes: [...this.decided.map(({ record }) => record), ...bodies.flatMap(({ undecided }) => undecided)],
-      quintiles: clusters.flatMap(({ name, subscribers }) => subscribers.reportQuintiles(name)),
+      quintiles: people.flatMap(({ quintiles }) => quintiles),
+      cohorts: people.flatMap(({ cohorts }) => cohorts),
     };
     const digest = new Digest().text(JSON.stringify(records));
     for (const { subscribers } of clusters) subscribers.addTo(digest);

@@ -10,11 +10,11 @@ import { randomRoot } from '../extensions/random.ts';
 import { incomesOf } from '../people/economy/incomes.ts';
 import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
 import { meanCapped, power, sumOf } from '../base/arithmetic.ts';
+import { Cohort, cohortIndex, quintilesOf, reportCohorts } from './cohorts.ts';
 import { MICROS, type RunContext } from './context.ts';
 import type { AggregateContext, ChurnBehaviour, SubscriberView } from './definitions.ts';
 import type { Subject } from './hook.ts';
 import { checkMeanSize, planMonth, priceSteps, type Plan } from './demand.ts';
-import type { QuintileRecord } from './records.ts';
 import { ARREARS, LIFELINE, PAID, type UserGroup } from './user-group.ts';
 
 /** Salts for random sampling. */
@@ -52,6 +52,7 @@ export class MonthTotals {
   left = 0;
   returned = 0;
   inArrears = 0;
+  demand = 0;
   wanted = 0;
   sent = 0;
   answered = 0;
@@ -96,16 +97,11 @@ export class Subscribers {
   private readonly economy: ResolvedEconomy;
   private readonly spans: Span[] = [];
   private readonly appetites: readonly number[];
-  private readonly quintiles = Array.from({ length: 5 }, () => ({
-    income: 0,
-    wanted: 0,
-    answered: 0,
-    paid: 0,
-    surplus: 0,
-  }));
+  private readonly groupNames: readonly string[];
+  private cohorts: readonly Cohort[] = [];
   private readonly keys: Int32Array;
   private readonly incomeMicros: Float64Array;
-  private readonly quintile: Uint8Array;
+  private readonly cohort: Uint32Array;
   private readonly level: Uint8Array;
   private readonly neverPays: Uint8Array;
   /** The last month before the account is closed, or -1. */
@@ -137,17 +133,30 @@ export class Subscribers {
       for (let i = 0; i < users; i++) this.keys[from + i] = drawKeyed(first, i, 0);
     });
     this.incomeMicros = new Float64Array(count);
-    this.quintile = new Uint8Array(count);
+    const byIncome = new Uint8Array(count);
     const incomes = incomesOf(count, people.incomeMicros, people.inequalityPpm);
     this.shuffle(0, count, INCOME).forEach((i, rank) => {
       this.incomeMicros[i] = incomes[rank];
-      this.quintile[i] = Math.floor((5 * rank) / count);
+      byIncome[i] = Math.floor((5 * rank) / count);
     });
     this.level = new Uint8Array(count);
     for (const { from, until } of this.spans)
       this.shuffle(from, until, APPETITE).forEach((i, rank) => {
         this.level[i] = Math.floor((LEVELS * (rank + 0.5)) / (until - from));
       });
+    const rates = new Float64Array(count);
+    for (const span of this.spans) {
+      const byLevel = this.shareDemand(span, 1 / span.group.workload.meanGapUs);
+      for (let i = span.from; i < span.until; i++) rates[i] = byLevel[this.level[i]];
+    }
+    const byUse = quintilesOf(rates);
+    this.groupNames = [...new Set(groups.map(({ name }) => name))];
+    this.cohort = new Uint32Array(count);
+    for (const { group, from, until } of this.spans) {
+      const named = this.groupNames.indexOf(group.name);
+      for (let i = from; i < until; i++) this.cohort[i] = cohortIndex(named, byIncome[i], byUse[i]);
+    }
+    this.resetCohorts();
     this.neverPays = new Uint8Array(count).map((_, i) =>
       Number(this.draw(i, HABIT) * MICROS < people.neverPpm),
     );
@@ -182,21 +191,27 @@ export class Subscribers {
     return this.spans.filter(({ group }) => group.activeUs(nowUs, endUs) > 0);
   }
 
+  /** Divides a group's requests among its people, and returns one person's part at each level of demand. */
+  private shareDemand({ from, until }: Span, requests: number): number[] {
+    let appetite = 0;
+    for (let i = from; i < until; i++) appetite += this.appetites[this.level[i]];
+    return this.appetites.map((one) => (appetite === 0 ? 0 : (requests * one) / appetite));
+  }
+
   /** Calls `visit` with the plan of each person of a group under a tariff. */
   private planSpan(
-    { group, from, until }: Span,
+    span: Span,
     tariff: TariffTerms,
     visit: (i: number, wanted: number, plan: Plan) => void,
   ): void {
-    const { context, economy, appetites } = this;
+    const { context, economy } = this;
+    const { group, from, until } = span;
     const { dayUs, growthPpm } = context.settings;
     const activeUs = group.activeUs(context.nowUs, context.endUs);
     const days = activeUs / dayUs;
-    let appetite = 0;
-    for (let i = from; i < until; i++) appetite += appetites[this.level[i]];
     const requests =
       (activeUs / group.workload.meanGapUs) * power(1 + growthPpm / MICROS, context.month / 12);
-    const wanted = appetites.map((one) => (requests * one) / appetite);
+    const wanted = this.shareDemand(span, requests);
     const lifelines = wanted.map((one) =>
       Math.min(one, days * meanCapped(one / days, tariff.lifelineRequests)),
     );
@@ -283,8 +298,11 @@ export class Subscribers {
     const income = this.incomeMicros[i] / MICROS;
     const isSubscribed = this.status[i] === SUBSCRIBED;
     this.collect(i, isSubscribed ? total.micros : 0, totals);
+    const cohort = this.cohorts[this.cohort[i]];
+    totals.demand += plans[5 * i];
+    cohort.demand += plans[5 * i];
+    cohort.personMonths++;
     if (isSubscribed) {
-      const quintile = this.quintiles[this.quintile[i]];
       totals.subscribers++;
       totals.wanted += plans[5 * i];
       totals.sent += sent;
@@ -293,10 +311,12 @@ export class Subscribers {
       // Of the shares that `splitBill` books, only this one is needed.
       totals.renewalMicros += shareOf(total.micros - total.roundingMicros, tariff.renewalPpm);
       if (this.priorityOf(i) === ARREARS) totals.inArrears++;
-      quintile.income += income;
-      quintile.wanted += plans[5 * i];
-      quintile.answered += answered;
-      quintile.surplus += surplus;
+      cohort.subscriberMonths++;
+      cohort.charged += bill;
+      cohort.income += income;
+      cohort.wanted += plans[5 * i];
+      cohort.answered += answered;
+      cohort.surplus += surplus;
     }
     const usualBill = Number.isNaN(this.usualBill[i]) ? bill : this.usualBill[i];
     this.usualBill[i] = usualBill + (bill - usualBill) * HABITUATION;
@@ -326,7 +346,7 @@ export class Subscribers {
     this.balanceMicros[i] = closingBalance(this.balanceMicros[i], paidMicros, chargedMicros);
     totals.chargedMicros += chargedMicros;
     totals.paidMicros += paidMicros;
-    this.quintiles[this.quintile[i]].paid += paidMicros / MICROS;
+    this.cohorts[this.cohort[i]].paid += paidMicros / MICROS;
   }
 
   /** Closes every account at the end of the month. */
@@ -347,7 +367,7 @@ export class Subscribers {
     const each = payees.length === 0 ? 0 : Math.floor(micros / payees.length);
     for (const i of payees) {
       this.balanceMicros[i] = closingBalance(this.balanceMicros[i], each, 0);
-      this.quintiles[this.quintile[i]].surplus += each / MICROS;
+      this.cohorts[this.cohort[i]].surplus += each / MICROS;
     }
     return each * payees.length;
   }
@@ -356,23 +376,18 @@ export class Subscribers {
     return this.listSubscribed(this.spans.find((span) => span.group === group)!).length;
   }
 
-  reportQuintiles(cluster: string): QuintileRecord[] {
-    const counts = this.quintiles.map(() => ({ people: 0, subscribers: 0 }));
-    this.quintile.forEach((quintile, i) => {
-      counts[quintile].people++;
-      if (this.status[i] === SUBSCRIBED) counts[quintile].subscribers++;
+  /** Starts the sums of the cohorts from 0. */
+  resetCohorts(): void {
+    this.cohorts = Array.from({ length: cohortIndex(this.groupNames.length, 0, 0) }, () => new Cohort());
+    for (const cohort of this.cohort) this.cohorts[cohort].people++;
+  }
+
+  report(): ReturnType<typeof reportCohorts> {
+    for (const cohort of this.cohorts) cohort.subscribers = 0;
+    this.cohort.forEach((cohort, i) => {
+      if (this.status[i] === SUBSCRIBED) this.cohorts[cohort].subscribers++;
     });
-    const cents = (amount: number): number => Math.round(amount * 100) / 100;
-    return this.quintiles.map(({ income, wanted, answered, paid, surplus }, i) => ({
-      cluster,
-      quintile: i + 1,
-      ...counts[i],
-      income: cents(income),
-      wanted: Math.round(wanted),
-      answered: Math.min(Math.round(wanted), Math.round(answered)),
-      paid: cents(paid),
-      surplus: cents(surplus),
-    }));
+    return reportCohorts(this.current.cluster, this.groupNames, this.cohorts);
   }
 
   addTo(digest: Digest): void {

@@ -23,6 +23,7 @@ export interface Stream {
 
 /** One entry of `users` in one cluster, with its totals for the current month. */
 export class UserGroup {
+  readonly name: string = '';
   readonly workload: ResolvedWorkload;
   /** The mean number of tokens of a request and its answer. */
   readonly tokens: number;

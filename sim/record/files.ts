@@ -37,7 +37,7 @@ export interface LineCounts {
 export const RUN_FILES = [
   ...['scenario.json', 'frames.jsonl', 'requests.jsonl', 'pod-requests.jsonl', 'facts.jsonl', 'trace.jsonl'],
   ...['proposals.jsonl', 'rules.jsonl', 'metrics.csv'],
-  ...['months.csv', 'votes.csv', 'quintiles.csv'],
+  ...['months.csv', 'votes.csv', 'quintiles.csv', 'cohorts.csv'],
   'summary.json',
 ] as const;
 

@@ -1,4 +1,4 @@
-import type { MonthRecord, QuintileRecord, VoteRecord } from '../aggregate/records.ts';
+import type { CohortRecord, MonthRecord, QuintileRecord, VoteRecord } from '../aggregate/records.ts';
 import type { AggregateResult } from '../aggregate/simulation.ts';
 import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -10,6 +10,8 @@ import type { StoredRun } from './stored-run.ts';
 type Columns<Row> = Readonly<
   Record<keyof Row, readonly [ColumnInfo['type'] | 'money', meaning: string, empty?: string]>
 >;
+
+const DEMAND = 'Requests that all people, subscribed or not, would send if all were free';
 
 const MONTHS: Columns<MonthRecord> = {
   month: ['integer', 'Month of the run, from 1'],
@@ -50,6 +52,7 @@ const MONTHS: Columns<MonthRecord> = {
   ],
   nodesSold: ['integer', 'Compute nodes sold at the end of the month'],
   sales: ['money', 'Proceeds of the sold nodes'],
+  demand: ['integer', DEMAND],
 };
 
 const NOT_YES_OR_NO = 'an election, or not counted';
@@ -80,6 +83,18 @@ const QUINTILES: Columns<QuintileRecord> = {
   answered: ['integer', 'Requests answered'],
   paid: ['money', 'Total paid'],
   surplus: ['money', 'Total consumer surplus'],
+  demand: ['integer', DEMAND],
+  charged: ['money', 'Total of the bills'],
+  personMonths: ['integer', 'People, summed over the months'],
+  subscriberMonths: ['integer', 'Subscribers, summed over the months'],
+};
+
+const { cluster: CLUSTER, ...OUTCOMES } = QUINTILES;
+const COHORTS: Columns<CohortRecord> = {
+  cluster: CLUSTER,
+  group: ['text', 'Name of the group of users', 'the group has no name'],
+  useQuintile: ['integer', "From 1 (the cluster's lowest demand at a price of 0) to 5"],
+  ...OUTCOMES,
 };
 
 function tableOf<Row>(name: string, run: string, columns: Columns<Row>, rows: readonly Row[]): RunTable {
@@ -95,7 +110,7 @@ function tableOf<Row>(name: string, run: string, columns: Columns<Row>, rows: re
   return customTable(name, run, described, rows);
 }
 
-/** Returns an aggregate run as a study stores it, with the tables `runs`, `months`, `votes` and `quintiles`. */
+/** Returns an aggregate run as a study stores it, with the tables `runs`, `months`, `votes`, `quintiles` and `cohorts`. */
 export function storedAggregateRun(scenario: ResolvedScenario, result: AggregateResult): StoredRun {
   const { seed, version, digest, verdict, reasons, simulatedUs, measurements, months } = result;
   const hash = hashScenario(scenario);
@@ -120,6 +135,7 @@ export function storedAggregateRun(scenario: ResolvedScenario, result: Aggregate
     tableOf('months', run, MONTHS, months),
     tableOf('votes', run, VOTES, result.votes),
     tableOf('quintiles', run, QUINTILES, result.quintiles),
+    tableOf('cohorts', run, COHORTS, result.cohorts),
   ];
   return { run, seed, digest, verdict, reason: reasons[0] ?? '', measurements, tables };
 }

@@ -83,7 +83,9 @@ function findMetric(metrics: readonly Metric[], word: string): Metric {
     [metric.name, labelOf(metric)].some((name) => name === word || name.split(', ')[0] === word),
   );
   const found = exact.length > 0 ? exact : metrics.filter((metric) => matchesWord(metric, word));
-  if (found.length === 1) return found[0];
+  // `surplus` means that of everyone, and not `poorest consumer surplus`.
+  const general = found.find(({ name }) => found.every((other) => other.name.endsWith(name)));
+  if (general !== undefined) return general;
   const names = (found.length > 0 ? found : metrics).map(labelOf).join('; ');
   throw new StudyError(
     `${found.length > 0 ? 'several metrics match' : 'no metric matches'} "${word}"; name one of these: ${names}`,

@@ -33,8 +33,9 @@ export interface Quantity {
 }
 
 export const QUANTITIES: readonly Quantity[] = [
+  { name: 'demand-met', title: 'Demand met', unit: '%', field: 'answered', per: 'demand' },
   { name: 'answered', title: 'Requests answered', unit: '%', field: 'answered', per: 'sent' },
-  { name: 'served', title: 'Demand served', unit: '%', field: 'answered', per: 'wanted' },
+  { name: 'served', title: 'Subscribers’ demand served', unit: '%', field: 'answered', per: 'wanted' },
   { name: 'subscribers', title: 'Subscribers', unit: 'people', field: 'subscribers', isBalance: true },
   { name: 'bill', title: 'Mean monthly bill', unit: 'money', field: 'charged', per: 'subscribers' },
   { name: 'surplus', title: 'Consumer surplus per person', unit: 'money', field: 'surplus', per: 'people' },
@@ -79,7 +80,7 @@ export function byMonth(
   }
   return Array.from(sums, (sum: [number, number] | undefined) => {
     // Runs of earlier releases lack some fields.
-    if (sum === undefined || Number.isNaN(sum[0])) return null;
+    if (sum === undefined || Number.isNaN(sum[0] + sum[1])) return null;
     if (per === undefined) return sum[0];
     return sum[1] === 0 ? null : ((unit === '%' ? 100 : 1) * sum[0]) / sum[1];
   });

@@ -42,9 +42,11 @@ export async function readAggregatePair(folders: Pair<string>): Promise<Aggregat
 export async function readAggregateRun(folder: string): Promise<AggregateRun> {
   const scenario = readScenario(folder);
   const summary = readJson(folder, 'summary.json') as Partial<AggregateRun>;
-  const tables = { months: [] as unknown[], votes: [] as unknown[], quintiles: [] as unknown[] };
+  const tables: Record<string, unknown[]> = { months: [], votes: [], quintiles: [], cohorts: [] };
   for (const [name, records] of Object.entries(tables))
-    await readRows(join(folder, `${name}.csv`), (row) => records.push(recordOf(row)) > 0);
+    // Runs of releases up to 0.3.0 have no cohorts.
+    if (name !== 'cohorts' || summary.measurements?.some(({ metric }) => metric.name === 'demand met, %'))
+      await readRows(join(folder, `${name}.csv`), (row) => records.push(recordOf(row)) > 0);
   const run = { events: [], ...summary, ...tables } as AggregateRun;
   return { ...run, kind: 'aggregate', about: scenario.about, marks: marksOf(run, scenario) };
 }

@@ -43,6 +43,7 @@ export function textIn(cell = ''): string {
 const TEXT_COLUMNS = new Set([
   'run',
   'cluster',
+  'group',
   'tariff',
   'body',
   'proposal',
@@ -53,7 +54,7 @@ const TEXT_COLUMNS = new Set([
 ]);
 const fields = new Map<string, string>();
 
-/** Converts a row of months.csv, votes.csv or quintiles.csv to the record that it was written from. */
+/** Converts a row of an aggregate run's table to the record that it was written from. */
 export function recordOf(row: CsvRow): unknown {
   const record: Record<string, unknown> = {};
   for (const [column, cell] of Object.entries(row)) {

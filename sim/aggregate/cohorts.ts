@@ -1,0 +1,71 @@
+/** Splits a cluster's people by group, income and use. The split depends only on the input, so no policy can change it. */
+import { sumsOver, type CohortRecord, type Outcomes, type QuintileRecord } from './records.ts';
+
+const QUINTILES = [1, 2, 3, 4, 5];
+
+/** The unrounded sums of one cohort. */
+export class Cohort implements Outcomes {
+  people = 0;
+  subscribers = 0;
+  income = 0;
+  wanted = 0;
+  answered = 0;
+  paid = 0;
+  surplus = 0;
+  demand = 0;
+  charged = 0;
+  personMonths = 0;
+  subscriberMonths = 0;
+}
+
+/** Returns the index of a cohort. All arguments count from 0. */
+export function cohortIndex(group: number, incomeQuintile: number, useQuintile: number): number {
+  return 25 * group + 5 * incomeQuintile + useQuintile;
+}
+
+/** Returns the quintile of each value, from 0. It is fast if there are few distinct values. Ties keep their order. */
+export function quintilesOf(values: Float64Array): Uint8Array {
+  const ranks = new Map<number, { next: number }>();
+  for (const value of values) (ranks.get(value) ?? ranks.set(value, { next: 0 }).get(value)!).next++;
+  let below = 0;
+  for (const [, rank] of [...ranks].sort(([a], [b]) => a - b))
+    [rank.next, below] = [below, below + rank.next];
+  return new Uint8Array(values.length).map((_, i) => (5 * ranks.get(values[i])!.next++) / values.length);
+}
+
+export function reportCohorts(
+  cluster: string,
+  groups: readonly string[],
+  cohorts: readonly Cohort[],
+): { readonly quintiles: QuintileRecord[]; readonly cohorts: CohortRecord[] } {
+  const quintileOf = (i: number): number => QUINTILES[Math.floor(i / 5) % 5];
+  return {
+    quintiles: QUINTILES.map((quintile) => ({
+      ...{ cluster, quintile },
+      ...sumOutcomes(cohorts.filter((_, i) => quintileOf(i) === quintile)),
+    })),
+    cohorts: cohorts.flatMap((one, i) => {
+      const [group, quintile, useQuintile] = [groups[Math.floor(i / 25)], quintileOf(i), QUINTILES[i % 5]];
+      return one.people === 0 ? [] : { cluster, group, quintile, useQuintile, ...sumOutcomes([one]) };
+    }),
+  };
+}
+
+function sumOutcomes(cohorts: readonly Cohort[]): Outcomes {
+  const sum = sumsOver(cohorts);
+  const cents = (field: keyof Cohort): number => Math.round(sum(field) * 100) / 100;
+  const wanted = Math.round(sum('wanted'));
+  return {
+    people: sum('people'),
+    subscribers: sum('subscribers'),
+    income: cents('income'),
+    wanted,
+    answered: Math.min(wanted, Math.round(sum('answered'))),
+    paid: cents('paid'),
+    surplus: cents('surplus'),
+    demand: Math.round(sum('demand')),
+    charged: cents('charged'),
+    personMonths: sum('personMonths'),
+    subscriberMonths: sum('subscriberMonths'),
+  };
+}
