@@ -1,7 +1,7 @@
-/** Converts a CSV column of timestamps or elapsed times to microseconds, and places those times in the run. */
+/** Converts a CSV column of timestamps or elapsed times to microseconds. */
 import { parseDuration } from '../../../formats/units.ts';
 import { isMissing, isNumber, numberColumn, type NumberOptions } from './csv-numbers.ts';
-import { findInFile, unitOf, type CsvTable } from './csv.ts';
+import { findInFile, nameKey, unitOf, type CsvTable } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
 import { DAY_US, orderOf, parseTimestamp, TimeZone, wallUs, type DateOrder } from './timestamps.ts';
 
@@ -61,22 +61,45 @@ export function numberOptions({ decimal }: Notation): NumberOptions {
   };
 }
 
-/** Returns the µs per unit that a name such as `time (ms)`, `time_ms` or `timeMs` states, if any. */
-export function unitInName(name: string): number | undefined {
-  const last = name
+/** Returns the µs per unit that a name such as `time (ms)`, `timeMs`, `rtt_us_p95` or `hour_of_day` states, if any. */
+function unitInName(name: string, statistics: RegExp): number | undefined {
+  const words = name
     .normalize('NFKC')
     .replace(/([a-z])([A-Z])/g, '$1 $2')
     .toLowerCase()
-    .split(/[\s_.-]+/)
-    .at(-1)!;
-  // `rtt_min` is more likely a minimum, and `time of day` has no unit.
-  const unit = unitOf(name) || (/^(rtt|latency|delay).*min$|day$/i.test(name) ? '' : last);
+    .split(/[\s_.,()[\]-]+/)
+    .filter((word) => word !== '' && !statistics.test(word));
+  // The last word of `rtt_to_us` or `time of day` is not a unit.
+  const isPhrase = unitOf(name) === '' && /^(of|per|to|from)$/.test(words.at(-2) ?? '');
+  const unit = words.at(isPhrase ? -3 : -1) ?? '';
   return Object.hasOwn(US_PER_UNIT, unit) ? US_PER_UNIT[unit] : undefined;
 }
 
-/** Returns each name, and the name followed by each unit of time. */
-export function withUnits(names: readonly string[]): string[] {
-  return names.flatMap((name) => [name, ...Object.keys(US_PER_UNIT).map((unit) => `${name} ${unit}`)]);
+/** Returns the µs per unit of a latency. No latency is given in minutes or more, so `min` is a minimum. */
+export function unitOfLatency(name: string, stated: TimeUnit | undefined): number {
+  if (stated !== undefined) return US_PER_UNIT[stated];
+  const us = unitInName(name, /^(min|max|avg|mean|median|p\d+)$/);
+  return us === undefined || us > 1e6 ? 1000 : us;
+}
+
+/** Returns the µs per unit that a column's name states. Throws DataError if that is unclear and no `unit` is given. */
+export function unitOfColumn(table: CsvTable, column: number, { unit }: Notation): number | undefined {
+  const name = table.columns[column];
+  const key = nameKey(name);
+  const isPaired = key.endsWith('min') && table.columns.map(nameKey).includes(key.replace(/min$/, 'max'));
+  const us = unitInName(name, isPaired ? /^min$/ : /^(max|avg|mean|median)$/);
+  if (isPaired && (us ?? unit) === undefined && table.rows.some(({ cells }) => isNumber(cells[column])))
+    throw new DataError(
+      table.headerLine,
+      `${quoted(name)} could be minutes or a minimum; add its unit to the scenario, e.g. "unit: s"`,
+    );
+  return us;
+}
+
+/** Returns each name, and the name followed by each unit of time up to `maxUs`. */
+export function withUnits(names: readonly string[], maxUs = DAY_US): string[] {
+  const units = Object.keys(US_PER_UNIT).filter((unit) => US_PER_UNIT[unit] <= maxUs);
+  return names.flatMap((name) => [name, ...units.map((unit) => `${name} ${unit}`)]);
 }
 
 /** Reads lengths of time in µs. `plainUs` is the unit of a cell that states none. */
@@ -119,7 +142,6 @@ export function timeColumn(
 
 function numericTimes(table: CsvTable, column: number, notation: Notation, optional: boolean): TimeColumn {
   const options = { ...numberOptions(notation), optional, min: 0 };
-  const name = table.columns[column];
   const row = table.rows.find(({ cells }) => !isMissing(cells[column]));
   if (row !== undefined && /^\d[.,]\d{1,5}e\+?(09|1\d)$/i.test(row.cells[column])) {
     const cause = `${quoted(row.cells[column])} is a timestamp that a spreadsheet has rounded`;
@@ -128,7 +150,10 @@ function numericTimes(table: CsvTable, column: number, notation: Notation, optio
   const values = durationColumn(table, column, 1, options);
   const least = values.reduce((low, value) => (value < low ? value : low), Infinity);
   const hasUnits = row === undefined || !isNumber(row.cells[column]);
-  const stated = notation.unit === undefined ? unitInName(name) : US_PER_UNIT[notation.unit];
+  const named = unitOfColumn(table, column, notation);
+  // A column called `hour` may hold the Unix time of each hour.
+  const isBucket = !hasUnits && least >= 1e9 && named !== undefined && named > 1e6;
+  const stated = notation.unit !== undefined ? US_PER_UNIT[notation.unit] : isBucket ? undefined : named;
   const findSmall = (cells: readonly string[]): true | undefined =>
     Number(cells[column] || NaN) <= 30_000 || undefined;
   const isSerial =
@@ -218,18 +243,6 @@ export function mismatch(one: string, oneKind: TimeKind, other: string, otherKin
   return `${one} is ${a(oneKind)}, but ${other} has ${a(otherKind)}; ${remedy}`;
 }
 
-/** Maps the times of a file to simulated time: `startUs` in the file is `fromUs` in the run. */
-export interface Timeline {
-  readonly kind: TimeKind;
-  readonly startUs: number;
-  readonly fromUs: number;
-  readonly speed: number;
-}
-
-export function simulatedUs({ startUs, fromUs, speed }: Timeline, us: number): number {
-  return fromUs + Math.floor((us - startUs) / speed);
-}
-
 /** Interprets the `start` key, which is a timestamp or an offset from the beginning of the file. Throws DataError. */
 export function startOf(times: TimeColumn, start: string | undefined, notation: Notation): number {
   const beginUs = times.kind === 'elapsed time' ? 0 : times.us.reduce((low, us) => Math.min(low, us));
@@ -243,30 +256,4 @@ export function startOf(times: TimeColumn, start: string | undefined, notation: 
   );
   if (kind !== times.kind) throw new DataError(0, mismatch('"start"', kind, 'the file', times.kind));
   return us[0];
-}
-
-/** Places an outage log or a series in the run. Without its own `start` or `speed`, it follows the first trace. */
-export function alignTimes(
-  times: TimeColumn,
-  own: Notation & { readonly start?: string | undefined; readonly speed?: number | undefined },
-  traced: Timeline | undefined,
-  onNote: (note: string) => void,
-): Timeline {
-  const { kind } = times;
-  const isMoved = traced?.kind === 'elapsed time' && (traced.speed !== 1 || traced.startUs !== 0);
-  if (isMoved && kind === 'elapsed time' && (own.start ?? own.speed) === undefined) {
-    onNote(
-      'the times follow "start" and "speed" of the first trace; add "start: 0s" if they are simulated times',
-    );
-    return traced;
-  }
-  if (own.start !== undefined || kind === 'elapsed time')
-    return { kind, startUs: startOf(times, own.start, own), fromUs: 0, speed: own.speed ?? 1 };
-  if (traced === undefined || traced.kind === 'elapsed time' || own.speed !== undefined)
-    throw new DataError(
-      0,
-      'this file has timestamps; add "start" to the scenario, with the timestamp at which the run begins',
-    );
-  if (traced.kind !== kind) throw new DataError(0, mismatch('each time', kind, 'the trace', traced.kind));
-  return traced;
 }

@@ -1,8 +1,8 @@
 /** Decompresses and decodes data files piece by piece, so that their size does not matter. It uses no Node API. */
-import { Gunzip } from 'fflate';
 import { encodingByMark, SAVE_AS_UTF8 } from '../../../formats/text-encoding.ts';
 import { decodeCsv } from './csv.ts';
 import { DataError } from './data-error.ts';
+import { CheckedGunzip } from './gzip.ts';
 
 /** A file's text or bytes, or a function that reads its bytes from the beginning on each call. */
 export type DataContent = string | Uint8Array | (() => Iterable<Uint8Array>);
@@ -61,20 +61,16 @@ export function* readTexts(
 
 function* readBytes(content: Exclude<DataContent, string>): Generator<Uint8Array> {
   const inflated: Uint8Array[] = [];
-  let gunzip: Gunzip | null | undefined;
+  let gunzip: CheckedGunzip | null | undefined;
   const inflate = (chunk: Uint8Array, isLast: boolean): Uint8Array[] => {
-    try {
-      gunzip!.push(chunk, isLast);
-    } catch {
-      throw new DataError(0, 'this gzip file is cut short or damaged; download or compress it again');
-    }
+    gunzip!.push(chunk, isLast);
     return inflated.splice(0);
   };
   for (const chunk of typeof content === 'function' ? content() : slices(content)) {
     if (gunzip === undefined)
       gunzip =
         chunk[0] === 0x1f && chunk[1] === 0x8b
-          ? new Gunzip((bytes) => inflated.push(...slices(bytes)))
+          ? new CheckedGunzip((bytes) => inflated.push(...slices(bytes)))
           : null;
     yield* gunzip === null ? [chunk] : inflate(chunk, false);
   }

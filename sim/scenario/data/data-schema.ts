@@ -81,7 +81,9 @@ export const traceSchema = mapField('A request trace, which is replayed in order
     'a time of at least 1s',
   ).optional(),
   prefixBlock: countField('Prompt tokens per prefix hash. Default 512.', 1, 10_000_000).optional(),
-  ...times('The timestamp at which the replay begins, or an offset into the file. Default: its beginning.'),
+  ...times(
+    'The timestamp at which the replay begins, or an offset into the file. Default: the shared clock.',
+  ),
   from: durationField('The simulated time at which the replay begins. Default 10s.').optional(),
   until: durationField(
     'The simulated time at which it stops. Default: early enough for all requests to finish.',
@@ -149,7 +151,7 @@ export const outagesSchema = mapField('An outage log. Each row becomes a fault.'
     peer: column('the other end of a link'),
     kind: column('the kind of fault'),
   }),
-  ...times('The timestamp that corresponds to the start of the run. Default: aligned with the first trace.'),
+  ...times('The timestamp that corresponds to the start of the run. Default: the shared clock.'),
   targets: namedField(
     "Maps the file's names to nodes, groups, clusters, regions or sites.",
     ANY,
@@ -165,7 +167,7 @@ export const outagesSchema = mapField('An outage log. Each row becomes a fault.'
 export const seriesSchema = mapField('A time series. Each value applies until the time of the next row.', {
   ...csv,
   columns: columns({ time: column('the time'), value: column('the value') }),
-  ...times('The timestamp that corresponds to the start of the run. Default: aligned with the first trace.'),
+  ...times('The timestamp that corresponds to the start of the run. Default: the shared clock.'),
   repeat: durationField(
     "The period after which the series repeats, in the file's time, e.g. 24h.",
     1,

@@ -54,17 +54,17 @@ export function namesOfRegion(
 export class Columns<K extends string> {
   private readonly usual: Readonly<Record<K, readonly string[]>>;
   private readonly given: Readonly<Partial<Record<K, string | undefined>>>;
-  private readonly fallbacks: Readonly<Partial<Record<string, readonly string[]>>>;
+  private readonly fallbacks: readonly Readonly<Partial<Record<string, readonly string[]>>>[];
   private readonly ranked: readonly K[];
 
   /**
-   * @param fallbacks names that count only if no column has one of the key's usual names
+   * @param fallbacks sets of names, each of which counts only if no column has a usual name or one of an earlier set
    * @param ranked keys for which the earliest usual name wins. For other keys, several matching columns are an error.
    */
   constructor(
     usual: Readonly<Record<K, readonly string[]>>,
     given: Readonly<Partial<Record<K, string | undefined>>> | undefined,
-    fallbacks: Columns<K>['fallbacks'] = {},
+    fallbacks: Columns<K>['fallbacks'] = [],
     ranked: readonly NoInfer<K>[] = [],
   ) {
     this.ranked = ranked;
@@ -150,7 +150,7 @@ export class Columns<K extends string> {
   }
 
   private recognised(key: K): string[] {
-    return [...this.usual[key], ...(this.fallbacks[key] ?? [])];
+    return [...this.usual[key], ...this.fallbacks.flatMap((set) => set[key] ?? [])];
   }
 
   private find(table: CsvTable, key: K): number {
@@ -159,7 +159,7 @@ export class Columns<K extends string> {
     const taken = this.keys
       .flatMap((other) => this.given[other] ?? [])
       .map((one) => findColumn(table, [one]));
-    for (const names of [this.usual[key], this.fallbacks[key] ?? []]) {
+    for (const names of [this.usual[key], ...this.fallbacks.map((set) => set[key] ?? [])]) {
       // This also refuses two columns with the same name, between which the scenario could not choose.
       const first = findColumn(table, names);
       if (first < 0) continue;

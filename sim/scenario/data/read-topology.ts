@@ -1,6 +1,6 @@
 /** Reads the sites and links of a network from GraphML, as yEd, Gephi, NetworkX and the Internet Topology Zoo write it. */
 import { possibleNumbersOf } from '../../../formats/numbers.ts';
-import { unitInName, US_PER_UNIT } from './csv-times.ts';
+import { unitOfLatency, US_PER_UNIT } from './csv-times.ts';
 import { nameKey } from './csv.ts';
 import { DataError, listed, quoted } from './data-error.ts';
 import { MAX_LINK_US, MAX_LINKS, MAX_SITES, type Topology } from './data-schema.ts';
@@ -136,7 +136,7 @@ function statedUs(
     /^([\d.,]+)(e[-+]?\d+)? ?(\p{L}*)$/u.exec(text.toLowerCase()) ?? [];
   // GraphML numbers always use a decimal point. Only text that people type can have a comma.
   const readings = digits.includes(',') ? possibleNumbersOf(digits) : [digits];
-  const plainUs = unit === undefined ? (unitInName(attribute ?? '') ?? 1000) : US_PER_UNIT[unit];
+  const plainUs = unitOfLatency(attribute ?? '', unit);
   const isRoundTrip = (measures ?? measureInName(attribute ?? '')) === 'round-trip';
   const us =
     (Number(readings[0] + exponent) * (suffix === '' ? plainUs : US_PER_UNIT[suffix])) /

@@ -7,12 +7,13 @@ import type { WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedRegion, ResolvedWorkload } from '../resolved.ts';
 import type { Region } from '../schema.ts';
 import type { SectionEntries, SectionReader } from '../sections.ts';
+import { Clock } from './clock.ts';
 import { latenciesSchema, outagesSchema, topologySchema, traceSchema, type Series } from './data-schema.ts';
 import { resolveLatencies, type RoundTrips } from './resolve-latencies.ts';
 import { resolveOutages } from './resolve-outages.ts';
 import { resolveSeries } from './resolve-series.ts';
 import { resolveTopology } from './resolve-topology.ts';
-import { resolveTrace } from './resolve-traces.ts';
+import { resolveTraces } from './resolve-traces.ts';
 import type { ResolvedSeries, ResolvedTopology } from './resolved-data.ts';
 
 export interface MeasuredNetwork {
@@ -62,14 +63,21 @@ export function resolveLogs(
   series: SectionEntries<Series>,
   context: WorkloadContext & ResolveContext,
 ): { workloads: ResolvedWorkload[]; faults: ResolvedFault[]; series: Record<string, ResolvedSeries> } {
-  const replays = reader.listed('traces', traceSchema).map((trace) => resolveTrace(trace, context));
+  const replays = resolveTraces(reader.listed('traces', traceSchema), context);
+  const clock = new Clock(replays.map(({ timeline }) => timeline));
+  const logs = reader.listed('outages', outagesSchema);
+  const faults: ResolvedFault[][] = [];
+  const named: [string, ResolvedSeries][] = [];
+  for (const hasStart of [true, false]) {
+    for (const [i, log] of logs.entries())
+      if ((log.value?.start !== undefined) === hasStart) faults[i] = resolveOutages(log, clock, context);
+    for (const [i, item] of [...series.values()].entries())
+      if ((item.value?.start !== undefined) === hasStart)
+        named[i] = [item.name, resolveSeries(item, clock, context)!];
+  }
   return {
-    workloads: replays.flatMap((replay) => replay?.workloads ?? []),
-    faults: reader
-      .listed('outages', outagesSchema)
-      .flatMap((log) => resolveOutages(log, replays[0]?.timeline, context)),
-    series: Object.fromEntries(
-      [...series].map(([name, item]) => [name, resolveSeries(item, replays[0]?.timeline, context)!]),
-    ),
+    workloads: replays.flatMap(({ workloads }) => workloads),
+    faults: faults.flat(),
+    series: Object.fromEntries(named),
   };
 }

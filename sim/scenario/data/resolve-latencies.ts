@@ -6,13 +6,13 @@ import type { Item } from '../sections.ts';
 import { quantile } from '../../../core/kernel/quantile.ts';
 import { Range } from './column-range.ts';
 import { isMissing } from './csv-numbers.ts';
-import { durationColumn, numberOptions, unitInName, US_PER_UNIT, withUnits } from './csv-times.ts';
+import { durationColumn, numberOptions, unitOfLatency, withUnits } from './csv-times.ts';
 import { nameKey, readBatches, readCsv, type CsvTable } from './csv.ts';
 import { DataError } from './data-error.ts';
 import { MAX_LINK_US, type Latencies } from './data-schema.ts';
 import { Columns, footerNotes, Names, namesOfRegion } from './names.ts';
 
-export const LATENCY_NAMES = withUnits([
+const STEMS = [
   'latency',
   'rtt',
   'round trip',
@@ -23,22 +23,37 @@ export const LATENCY_NAMES = withUnits([
   'delay',
   'one way',
   'one way latency',
-]);
+];
 
 const COLUMNS = {
   from: ['from', 'source', 'src', 'origin', 'source region', 'from region'],
   to: ['to', 'destination', 'dst', 'dest', 'target', 'destination region', 'to region'],
-  latency: LATENCY_NAMES,
+  latency: withUnits(STEMS, 1e6),
 };
 
 /** A ping log often summarises a few pings in each row. */
-const FALLBACKS = { latency: withUnits(['avg', 'avg rtt', 'rtt avg', 'avg latency']) };
+const FALLBACKS = [
+  { latency: withUnits(['avg', 'avg rtt', 'rtt avg', 'avg latency'], 1e6) },
+  ...['avg', 'mean', 'min'].map((statistic) => ({
+    latency: withUnits(
+      STEMS.map((stem) => `${stem} ${statistic}`),
+      1e6,
+    ),
+  })),
+];
+
+/** In order of preference. */
+export const LATENCY_NAMES = [COLUMNS, ...FALLBACKS].flatMap(({ latency }) => latency);
+
+/** The ways in which tools record a ping without a reply. */
+const LOST =
+  /^([-−]1([.,]0+)?( ?ms)?|\*|inf(inity)?|lost|loss|failed|no reply|(request )?timed?[ _-]?out|[a-z ]*unreachable)\.?$/i;
 
 interface Cell {
   readonly line: number;
   readonly from: string;
   readonly to: string;
-  /** NaN if the cell is empty. */
+  /** NaN if the cell is empty, and Infinity for a lost ping. */
   readonly roundTripUs: number;
 }
 
@@ -67,11 +82,13 @@ export function resolveLatencies(
     if (!isMatrix) columns.requireAll(table, ['from', 'to', 'latency']);
     const at = isMatrix ? null : columns.indexes(table);
     const measured = new Map<string, Cell & { samplesUs: number[] }>();
+    let lost = 0;
     for (table of isMatrix ? [readCsv(content, { headerNames })] : table.batches)
       for (const cell of at === null ? readMatrix(table, value) : readPairs(table, at, value)) {
         const pair = `${cell.from}\0${cell.to}`;
         if (!measured.has(pair)) measured.set(pair, { ...cell, samplesUs: [] });
-        if (!Number.isNaN(cell.roundTripUs)) measured.get(pair)!.samplesUs.push(cell.roundTripUs);
+        if (cell.roundTripUs === Infinity) lost++;
+        else if (!Number.isNaN(cell.roundTripUs)) measured.get(pair)!.samplesUs.push(cell.roundTripUs);
       }
     const cells = [...measured.values()];
     const names = new Names(
@@ -99,6 +116,10 @@ export function resolveLatencies(
       if (samplesUs.length > 0)
         found.set(pairOf(spellings[0]), { ...spellings[0], roundTripUs: quantile(samplesUs, 0.95) });
     }
+    if (lost > 0)
+      problems.notes.push(
+        `${name}: ${lost} lost ${lost === 1 ? 'ping is' : 'pings are'} skipped; to simulate message loss, set "network.loss"`,
+      );
     if (repeated > 0)
       problems.notes.push(
         `${name}: the 95th percentile of repeated measurements is used for ${repeated} of ${found.size} pairs`,
@@ -139,10 +160,14 @@ export function resolveLatencies(
 
 /** `title` is the name that may state the unit and the measure. */
 function roundTripColumn(table: CsvTable, column: number, title: string, latencies: Latencies): number[] {
-  const unitUs = latencies.unit === undefined ? (unitInName(title) ?? 1000) : US_PER_UNIT[latencies.unit];
+  const unitUs = unitOfLatency(title, latencies.unit);
   const factor = (latencies.measures ?? measureInName(title)) === 'one-way' ? 2 : 1;
   const options = { ...numberOptions(latencies), optional: true, min: 0, max: 2 * MAX_LINK_US };
-  return durationColumn(table, column, unitUs, options).map((us) => Math.round(us * factor));
+  const areLost = table.rows.map(({ cells }) => LOST.test(cells[column]));
+  const rows = table.rows.map((row, i) => (areLost[i] ? { ...row, cells: row.cells.with(column, '') } : row));
+  return durationColumn({ ...table, rows }, column, unitUs, options).map((us, i) =>
+    areLost[i] ? Infinity : Math.round(us * factor),
+  );
 }
 
 function readPairs(

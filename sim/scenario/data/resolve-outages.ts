@@ -6,19 +6,17 @@ import { prefixesOf } from '../places/resolve-network.ts';
 import type { WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedNode } from '../resolved.ts';
 import type { Item } from '../sections.ts';
+import { describeSpan, simulatedUs, type Clock } from './clock.ts';
 import { Range } from './column-range.ts';
 import { isMissing, isNumber } from './csv-numbers.ts';
 import {
-  alignTimes,
   durationColumn,
   mismatch,
   numberOptions,
-  simulatedUs,
   timeColumn,
-  unitInName,
+  unitOfColumn,
   US_PER_UNIT,
   withUnits,
-  type Timeline,
   type TimeColumn,
 } from './csv-times.ts';
 import { readCsv, type CsvTable } from './csv.ts';
@@ -68,22 +66,21 @@ const KIND_ALIASES = {
   'link down': 'cutLink',
 } as const;
 
-/** `traced` is the timeline of the first trace. */
 export function resolveOutages(
   { place, value }: Item<Outages>,
-  traced: Timeline | undefined,
+  clock: Clock,
   context: OutageContext,
 ): ResolvedFault[] {
   const { problems, durationUs } = context;
   // Other errors would cause misleading ones here.
   if (value === null || problems.list.length > 0) return [];
   const read = problems.data.readEither(place, value, (content, name) => {
-    const columns = new Columns(COLUMNS, value.columns, FALLBACKS);
+    const columns = new Columns(COLUMNS, value.columns, [FALLBACKS]);
     const table = readCsv(content, { headerNames: columns.headerNames });
     const needsEnd = columns.optional(table, 'duration') < 0;
     columns.requireAll(table, needsEnd ? ['start', 'end', 'target'] : ['start', 'target']);
     const { starts, endsUs } = readSpans(table, columns, value);
-    const timeline = alignTimes(starts, value, traced, (note) => problems.notes.push(`${name}: ${note}`));
+    const timeline = clock.align(starts, value, (note) => problems.notes.push(`${name}: ${note}`));
     const targets = new Targets(value, context);
     const [target, peer, kind] = [
       columns.required(table, 'target'),
@@ -115,7 +112,10 @@ export function resolveOutages(
       end: new Range().add(endsUs).describeTimes(starts),
       duration: new Range().add(endsUs.map((us, i) => us - starts.us[i])).describeLengths(1e6),
     };
-    problems.data.onColumns(name, columns.describe(table, ranges));
+    problems.data.onColumns(name, [
+      ...columns.describe(table, ranges),
+      describeSpan(timeline, new Range().add(starts.us).add(endsUs)),
+    ]);
     return faults;
   });
   return read ?? [];
@@ -150,7 +150,7 @@ function readSpans(
 
 function readDurations(table: CsvTable, column: number, starts: TimeColumn, log: Outages): number[] {
   const stated =
-    unitInName(table.columns[column]) ?? (log.unit === undefined ? undefined : US_PER_UNIT[log.unit]);
+    unitOfColumn(table, column, log) ?? (log.unit === undefined ? undefined : US_PER_UNIT[log.unit]);
   const plain = table.rows.find(({ cells }) => isNumber(cells[column]));
   if (stated === undefined && plain !== undefined && starts.kind !== 'elapsed time')
     throw new DataError(

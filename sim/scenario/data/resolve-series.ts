@@ -2,9 +2,10 @@
 import { formatDuration } from '../../../formats/units.ts';
 import type { WorkloadContext } from '../places/workload-context.ts';
 import type { Item } from '../sections.ts';
+import { describeSpan, simulatedUs, type Clock } from './clock.ts';
 import { Range } from './column-range.ts';
 import { numberColumn } from './csv-numbers.ts';
-import { alignTimes, numberOptions, simulatedUs, timeColumn, withUnits, type Timeline } from './csv-times.ts';
+import { numberOptions, timeColumn, withUnits } from './csv-times.ts';
 import { readCsv } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
 import type { Series } from './data-schema.ts';
@@ -19,13 +20,13 @@ interface Point {
   readonly value: number;
 }
 
-/** `traced` is the timeline of the first trace. Returns null after an error. */
+/** Returns null after an error. */
 export function resolveSeries(
   { name: seriesName, place, value: series }: Item<Series>,
-  traced: Timeline | undefined,
+  clock: Clock,
   { problems, durationUs }: WorkloadContext,
 ): ResolvedSeries | null {
-  // An error in the first trace would cause a misleading one here.
+  // An error in the file that sets the clock would cause a misleading one here.
   if (series === null || problems.list.length > 0) return null;
   return problems.data.readEither(place, series, (content, name) => {
     const note = (text: string): void => void problems.notes.push(`${name}: ${text}`);
@@ -36,7 +37,7 @@ export function resolveSeries(
     const column = isPair ? 1 - time : columns.required(table, 'value');
     const times = timeColumn(table, time, series);
     const values = numberColumn(table, column, { ...numberOptions(series), optional: true });
-    const timeline = alignTimes(times, series, traced, note);
+    const timeline = clock.align(times, series, note);
     const points = table.rows
       .map(({ line }, i) => ({ line, atUs: simulatedUs(timeline, times.us[i]), value: values[i] }))
       .filter(({ value }) => !Number.isNaN(value))
@@ -52,6 +53,7 @@ export function resolveSeries(
     problems.data.onColumns(name, [
       `time: column ${quoted(table.columns[time])}, ${new Range().add(times.us).describeTimes(times)}`,
       `${seriesName}: column ${quoted(table.columns[column])}, ${new Range().add(values).describe()}`,
+      describeSpan(timeline, new Range().add(times.us)),
     ]);
     problems.notes.push(...footerNotes(table, name));
     if (series.repeat !== undefined) return repeated(points, Math.ceil(series.repeat / timeline.speed));

@@ -12,7 +12,7 @@ import type { ResolvedWorkload } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { formatDuration } from '../../../formats/units.ts';
-import { simulatedUs, type Timeline } from './csv-times.ts';
+import { shareOrigins, simulatedUs, type LoneTrace, type Timeline } from './clock.ts';
 import { DataError, quoted } from './data-error.ts';
 import type { Trace } from './data-schema.ts';
 import { Names } from './names.ts';
@@ -30,10 +30,54 @@ const DEADLINE_US = 30_000_000;
 export interface Replay {
   readonly workloads: ResolvedWorkload[];
   readonly timeline: Timeline;
+  readonly ownStartUs: number;
+  readonly columns: readonly string[];
+}
+
+/** Resolves all traces on one clock. Returns none if one has an error. */
+export function resolveTraces(items: readonly Item<Trace>[], context: WorkloadContext): Replay[] {
+  const { data, notes } = context.problems;
+  const traces = items.flatMap((item) => {
+    const { place, value } = item;
+    if (value === null) return [];
+    const window = windowOf(value, context.durationUs);
+    const lone = data.readEither(place, value, (content, name): LoneTrace => ({
+      ...TraceFile.peek(content, value, window),
+      ...window,
+      name,
+      hasOwnStart: value.start !== undefined,
+    }));
+    if (lone === null) checkReferences(value, place, context);
+    return lone === null ? [] : { item, lone };
+  });
+  const noteCount = notes.length;
+  let { originsUs } = shareOrigins(traces.map(({ lone }) => lone));
+  // The loop runs a second time only if an unsorted file has an earlier row that moves an origin.
+  for (;;) {
+    const replays = traces.flatMap(({ item }, i) => resolveTrace(item, originsUs[i], context) ?? []);
+    if (replays.length < items.length) return [];
+    const exact = shareOrigins(traces.map(({ lone }, i) => ({ ...lone, startUs: replays[i].ownStartUs })));
+    if (exact.originsUs.join() === originsUs.join()) {
+      notes.push(...exact.notes);
+      replays.forEach(({ columns }, i) => data.onColumns(traces[i].lone.name, columns));
+      return replays;
+    }
+    originsUs = exact.originsUs;
+    notes.length = noteCount;
+  }
+}
+
+function windowOf(trace: Trace, durationUs: number): Record<'fromUs' | 'untilUs' | 'deadlineUs', number> {
+  const { from: fromUs = FROM_US, deadline: deadlineUs = DEADLINE_US } = trace;
+  return { fromUs, deadlineUs, untilUs: trace.until ?? usersStopUs(durationUs, deadlineUs) };
 }
 
 /** Returns null if the entry has an error. */
-export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadContext): Replay | null {
+function resolveTrace(
+  { place, value }: Item<Trace>,
+  originUs: number | undefined,
+  context: WorkloadContext,
+): Replay | null {
   if (value === null) return null;
   const { problems, durationUs, nodes } = context;
   const known = problems.list.length;
@@ -52,11 +96,10 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
       ? [...nodes.keys()].filter((name) => hasGateway(name, context))
       : resolvePlaces(value.in, place.at('in'), context.clusters, problems);
   for (const name of shared) checkGateway(name, place.at('in'), value.in ?? [], context);
-  const { from: fromUs = FROM_US, deadline: deadlineUs = DEADLINE_US } = value;
+  const { fromUs, untilUs, deadlineUs } = windowOf(value, durationUs);
   checkDeadline(deadlineUs, place, context);
   const retry = resolveRetry(value.retry, place, problems);
   const group = resolveGroup(value, place, context);
-  const untilUs = value.until ?? usersStopUs(durationUs, deadlineUs);
   if (untilUs > durationUs)
     problems.add(
       place.at('until'),
@@ -82,13 +125,12 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
     const file = TraceFile.read(
       content,
       value,
-      { fromUs, untilUs },
+      { fromUs, untilUs, originUs },
       { model, cluster: clusterNames(value, context) },
     );
     const outside = describeOutside(file, untilUs, durationUs);
     if (file.rows.count === 0 && value.file !== undefined)
       throw new DataError(0, `no row is inside the run: ${outside.join('; ')}`);
-    problems.data.onColumns(name, file.describeColumns());
     problems.notes.push(...outside.map((note) => `${name}: ${note}`), ...file.listNotes(name));
     const isPacked = hasSessions || hasPrefixes || file.early + file.rows.count + file.late > MAX_PLAIN_ROWS;
     const { people, streamed = 0, prefixBlock = PREFIX_BLOCK_TOKENS } = value;
@@ -123,6 +165,8 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
     return {
       workloads: withResampling(workloads, value.resample, place.at('resample'), problems),
       timeline: file.timeline,
+      ownStartUs: file.ownStartUs(),
+      columns: file.describeColumns(),
     };
   });
 }

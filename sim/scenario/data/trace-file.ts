@@ -1,21 +1,14 @@
 /** Streams a request trace. It reads the time of every row, and the other cells only of the rows that are replayed. */
 import type { TraceRow } from '../../base/trace-rows.ts';
 import { keyOfName } from '../../engine/seeds.ts';
+import { describeSpan, simulatedUs, type Timeline } from './clock.ts';
 import { Range } from './column-range.ts';
 import { isMissing, numberColumn } from './csv-numbers.ts';
-import {
-  numberOptions,
-  simulatedUs,
-  startOf,
-  timeColumn,
-  withUnits,
-  type Timeline,
-  type TimeColumn,
-} from './csv-times.ts';
+import { numberOptions, startOf, timeColumn, withUnits, type TimeColumn } from './csv-times.ts';
 import { matchColumns, readBatches, type CsvTable, type Texts } from './csv.ts';
 import { DataError, listed, quoted } from './data-error.ts';
 import type { Trace } from './data-schema.ts';
-import { Columns, footerNotes, type Names } from './names.ts';
+import { Columns, footerNotes, Names } from './names.ts';
 import { parseTimestamp } from './timestamps.ts';
 import { numberOf, RowSorter } from './trace-builder.ts';
 
@@ -73,6 +66,14 @@ const FALLBACKS = {
   user: ['client', 'client id'],
 };
 
+/** The names in logged API responses and in OpenTelemetry spans. */
+const USAGE = ['usage', 'response.usage', 'response.body.usage', 'gen_ai.usage', 'attributes.gen_ai.usage'];
+const API_NAMES = {
+  time: ['created'],
+  contextTokens: USAGE.flatMap((path) => [`${path}.prompt_tokens`, `${path}.input_tokens`]),
+  generatedTokens: USAGE.flatMap((path) => [`${path}.completion_tokens`, `${path}.output_tokens`]),
+};
+
 /** Mooncake's traces have exactly these fields, and count milliseconds. */
 const MOONCAKE = 'hash_ids,input_length,output_length,timestamp';
 export const PREFIX_BLOCK_TOKENS = 512;
@@ -84,6 +85,8 @@ type Key = keyof typeof COLUMNS;
 interface ReplayWindow {
   readonly fromUs: number;
   readonly untilUs: number;
+  /** The time in the file that corresponds to `fromUs`, if another trace sets it. */
+  readonly originUs?: number | undefined;
 }
 
 /** A model and a cluster that rows name, and the line of the first such row. */
@@ -121,8 +124,16 @@ export class TraceFile {
 
   /** The replay's start depends on the earliest row. If that is not in the first batch, the file is read twice. */
   static read(texts: Texts, trace: Trace, window: ReplayWindow, names: TraceFile['names']): TraceFile {
-    const file = new TraceFile(texts, trace, window, names, []);
-    return file.isStartRight() ? file : new TraceFile(texts, trace, window, names, [file.span.min]);
+    const file = new TraceFile(texts, trace, window, names, []).readAll(window);
+    return file.isStartRight(window)
+      ? file
+      : new TraceFile(texts, trace, window, names, [file.span.min]).readAll(window);
+  }
+
+  /** Estimates the timeline from the first batch. The result is exact if the file is sorted. */
+  static peek(texts: Texts, trace: Trace, window: ReplayWindow): Timeline {
+    const none = new Names<string>([]);
+    return new TraceFile(texts, trace, window, { model: none, cluster: none }, []).timeline;
   }
 
   private constructor(
@@ -133,9 +144,8 @@ export class TraceFile {
     knownUs: number[],
   ) {
     this.names = names;
-    this.columns = new Columns(COLUMNS, trace.columns, FALLBACKS, ['time']);
-    const batches = readBatches(texts, this.columns.headerNames);
-    [this.table] = batches;
+    this.columns = new Columns(COLUMNS, trace.columns, [FALLBACKS, API_NAMES], ['time']);
+    [this.table] = readBatches(texts, this.columns.headerNames);
     this.columns.requireAll(this.table, ['time', 'contextTokens', 'generatedTokens']);
     this.at = this.columns.indexes(this.table);
     this.trace = { ...trace, unit: trace.unit ?? (this.isMooncake() ? 'ms' : undefined) };
@@ -144,26 +154,31 @@ export class TraceFile {
     this.span.add(this.times.us).add(knownUs);
     this.timeline = {
       kind: this.times.kind,
-      startUs: this.startUs(),
+      startUs: window.originUs ?? this.ownStartUs(),
       fromUs: window.fromUs,
       speed: trace.speed ?? 1,
     };
+  }
+
+  private readAll(window: ReplayWindow): this {
+    const { batches } = this.table;
     let isFirst = true;
     for (this.table of batches) {
       if (!isFirst) this.times = this.readTimes(this.times);
       isFirst = false;
       this.span.add(this.times.us);
-      if (this.isStartRight()) this.addBatch(window);
+      if (this.isStartRight(window)) this.addBatch(window);
     }
     // `inlineData` writes one late row for a workload without requests.
-    if (this.rows.count === 0 && trace.file === undefined) this.readRows(this.table, []);
+    if (this.rows.count === 0 && this.trace.file === undefined) this.readRows(this.table, []);
+    return this;
   }
 
   describeColumns(): string[] {
     const { ranges, numbers, targets, trace } = this;
     const named = (key: 'model' | 'cluster'): string =>
       listed([...new Set(targets.flatMap((target) => target[key] ?? []))]);
-    return this.columns.describe(this.table, {
+    const columns = this.columns.describe(this.table, {
       time: this.span.describeTimes(this.times),
       contextTokens: `${ranges.contextTokens.describe()} tokens`,
       generatedTokens: `${ranges.generatedTokens.describe()} tokens`,
@@ -173,6 +188,7 @@ export class TraceFile {
       session: `${numbers.session.size} distinct`,
       prefix: `${ranges.prefix.describe()} blocks of ${trace.prefixBlock ?? PREFIX_BLOCK_TOKENS} tokens`,
     });
+    return [...columns, describeSpan(this.timeline, this.span)];
   }
 
   listNotes(name: string): string[] {
@@ -234,12 +250,13 @@ export class TraceFile {
     return timeColumn(this.table, time, this.trace, { previous, date: needsDate ? date : undefined });
   }
 
-  private startUs(): number {
+  /** The origin that the file would have as the only trace. */
+  ownStartUs(): number {
     return startOf({ ...this.times, us: [this.span.min] }, this.trace.start, this.trace);
   }
 
-  private isStartRight(): boolean {
-    return this.startUs() === this.timeline.startUs;
+  private isStartRight({ originUs }: ReplayWindow): boolean {
+    return (originUs ?? this.ownStartUs()) === this.timeline.startUs;
   }
 
   private addBatch({ fromUs, untilUs }: ReplayWindow): void {

@@ -6,6 +6,7 @@ import { packRows, TraceReader, unpackRows } from '../../../../sim/base/trace-ro
 import { loadScenarioText } from '../../../../sim/run/load.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { readCsv } from '../../../../sim/scenario/data/csv.ts';
+import { readWhole } from '../../../../sim/scenario/data/data-content.ts';
 import { inlineData } from '../../../../sim/scenario/inline-data.ts';
 import { BASE, exampleFile, load, MODEL } from './fixture.ts';
 
@@ -42,6 +43,12 @@ describe('published trace layouts', () => {
     expect(rowsOf(MOONCAKE, { columns })[1].prefix).to.deep.equal([0, 2]);
     expect(() => traced(MOONCAKE, { columns, prefixBlock: 1024 })).to.throw(/line 1: .*set "prefixBlock"/);
     expect(() => traced(MOONCAKE.replace('{', '{"turn":1,'))).to.throw('seconds or milliseconds');
+  });
+
+  it('logged OpenAI responses need no column names', () => {
+    const usage = { prompt_tokens: 7, completion_tokens: 3, total_tokens: 10 };
+    const text = lines(2, (i) => JSON.stringify({ created: 1709251140 + i, usage }));
+    expect(rowsOf(text)[1]).to.include({ atUs: 11e6, contextTokens: 7, generatedTokens: 3 });
   });
 
   it("JSON Lines may have comments and Python's NaN", () => {
@@ -105,8 +112,22 @@ describe('the streaming reader', function () {
   it('reads concatenated gzip members, and refuses a truncated file', () => {
     const members = [`${HEADER}\n1,1,1\n`, lines(50, (i) => `${i},1,1`)].map((text) => gzipSync(text));
     expect(rowsOf(Buffer.concat(members))).to.have.length(51);
-    for (const cut of [9, 20, 60])
+    for (const cut of [1, 8, 9, 20, 60])
       expect(() => traced(Buffer.concat(members).subarray(0, -cut))).to.throw('cut short');
+  });
+
+  it('verifies the checksum of each gzip member, wherever the pieces end', () => {
+    const stored = (text: string) => gzipSync(text, { level: 0 });
+    for (let padding = 32_685; padding < 32_715; padding++) {
+      const file = Buffer.concat([
+        stored(`${HEADER}\n1,200,1${' '.repeat(padding)}\n`),
+        stored('2,300,1\n'),
+        Buffer.from('\n'),
+      ]);
+      expect(readWhole(file)).to.have.length(padding + 48);
+      for (const tokens of ['200', '300'])
+        expect(() => readWhole(file.with(file.indexOf(tokens), 0x39))).to.throw('damaged');
+    }
   });
 
   it('unpacks any packed rows unchanged', () => {
@@ -171,6 +192,7 @@ describe('trace columns', () => {
       'time: column "timestamp", 0 to 1500 ms, elapsed',
       'contextTokens: column "input_length", 600 to 600 tokens',
       'generatedTokens: column "output_length", 9 to 9 tokens',
+      'simulated time: 10s to 11s',
     ]);
   });
 

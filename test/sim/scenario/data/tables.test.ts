@@ -29,6 +29,8 @@ describe('request traces', () => {
     ['09:00:00', '09:01:30'],
     ['0', '1,5 min'],
     ['0', '90000', {}, 'time_ms'],
+    ['0', '1,5', { columns: { time: 'minute_of_day' } }, 'minute_of_day'],
+    ['1709251140', '1709251230', { columns: { time: 'minute' } }, 'minute'],
   ];
   for (const [first, second, keys, header] of formats)
     it(`reads 90 s from ${first} to ${second}`, () =>
@@ -108,6 +110,34 @@ describe('latency tables', () => {
     ).to.deep.equal(expected);
   });
 
+  const pings = (names: string, cells: string) =>
+    `from,to,${names}\nparis,berlin,${cells}\nparis,lisbon,${cells}\nberlin,lisbon,${cells}\n`;
+
+  it('takes a unit from a name only if the word is one', () => {
+    const read = (latency: string, cell: string) =>
+      oneWay(pings(latency, cell), { columns: { latency } })[0][1];
+    for (const name of ['min', 'ping_min', 'RTT (min)', 'min (ms)', 'last_hour', 'rtt_to_us'])
+      expect(read(name, '1.8'), name).to.equal(900);
+    for (const name of ['rtt_us_min', 'minUs', 'rtt_us (p95)'])
+      expect(read(name, '1800'), name).to.equal(900);
+  });
+
+  it('prefers the mean to the minimum', () => {
+    expect(oneWay(pings('rtt_min,rtt_avg,rtt_max', '2,4,6'))[0][1]).to.equal(2000);
+    expect(oneWay(pings('rtt_min', '2'))[0][1]).to.equal(1000);
+  });
+
+  it('skips lost pings with a note, but refuses other negative times', () => {
+    const text =
+      pings('rtt', '8') +
+      ['-1', '-1.0', 'timeout', 'Request timed out.', '*'].map((cell) => `paris,berlin,${cell}\n`).join('');
+    const { network, notes } = load({ topology: undefined, latencies: { text } });
+    expect(network.oneWayP95Us[0][1]).to.equal(4000);
+    expect(notes!.join()).to.contain('5 lost pings are skipped');
+    expect(() => oneWay(pings('rtt', '-12'))).to.throw('too small');
+    expect(() => oneWay(pings('rtt', '-1'))).to.throw('no latency between');
+  });
+
   it('names a missing region and a missing pair', () => {
     expect(() => oneWay('from,to,rtt\nparis,berlin,1\n')).to.throw('regions: { eu/lisbon: NAME }');
     expect(() => oneWay('from,to,rtt\nparis,berlin,1\nparis,lisbon,1\n')).to.throw(
@@ -164,6 +194,13 @@ describe('outage logs', () => {
     expect(logged(text, { start: '2024-03-01 07:59' }).faults[0]).to.include({ atUs: 60e6 });
   });
 
+  it('need a unit if "min" could be a minimum', () => {
+    const text = 'start,node,duration_min,duration_max\n0,berlin,2,3\n';
+    expect(() => logged(text)).to.throw('minutes or a minimum');
+    expect(logged(text, { unit: 's' }).faults[0].untilUs).to.equal(2e6);
+    expect(logged(text.replace('duration_max', 'ticket')).faults[0].untilUs).to.equal(120e6);
+  });
+
   it('name the line of a wrong row', () => {
     expect(() => logged('start,end,node\n1,2,paris\n1,2,pariss\n')).to.throw(
       /line 3: there is no node.*paris/,
@@ -194,7 +231,7 @@ describe('public data', () => {
     const { workloads, network, notes } = loadPublic({ traces, latencies });
     expect(notes).to.equal(undefined);
     expect(workloads.map(({ trace }) => trace!.atUs.length)).to.deep.equal([8819, 19366]);
-    expect(workloads[0].trace!.atUs.slice(0, 2)).to.deep.equal([10_000_000, 10_052_000]);
+    expect(workloads[0].trace!.atUs.slice(0, 2)).to.deep.equal([87_299_370, 87_351_370]);
     expect(network.oneWayP95Us).to.deep.equal([
       [1000, 45_000],
       [45_000, 1000],
