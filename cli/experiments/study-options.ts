@@ -56,7 +56,7 @@ export function parseMetricFilter(show = ''): string[] {
       // A full name such as `answered, %` ends in a unit, which would match many other metrics.
       .reduce<string[]>(
         (words, word) =>
-          /^(%.*|s)$/.test(word) && words.length > 0
+          /^(%.*|m?s|\w+\/s)$/.test(word) && words.length > 0
             ? words.with(-1, `${words.at(-1)}, ${word}`)
             : [...words, word],
         [],

@@ -1,6 +1,6 @@
 /** Prints the results of a study in 80 columns. */
 import type { Analysis } from '../../sim/study/analysis.ts';
-import { labelOf, type Metric } from '../../sim/study/metric.ts';
+import { companionOf, labelOf, type Metric } from '../../sim/study/metric.ts';
 import { reportStudy, type StudyOutcome } from '../../sim/study/report.ts';
 import { isLargeDesign, type Variant } from '../../sim/study/variant.ts';
 import { describeWarnings } from '../../sim/study/warnings.ts';
@@ -24,12 +24,15 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
     printLine(`no metric matches ${words.join(', ')}; the metrics are: ${metrics.map(labelOf).join('; ')}`);
   const main = printOpening(study, analysis);
   const isSummary = isLargeDesign(variants);
-  const shown =
+  const chosen =
     selected.length > 0
       ? selected
       : variants.length > 2 && !isSummary
         ? defaultMetrics(metrics, main)
         : metrics;
+  const shown = [
+    ...new Set([...chosen, ...chosen.flatMap((one) => companionOf(analysis.metrics, one) ?? [])]),
+  ];
   const subject = isSummary
     ? `means of ${counted(variants.length, 'design row')}`
     : 'means with 95 % confidence intervals';
@@ -133,10 +136,11 @@ function designReport({ variants }: Analysis, metrics: readonly Metric[]): Repor
 }
 
 /** The default metrics when there are more than two variants. The CSV tables have all the others. */
-const FIRST = ['answered, %', 'half answered within, s', '95 % answered within, s'];
+const FIRST = ['demand met, %', 'answered, %', 'half answered within, s', '95 % answered within, s'];
 
 function defaultMetrics(metrics: readonly Metric[], main?: Metric): readonly Metric[] {
-  const usual = metrics.filter(({ name }) => FIRST.includes(name));
+  // Only aggregate runs have a surplus. They list their main metrics first.
+  const usual = metrics.some(isSurplus) ? [] : metrics.filter(({ name }) => FIRST.includes(name));
   return [
     ...new Set([...(main === undefined ? [] : [main]), ...(usual.length > 0 ? usual : metrics.slice(0, 3))]),
   ];

@@ -19,6 +19,7 @@ export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] 
     ? [{ which: '', runs: [...new Set(results.flat())] }]
     : results.map((runs, i) => ({ which: variants.length === 1 ? '' : ` of ${variants[i].name}`, runs }));
   return [
+    ...analysis.caveats,
     ...(variants[0].scenario.expectations.checks === 'guarantees'
       ? ['checks   guarantees only; the internal checks were skipped']
       : []),

@@ -24,6 +24,8 @@ export interface Metric {
   readonly coverage?: string;
   /** Set for one cluster's part of a total. Studies print and test it only if `--metrics` names it with a colon, e.g. `france:`. */
   readonly isDetail?: true;
+  /** Names a metric that this one restates for a fixed population. A study hides this one if they agree in every run. */
+  readonly restates?: string;
 }
 
 /** The value of a metric in one run. */
@@ -36,7 +38,7 @@ export interface Measurement {
   readonly denominator?: number;
 }
 
-export type MetricDetails = Partial<Pick<Metric, 'label' | 'meaning' | 'per'>>;
+export type MetricDetails = Partial<Pick<Metric, 'label' | 'meaning' | 'per' | 'coverage' | 'restates'>>;
 
 /** Returns `numerator` out of `denominator` as a percentage. The value is null if the denominator is 0. */
 export function proportion(

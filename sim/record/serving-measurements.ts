@@ -1,5 +1,5 @@
 import { mean, proportion, type Measurement } from './measurement.ts';
-import type { ServingFigures } from './serving.ts';
+import type { GroupFigures, ServingFigures } from './serving.ts';
 
 const RANKS = ['p50', 'p95', 'p99'] as const;
 
@@ -15,16 +15,56 @@ const FIGURES = [
   ['carbonKg', 'carbon', 'kg', 'Emissions of the compute nodes, as CO2e'],
 ] as const;
 
+function timings(
+  name: string,
+  times: ServingFigures['perTokenMs'],
+  unit: 's' | 'ms',
+  subject = 'streamed answers',
+): Measurement[] {
+  return (times.count === 0 ? [] : RANKS).map((rank) =>
+    mean(`${name} ${rank}, ${unit}`, times[rank]! / (unit === 's' ? 1_000 : 1), {
+      unit,
+      range: [0, null],
+      meaning: `${rank.slice(1)}th percentile of the ${name} of ${subject}`,
+      coverage: 'answered, %',
+    }),
+  );
+}
+
+/** Returns the shares of all requests that users wanted to send. */
+export function measureDemand({ demand }: Pick<ServingFigures, 'demand'>): Measurement[] {
+  if (demand === undefined) return [];
+  const per =
+    'requests that users wanted to send, including cancelled ones and those forgone because of their price';
+  return [
+    proportion('demand met, %', demand.answered, demand.wanted, {
+      meaning: 'Wanted requests that were answered at any attempt',
+      per,
+      restates: 'answered, %',
+    }),
+    proportion('demand within objective, %', demand.withinObjective, demand.judged, {
+      meaning: 'Wanted requests that met the latency objective, timed from the first attempt',
+      per,
+      restates: 'within objective, %',
+    }),
+  ].filter(({ value }) => value !== null);
+}
+
+export function measureGroup(group: GroupFigures): Measurement[] {
+  const rate = (name: string, unit: string, value: number, meaning: string): Measurement =>
+    mean(`${name}, ${unit}`, value, { unit, meaning, range: [0, null] });
+  return [
+    ...measureDemand(group),
+    ...timings('latency', group.latencyMs, 's', 'answers'),
+    ...timings('time to first token', group.firstTokenMs, 's'),
+    ...timings('time per output token', group.perTokenMs, 'ms'),
+    rate('throughput', 'requests/s', group.answersPerSecond, 'Answers per second'),
+    rate('answer throughput', 'tokens/s', group.outputTokensPerSecond, 'Tokens of answers per second'),
+  ];
+}
+
 /** Names the serving figures for reports, studies and comparisons. Those without a value are left out. */
 export function measureServing(figures: ServingFigures): Measurement[] {
-  const timings = (name: string, times: ServingFigures['perTokenMs'], unit: 's' | 'ms'): Measurement[] =>
-    (times.count === 0 ? [] : RANKS).map((rank) =>
-      mean(`${name} ${rank}, ${unit}`, times[rank]! / (unit === 's' ? 1_000 : 1), {
-        unit,
-        range: [0, null],
-        meaning: `${rank.slice(1)}th percentile of the ${name} of streamed answers`,
-      }),
-    );
   return [
     ...timings('time to first token', figures.firstTokenMs, 's'),
     ...timings('time per output token', figures.perTokenMs, 'ms'),

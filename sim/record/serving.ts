@@ -14,8 +14,6 @@ export interface ServingReport {
   readonly total: ServingFigures;
   /** Each cluster. Timings and goodput are those of its users, and the rest is the work of its compute nodes. */
   readonly clusters: Readonly<Record<string, ServingFigures>>;
-  /** What became of all the requests that users wanted to send. Absent in older runs. */
-  readonly demand?: DemandCounts;
   /** Each named group of users. Absent if no group has a name. */
   readonly groups?: Readonly<Record<string, GroupFigures>>;
 }
@@ -38,6 +36,8 @@ export interface GroupFigures {
 
 /** The serving metrics of one cluster, or of all. A figure is null if its input is not set or there was nothing to measure. */
 export interface ServingFigures {
+  /** What became of all the requests that users wanted to send. Absent in older runs. */
+  readonly demand?: DemandCounts;
   /** Time to first token of streamed answers. */
   readonly firstTokenMs: Latencies;
   /** Each streamed answer's mean time per output token after the first. */
@@ -103,7 +103,8 @@ export function reportServing({ scenario, serving, users }: World): ServingRepor
   const { activeUs } = serving;
   const counters = serving.readMeasured();
   const inputs = listServingInputs(scenario);
-  const figuresOf = (clusters: readonly number[]): ServingFigures => ({
+  const figuresOf = (clusters: readonly number[], demand: DemandCounts): ServingFigures => ({
+    demand: { ...demand },
     firstTokenMs: mergeTimes(clusters.map((i) => serving.clusters[i].firstTokenUs)),
     perTokenMs: mergeTimes(clusters.map((i) => serving.clusters[i].perTokenUs)),
     ...deriveFigures(
@@ -114,9 +115,10 @@ export function reportServing({ scenario, serving, users }: World): ServingRepor
   });
   return {
     activeUs,
-    total: figuresOf([...counters.keys()]),
-    clusters: Object.fromEntries(scenario.clusters.map(({ name }, i) => [name, figuresOf([i])])),
-    demand: { ...users.demand.all },
+    total: figuresOf([...counters.keys()], users.demand.all),
+    clusters: Object.fromEntries(
+      scenario.clusters.map(({ name }, i) => [name, figuresOf([i], users.demand.clusters.get(name)!)]),
+    ),
     ...(groups.length === 0 ? {} : { groups: Object.fromEntries(groups) }),
   };
 }

@@ -1,3 +1,4 @@
+import { max } from 'd3-array';
 import { labelOf, type Metric } from './metric.ts';
 import { columnOf, hasNumber, listMetrics, type VariantResults } from './results.ts';
 import {
@@ -6,13 +7,22 @@ import {
   chooseMethods,
   estimate,
   estimateDifference,
-  isSparse,
   subtractPairs,
+  suggestSeeds,
+  withTraceError,
   type Estimate,
   type IntervalMethod,
   type PairedEstimate,
 } from './statistics.ts';
-import { findBaselines, type RunLabel } from './variant.ts';
+import { findBaselines } from './variant.ts';
+import {
+  describeRareEvents,
+  findTraceUse,
+  FIXED_TRACE,
+  listCaveats,
+  type AnalysedVariant,
+  type TraceUse,
+} from './variation.ts';
 
 export interface AnalysisOptions {
   /** Words that select metrics by name. Only the differences in those metrics are tested. The default is all metrics. */
@@ -49,8 +59,10 @@ export interface Analysis {
   readonly variants: readonly VariantAnalysis[];
   /** The number of tests for which the p-values were adjusted. */
   readonly familySize: number;
-  /** Says where there are too few seeds for reliable intervals. */
+  /** Says where the intervals are unreliable. */
   readonly warnings: readonly string[];
+  readonly caveats: readonly string[];
+  readonly traces: TraceUse | undefined;
 }
 
 export function matchesWord(metric: Metric, word: string): boolean {
@@ -60,20 +72,22 @@ export function matchesWord(metric: Metric, word: string): boolean {
 
 /** Estimates every metric of every variant and its difference from the baseline, and adjusts the p-values. */
 export function analyse(
-  labels: readonly RunLabel[],
+  labels: readonly AnalysedVariant[],
   results: readonly VariantResults[],
   { metrics: words = [], intervals }: AnalysisOptions = {},
 ): Analysis {
-  const metrics = listMetrics(results).filter((metric) => hasNumber(results, metric, 'value'));
+  const metrics = listDistinctMetrics(results, words);
+  const traces = findTraceUse(labels);
   const selected = metrics.filter((metric) => words.some((word) => matchesWord(metric, word)));
   const tested = selected.length > 0 ? selected : metrics.filter(({ isDetail }) => !isDetail);
   const bases = findBaselines(labels);
-  const estimates = metrics.map((metric) => estimateMetric(bases, results, metric, intervals));
+  const estimates = metrics.map((metric) => estimateMetric(bases, results, metric, intervals, traces));
   const family: { p: number; adjustedP: number | null; isSignificant: boolean }[] = [];
   const differenceOf = (paired: PairedEstimate | null, metric: Metric): Difference | null => {
     if (paired === null) return null;
     const difference = { ...paired, adjustedP: null, isSignificant: false };
-    if (paired.p !== null && tested.includes(metric)) family.push(difference as (typeof family)[number]);
+    if (paired.p !== null && traces !== 'fixed' && tested.includes(metric))
+      family.push(difference as (typeof family)[number]);
     return difference;
   };
   const variants = bases.map((base, i) => ({
@@ -85,25 +99,49 @@ export function analyse(
   }));
   for (const [i, adjustedP] of adjustByHolm(family.map(({ p }) => p)).entries())
     Object.assign(family[i], { adjustedP, isSignificant: adjustedP < ALPHA });
-  const scant = tested.filter((one) => estimates[metrics.indexOf(one)].some(({ needsSeeds }) => needsSeeds));
-  const warnings = describeFewSeeds(results[0].length, scant);
-  return { metrics, selected, variants, familySize: family.length, warnings };
+  const needed = tested.map((one) => max(estimates[metrics.indexOf(one)], ({ neededSeeds }) => neededSeeds)!);
+  const warnings = [
+    ...(traces === 'fixed' ? [FIXED_TRACE] : []),
+    ...describeRareEvents(labels, results, metrics, tested),
+    ...describeFewSeeds(
+      results[0].length,
+      tested.filter((_, i) => needed[i] > 0),
+      Math.max(...needed),
+    ),
+  ];
+  const caveats = listCaveats(labels, results, metrics);
+  return { metrics, selected, variants, familySize: family.length, warnings, caveats, traces };
 }
 
 const FEW_SEEDS = 5;
 
-function describeFewSeeds(seeds: number, scant: readonly Metric[]): string[] {
+function describeFewSeeds(seeds: number, scant: readonly Metric[], wanted: number): string[] {
   if (seeds < FEW_SEEDS) return [`too few seeds for reliable intervals; use at least ${FEW_SEEDS}`];
   if (scant.length === 0) return [];
   const names = scant.map((metric) => `“${labelOf(metric)}”`).join(', ');
-  return [`too few seeds for ${names}: only a few runs show the event or a difference; add seeds`];
+  return [
+    `too few seeds for ${names}: only a few runs show the event or a difference; use about ${wanted} seeds`,
+  ];
+}
+
+/** Lists the metrics that have values. Of two that always agree, it keeps the restatement only if a word selects it alone. */
+function listDistinctMetrics(results: readonly VariantResults[], words: readonly string[]): Metric[] {
+  const all = listMetrics(results).filter((metric) => hasNumber(results, metric, 'value'));
+  return all.filter((metric) => {
+    const original = all.find(({ name }) => name === metric.restates);
+    return (
+      original === undefined ||
+      words.some((word) => matchesWord(metric, word) && !matchesWord(original, word)) ||
+      results.some((runs) => columnOf(runs, metric).join() !== columnOf(runs, original).join())
+    );
+  });
 }
 
 interface VariantEstimate {
   readonly measure: MetricEstimate | null;
   readonly difference: PairedEstimate | null;
-  /** True if the mean or the difference rests on only a few runs. */
-  readonly needsSeeds: boolean;
+  /** A suggested number of seeds if the mean or the difference rests on only a few runs, and otherwise 0. */
+  readonly neededSeeds: number;
 }
 
 /** Estimates one metric in every variant, with the same methods for all. `bases` has the index of each baseline. */
@@ -112,6 +150,7 @@ export function estimateMetric(
   results: readonly VariantResults[],
   metric: Metric,
   asked?: IntervalMethod,
+  traces?: TraceUse,
 ): VariantEstimate[] {
   const { range } = metric;
   const present = (numbers: readonly (number | null)[]): number[] => numbers.filter((one) => one !== null);
@@ -124,14 +163,21 @@ export function estimateMetric(
       const numbers = present(columnOf(results[i], metric, field));
       return numbers.length === 0 ? [] : [[field, numbers.reduce((sum, one) => sum + one)] as const];
     });
+    const pairs = subtractPairs(columns[base], columns[i]);
+    const difference =
+      base === i ? null : estimateDifference(columns[base], columns[i], range, methods.differences);
+    const widen = <E extends Estimate>(known: E, sample: readonly number[]): E =>
+      traces === 'resampled' ? withTraceError(known, sample, range) : known;
     return {
-      measure: measure && { ...measure, ...Object.fromEntries(totals) },
-      difference:
-        base === i ? null : estimateDifference(columns[base], columns[i], range, methods.differences),
-      needsSeeds:
-        (measure !== null && measure.count < FEW_SEEDS) ||
-        present(range).some((bound) => isSparse(values, bound)) ||
-        isSparse(subtractPairs(columns[base], columns[i]), 0),
+      measure: measure && { ...widen(measure, values), ...Object.fromEntries(totals) },
+      difference: difference && widen(difference, pairs),
+      neededSeeds: Math.max(
+        measure !== null && measure.count < FEW_SEEDS
+          ? Math.ceil((2 * FEW_SEEDS * columns[i].length) / measure.count)
+          : 0,
+        ...present(range).map((bound) => suggestSeeds(values, bound)),
+        suggestSeeds(pairs, 0),
+      ),
     };
   });
 }

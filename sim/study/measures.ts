@@ -4,7 +4,7 @@ import type { DecisionReport } from '../checks/decisions.ts';
 import type { QuintileReport, MoneyReport } from '../checks/money.ts';
 import type { ProposalOutcome } from '../checks/proposals.ts';
 import type { Summary } from '../record/summary.ts';
-import { measureServing } from '../record/serving-measurements.ts';
+import { measureDemand, measureGroup, measureServing } from '../record/serving-measurements.ts';
 import { measureVotes } from '../record/vote-measurements.ts';
 import {
   count,
@@ -26,7 +26,9 @@ export function measure(summary: Summary): Measures {
 export function measureRun(summary: Summary): Measurement[] {
   const { requests, pods, agents, decisions, messages, dropped } = summary;
   const hasRequests = requests.total > 0 || [pods, agents, decisions].every((other) => other === undefined);
+  const custom = (summary.metrics ?? []).map(fromExtension);
   return [
+    ...measureFixedPopulations(summary).filter(({ metric }) => !(metric.name in measuresOf(custom))),
     ...(hasRequests ? [...measureRequests(summary), ...measureLatencies(summary)] : []),
     ...measureTotalServing(summary),
     ...measureRetries(summary),
@@ -47,8 +49,18 @@ export function measureRun(summary: Summary): Measurement[] {
         ]),
     count('messages', total(messages), { meaning: 'Messages sent' }),
     count('messages that did not arrive', total(dropped), { meaning: 'Messages that were dropped' }),
-    ...(summary.metrics ?? []).map(fromExtension),
+    ...custom,
     ...measureClusters(summary),
+  ];
+}
+
+/** Groups come first, because a change in one group's size changes the mix behind every total. */
+function measureFixedPopulations({ serving }: Summary): Measurement[] {
+  return [
+    ...Object.entries(serving?.groups ?? {}).flatMap(([name, group]) =>
+      measureGroup(group).map((one) => scoped(name, one)),
+    ),
+    ...measureDemand(serving?.total ?? {}),
   ];
 }
 
@@ -98,7 +110,7 @@ export const LATENCY_NAMES = {
 function measureLatencies({ requests, latencyMs, firstTokenMs }: Summary): Measurement[] {
   const inSeconds = (ms: number | null): number | null => (ms === null ? null : ms / 1_000);
   const ranks = ['p50', 'p95', 'p99'] as const;
-  const time = { unit: 's', range: [0, null] } as const;
+  const time = { unit: 's', range: [0, null], coverage: 'answered, %' } as const;
   return [
     ...ranks.map((rank) =>
       mean(LATENCY_NAMES[rank], inSeconds(latencyMs[rank]), {
@@ -128,7 +140,7 @@ function measureTotalServing(summary: Summary): Measurement[] {
 function measureClusters({ serving }: Summary): Measurement[] {
   const clusters = Object.entries(serving?.clusters ?? {});
   return (clusters.length > 1 ? clusters : []).flatMap(([cluster, figures]) =>
-    measureServing(figures).map((one) =>
+    [...measureDemand(figures), ...measureServing(figures)].map((one) =>
       scoped(cluster, { ...one, metric: { ...one.metric, isDetail: true } }),
     ),
   );
@@ -156,6 +168,7 @@ function measureRetries({ requests: attempts, retries }: Summary): Measurement[]
         unit: 's',
         range: [0, null],
         meaning: `${rank.slice(1)}th percentile of the time from the first attempt to the answer`,
+        coverage: 'eventually answered, %',
       }),
     ),
   ];
@@ -201,7 +214,9 @@ function measureBill({ monthlyBill }: Summary): Measurement[] {
   if (monthlyBill === undefined) return [];
   const { micros, currency: unit } = monthlyBill;
   const meaning = "One account's bill if the load of the run lasted a month";
-  return [mean(`monthly bill, ${unit}`, micros / 1e6, { unit, range: [0, null], meaning })];
+  return [
+    mean(`monthly bill, ${unit}`, micros / 1e6, { unit, range: [0, null], meaning, coverage: 'answered, %' }),
+  ];
 }
 
 /** A quintile can be empty if there are fewer than five subscribers. Payments can exceed income. */

@@ -7,8 +7,21 @@ export type Measures = Readonly<Record<string, number | null>>;
 
 /** Returns the measurement under the name `SCOPE: NAME`, e.g. for one cluster. */
 export function scoped(scope: string, { metric, ...values }: Measurement): Measurement {
-  const label = metric.label === undefined ? {} : { label: `${scope}: ${metric.label}` };
-  return { metric: { ...metric, name: `${scope}: ${metric.name}`, ...label }, ...values };
+  const names = (['name', 'label', 'coverage', 'restates'] as const).flatMap((key) =>
+    metric[key] === undefined ? [] : [[key, `${scope}: ${metric[key]}`] as const],
+  );
+  return { metric: { ...metric, ...Object.fromEntries(names) }, ...values };
+}
+
+/** Returns the share of a fixed population that must be read with a metric whose own population can change. */
+export function companionOf<M extends Metric>(
+  metrics: readonly M[],
+  { name, coverage }: Metric,
+): M | undefined {
+  return (
+    metrics.find(({ restates }) => restates === (coverage ?? name)) ??
+    metrics.find((one) => one.name === coverage)
+  );
 }
 
 export function labelOf({ name, label }: Metric): string {

@@ -51,8 +51,12 @@ export interface StudyReport {
   };
   /** The last check of the width target, if there was one. */
   readonly precision?: Precision;
-  /** Warnings about too few seeds. Each variant has the `warnings` of its runs. */
+  /** Warnings about unreliable intervals. Each variant has the `warnings` of its runs. */
   readonly warnings?: readonly string[];
+  /** Says what the intervals include and what they cannot rule out. */
+  readonly caveats?: readonly string[];
+  /** Present if the runs replay traces. With a `fixed` one, no difference is significant. */
+  readonly traces?: 'fixed' | 'resampled';
   readonly variants: readonly VariantReport[];
 }
 
@@ -76,7 +80,7 @@ export function reportResults(
   variants: readonly (RunLabel & Pick<VariantReport, 'checks' | 'fast'>)[],
   results: StudyOutcome['results'],
   analysis: Analysis,
-): Pick<StudyReport, 'metrics' | 'comparisons' | 'warnings' | 'variants'> {
+): Pick<StudyReport, 'metrics' | 'comparisons' | 'warnings' | 'caveats' | 'traces' | 'variants'> {
   const columns = nameColumns(listMetrics(results));
   const tested = analysis.selected.length > 0 ? analysis.selected : analysis.metrics;
   return {
@@ -88,6 +92,8 @@ export function reportResults(
       metrics: tested.map(({ name }) => name),
     },
     warnings: analysis.warnings,
+    caveats: analysis.caveats,
+    ...(analysis.traces && { traces: analysis.traces }),
     variants: variants.map(({ name, settings, designRow, checks, fast }, i) => {
       const { base, measures, differences } = analysis.variants[i];
       return {

@@ -92,10 +92,22 @@ export function subtractPairs(
   return first.flatMap((one, i) => (one === null || second[i] === null ? [] : second[i] - one));
 }
 
+/** The number of runs with a rare event from which Student's t is nearly reliable. */
+const ENOUGH_EVENTS = 10;
+
+/** Returns the number of seeds that would show a sparse event often enough, with a margin for chance. Returns 0 if it is not sparse. */
+export function suggestSeeds(values: readonly number[], usual: number): number {
+  if (!isSparse(values, usual)) return 0;
+  return (
+    10 *
+    Math.ceil((2 * ENOUGH_EVENTS * values.length) / values.filter((value) => value !== usual).length / 10)
+  );
+}
+
 /** True if the values depart from `usual` in fewer than ten runs and in a minority, so that a few runs decide the mean. */
-export function isSparse(values: readonly number[], usual: number): boolean {
+function isSparse(values: readonly number[], usual: number): boolean {
   const { length } = values.filter((value) => value !== usual);
-  return length > 0 && length < 10 && 2 * length < values.length;
+  return length > 0 && length < ENOUGH_EVENTS && 2 * length < values.length;
 }
 
 function rangeOf([low, high]: Bounds): Range {
@@ -144,6 +156,32 @@ function pValueOf({ count, mean, method, isAlike }: Estimate, values: number[], 
   // Student's t needs variance, so identical differences get a sign test, which ignores zeros.
   if (isAlike) return mean === 0 ? null : 2 ** (1 - count);
   return 2 * studentTail(count - 1, (Math.abs(mean) * Math.sqrt(count)) / deviationOf(values, mean));
+}
+
+/**
+ * Widens an estimate from runs that each resample one trace. Their standard deviation estimates the error of the trace
+ * itself as a sample of the traffic, and more seeds do not reduce that error. A p-value grows accordingly.
+ */
+export function withTraceError<E extends Estimate & { readonly p?: number | null }>(
+  known: E,
+  values: readonly number[],
+  bounds: Bounds,
+): E {
+  const { count, mean, interval, isAlike, p } = known;
+  if (interval === null || isAlike) return known;
+  const [low, high] = rangeOf(bounds);
+  const [least, most] = p === undefined ? [low, high] : [low - high, high - low];
+  const error = deviationOf(values, mean) * Math.sqrt(1 + 1 / count);
+  const margin = studentQuantile(count - 1, 1 - ALPHA / 2) * error;
+  return {
+    ...known,
+    margin: Math.max(margin, known.margin!),
+    interval: [
+      Math.max(least, Math.min(interval[0], mean - margin)),
+      Math.min(most, Math.max(interval[1], mean + margin)),
+    ],
+    ...(typeof p === 'number' && { p: Math.max(p, 2 * studentTail(count - 1, Math.abs(mean) / error)) }),
+  };
 }
 
 /** Returns Holm's adjusted p-values. Rejecting those below a level limits the chance of any false rejection to that level. */

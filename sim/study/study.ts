@@ -7,6 +7,7 @@ import { checkPrecision, MIN_SEEDS, nextCheck, type Precision, type WidthTarget 
 import { compactResultOf, type CompactResult, type VariantResults } from './results.ts';
 import type { LabelledTables } from './table-writer.ts';
 import { findOriginals, keyOfVariant, StudyError, withSeed, type Seeds, type Variant } from './variant.ts';
+import { findTraceUse } from './variation.ts';
 
 export interface Progress {
   readonly done: number;
@@ -51,6 +52,10 @@ export class Study {
   /** With a target, `seeds` are the first seeds, and the study adds more. Throws StudyError. */
   constructor(folder: string, variants: readonly Variant[], seeds: Seeds, target?: WidthTarget) {
     checkSize(variants.length, seeds, target);
+    if (target !== undefined && findTraceUse(variants) === 'resampled')
+      throw new StudyError(
+        'more seeds hardly narrow the intervals of a resampled trace; drop the target width, and replay a longer part of the trace',
+      );
     this.folder = folder;
     this.variants = variants;
     this.firstSeed = seeds.from;

@@ -1,7 +1,7 @@
 /** Finds a study's main result, and states it in a sentence. */
 import { greatest, least } from 'd3-array';
 import type { Difference } from '../../sim/study/analysis.ts';
-import { labelOf, type Metric } from '../../sim/study/metric.ts';
+import { companionOf, labelOf, type Metric } from '../../sim/study/metric.ts';
 import type { StudyReport } from '../../sim/study/report.ts';
 import { ALPHA, type Estimate } from '../../sim/study/statistics.ts';
 import { findBaselines } from '../../sim/study/variant.ts';
@@ -37,7 +37,10 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
   if (candidates.length === 0) return { metric: 0, text: 'The runs had nothing to measure.' };
   const changes = listChanges(study, candidates);
   const departures = changes.filter(isClearDeparture);
-  const change = greatest(departures, countClusters) ?? chooseChange(changes);
+  const change =
+    greatest(departures, countClusters) ??
+    chooseChange(changes.filter((one) => isLikeForLike(study, one))) ??
+    chooseChange(changes);
   const others = departures.filter((one) => one !== change && one.variant === change?.variant);
   const differs = ({ name }: Metric): boolean =>
     new Set(variants.flatMap(({ measures }) => measures[name]?.mean ?? [])).size > 1;
@@ -46,9 +49,10 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
   return {
     metric: metrics.findIndex((one) => one === metric),
     text:
-      change === undefined
+      (study.traces === 'fixed' ? 'On this one trace: ' : '') +
+      (change === undefined
         ? describeMeans(study, metric, nameOf)
-        : describeChange(study, change, others, nameOf),
+        : describeChange(study, change, [...others, ...findLeavers(study, change)], nameOf)),
   };
 }
 
@@ -63,6 +67,45 @@ function listChanges({ variants }: StudyReport, metrics: readonly Metric[]): Cha
       return [{ metric, variant, base, difference, size }];
     }),
   );
+}
+
+/** Returns false if the two variants measure notably different populations. */
+function isLikeForLike({ metrics, variants }: StudyReport, { metric, variant }: Change): boolean {
+  const companion = companionOf(metrics, metric);
+  if (companion === undefined) return true;
+  const points = variants[variant].differences?.[companion.name]?.mean ?? 0;
+  return companion.restates !== metric.name && Math.abs(points) < 100 * NOTABLE_CHANGE;
+}
+
+/** Returns the largest notable change in a subscription rate, because a total can improve while one group leaves. */
+function findLeavers(study: StudyReport, main: Change): Change[] {
+  const rates = study.metrics.filter(
+    ({ name, isDetail }) => name.endsWith('subscription rate, %') && !isDetail,
+  );
+  const clear = listChanges(study, rates).filter(
+    ({ variant, size, difference }) =>
+      variant === main.variant && size >= NOTABLE_CHANGE && (difference.p ?? 1) < ALPHA,
+  );
+  const largest = greatest(clear, ({ size }) => size);
+  return largest === undefined || [main.metric.name, main.metric.coverage].includes(largest.metric.name)
+    ? []
+    : [largest];
+}
+
+/** Continues a sentence about a metric in the given variants with the share that it covers, unless that is everyone. */
+function describeCoverage(
+  { metrics, variants }: StudyReport,
+  metric: Metric,
+  shown: readonly number[],
+): string {
+  const companion = companionOf(metrics, metric);
+  if (companion === undefined) return '';
+  const shares = shown.map((i) => withUnit(variants[i].measures[companion.name]?.mean ?? 0, companion));
+  if (companion.restates === metric.name)
+    return `, but counting each wanted request once, ${subjectOf(companion)} is ${shares.join(' and ')}`;
+  return shares.every((share) => share === '100 %')
+    ? ''
+    : `, but it does not cover everyone: ${subjectOf(companion)} is ${shares.join(' and ')}`;
 }
 
 /** Returns the size of a change in exits or insolvencies, in clusters per run. */
@@ -92,11 +135,12 @@ function chooseChange(all: readonly Change[]): Change | undefined {
 }
 
 function describeChange(
-  { variants }: StudyReport,
+  study: StudyReport,
   change: Change,
   others: readonly Change[],
   nameOf: NameOf,
 ): string {
+  const { variants, traces } = study;
   const { metric, variant, base, difference } = change;
   const [before, after] = [base, variant].map(
     (i) => `${withUnit(variants[i].measures[metric.name]!.mean, metric)} with ${nameOf(i)}`,
@@ -109,7 +153,8 @@ function describeChange(
   const isWarned = [base, variant].some((i) => (variants[i].warnings ?? []).length > 0);
   return (
     `${subjectOf(metric)} ${difference.mean > 0 ? 'rises' : 'falls'} from ${before} to ${after} ` +
-    `(${size}; ${describeInterval(difference)}).${describeDoubt(change)}${also.join('')}${isWarned ? ' These runs have warnings.' : ''}`
+    `(${size}; ${describeInterval(difference)})${describeCoverage(study, metric, [base, variant])}.` +
+    `${traces === 'fixed' ? ' Other requests may give another result.' : describeDoubt(change)}${also.join('')}${isWarned ? ' These runs have warnings.' : ''}`
   );
 }
 
@@ -120,15 +165,16 @@ function describeDoubt(change: Change): string {
     : ' This difference is not statistically significant.';
 }
 
-function describeMeans({ variants }: StudyReport, metric: Metric, nameOf: NameOf): string {
-  const means = variants.flatMap(({ measures: { [metric.name]: one } }, i) =>
+function describeMeans(study: StudyReport, metric: Metric, nameOf: NameOf): string {
+  const means = study.variants.flatMap(({ measures: { [metric.name]: one } }, i) =>
     one === null ? [] : [{ ...one, i }],
   );
   const [low, high] = [least(means, ({ mean }) => mean)!, greatest(means, ({ mean }) => mean)!];
   const [from, to] = [low, high].map(({ mean, i }) => `${withUnit(mean, metric)} with ${nameOf(i)}`);
-  if (low.mean < high.mean) return `${subjectOf(metric)} ranges from ${from} to ${to}.`;
+  if (low.mean < high.mean)
+    return `${subjectOf(metric)} ranges from ${from} to ${to}${describeCoverage(study, metric, [low.i, high.i])}.`;
   const opening = means.length > 1 ? 'No tested mean differs between the variants. ' : '';
-  return `${opening}${subjectOf(metric)} averages ${withUnit(low.mean, metric)} (${describeInterval(low)}).`;
+  return `${opening}${subjectOf(metric)} averages ${withUnit(low.mean, metric)} (${describeInterval(low)})${describeCoverage(study, metric, [low.i])}.`;
 }
 
 function subjectOf(metric: Metric): string {

@@ -72,7 +72,7 @@ export async function readStudyData(
       ({ name }) => name,
     ).map(([, one]) => one),
     extensions: scenario.extensions ?? [],
-    notes: [...new Set([...notes, ...study.variants.flatMap(describePieces)])],
+    notes: [...new Set([...notes, ...(study.caveats ?? []), ...study.variants.flatMap(describePieces)])],
     currency: [...new Set(scenarios.flatMap(({ aggregate }) => aggregate?.currency ?? []))].join(' or '),
   };
 }

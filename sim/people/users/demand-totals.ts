@@ -32,15 +32,17 @@ export class GroupTotals {
   lastUs = 0;
 }
 
-/** Running totals of the demand after the warm-up, for all users and for each named group. */
+/** Running totals of the demand after the warm-up, in all, by cluster and by named group. */
 export class DemandTotals {
   readonly all = noCounts();
+  readonly clusters: ReadonlyMap<string, ReturnType<typeof noCounts>>;
   readonly groups = new Map<string, GroupTotals>();
   private readonly byWorkload: readonly (GroupTotals | undefined)[];
   private readonly world: World;
 
   constructor(world: World) {
     this.world = world;
+    this.clusters = new Map(world.scenario.clusters.map(({ name }) => [name, noCounts()]));
     this.byWorkload = world.scenario.workloads.map(({ group }) =>
       group === undefined
         ? undefined
@@ -72,6 +74,7 @@ export class DemandTotals {
 
   private count(workload: number, field: keyof DemandCounts): void {
     this.all[field]++;
+    this.clusters.get(this.world.scenario.workloads[workload].cluster)![field]++;
     const group = this.byWorkload[workload];
     if (group === undefined) return;
     group.counts[field]++;

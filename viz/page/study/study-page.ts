@@ -1,5 +1,5 @@
 /** The page of a study. */
-import { labelOf } from '../../../sim/study/metric.ts';
+import { companionOf, labelOf } from '../../../sim/study/metric.ts';
 import { counted, formatNumber } from '../../figures/chart.ts';
 import { MAX_LINES, QUANTITIES } from '../../figures/months.ts';
 import type { Viewer } from '../../figures/rerun-state.ts';
@@ -85,7 +85,10 @@ function showMetric(
     sectionOf('results', 'Results', controls, element('p', 'muted', hint), charts, table),
   );
   follow(picker, (metric) => {
-    meaning.textContent = metrics[metric].meaning;
+    const companion = companionOf(metrics, metrics[metric]);
+    meaning.textContent =
+      metrics[metric].meaning +
+      (companion === undefined ? '' : `. Read it with “${labelOf(companion)}” in the table below.`);
     const own = { ...origin, fileStem: `${origin.fileStem}-${metrics[metric].column}` };
     showCharts(charts, metricCharts(study, metric), own, ({ variant, run }) =>
       panel.open(variants[variant].label, variants[variant].runs[run]),

@@ -1,4 +1,4 @@
-import { labelOf } from '../../../sim/study/metric.ts';
+import { companionOf, labelOf } from '../../../sim/study/metric.ts';
 import { formatSigned } from '../../figures/chart.ts';
 import { formatMean, formatP } from '../../figures/interval-charts.ts';
 import type { Effect, StudyData } from '../../figures/study-data.ts';
@@ -24,11 +24,14 @@ export function metricTable(
   const hasEffects = variants.some(({ base }) => base !== null);
   const settings = isDesign ? factors : [];
   const header = ['Variant', ...settings.map(({ label }) => label), 'Runs', 'Mean [95 % interval]', 'Method'];
+  const companion = companionOf(metrics, metrics[metric]);
+  if (companion !== undefined) header.splice(-1, 0, labelOf(companion));
   const rows = variants.map(({ label, levels, means, effects, base }) => [
     label,
     ...settings.map((factor, i) => factor.levels[levels[i]].label),
     String(means[metric]?.count ?? 0),
     formatMean(means[metric]),
+    ...(companion === undefined ? [] : [formatMean(means[metrics.indexOf(companion)])]),
     means[metric]?.method ?? '',
     ...(!hasEffects ? [] : base === null ? ['baseline', '', '', ''] : effectCells(effects[metric])),
   ]);

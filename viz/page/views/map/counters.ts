@@ -72,7 +72,8 @@ function podRowsOf(store: Store): Row[] {
 function rowsOf(store: Store): Row[] {
   const { summary, index, frames } = store;
   const newest = frames.length - 1;
-  const requests = summary?.requests;
+  // The summary leaves out a warm-up.
+  const requests = summary?.warmUpUs === undefined ? summary?.requests : undefined;
   const sumOf = (names: readonly string[], at: number): number =>
     names.reduce((sum, name) => sum + store.sumAt(name, at), 0);
   const { errors } = store;
@@ -121,7 +122,8 @@ function rowsOf(store: Store): Row[] {
 }
 
 function refusedIn(store: Store, errors: readonly string[], newest: number): number {
-  if (store.summary === null) return errors.reduce((sum, code) => sum + store.sumAt(code, newest), 0);
+  if (store.summary === null || store.summary.warmUpUs !== undefined)
+    return errors.reduce((sum, code) => sum + store.sumAt(code, newest), 0);
   return Object.values(store.summary.requests.errors).reduce((sum, count) => sum + count, 0);
 }
 
