@@ -1,6 +1,6 @@
 /** The charts of one aggregate run. */
 import { groups, sum } from 'd3-array';
-import type { QuintileRecord, VoteRecord } from '../../sim/aggregate/records.ts';
+import type { Outcomes, VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import {
   AXIS_HEIGHT,
@@ -91,57 +91,63 @@ export function monthCharts(run: AggregateRun, at: number): Chart[] {
   return clusters.length < 2 ? [total] : [lineChart(run, quantity, 'clusters', clusters), total];
 }
 
-/** Returns a ratio as a percentage for each quintile, over all clusters. */
+const SPLITS = {
+  quintiles: { by: 'income', axis: 'income quintile (1 is the poorest)', column: 'quintile' },
+  use: { by: 'use', axis: 'use quintile (1 wants the fewest requests)', column: 'use_quintile' },
+};
+
+/** Returns a ratio times `scale` for each quintile, over all clusters. It is null if the run lacks a field. */
 export function byQuintile(
-  { quintiles }: AggregateRun,
-  field: Exclude<keyof QuintileRecord, 'cluster'>,
-  per: typeof field,
+  { quintiles, cohorts }: AggregateRun,
+  field: keyof Outcomes,
+  per: keyof Outcomes,
+  split: keyof typeof SPLITS = 'quintiles',
+  scale = 100,
 ): (number | null)[] {
-  return [1, 2, 3, 4, 5].map((quintile) => {
-    const own = quintiles.filter((one) => one.quintile === quintile);
+  return [1, 2, 3, 4, 5].map((rank) => {
+    const own: Outcomes[] =
+      split === 'use'
+        ? cohorts.filter((one) => one.useQuintile === rank)
+        : quintiles.filter((one) => one.quintile === rank);
     const whole = sum(own, (one) => one[per]);
-    return whole === 0 ? null : (100 * sum(own, (one) => one[field])) / whole;
+    return whole === 0 ? null : (scale * sum(own, (one) => one[field])) / whole;
   });
 }
+
+export function hasUseSplit({ measurements }: AggregateRun): boolean {
+  return measurements.some(({ metric }) => metric.name === 'light-use demand met, %');
+}
+
+/** The first three count everyone, and are also drawn by use. */
+const QUINTILE_CHARTS = [
+  ['demand-met', 'Demand met', 'answered', 'demand', 'Former subscribers count as unserved.'],
+  ['surplus', 'Consumer surplus', 'surplus', 'personMonths', 'Per person and month, subscribed or not.'],
+  ['subscribed', 'Still subscribed', 'subscribers', 'people', 'At the end of the run.'],
+  ['served', 'Subscribers’ demand served', 'answered', 'wanted', 'Only the months with a subscription.'],
+  ['burden', 'Share of income paid', 'paid', 'income', 'Only the months with a subscription.'],
+] as const;
 
 export function quintileCharts(run: AggregateRun): Chart[] {
-  const kinds = [
-    [
-      'served',
-      'Demand served',
-      'answered',
-      'wanted',
-      'Answers as a share of the requests that subscribers would send if all were free.',
-    ],
-    [
-      'burden',
-      'Share of income paid',
-      'paid',
-      'income',
-      'Payments as a share of income, in the months with a subscription.',
-    ],
-    [
-      'subscribed',
-      'Still subscribed',
-      'subscribers',
-      'people',
-      'People who have a subscription at the end of the run.',
-    ],
-  ] as const;
-  return kinds.map(([name, title, field, per, subtitle]) => {
-    const values = byQuintile(run, field, per);
-    return {
-      name: `quintiles-${name}`,
-      title,
-      subtitle,
-      draw: (width) => drawBars(values, `${title.toLowerCase()}, %`, width),
-      columns: ['quintile', `${name}_pct`],
-      rows: values.map((value, i) => [i + 1, value]),
-    };
-  });
+  return QUINTILE_CHARTS.flatMap(([name, title, field, per, subtitle], at) =>
+    (['quintiles', 'use'] as const).slice(0, at < 3 && hasUseSplit(run) ? 2 : 1).flatMap((split): Chart[] => {
+      const { by, axis, column } = SPLITS[split];
+      const isMoney = name === 'surplus';
+      const values = byQuintile(run, field, per, split, isMoney ? 1 : 100);
+      const label = `${title.toLowerCase()}, ${isMoney ? run.currency : '%'}`;
+      const chart: Chart = {
+        name: `${split}-${name}`,
+        title: `${title}, by ${by}`,
+        subtitle,
+        draw: (width) => drawBars(values, label, axis, width),
+        columns: [column, isMoney ? name : `${name}_pct`],
+        rows: values.map((value, i) => [i + 1, value]),
+      };
+      return values.every((one) => one === null) ? [] : [chart];
+    }),
+  );
 }
 
-function drawBars(values: readonly (number | null)[], title: string, width: number): Drawing {
+function drawBars(values: readonly (number | null)[], title: string, axis: string, width: number): Drawing {
   const y = linearScale([0, ...values], 200, 40, 45);
   const left = marginOf(y);
   const step = (width - left) / values.length;
@@ -151,18 +157,20 @@ function drawBars(values: readonly (number | null)[], title: string, width: numb
   const bars = values.flatMap((value, i) => [
     node('rect', {
       x: x(i) - step * 0.3,
-      y: y(value ?? 0),
+      y: y(Math.max(0, value ?? 0)),
       width: step * 0.6,
-      height: y(0) - y(value ?? 0),
+      height: Math.abs(y(0) - y(value ?? 0)),
       fill: ACCENT,
     }),
-    text(x(i), y(value ?? 0) - 5, value === null ? '–' : formatNumber(value), { 'text-anchor': 'middle' }),
+    text(x(i), y(Math.max(0, value ?? 0)) - 5, value === null ? '–' : formatNumber(value), {
+      'text-anchor': 'middle',
+    }),
   ]);
   const nodes = [
     text(0, 12, clip(title, width), { fill: MUTED }),
     ...leftAxis(y, left, width),
     ...bars,
-    ...bottomAxis(x, 200, [left, width], 'income quintile (1 is the poorest)'),
+    ...bottomAxis(x, 200, [left, width], axis),
   ];
   const mark = (at: number, middle: number): SvgNode =>
     node('rect', { x: at - 5, y: middle - 5, width: 10, height: 10, fill: ACCENT });

@@ -15,8 +15,8 @@ export interface AggregatePair {
   readonly runs: Pair<AggregateRun>;
 }
 
-/** The quantities that can be the main effect. The others largely follow from them. */
-const OUTCOMES = ['answered', 'served', 'subscribers', 'bill', 'cash', 'debt', 'nodes', 'levy', 'owed'];
+/** The quantities that can be the main effect. The others follow from them, or omit the people who left. */
+const OUTCOMES = ['demand-met', 'surplus', 'subscribers', 'cash', 'debt', 'nodes', 'levy', 'owed'];
 const MAX_EFFECTS = 3;
 
 function lengthOf({ months }: AggregateRun): number {
@@ -52,7 +52,12 @@ function compare(runs: Pair<AggregateRun>, quantity: Quantity): (Sentence & { si
   if (Number.isNaN(b - a) || format(a) === format(b)) return [];
   // Sums of money can be near zero, so their change is measured against the turnover.
   const turnover = sum(runs[0].months, ({ revenue, spent }) => Math.max(revenue, spent));
-  const whole = unit === '%' ? 100 : unit === 'money' && per === undefined ? turnover : Math.max(a, b);
+  const whole =
+    unit === '%'
+      ? 100
+      : unit === 'money' && per === undefined
+        ? turnover
+        : Math.max(Math.abs(a), Math.abs(b));
   const clusters = sharedClusters(runs).map((cluster) => ({ cluster, values: valuesIn(cluster) }));
   const most = greatest(clusters, ({ values }) => Math.abs(values[1] - values[0]) || NaN);
   const where =

@@ -1,6 +1,6 @@
 /** The opening sentences of an aggregate run's page. */
 import { greatest, groups, least, sum } from 'd3-array';
-import { byQuintile, hasSubscribers, type AggregateRun } from './aggregate-charts.ts';
+import { byQuintile, hasSubscribers, hasUseSplit, type AggregateRun } from './aggregate-charts.ts';
 import { counted, formatNumber } from './chart.ts';
 
 export interface Sentence {
@@ -79,12 +79,19 @@ function describeService({ months }: AggregateRun): Sentence {
   );
   const link = { section: 'months', quantity: 'answered' } as const;
   if (worst === undefined) return { text: `The subscribers sent no requests in ${length}.`, ...link };
-  const total = `In ${length}, ${percent(
-    sum(months, (one) => one.answered),
-    sum(months, (one) => one.sent),
-  )} of requests were answered`;
+  const [answered, sent, demand] = (['answered', 'sent', 'demand'] as const).map((field) =>
+    sum(months, (one) => one[field]),
+  );
+  // Runs of releases up to 0.3.0 have no demand.
+  const met =
+    demand === 0 ? '' : `${percent(answered, demand)} of everyone’s demand was met. Of the requests sent, `;
+  const total = `In ${length}, ${met}${percent(answered, sent)} ${met === '' ? 'of requests ' : ''}were answered`;
   if (worst.answered >= 0.99 * worst.sent)
-    return { text: `${total}, and no cluster fell below 99 % in any month.`, ...link };
+    return {
+      text: `${total}, and no cluster fell below 99 % in any month.`,
+      ...link,
+      ...(demand > 0 && { quantity: 'demand-met' }),
+    };
   const outage =
     worst.availability < 0.995
       ? `faults removed ${percent(1 - worst.availability, 1)} of its capacity and `
@@ -122,11 +129,15 @@ function describeMoney({ months, currency, measurements }: AggregateRun): Senten
 }
 
 function describeQuintiles(run: AggregateRun): Sentence {
-  const [served, paid] = [byQuintile(run, 'answered', 'wanted'), byQuintile(run, 'paid', 'income')];
-  const describe = (i: number): string =>
-    (served[i] === null ? 'wanted no requests' : `had ${percent(served[i])} of its demand served`) +
-    (paid[i] === null ? '' : ` and paid ${percent(paid[i])} of its income`);
-  return { text: `The poorest quintile ${describe(0)}; the richest ${describe(4)}.`, section: 'quintiles' };
+  const ends = (values: readonly (number | null)[]): string[] =>
+    [values[0], values[4]].map((one) => (one === null ? 'none' : percent(one)));
+  const [met, byUse] = [byQuintile(run, 'answered', 'demand'), byQuintile(run, 'answered', 'demand', 'use')];
+  const [poorest, richest] = ends(byQuintile(run, 'subscribers', 'people'));
+  const stayed = `At the end, ${poorest} of the poorest quintile and ${richest} of the richest were subscribed.`;
+  if (met[0] === null || met[4] === null) return { text: stayed, section: 'quintiles' };
+  const use = hasUseSplit(run) ? `; the lightest and heaviest users had ${ends(byUse).join(' and ')}` : '';
+  const text = `The poorest quintile had ${percent(met[0])} of its demand met, and the richest ${percent(met[4])}${use}. ${stayed}`;
+  return { text, section: 'quintiles' };
 }
 
 function describeVotes({ votes }: AggregateRun): Sentence {

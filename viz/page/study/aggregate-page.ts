@@ -38,7 +38,7 @@ export function showAggregateRun(root: HTMLElement, run: AggregateRun, isOfStudy
   if (hasSubscribers(run)) {
     showMonths(root, picker, (quantity) => monthCharts(run, quantity), origin);
     const quintiles = element('div', 'cards beside');
-    root.append(sectionOf('quintiles', 'Income quintiles', quintiles));
+    root.append(sectionOf('quintiles', 'Quintiles', quintiles));
     showCharts(quintiles, quintileCharts(run), origin);
   }
   if (run.votes.length > 0) showVotes(root.appendChild(sectionOf('votes', 'Votes')), run, origin);
