@@ -1,3 +1,5 @@
+import { groups } from 'd3-array';
+import { countWarmUpMonths } from '../../sim/aggregate/calendar.ts';
 import { sumOf } from '../../sim/base/arithmetic.ts';
 import { hasUnequalUse } from '../../sim/aggregate/measurements.ts';
 import { sumsOver, type Outcomes, type VoteRecord } from '../../sim/aggregate/records.ts';
@@ -33,11 +35,14 @@ export function printAggregate(
 ): void {
   printLine(`\n${scenario.name}, seed ${scenario.seed}: ${describeAggregate(scenario)}\n`);
   if (scenario.about !== '') printLine(`${wrap(scenario.about, COLUMNS).join('\n')}\n`);
-  const { warnings, reasons } = result;
+  const { reasons } = result;
+  const warnings = mergeSimilar(result.warnings);
   for (const warning of warnings.slice(0, MOST_ROWS)) printLine(`warning  ${warning}`);
   if (warnings.length > MOST_ROWS)
     printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
   if (warnings.length > 0) printLine('');
+  const warmUp = countWarmUpMonths(scenario);
+  if (warmUp > 0) printLine(`Metrics, quintiles and groups omit a warm-up of ${counted(warmUp, 'month')}.\n`);
   if (scenario.workloads.length > 0 && result.months.length > 0) {
     printPeriods(result);
     if (scenario.clusters.length > 1) printClusters(result, scenario.clusters.length);
@@ -51,6 +56,14 @@ export function printAggregate(
   printLine(`digest   ${result.digest}`);
   printLine(`time     ${(wallMs / 1_000).toFixed(1)} s`);
   printLine(`results  ${path}/ (months.csv, votes.csv, quintiles.csv, cohorts.csv)`);
+}
+
+/** Keeps one of the warnings that differ only in their figures and in the body or proposal that they concern. */
+function mergeSimilar(warnings: readonly string[]): string[] {
+  const kindOf = (text: string): string => text.replace(/^[^:]*, [^:]*:|\d[\d.,]*/g, '');
+  return groups(warnings, kindOf).map(([, [first, ...others]]) =>
+    others.length === 0 ? first : `${first} (and ${others.length} similar, in summary.json)`,
+  );
 }
 
 function figure(value: number): string {
@@ -155,8 +168,8 @@ function printPeople({ quintiles, cohorts, currency }: AggregateResult, scenario
     print('Use quintiles', ranks('lightest', 'heaviest'), (i) =>
       cohorts.filter((one) => one.useQuintile === i + 1),
     );
-  const groups = [...new Set(cohorts.flatMap(({ group }) => group || []))];
-  if (groups.length > 0) print('Groups', groups, (i) => cohorts.filter(({ group }) => group === groups[i]));
+  const names = [...new Set(cohorts.flatMap(({ group }) => group || []))];
+  if (names.length > 0) print('Groups', names, (i) => cohorts.filter(({ group }) => group === names[i]));
 }
 
 function printMetrics({ measurements }: AggregateResult): void {

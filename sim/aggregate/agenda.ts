@@ -62,3 +62,14 @@ function isTriggered(when: ResolvedTrigger, months: readonly MonthRecord[]): boo
     (coveredAbovePpm === undefined || received > coveredAbovePpm * sum('spent'))
   );
 }
+
+/** A `prices` factor below a half is probably a rise that was written without its 100 %. */
+export function warnOfPriceCut(context: RunContext, body: string, { changes, plannedAs }: Submission): void {
+  const ppm = changes.find(({ what, name }) => what === 'tariff' && name === '')?.value ?? 0;
+  if (ppm === 0 || ppm >= 500_000) return;
+  const [written, cut, rise] = [ppm, 1e6 - ppm, 1e6 + ppm].map((one) => `${one / 1e4}%`);
+  context.warn(
+    `${body}, prices of ${plannedAs}`,
+    `${written} cuts prices by ${cut}; for a rise, write ${rise}`,
+  );
+}

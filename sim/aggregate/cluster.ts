@@ -4,8 +4,10 @@ import { expectBoolean } from '../extensions/guard.ts';
 import { ALL_PEERS, TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-aggregate.ts';
 import { defaultEconomy } from '../scenario/economy/resolve-economy.ts';
 import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
+import { NO_EFFECT } from '../scenario/governance/idle-decisions.ts';
 import type { ResolvedCluster, ResolvedNode } from '../scenario/resolved.ts';
 import { clamp, sumOf } from '../base/arithmetic.ts';
+import { countWarmUpMonths } from './calendar.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { Effects } from './effects.ts';
 import { isMemberAt } from './fleet.ts';
@@ -79,6 +81,7 @@ export class Cluster {
     this.subscribers = new Subscribers(context, name, this.economy, this.groups);
     this.tariffs = new TariffSchedule(this.economy, context.settings.monthUs);
     this.treasury = new Treasury(this.economy.spending);
+    this.treasury.cashMicros = this.economy.cashMicros ?? 0;
     this.hardware = new Hardware(context, this);
   }
 
@@ -103,14 +106,28 @@ export class Cluster {
   /** Returns the limits on tariffs. The council's values and bounds apply to those that the cluster has not decided itself. */
   parametersAt(us: number, council: Effects | null): Parameters {
     const parameters = { ...this.context.scenario.parameters };
+    const decided = (what: 'limit' | 'parameter', name: string): number | undefined =>
+      this.effects.valueAt(us, what, name) ?? council?.valueAt(us, what, name);
     for (const name of TARIFF_PARAMETERS) {
-      const [least, most] = ['least', 'most'].map((end) => council?.valueAt(us, 'limit', `${name}.${end}`));
-      parameters[name] =
-        this.effects.valueAt(us, 'parameter', name) ??
-        council?.valueAt(us, 'parameter', name) ??
-        clamp(parameters[name], least ?? 0, most ?? Infinity);
+      const [least, most] = ['least', 'most'].map((end) => decided('limit', `${name}.${end}`));
+      parameters[name] = decided('parameter', name) ?? clamp(parameters[name], least ?? 0, most ?? Infinity);
     }
     return parameters;
+  }
+
+  /** Adopts a tariff from the nearest month boundary, and returns a note on the result. Each `proposal` warns once. */
+  adoptTariff(tariff: NamedTariff, startUs: number, limits: Parameters, proposal: string): string {
+    const { context } = this;
+    const month = Math.max(context.month + 1, Math.round(startUs / context.settings.monthUs));
+    const fault = this.tariffs.adopt(tariff, month, limits);
+    const note =
+      fault === null
+        ? `tariff starts in month ${month + 1}`
+        : `the tariff breaks the protocol's limits and is not applied: ${fault}`;
+    if (fault !== null) context.warn(`${this.name}, ${proposal}`, note);
+    else if (month >= context.settings.months)
+      context.warn(`${this.name}, ${tariff.name}`, `${NO_EFFECT}the ${note}, after the run`);
+    return note;
   }
 
   beginMonth(): void {
@@ -225,6 +242,7 @@ export class Cluster {
   }
 
   endMonth(): MonthRecord {
+    if (this.context.month < countWarmUpMonths(this.context.scenario)) this.subscribers.resetCohorts();
     this.months = Object.freeze([...this.months, this.record()]);
     return this.months.at(-1)!;
   }

@@ -7,9 +7,12 @@ const RELATIVE_TOLERANCE = 1e-14;
 
 /**
  * Checks that a month's reported money is conserved, and returns the violations. `before` and `after` hold one record per
- * cluster, and `before` is empty in the first month. It reads only the records, so it also finds a flow that they omit.
+ * cluster, and `before` has the opening cash in the first month. It reads only the records, so it also finds a flow that they omit.
  */
-export function findLostMoney(before: readonly MonthRecord[], after: readonly MonthRecord[]): string[] {
+export function findLostMoney(
+  before: readonly Partial<MonthRecord>[],
+  after: readonly MonthRecord[],
+): string[] {
   const violations: string[] = [];
   const balance = (account: string, terms: readonly number[]): void => {
     const gap = sumOf(terms, (term) => term);

@@ -13,6 +13,7 @@ import { trackFrom } from '../../formats/track-fields.ts';
 import { sumOf } from '../base/arithmetic.ts';
 import { TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-aggregate.ts';
 import { defaultBilling, defaultEconomy } from '../scenario/economy/resolve-economy.ts';
+import { listIdleDecisions, NO_EFFECT } from '../scenario/governance/idle-decisions.ts';
 import { defaultPolling, isSetupProposal } from '../scenario/governance/resolve-scope.ts';
 import type { ResolvedChange, ResolvedGovernance } from '../scenario/governance/resolved-governance.ts';
 import { FIXED_PPM } from '../scenario/places/resolve-network.ts';
@@ -27,7 +28,7 @@ import type {
 /** The resolved fields that take effect or only describe something, by the section of the scenario file. */
 const FIELDS = {
   '': `format name about seed durationUs aggregate notes extensions parameters regions network models clusters
-    assemblies nodes peerings workloads faults expectations`,
+    assemblies nodes peerings workloads faults expectations warmUpUs`,
   parameters: `billingMonthUs billingDayUs debtDueUs debtNoticeUs debtToleratedPpm ${TARIFF_PARAMETERS.join(' ')}`,
   network: 'oneWayP95Us',
   expect: 'checks',
@@ -39,12 +40,12 @@ const FIELDS = {
   peerings: 'between exports fromUs untilUs price pays',
   'peerings.pays': 'sharePpm afterUs fromUs isByLevy',
   users: `cluster users fromUs untilUs meanGapUs gapQuantiles contextTokens generatedTokens bytesPerToken deadlineUs
-    asks streaming cancelWithinUs position`,
+    asks streaming cancelWithinUs position group thinkUs`,
   'users.asks': 'model weight minTrust allowedRegions',
   economy: `currency tariffs prepaidTokens people spending name fromUs announcedUs fixedMicros lifelineRequests blocks
-    renewalPpm jobsPpm levyPpm`,
+    renewalPpm jobsPpm levyPpm cashMicros`,
   'economy.people': 'incomeMicros inequalityPpm spendsPpm worthMicros neverPpm closesPpm',
-  'economy.spending': 'atUs everyUs purpose micros sharePpm microsPerThousand payee',
+  'economy.spending': 'atUs everyUs untilUs purpose micros sharePpm microsPerThousand payee',
   governance:
     'name scope council members fromUs tiresPpm tellers people rule delegateLimit hasSafeguards tracks proposals',
   'governance.council': 'clusters',
@@ -129,6 +130,8 @@ export function listIgnoredInput(scenario: ResolvedScenario): string[] {
     ...checkFields('peerings.pays', paying),
     ...scenario.workloads.flatMap(checkWorkload),
     ...bodies.flatMap(checkGovernance),
+    ...listIdleDecisions(scenario),
+    ...checkTariffLimits(bodies),
     ...checkAppointedCouncil(scenario),
     ...scenario.faults.flatMap(checkFault),
   ];
@@ -161,6 +164,13 @@ function checkWorkload({ trace, packedTrace, ...workload }: ResolvedWorkload): s
     ...checkFields('users', [workload.streaming], { streamedPpm: 0, cancelledPpm: 0, invalidPpm: 0 }),
     ...checkFields('users.asks', workload.asks),
   ];
+  if (workload.thinkUs !== undefined)
+    warnings.push(
+      ignored(
+        'users.think',
+        'waiting, so these people send at the rate of an idle server even under overload',
+      ),
+    );
   if (trace ?? packedTrace) warnings.push(ignored('traces', 'everything but the mean rate and the sizes'));
   else if (!resemblesPoisson(workload.gapQuantiles))
     warnings.push(ignored('demands.gaps', 'bursts and regular gaps, and assumes Poisson arrivals'));
@@ -194,6 +204,18 @@ function checkGovernance(governance: ResolvedGovernance): string[] {
         ignored(`governance.proposals.${key}`, 'the effect of this decision, but counts the vote'),
       ),
   ];
+}
+
+/** Limits apply only when a tariff is adopted. */
+function checkTariffLimits(bodies: readonly ResolvedGovernance[]): string[] {
+  const changes = bodies.flatMap(({ proposals }) => proposals.flatMap((one) => one.changes));
+  if (changes.some(({ what }) => what === 'tariff')) return [];
+  return changes
+    .filter((one) => (one.what === 'parameter' || one.what === 'limit') && findIgnoredChange(one) === null)
+    .map(
+      ({ what, name }) =>
+        `governance.proposals.${what}s.${keyOf(name.split('.')[0])}: ${NO_EFFECT}it limits only new tariffs, and none is proposed`,
+    );
 }
 
 function checkAppointedCouncil({ assemblies = [], clusters }: ResolvedScenario): string[] {

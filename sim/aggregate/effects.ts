@@ -21,6 +21,10 @@ export class Effects {
         if (one.proposal === change.name && one.untilUs > fromUs) one.untilUs = Infinity;
   }
 
+  isTemporary(us: number, proposal: string): boolean {
+    return this.all.some((one) => one.proposal === proposal && us < one.untilUs && one.untilUs < Infinity);
+  }
+
   /** Returns the times at which changes of the given kinds start or end. */
   timesOf(...kinds: readonly ChangeName[]): number[] {
     return this.all.flatMap(({ change, fromUs, untilUs }) =>

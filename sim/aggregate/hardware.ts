@@ -65,6 +65,8 @@ export class Hardware {
     const { context, cluster, bought } = this;
     const { hardware, monthUs } = context.settings;
     const model = this.listed.findLast(({ compute }) => compute !== null);
+    if (hardware && model === undefined && context.investment.name !== 'none' && cluster.groups.length > 0)
+      context.warn(`${cluster.name}, investment`, 'it lists no compute node to copy, so it never buys one');
     if (hardware === undefined || model === undefined || this.nodesSold > 0) return;
     const view = {
       months: cluster.monthsSoFar,

@@ -4,6 +4,7 @@ import { count, fromExtension, mean, proportion, type Measurement } from '../rec
 import { measureVotes } from '../record/vote-measurements.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { sumOf } from '../base/arithmetic.ts';
+import { countWarmUpMonths } from './calendar.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { FEDERATION, Hook } from './hook.ts';
 import { measurePeople, ratio } from './people-measurements.ts';
@@ -13,19 +14,24 @@ import type { DecidedProposal } from './voting-body.ts';
 /** Returns the metrics of the whole federation, then those of the extensions and of each cluster. */
 export function measureAggregate(
   context: RunContext,
-  records: RunRecords,
-  decided: readonly DecidedProposal[],
+  all: RunRecords,
+  allDecided: readonly DecidedProposal[],
 ): Measurement[] {
   const { workloads, clusters } = context.scenario;
   const { currency } = context.settings;
+  const warmUp = countWarmUpMonths(context.scenario);
+  const isMeasured = ({ month }: MonthRecord | VoteRecord): boolean => month > warmUp;
+  const records = { ...all, months: all.months.filter(isMeasured), votes: all.votes.filter(isMeasured) };
+  const decided = allDecided.filter(({ record }) => isMeasured(record));
   const hasPeople = workloads.length > 0;
+  const hasMoney = hasPeople || clusters.some(({ economy }) => economy);
   const hasVotes = [
     ...clusters.flatMap(({ governance }) => governance ?? []),
     ...(context.scenario.assemblies ?? []),
   ].some(({ proposals }) => proposals.length > 0);
   return [
     ...(hasPeople ? measurePeople(records, currency, hasUnequalUse(context.scenario)) : []),
-    ...(hasPeople ? measureFederation(context, records) : []),
+    ...(hasMoney ? measureFederation(context, records) : []),
     ...(hasVotes
       ? measureDecisions(
           records.votes,
@@ -35,7 +41,7 @@ export function measureAggregate(
     ...measureExtensions(context, records),
     ...(clusters.length > 1 ? clusters : []).flatMap(({ name }) =>
       [
-        ...(hasPeople ? measureCluster(context, records, name) : []),
+        ...(hasMoney ? measureCluster(context, all, name) : []),
         ...(hasVotes ? measureRepresentation(decided, name) : []),
       ].map((one) => detailOf(name, one)),
     ),
@@ -114,21 +120,23 @@ function measureCluster(
   all: RunRecords,
   name: string,
 ): Measurement[] {
-  const months = all.months.filter(({ cluster }) => cluster === name);
+  const history = all.months.filter(({ cluster }) => cluster === name);
+  const warmUp = countWarmUpMonths(scenario);
+  const months = history.slice(warmUp);
   const quintiles = all.quintiles.filter(({ cluster }) => cluster === name);
   const cohorts = all.cohorts.filter(({ cluster }) => cluster === name);
   const workloads = scenario.workloads.filter(({ cluster }) => cluster === name);
   const [sum, closing] = [sumsOver(months), sumsOver(months.slice(-1))];
   const fromLevy = sum('levyReceived') + sum('levyRefund');
   const earned = sum('revenue') + sum('fromOthers') - fromLevy;
-  const costs = sum('spent') - sum('levy') + closing('owed');
+  const costs = sum('spent') - sum('levy') + closing('owed') - (history[warmUp - 1]?.owed ?? 0);
   const covered = 'Receipts as a share of costs, including unpaid ones, and without the levy';
   const became = (status: MonthRecord['status'], meaning: string): Measurement =>
     proportion(`${status}, %`, Number(months.some((one) => one.status === status)), 1, {
       meaning,
       per: 'runs',
     });
-  const departure = months.find(({ status }) => status !== 'member');
+  const departure = history.find(({ status }) => status !== 'member');
   return [
     ...measurePeople({ months, quintiles, cohorts }, currency, hasUnequalUse({ ...scenario, workloads })),
     ratio('costs covered, %', '%', earned, roundAmount(costs), covered, 'costs'),
@@ -140,7 +148,7 @@ function measureCluster(
     amount('owed to peers', currency, closing('owed'), 'Debt to peers at the end of the run'),
     became('left', 'The cluster left the federation'),
     became('insolvent', 'Debt closed the cluster'),
-    mean('months as a member', departure?.month ?? months.length, {
+    mean('months as a member', departure?.month ?? history.length, {
       meaning: 'Months until the cluster left or closed, or the run ended',
     }),
   ];

@@ -10,7 +10,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Measurement } from '../record/measurement.ts';
 import { listCalendarWarnings } from './calendar.ts';
 import { Cluster } from './cluster.ts';
-import { RunContext } from './context.ts';
+import { MICROS, RunContext } from './context.ts';
 import { listIgnoredInput } from './coverage.ts';
 import { Outages } from './fleet.ts';
 import { Hook } from './hook.ts';
@@ -20,7 +20,7 @@ import { serveMonth, type Period } from './serving.ts';
 import { findLostMoney } from './conservation.ts';
 import { listEvents } from './events.ts';
 import { PeerAccount } from './peer-account.ts';
-import { createBodies, TARIFF_REFUSED, type DecidedProposal, type VotingBody } from './voting-body.ts';
+import { createBodies, type DecidedProposal, type VotingBody } from './voting-body.ts';
 import { withFreshExtensions } from '../extensions/registry.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 
@@ -86,16 +86,9 @@ export class AggregateSimulation {
   }
 
   /** In a cluster without governance, later tariffs need no decision. */
-  private adoptWithoutVote({ name, economy, tariffs }: Cluster): void {
-    const { scenario, settings } = this.context;
-    for (const tariff of economy.tariffs.slice(1)) {
-      const fault = tariffs.adopt(
-        tariff,
-        Math.max(1, Math.round(tariff.fromUs / settings.monthUs)),
-        scenario.parameters,
-      );
-      if (fault !== null) this.context.warn(`${name}, ${tariff.name}`, TARIFF_REFUSED + fault);
-    }
+  private adoptWithoutVote(cluster: Cluster): void {
+    for (const tariff of cluster.economy.tariffs.slice(1))
+      cluster.adoptTariff(tariff, tariff.fromUs, this.context.scenario.parameters, tariff.name);
   }
 
   /** The number of completed months. */
@@ -112,6 +105,10 @@ export class AggregateSimulation {
   step(): MonthRecord[] {
     if (this.isDone) throw new RangeError('the run has ended');
     const { context, clusters } = this;
+    const before =
+      this.month === 0
+        ? clusters.map(({ economy }) => ({ cash: (economy.cashMicros ?? 0) / MICROS }))
+        : this.months.slice(-clusters.length);
     const decided = this.bodies.flatMap((body) => body.decideMonth());
     for (const cluster of clusters) cluster.beginMonth();
     this.last = { periods: serveMonth(context, clusters, this.outages), decided };
@@ -139,7 +136,7 @@ export class AggregateSimulation {
       }
       return record;
     });
-    for (const violation of findLostMoney(this.months.slice(-clusters.length), records))
+    for (const violation of findLostMoney(before, records))
       this.note('money-conserved', { name: 'the federation' }, violation);
     for (const one of decided) this.decided.push(one);
     this.months.push(...records);

@@ -146,7 +146,7 @@ export class Subscribers {
       });
     const rates = new Float64Array(count);
     for (const span of this.spans) {
-      const byLevel = this.shareDemand(span, 1 / span.group.workload.meanGapUs);
+      const byLevel = this.shareDemand(span, 1 / span.group.meanGapUs);
       for (let i = span.from; i < span.until; i++) rates[i] = byLevel[this.level[i]];
     }
     const byUse = quintilesOf(rates);
@@ -209,8 +209,7 @@ export class Subscribers {
     const { dayUs, growthPpm } = context.settings;
     const activeUs = group.activeUs(context.nowUs, context.endUs);
     const days = activeUs / dayUs;
-    const requests =
-      (activeUs / group.workload.meanGapUs) * power(1 + growthPpm / MICROS, context.month / 12);
+    const requests = (activeUs / group.meanGapUs) * power(1 + growthPpm / MICROS, context.month / 12);
     const wanted = this.shareDemand(span, requests);
     const lifelines = wanted.map((one) =>
       Math.min(one, days * meanCapped(one / days, tariff.lifelineRequests)),

@@ -1,7 +1,7 @@
 import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/ledger/amounts.ts';
 import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Purpose } from '../../core/economy/ledger/documents.ts';
-import { sharePpmOf, defaultPurposes } from '../people/economy/spending.ts';
+import { accruesFromUs, sharePpmOf, defaultPurposes } from '../people/economy/spending.ts';
 import type { ResolvedSpending } from '../scenario/economy/resolved-economy.ts';
 import type { RunContext } from './context.ts';
 
@@ -50,6 +50,7 @@ export class Treasury {
       this.pay(purpose, shareOf(paidMicros, sharePpmOf(tariff, purpose)));
     for (const one of this.planned) {
       const { purpose, micros, sharePpm, microsPerThousand } = one.spending;
+      if (context.nowUs <= accruesFromUs(one.spending) && context.endUs <= one.spending.atUs) continue;
       one.paidMicros += paidMicros;
       one.tokens += tokens;
       const times = timesBefore(one.spending, context.endUs) - timesBefore(one.spending, context.nowUs);
@@ -118,7 +119,8 @@ export class Treasury {
   }
 }
 
-function timesBefore({ atUs, everyUs }: ResolvedSpending, us: number): number {
+function timesBefore({ atUs, everyUs, untilUs = Infinity }: ResolvedSpending, endUs: number): number {
+  const us = Math.min(endUs, untilUs);
   if (us <= atUs) return 0;
   return everyUs === null ? 1 : Math.ceil((us - atUs) / everyUs);
 }

@@ -1,3 +1,4 @@
+import { NEVER_US } from '../../formats/units.ts';
 import { valueAtQuantile } from '../engine/seeds.ts';
 import type { QuantileTable, ResolvedAsk, ResolvedModel, ResolvedWorkload } from '../scenario/resolved.ts';
 import { sumOf } from '../base/arithmetic.ts';
@@ -23,7 +24,9 @@ export interface Stream {
 
 /** One entry of `users` in one cluster, with its totals for the current month. */
 export class UserGroup {
-  readonly name: string = '';
+  readonly name: string;
+  /** Infinite at a rate of 0. */
+  readonly meanGapUs: number;
   readonly workload: ResolvedWorkload;
   /** The mean number of tokens of a request and its answer. */
   readonly tokens: number;
@@ -38,6 +41,8 @@ export class UserGroup {
   constructor(workload: ResolvedWorkload, models: readonly ResolvedModel[]) {
     const { contextTokens, generatedTokens, asks } = workload;
     this.workload = workload;
+    this.name = workload.group ?? '';
+    this.meanGapUs = workload.meanGapUs === NEVER_US ? Infinity : workload.meanGapUs;
     this.tokens = Math.max(1, meanOf(contextTokens) + meanOf(generatedTokens));
     this.tokenVariance = varianceOf(contextTokens) + varianceOf(generatedTokens);
     const weights = sumOf(asks, ({ weight }) => weight);

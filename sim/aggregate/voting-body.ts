@@ -8,11 +8,13 @@ import { expectNumber } from '../extensions/guard.ts';
 import { Opinions } from '../people/governance/opinions.ts';
 import type {
   ResolvedAssembly,
+  ResolvedChange,
   ResolvedGovernance,
   ResolvedProposal,
 } from '../scenario/governance/resolved-governance.ts';
+import { NO_EFFECT } from '../scenario/governance/idle-decisions.ts';
 import { ALL_PEERS } from '../scenario/aggregate/resolved-aggregate.ts';
-import { Agenda, type Submission } from './agenda.ts';
+import { Agenda, warnOfPriceCut, type Submission } from './agenda.ts';
 import type { Cluster } from './cluster.ts';
 import type { RunContext } from './context.ts';
 import { CouncilSeats } from './council-seats.ts';
@@ -281,8 +283,8 @@ export class VotingBody {
   private forecast(submission: Submission): Forecast {
     const proposed = this.tariffOf(submission);
     const forecast = proposed === null ? NO_CHANGE : forecastTariff(this.cluster!, proposed);
-    if (!isExit(submission)) return forecast;
-    return { ...forecast, levyChange: -netLevyOf(this.cluster!.months.slice(-MEMORY)) };
+    if (!isExit(submission) || this.cluster === null) return forecast;
+    return { ...forecast, levyChange: -netLevyOf(this.cluster.months.slice(-MEMORY)) };
   }
 
   private decide(vote: OpenVote, poll: Poll, agenda: readonly Poll[]): VoteRecord {
@@ -294,7 +296,7 @@ export class VotingBody {
     const result = poll.count(this.rule, agenda);
     this.warnOfCount(vote, poll);
     this.warnOfSeats(poll);
-    this.warnOfPriceCut(submission);
+    warnOfPriceCut(this.context, this.name, submission);
     return this.recordOf(vote, result, result.outcome === 'passed' ? this.enact(vote, fromUs) : '');
   }
 
@@ -311,17 +313,6 @@ export class VotingBody {
     context.warn(
       `${this.name}, seats`,
       `clusters hold unequal numbers of seats (${unusual.join(', ')}), because each region has ${SEATS_OF_REGION}; weights and mandates apply per seat, so a cluster without one has no vote; governance.council.seats gives each cluster one`,
-    );
-  }
-
-  /** A `prices` factor below a half is probably a rise that was written without its 100 %. */
-  private warnOfPriceCut({ changes, plannedAs }: Submission): void {
-    const ppm = changes.find(({ what, name }) => what === 'tariff' && name === '')?.value ?? 0;
-    if (ppm === 0 || ppm >= 500_000) return;
-    const [written, cut, rise] = [ppm, 1e6 - ppm, 1e6 + ppm].map((one) => `${one / 1e4}%`);
-    this.context.warn(
-      `${this.name}, prices of ${plannedAs}`,
-      `${written} cuts prices by ${cut}; for a rise, write ${rise}`,
     );
   }
 
@@ -361,17 +352,37 @@ export class VotingBody {
         keyOfName(vote.submission.name),
       ),
     };
-    return this.recordOf(
-      vote,
-      result,
-      describeWinners(this.seats.fill(returns, fromUs, lifetimeOf(vote.track))),
-    );
+    const winners = this.seats.fill(returns, fromUs, lifetimeOf(vote.track));
+    if (winners.length === 0) this.warnOfNoEffect(vote.submission, 'the election filled no seat');
+    return this.recordOf(vote, result, describeWinners(winners));
+  }
+
+  private warnOfNoEffect({ plannedAs }: Submission, cause: string): string {
+    this.context.warn(`${this.name}, ${plannedAs}`, NO_EFFECT + cause);
+    return NO_EFFECT + cause;
+  }
+
+  /** Returns the reason why a passed change finds nothing to act on, or null. */
+  private explainIdle({ what, name, operator }: ResolvedChange, us: number): string | null {
+    const [first, second] = name.split('.');
+    if (what.endsWith('-operator') && this.assembly.scope.startsWith('council '))
+      return "aggregate mode takes a council's members from its seats";
+    if (what === 'remove-operator' && !this.electorateAt(us).includes(operator!))
+      return `operator ${operator} has no vote`;
+    if (what === 'confirm' && !this.effects.isTemporary(us, name))
+      return `${name} is not a temporary decision in force`;
+    if (what === 'recall' && this.seats.holdersAt(us)[Number(second) - 1] === null)
+      return `seat ${second} has no elected holder`;
+    const isUnknown = what === 'track' && !this.governance.tracks.some((one) => one.name === first);
+    return isUnknown ? `there is no track ${first}` : null;
   }
 
   /** Applies a passed proposal, and returns a note on its effect. */
   private enact({ submission, track }: OpenVote, fromUs: number): string {
     const notes: string[] = [];
     for (const change of submission.changes) {
+      const cause = this.explainIdle(change, fromUs);
+      if (cause !== null) notes.push(this.warnOfNoEffect(submission, cause));
       const startUs = fromUs + (change.what === 'admit-operator' ? track.probationUs : 0);
       this.effects.add({
         change,
@@ -388,16 +399,11 @@ export class VotingBody {
       const limits = council?.includes(this.cluster!) ? council.effects : null;
       const parameters = this.cluster!.parametersAt(fromUs, limits);
       const startUs = Math.max(tariff.fromUs, fromUs + parameters.tariffNoticeUs);
-      const month = Math.max(this.context.month + 1, Math.round(startUs / this.context.settings.monthUs));
-      const fault = this.cluster!.tariffs.adopt(tariff, month, parameters);
-      if (fault !== null) this.context.warn(`${this.name}, ${submission.name}`, TARIFF_REFUSED + fault);
-      notes.push(fault === null ? `tariff starts in month ${month + 1}` : `${TARIFF_REFUSED}${fault}`);
+      notes.push(this.cluster!.adoptTariff(tariff, startUs, parameters, submission.plannedAs));
     }
     return notes.join('; ');
   }
 }
-
-export const TARIFF_REFUSED = "the tariff breaks the protocol's limits and is not applied: ";
 
 function isExit({ changes }: Submission): boolean {
   return changes.some(({ what, name }) => what === 'peering' && name === ALL_PEERS);

@@ -234,6 +234,7 @@ class Hour {
     const activeUs = group.activeUs(this.monthStartUs, this.simulation.context.nowUs);
     const perHour = (sumOf(group.sent, (one) => one) * HOUR_US) / activeUs;
     return {
+      ...(group.name === '' ? {} : { name: group.name }),
       in: cluster,
       people: Math.min(subscribers, this.people),
       rate: `${Math.max(0.01, Number(perHour.toFixed(2)))}/h`,

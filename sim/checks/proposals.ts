@@ -63,6 +63,33 @@ export function describeUncounted(world: World): string[] {
   );
 }
 
+/** Returns a warning for each tariff that passed its vote, and is overdue but not in force. */
+export function listUnappliedTariffs(world: World): string[] {
+  return world.treasurers.list.flatMap(({ cluster, speaker }) => {
+    const { name, economy, governance } = world.scenario.clusters[cluster];
+    const applied = world.payers
+      .tariffsOf(cluster, speaker)
+      .filter(({ fromWallUs }) => fromWallUs <= WALL_EPOCH_US + world.nowUs)
+      .map(({ tariff }) => tariff.fromWallUs - WALL_EPOCH_US);
+    const overdue = economy!.tariffs.filter(
+      ({ fromUs }) => fromUs < world.nowUs && !applied.includes(fromUs),
+    );
+    const hasPassed = (proposal: string): boolean =>
+      listProposalOutcomes(world).some(
+        (one) => one.cluster === name && one.proposal === proposal && one.fate === 'passed',
+      );
+    return (governance?.proposals ?? [])
+      .filter(({ changes }) =>
+        changes.some((one) => one.what === 'tariff' && overdue.some((late) => late.name === one.name)),
+      )
+      .filter((one) => hasPassed(one.name))
+      .map(
+        (one) =>
+          `${name}, ${one.name}: the tariff passed, but is not in force; check the parameters tariffRise, lifelineRequests and tariffNotice`,
+      );
+  });
+}
+
 function explainUncounted(
   world: World,
   scope: Scope,

@@ -6,7 +6,7 @@ import { checksOf, type Checks } from '../checks/suspensions.ts';
 import { findChecker } from '../checks/checker-first.ts';
 import type { DiscoveryReport, MembershipReport } from '../checks/detector-accuracy.ts';
 import { reportDecisions, type DecisionReport } from '../checks/decisions.ts';
-import { listProposalOutcomes, type ProposalOutcome } from '../checks/proposals.ts';
+import { listUnappliedTariffs, listProposalOutcomes, type ProposalOutcome } from '../checks/proposals.ts';
 import { reportLifelines, type LifelineReport } from '../checks/lifelines.ts';
 import {
   reportQuintiles,
@@ -216,7 +216,11 @@ export function summarize(
   for (const entry of KINDS) {
     if (entry !== undefined && tally.sent[entry.kind] > 0) messages[entry.name] = tally.sent[entry.kind];
   }
-  const warnings = [...listRoutingWarnings(world), ...listPieceWarnings(scenario)];
+  const warnings = [
+    ...listRoutingWarnings(world),
+    ...listPieceWarnings(scenario),
+    ...listUnappliedTariffs(world),
+  ];
   const summary = {
     scenario: scenario.name,
     seed: scenario.seed,

@@ -10,6 +10,7 @@ import type { Problems } from './problems.ts';
 import { recoveryPhaseSchema, expectSchema } from './expect/expect-schema.ts';
 import { resolveRecoveryPhase, resolveExpect } from './expect/resolve-expect.ts';
 import { federationGovernanceSchema } from './governance/governance-schema.ts';
+import { listIdleDecisions } from './governance/idle-decisions.ts';
 import { resolveGovernance } from './governance/resolve-governance.ts';
 import { economySchema } from './economy/economy-schema.ts';
 import { resolveEconomy, defaultBilling } from './economy/resolve-economy.ts';
@@ -239,7 +240,7 @@ export function resolveSections(
   const aggregate = problems.isAggregate ? { aggregate: resolveAggregate(reader, scenario, problems) } : {};
   const { notes, decimals } = problems;
   notes.push(...listProfileNotes(scenario));
-  if (!problems.isAggregate) notes.push(...listServingNotes(scenario));
+  if (!problems.isAggregate) notes.push(...listServingNotes(scenario), ...listIdleDecisions(scenario));
   if (decimals.size > 0) notes.push(describeDecimals(decimals));
   return { ...scenario, ...(notes.length > 0 ? { notes } : {}), ...aggregate };
 }

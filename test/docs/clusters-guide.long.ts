@@ -24,9 +24,9 @@ describe('the guide to debt, exit and representation', function () {
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('shows the shipped extension and five sweeps', () => {
+  it('shows the shipped extension and seven sweeps', () => {
     expect(PAGE).to.contain(readFileSync(join(folder, 'rival.ts'), 'utf8'));
-    expect(SWEEPS).to.have.length(5);
+    expect(SWEEPS).to.have.length(7);
   });
 
   for (const [, command, table] of SWEEPS)

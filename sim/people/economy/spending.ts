@@ -25,6 +25,11 @@ export function defaultPurposes(planned: readonly ResolvedSpending[]): Purpose[]
   return USUAL.filter((purpose) => !planned.some((one) => one.purpose === purpose));
 }
 
+/** Returns the time after which revenue and tokens count towards the first payment. */
+export function accruesFromUs({ atUs, everyUs, untilUs }: ResolvedSpending): number {
+  return untilUs === undefined ? -Infinity : atUs - everyUs!;
+}
+
 export interface SpendingRecord extends Pick<ResolvedSpending, 'purpose' | 'isImport' | 'fairMicros'> {
   readonly atUs: number;
   readonly micros: number;
@@ -48,7 +53,7 @@ export class SpendingPlan {
     this.world = world;
     this.treasurer = treasurer;
     this.planned = [...planned, ...this.usual(planned)];
-    this.sharedUs = this.planned.map(() => -Infinity);
+    this.sharedUs = this.planned.map(accruesFromUs);
   }
 
   private usual(planned: readonly ResolvedSpending[]): ResolvedSpending[] {
@@ -71,8 +76,8 @@ export class SpendingPlan {
 
   act(i: number): void {
     const { treasurer, world, planned } = this;
-    const { everyUs } = planned[i];
-    const micros = this.amountOf(i);
+    const { everyUs, untilUs = Infinity } = planned[i];
+    const micros = world.nowUs < untilUs ? this.amountOf(i) : 0;
     if (micros > 0) this.spend(planned[i], micros, `${i + 1} at ${world.nowUs}`);
     if (everyUs !== null) treasurer.planOutlay(i, world.nowUs + everyUs);
     if (i === planned.length - 1) treasurer.closeBooks();

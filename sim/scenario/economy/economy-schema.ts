@@ -78,6 +78,9 @@ const spendingSchema = mapField('A payment by the operators. Give one of amount,
     'Interval at which the payment repeats. Default: it does not repeat.',
     1_000_000,
   ).optional(),
+  until: durationField(
+    'A repeated payment is made only before this time, and its first share or price covers only one interval. Default: it never ends.',
+  ).optional(),
   for: choiceField('Purpose of the payment. No purpose allows payments to owners.', PURPOSES),
   amount: moneyField('A fixed amount.').optional(),
   share: probabilityField(
@@ -100,6 +103,7 @@ export const economySchema = mapField('The tariffs, customers and spending of a 
     0,
     MOST_TOKENS,
   ).optional(),
+  cash: moneyField('Cash of each cluster at the start of the run. Default 0.').optional(),
   mistakes: probabilityField(
     'Share of payments that come with a wrong ledger entry, which is reversed within 30s. Default 0%.',
   ).optional(),

@@ -95,6 +95,7 @@ function resolveOne(all: readonly Written[], operators: number, ground: TariffCo
     tariffs,
     prepaidTokens: merged.prepaid ?? PREPAID_TOKENS,
     ...(merged.mistakes === undefined ? {} : { mistakesPpm: merged.mistakes }),
+    ...(merged.cash === undefined ? {} : { cashMicros: merged.cash.micros }),
     people: {
       accountsPpm: people.accounts ?? PEOPLE.accountsPpm,
       incomeMicros: people.income?.micros ?? PEOPLE.incomeMicros,
@@ -243,7 +244,7 @@ export function checkBlocks({ blocks = [] }: WrittenTariff, place: SourcePath, p
 }
 
 function resolveSpending(
-  { at, every, for: purpose, amount, share, price, to, import: isImport, fair, by }: WrittenSpending,
+  { at, every, until, for: purpose, amount, share, price, to, import: isImport, fair, by }: WrittenSpending,
   place: SourcePath,
   operators: number,
   { problems, durationUs }: ResolveContext,
@@ -261,12 +262,25 @@ function resolveSpending(
       'this time is not before the end of the run',
       `a time before ${formatDuration(durationUs)}`,
     );
+  if (until !== undefined && every === undefined)
+    problems.addOfKey(place.at('until'), 'this payment does not repeat', '"every" as well');
+  if (until !== undefined && until < at)
+    problems.add(place.at('until'), 'the payment ends before it starts', `${formatDuration(at)} or later`);
+  const note = `spending: the first payment to ${to ?? purpose} covers the whole run before ${formatDuration(at)}; with "until", it covers one interval`;
+  if (
+    amount === undefined &&
+    until === undefined &&
+    at >= 2 * (every ?? Infinity) &&
+    !problems.notes.includes(note)
+  )
+    problems.notes.push(note);
   const unknown = by?.find((number) => number > operators);
   if (unknown !== undefined)
     problems.add(place.at('by'), `there is no operator ${unknown}`, `a number from 1 to ${operators}`);
   return {
     atUs: at,
     everyUs: every ?? null,
+    ...(until === undefined ? {} : { untilUs: until }),
     purpose,
     micros: amount?.micros ?? null,
     sharePpm: share ?? 0,

@@ -10,6 +10,8 @@ export interface ResolvedEconomy {
   readonly prepaidTokens: number;
   /** Share of payments that are also entered wrongly and then reversed. Defaults to 0. */
   readonly mistakesPpm?: number;
+  /** The opening cash. Defaults to 0. */
+  readonly cashMicros?: number;
   readonly people: ResolvedPayers;
   readonly spending: readonly ResolvedSpending[];
 }
@@ -47,6 +49,8 @@ export interface ResolvedSpending {
   readonly atUs: number;
   /** Null for a one-off payment. */
   readonly everyUs: number | null;
+  /** A repeated payment is made only before this time. */
+  readonly untilUs?: number;
   readonly purpose: Purpose;
   /** A fixed amount, or null if the amount follows from `sharePpm` or `microsPerThousand`. */
   readonly micros: number | null;

@@ -23,6 +23,7 @@ function writeEconomy({
   tariffs,
   prepaidTokens,
   mistakesPpm,
+  cashMicros,
   people,
   spending,
 }: ResolvedEconomy): Written {
@@ -31,6 +32,7 @@ function writeEconomy({
     ...writeTariff(first, currency),
     prepaid: prepaidTokens,
     ...(mistakesPpm === undefined ? {} : { mistakes: writeShare(mistakesPpm) }),
+    ...(cashMicros === undefined ? {} : { cash: writeAmount(cashMicros, currency) }),
     people: {
       accounts: writeShare(people.accountsPpm),
       income: writeAmount(people.incomeMicros, currency),
@@ -74,13 +76,14 @@ export function writeTariff(
 }
 
 function writeSpending(one: ResolvedSpending, currency: string): Written {
-  const { atUs, everyUs, purpose, payee, isImport, fairMicros, signers } = one;
+  const { atUs, everyUs, untilUs, purpose, payee, isImport, fairMicros, signers } = one;
   return {
     at: writeDuration(atUs),
     for: purpose,
     to: payee,
     import: isImport,
     ...(everyUs === null ? {} : { every: writeDuration(everyUs) }),
+    ...(untilUs === undefined ? {} : { until: writeDuration(untilUs) }),
     ...writeSum(one, currency),
     ...(fairMicros === null ? {} : { fair: writeAmount(fairMicros, currency) }),
     ...(signers === null ? {} : { by: [...signers] }),

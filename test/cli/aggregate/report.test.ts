@@ -17,7 +17,10 @@ const NEEDY = TOWN.replace(
 describe('the report of an aggregate run', () => {
   const lines: string[] = [];
   before(() => {
-    const scenario = load(NEEDY);
+    const scenario = load(
+      NEEDY,
+      'governance.proposals=[{ at: 1d, every: 1mo, prices: 200% }, { at: 2d, prices: 101%, when: { churnAbove: 99% } }]',
+    );
     const { log } = console;
     console.log = (line = '') => lines.push(line);
     try {
@@ -36,6 +39,16 @@ describe('the report of an aggregate run', () => {
       expect(opening + revenue + sales - costs).to.be.closeTo(cash + fund, 2);
       opening = cash + fund;
     }
+  });
+
+  it('prints a repeated warning once, so that the others remain visible', () => {
+    const text = lines.join(' ').split('All clusters')[0].replace(/\s+/g, ' ');
+    expect(text.match(/the tariff breaks/g)).to.have.length(1);
+    expect(text).to.include('(and 1 similar').and.include('its condition never held');
+  });
+
+  it('gives a mean bill with the share that it covers', () => {
+    expect(lines.join('\n')).to.match(/monthly bill, EUR +[\d.]+ +covers 9\d\.\d %/);
   });
 
   it('gives the basis of consumer surplus, in 80 columns', () => {

@@ -67,7 +67,7 @@ describe('aggregate mode', function () {
     expect(town(triggered, OUTAGE).votes.map(({ month }) => month)).to.deep.equal([14]);
     const { votes, warnings } = town('governance.proposals=[{ name: p, at: 1mo, every: 6mo, prices: 110% }]');
     expect(votes.map(({ month }) => month)).to.deep.equal([2, 8, 14, 20, 26, 32]);
-    expect(warnings[0]).to.contain("town, p-2: the tariff breaks the protocol's limits");
+    expect(warnings[0]).to.contain("town, p: the tariff breaks the protocol's limits");
   });
 
   it('buys nodes as demand grows', () => {

@@ -40,6 +40,29 @@ describe('the financial report', () => {
   const sum = (of: (month: MoneyReport) => number): number => months.reduce((all, one) => all + of(one), 0);
   const { payments, spendings } = recordsOf(world.machines[0]!.node);
 
+  it('starts from the opening cash, and ends a payment at its until', () => {
+    const text = STORY.replace('prepaid: 0', 'prepaid: 0\n  cash: 500EUR').replace(
+      'at: 20s, every: 30s',
+      'at: 50s, every: 30s, until: 80s',
+    );
+    const changed = reportMoney(simulate(load(text)).world);
+    const [usual, paid] = [months, changed].map((all) =>
+      all.map(({ spentMicros }) => spentMicros.operations),
+    );
+    expect(paid).to.deep.equal([0, 0, usual[2], 0]);
+    expect(changed[0].cashMicros - months[0].cashMicros).to.equal(500e6 + usual[0]);
+  });
+
+  it('warns of a tariff that passes its vote but breaks a limit', () => {
+    const warningsAt = (fixed: string) => {
+      const tariffs = `prepaid: 0\n  tariffs: { rise: { from: 60s, announced: 6s, fixed: ${fixed} } }`;
+      return simulate(load(`${STORY.replace('prepaid: 0', tariffs)}governance: { ballot: 12s }`)).summary()
+        .warnings;
+    };
+    expect(warningsAt('8.1EUR')).to.equal(undefined);
+    expect(String(warningsAt('80EUR'))).to.include('france, rise: the tariff passed, but is not in force');
+  });
+
   it('counts a charge as double billing only if its request definitely failed', () => {
     const request = world.users.requests.find(({ code }) => code === OK)!;
     const twice = [NO_CAPABLE_NODE, NOT_READY, OK].map((code) => {
