@@ -12,6 +12,8 @@ import { ENCRYPTION_OVERHEAD } from './encryption.ts';
 const MAX_TOTAL_BYTES = 64 * 1024 * 1024;
 export const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
 export const MAX_CHUNK_BYTES = MAX_CONTENT_BYTES + ENCRYPTION_OVERHEAD;
+/** A prompt may be larger than other blobs, because it can hold photos. */
+export const MAX_PROMPT_BYTES = 17 * 1024 * 1024;
 /** The stored size of the largest version: 1 GiB, encrypted in whole chunks and an empty last one. */
 export const MAX_VERSION_BYTES = MAX_CHUNKS * MAX_CHUNK_BYTES + ENCRYPTION_OVERHEAD;
 /** The upper limit of `maxPod`. The core accepts no write that gives a pod more chunks than fit in this size. */
@@ -121,7 +123,9 @@ export class Contents {
       this.touch(content.hash, known);
       return true;
     }
-    if (bytes.length > MAX_CHUNK_BYTES || !this.makeRoom(bytes.length)) return false;
+    if (bytes.length > (payloadType(bytes) === 'task' ? MAX_PROMPT_BYTES : MAX_CHUNK_BYTES)) return false;
+    // Photos must leave room for answers and for other users' text.
+    if (!this.makeRoom(bytes.length + (bytes.length > MAX_CHUNK_BYTES ? MAX_CHUNK_BYTES : 0))) return false;
     this.held.set(content.hash, { bytes, usedMs: performance.now() });
     this.totalBytes += bytes.length;
     return true;

@@ -13,7 +13,7 @@ const MAX_TIMES = 4;
 
 export interface Grant {
   readonly content: Ref;
-  /** The pod that the blob belongs to, or null for a model's chunk. */
+  /** The pod that the blob belongs to, or null for a model's chunk or a prompt. */
   readonly pod: string | null;
   readonly untilMs: number;
   leftBytes: number;

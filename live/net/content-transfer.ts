@@ -1,6 +1,6 @@
 /**
- * Transfers blobs between nodes. Small blobs travel in the envelope's frame. For a large model chunk the frame carries
- * a token, and the receiver downloads the chunk from the sender over HTTP. The envelope is delivered once all its blobs
+ * Transfers blobs between nodes. Small blobs travel in the envelope's frame. For a large model chunk or prompt, the frame
+ * carries a token, and the receiver downloads the blob from the sender over HTTP. The envelope is delivered once all its blobs
  * are verified, and is otherwise dropped. pod-transfer.ts uses the same downloads for pod data.
  */
 import type { Envelope } from '../../core/kernel/envelope.ts';
@@ -10,8 +10,14 @@ import type { FrameContent } from '../base/frames.ts';
 import { ContentGrants, isGrant } from './content-grants.ts';
 import { fetchContent, type ContentSource, type FetchEnd } from './content-fetch.ts';
 import { PeerAgent } from './peer-tls.ts';
-import { CHUNK, MODEL_STOCK } from '../../core/schema/kinds.ts';
-import { isContentOf, MAX_CONTENT_BYTES, type Contents } from '../devices/contents.ts';
+import { CHUNK, CROSS, MODEL_STOCK, RUN } from '../../core/schema/kinds.ts';
+import {
+  isContentOf,
+  MAX_CHUNK_BYTES,
+  MAX_CONTENT_BYTES,
+  MAX_PROMPT_BYTES,
+  type Contents,
+} from '../devices/contents.ts';
 
 /** Model chunks above this size are downloaded separately. */
 export const MAX_INLINE_BYTES = 1024 * 1024;
@@ -19,6 +25,17 @@ export const MAX_INLINE_BYTES = 1024 * 1024;
 /** Returns true if a blob is downloaded separately, because a large frame would block the frames behind it. */
 export function isOutOfBand(kind: number, { sizeBytes }: Ref): boolean {
   return sizeBytes > MAX_INLINE_BYTES && (kind === CHUNK || kind === MODEL_STOCK);
+}
+
+export function carriesPrompt(kind: number): boolean {
+  return kind === RUN || kind === CROSS;
+}
+
+/** Returns the size above which a peer downloads a prompt. Releases up to 0.3.0 cannot, and hold no larger blob than a chunk. */
+export function inlinePromptBytes(canDownload: boolean, isMember: boolean): number {
+  if (!canDownload) return MAX_CHUNK_BYTES;
+  // Text stays in the frame between clusters, because a firewall may let only one of two bridges connect.
+  return isMember ? MAX_INLINE_BYTES : 3 * MAX_INLINE_BYTES;
 }
 
 /** Limits on envelopes that wait for downloads, in total and per peer. */
@@ -51,10 +68,16 @@ export class ContentTransfer {
   }
 
   /** Returns a frame's blobs or download tokens, or an error message. An unreachable node sends all blobs inline. */
-  pack(kind: number, refs: readonly Ref[], isReachable = true): FrameContent[] | string {
+  pack(
+    kind: number,
+    refs: readonly Ref[],
+    isReachable = true,
+    promptBytes = Infinity,
+  ): FrameContent[] | string {
     const packed: FrameContent[] = [];
     for (const content of refs) {
-      const isFetched = isReachable && isOutOfBand(kind, content);
+      const isLarge = carriesPrompt(kind) ? content.sizeBytes > promptBytes : isOutOfBand(kind, content);
+      const isFetched = isReachable && isLarge;
       const bytes = isFetched ? undefined : this.contents.get(content);
       if (isFetched ? !this.contents.has(content) : bytes === undefined) return NOT_HELD;
       packed.push(bytes ?? this.grants.give(content));
@@ -73,9 +96,13 @@ export class ContentTransfer {
     if (carried.length !== refs.length) return fault('content missing');
     const missing: { content: Ref; token: string }[] = [];
     const isFetched = (i: number): boolean =>
-      isOutOfBand(kind, refs[i]!) && !(carried[i] instanceof Uint8Array);
+      carriesPrompt(kind)
+        ? isGrant(carried[i])
+        : isOutOfBand(kind, refs[i]!) && !(carried[i] instanceof Uint8Array);
     for (const [i, content] of refs.entries()) {
-      const found = isFetched(i) ? this.planDownload(content, carried[i]) : checkInline(content, carried[i]);
+      const found = isFetched(i)
+        ? this.planDownload(kind, content, carried[i])
+        : checkInline(content, carried[i]);
       if (found !== null && 'reason' in found) return found;
       if (found !== null) missing.push(found);
     }
@@ -94,7 +121,7 @@ export class ContentTransfer {
     if (ofOne >= MAX_WAITING_PER_PEER || inAll >= MAX_WAITING)
       return fault('too much content is being fetched');
     this.waiting.set(from, ofOne + 1);
-    return this.fetchAll(missing, source).finally(() => {
+    return this.fetchAll(kind, missing, source).finally(() => {
       const left = this.waiting.get(from)! - 1;
       if (left === 0) this.waiting.delete(from);
       else this.waiting.set(from, left);
@@ -121,21 +148,29 @@ export class ContentTransfer {
   }
 
   /** Returns the download that a large blob needs, a fault, or null if the blob is already stored. */
-  private planDownload(content: Ref, sent: unknown): Fault | { content: Ref; token: string } | null {
-    if (content.sizeBytes > MAX_CONTENT_BYTES) return fault('content too large');
+  private planDownload(
+    kind: number,
+    content: Ref,
+    sent: unknown,
+  ): Fault | { content: Ref; token: string } | null {
+    if (content.sizeBytes > (carriesPrompt(kind) ? MAX_PROMPT_BYTES : MAX_CONTENT_BYTES))
+      return fault('content too large');
     if (this.contents.has(content)) return null;
     if (sent === null) return fault('content missing');
     return isGrant(sent) ? { content, token: sent } : fault('malformed frame');
   }
 
   private async fetchAll(
+    kind: number,
     missing: readonly { content: Ref; token: string }[],
     source: ContentSource,
   ): Promise<Fault | null> {
     for (const { content, token } of missing) {
       const bytes = await this.download(source, content, token);
       if (!(bytes instanceof Uint8Array)) return bytes;
-      if (this.ended.signal.aborted || !this.contents.keepApart(content, bytes)) return NO_ROOM;
+      // A prompt is never written to disk.
+      const store = carriesPrompt(kind) ? 'keep' : 'keepApart';
+      if (this.ended.signal.aborted || !this.contents[store](content, bytes)) return NO_ROOM;
     }
     return null;
   }

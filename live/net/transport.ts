@@ -9,9 +9,10 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { Server, type Socket } from 'socket.io';
 import { decodeEnvelope, Encoder, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
-import { Envelope } from '../../core/kernel/envelope.ts';
+import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
-import { ContentTransfer, refsOf, type Fault } from './content-transfer.ts';
+import { WORKING } from '../../core/schema/kinds.ts';
+import { carriesPrompt, ContentTransfer, inlinePromptBytes, refsOf, type Fault } from './content-transfer.ts';
 import type { Contents } from '../devices/contents.ts';
 import { readBareFrame, type FrameContent } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../../formats/host-check.ts';
@@ -39,6 +40,7 @@ const MAX_CHALLENGE_BYTES = 64;
 const LINK_MS = 250;
 /** How long a newly admitted or peered node may read the decision log while it still counts as a stranger. */
 const WELCOME_MS = 60_000;
+const DOWNLOAD_KEEP_ALIVE_MS = 500;
 const NOWHERE: readonly string[] = [];
 /** The peer port accepts any Host header, because its callers pin the node's key. */
 export const PEER_SITE: Site = { names: null };
@@ -253,12 +255,14 @@ export class Transport {
     const { ids, address, contents } = this.options;
     const head = { kind: envelope.kind, bytes, legacyBytes: downgrade(envelope, ids) };
     const emit = (blobs: FrameContent[]): string | null => this.emit(to, { ...head, contents: blobs });
+    const [isMember, isUpgraded] = [this.standingOf(to) === 'member', knowsChunks(this.greetings.get(to))];
     if (!carriesPodData(envelope.kind)) {
-      const packed = this.carrier.pack(envelope.kind, refsOf(envelope), address !== NO_ADDRESS);
+      const promptBytes = inlinePromptBytes(isUpgraded, isMember);
+      const packed = this.carrier.pack(envelope.kind, refsOf(envelope), address !== NO_ADDRESS, promptBytes);
       return typeof packed === 'string' ? packed : emit(packed);
     }
     const canServe = address !== NO_ADDRESS && contents.podStore !== null;
-    const canDownload = canServe && this.standingOf(to) === 'member' && knowsChunks(this.greetings.get(to));
+    const canDownload = canServe && isMember && isUpgraded;
     return this.pods.send(envelope, { id: to, canDownload, unsentBytes: () => this.unsentBytesTo(to), emit });
   }
 
@@ -391,9 +395,19 @@ export class Transport {
       ? this.pods.receive(envelope, contents, source)
       : this.carrier.unpack(envelope.kind, refsOf(envelope), contents, from, source);
     if (!(fault instanceof Promise)) return this.finish(envelope, bytes, fault);
+    if (carriesPrompt(envelope.kind)) this.keepCallerWaiting(envelope, fault);
     // The envelope is counted when the download ends.
     void fault.then((late) => this.count(this.finish(envelope, bytes, late)));
     return undefined;
+  }
+
+  /** Sends a request's keep-alives while its prompt downloads, because the core does not know the request yet. */
+  private keepCallerWaiting(request: Envelope, download: Promise<unknown>): void {
+    const reply = { kind: WORKING, from: request.to, to: request.from, body: { by: request.to, ahead: 0 } };
+    const working = Object.assign(copyEnvelope(request, new Envelope()), reply);
+    const bytes = new Encoder(this.options.ids).envelope(working);
+    const timer = setInterval(() => this.send(working, bytes), DOWNLOAD_KEEP_ALIVE_MS);
+    void download.finally(() => clearInterval(timer));
   }
 
   /** Delivers an envelope unless its blobs failed to arrive. Returns null, or the reason for rejecting it. */
