@@ -27,10 +27,12 @@ export class AnswerPrinter {
   }
 
   finish(answer: Readonly<Record<string, unknown>>): void {
-    const { text, finishReason } = answer;
+    const { text, finishReason, isAllReasoning } = answer;
     if (this.isJson || typeof text !== 'string') return console.log(JSON.stringify(answer));
     this.write(text.slice(this.printedLength));
     this.endLine();
+    if (isAllReasoning === true)
+      printError('The model spent all its tokens on reasoning, and wrote no answer.');
     if (finishReason === 'length') printError('The answer reached its token limit; --max-tokens raises it.');
     if (finishReason === 'cancelled')
       printError('The answer is incomplete, because the request was cancelled.');

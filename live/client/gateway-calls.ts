@@ -71,8 +71,10 @@ export interface Call {
    * refused, OVERLOADED is then final, and other transient errors are retried under a new key.
    */
   readonly isRefusalCached?: boolean;
-  /** Receives the response's body as it arrives. After the first data, the call is never retried. */
-  readonly onData?: (data: Uint8Array) => void;
+  /** Receives the response's body as it arrives. Returns true if the data so far rules out a retry. */
+  readonly onData?: (data: Uint8Array) => boolean;
+  /** Returns the refusal at the end of a response with status 200, or null. */
+  readonly findRefusal?: (body: Uint8Array) => Uint8Array | null;
   /** Cancels the call, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
   /** Returns a reason to skip a gateway, or null. */
@@ -120,9 +122,10 @@ export class GatewayCalls {
     let attempt = call;
     const rankOf = (url: string): number => (url === call.preferredUrl ? 0 : 1);
     const urls = this.urls.toSorted((one, other) => rankOf(one) - rankOf(other));
-    const onData = (data: Uint8Array): void => {
-      hasData ||= call.onData !== undefined;
-      call.onData?.(data);
+    const onData = (data: Uint8Array): boolean => {
+      // This value stays if the handler throws.
+      hasData = true;
+      return (hasData = call.onData?.(data) === true);
     };
     for (;;) {
       let last = GatewayRefused.definitely('NO_GATEWAY', 'no gateway was named');
@@ -205,10 +208,11 @@ export class GatewayCalls {
         ...(call.body === undefined ? {} : { body: call.body }),
       },
     );
-    if (ok) return answer;
+    const refused = ok ? call.findRefusal?.(answer) : answer;
+    if (!refused) return answer;
     // A different node may now be listening at this URL.
     if (status === 401) this.known.delete(url);
-    const refusal = refusalOf(gateway, answer);
+    const refusal = refusalOf(gateway, refused);
     // A GET has no effect, so its failure is always definite.
     if (call.method !== 'GET' || refusal.definite) throw refusal;
     throw new GatewayRefused({ ...refusal, detail: refusal.message, definite: true });
@@ -299,7 +303,7 @@ function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
   }
 }
 
-export function refusalOf({ name }: Pick<Gateway, 'name'>, answer: Uint8Array): GatewayRefused {
+function refusalOf({ name }: Pick<Gateway, 'name'>, answer: Uint8Array): GatewayRefused {
   let said: Record<string, unknown> = {};
   try {
     said = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');

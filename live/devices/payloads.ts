@@ -8,7 +8,7 @@
  * so the plain-text prompts and JSON answers of version 0.1.0 are still recognised.
  */
 import { randomFillSync } from 'node:crypto';
-import { isExtended, type Output, type Task, type TextDelta } from '../inference/task.ts';
+import { isAllReasoning, isExtended, type Output, type Task, type TextDelta } from '../inference/task.ts';
 import {
   createKey,
   decryptContent,
@@ -44,7 +44,12 @@ export interface ModelAnswer {
 /** The form of an answer in `/v1/ask` and in an agent's results. */
 export type AnswerJson =
   | { readonly model: string; readonly embedding: readonly number[] }
-  | { readonly model: string; readonly text: string; readonly finishReason: string };
+  | {
+      readonly model: string;
+      readonly text: string;
+      readonly finishReason: string;
+      readonly isAllReasoning?: true;
+    };
 
 /** The bytes are not the expected kind of payload. The message never quotes them. */
 export class MalformedPayload extends Error {
@@ -134,7 +139,12 @@ export function decodeResult(bytes: Uint8Array): AnswerJson {
 
 export function answerToJson({ model, output }: ModelAnswer): AnswerJson {
   return output.kind === 'text'
-    ? { model, text: output.text, finishReason: output.finishReason }
+    ? {
+        model,
+        text: output.text,
+        finishReason: output.finishReason,
+        ...(isAllReasoning(output) && { isAllReasoning: true }),
+      }
     : { model, embedding: [...(output.vectors[0] ?? [])] };
 }
 

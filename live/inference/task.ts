@@ -114,6 +114,12 @@ export type Task =
       readonly upstream: UpstreamFields;
     };
 
+/** Returns the URLs of a task's images. */
+export function imagesOf(task: Task): string[] {
+  const parts = task.kind === 'chat' ? task.messages.flatMap((message) => message.parts ?? []) : [];
+  return parts.flatMap((part) => (part.type === 'text' ? [] : [part.image_url.url]));
+}
+
 /** Returns true if the task has a field that a node of version 0.2.0 would ignore. */
 export function isExtended(task: Task): boolean {
   if (task.kind === 'text') return false;
@@ -138,6 +144,11 @@ export type Output =
       readonly cachedTokens?: number;
       readonly toolCalls?: readonly ToolCall[];
     });
+
+/** Returns true if the model reasoned, but ended before it wrote an answer or called a tool. */
+export function isAllReasoning({ text, reasoning, toolCalls }: Extract<Output, { kind: 'text' }>): boolean {
+  return Boolean(reasoning) && text.trim() === '' && !toolCalls?.length;
+}
 
 export interface InferenceJob {
   readonly model: string;

@@ -95,6 +95,11 @@ export class CompletionStream {
     this.onText?.(text, details);
   }
 
+  /** Keeps a stream open while the server is silent (R5.3-5). It never starts one, because the first piece ends failover. */
+  keepAlive(): void {
+    if (this.sentDeltas > 0) this.onText?.('');
+  }
+
   protected readLine(line: string): void {
     if (line.startsWith('data:')) this.eventData += `${line.slice(5)}\n`;
     // Older versions of llama.cpp send errors in a field of their own.

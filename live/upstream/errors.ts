@@ -17,6 +17,9 @@ export class UpstreamError extends Error {
 /** The server works, but is overloaded or has reached a rate limit. */
 export class UpstreamBusy extends UpstreamError {}
 
+/** The model's chat template raised an error. It may accept the same text with other roles. */
+export class TemplateRejection extends InvalidRequest {}
+
 const PARAMETERS = [
   ...UPSTREAM_FIELDS,
   'messages',
@@ -33,7 +36,10 @@ const CONTEXT_EXCEEDED = /context[ _](length|size|window)|maximum model length/i
 const BATCH_EXCEEDED = /^input \(\d+ tokens\) is too large to process|^input is too large to process/;
 /** llama.cpp and Ollama use status 500 for malformed tools, schemas and options, and for messages that the model cannot read. */
 const UNPARSABLE =
-  /^Failed to parse (tools|tool call arguments|messages)|Jinja Exception: |^image input is not supported|^invalid (JSON schema in )?format|^option "\w+" must be/;
+  /^Failed to parse (tools|tool call arguments|messages)|^image input is not supported|^invalid (JSON schema in )?format|^option "\w+" must be/;
+/** vLLM returns only the template's own words, while llama.cpp adds a prefix. */
+const TEMPLATE_REJECTED =
+  /Jinja Exception: |roles must alternate|system (role|messages?) (must|(is |are )?not supported)|(unexpected|expected last) role/i;
 /** Some servers report the operator's mistakes with status 400. */
 const MISCONFIGURED =
   /^model .{0,200}not found|^invalid model|^(invalid|incorrect) api key|^api key not valid/i;
@@ -62,6 +68,11 @@ export function errorOf(status: number, body: unknown): Error {
     return new InvalidRequest(
       'context_length_exceeded',
       "the request exceeds the upstream model's context length; shorten the input or lower max_tokens",
+    );
+  if ((isClientError || code === 500) && TEMPLATE_REJECTED.test(message))
+    return new TemplateRejection(
+      'invalid_value',
+      "the model's chat template rejects these messages; start with a user message, alternate user and assistant, and check any tool calls",
     );
   if (isClientError || (code === 500 && UNPARSABLE.test(message))) {
     const parameter = PARAMETERS.find((name) => name === error['param']);

@@ -1,6 +1,7 @@
 /** A backend that runs jobs on an OpenAI-compatible server, such as llama.cpp, vLLM or Ollama. */
 import { randomUUID } from 'node:crypto';
 import {
+  imagesOf,
   InvalidRequest,
   isInlineImage,
   type Backend,
@@ -11,8 +12,8 @@ import {
 } from '../inference/task.ts';
 import { CompletionStream, isCount, type TokenCounts } from './completion-stream.ts';
 import { isObject, readApiKey, type UpstreamConfig } from './config.ts';
-import { Connection, DEFAULT_LIMITS, type Limits } from './connection.ts';
-import { errorOf, malformed, parseObject, UpstreamBusy, UpstreamError } from './errors.ts';
+import { Connection, DEFAULT_LIMITS, type ConnectionOutcome, type Limits } from './connection.ts';
+import { errorOf, malformed, parseObject, TemplateRejection, UpstreamBusy, UpstreamError } from './errors.ts';
 import { Health } from './health.ts';
 import {
   fromOllamaEmbeddings,
@@ -23,11 +24,14 @@ import {
 } from './ollama-dialect.ts';
 import { completionRequest, embeddingRequest, type EmbedTask, type GenerateTask } from './openai-dialect.ts';
 import { checkCloudName, identify, ignoreLastingError, inspectOllama } from './probes.ts';
+import { simplifyRoles } from './strict-roles.ts';
 
 type Result = TokenCounts & { readonly output: Output };
 
 /** For estimates. English prose has about 4 bytes per token, so the estimate usually favours the client. */
 const BYTES_PER_TOKEN = 5;
+/** Shorter than the core's `STREAM_STALL_US`, and than the shortest timeout of Watershed's own clients (5 s). */
+const KEEP_ALIVE_MS = 4_000;
 const PROBE_INTERVAL_MS = 15_000;
 /** A caller's cache salt is forgotten after this long without a request (R6.1-7). */
 const SALT_MS = 5 * 60_000;
@@ -269,7 +273,18 @@ export class Upstream implements Backend {
     const request = isOllama
       ? ollamaRequest(task, maxTokens, config.upstreamModel)
       : completionRequest(task, maxTokens, config, this.saltOf(cachePartition));
-    const ending = await connection.send(path, request, (part) => stream.push(part), signal);
+    const keepAlive = setInterval(() => stream.keepAlive(), KEEP_ALIVE_MS);
+    let ending: ConnectionOutcome;
+    try {
+      ending = await connection.send(path, request, (part) => stream.push(part), signal);
+    } catch (error) {
+      if (task.kind !== 'chat' || !(error instanceof TemplateRejection) || stream.deltas > 0) throw error;
+      const messages = simplifyRoles(task.messages);
+      if (messages === null) throw error;
+      return await this.generate({ ...task, messages }, job);
+    } finally {
+      clearInterval(keepAlive);
+    }
     const { text, details, counts, toolCalls, finishReason, cachedTokens } = stream;
     const capped = (tokens: number): number => Math.min(tokens, maxTokens || tokens);
     if (ending !== 'complete') {
@@ -319,11 +334,6 @@ function checkTask(task: GenerateTask): void {
       'invalid_value',
       'chat_template_kwargs must not contain chat_template or tokenize',
     );
-}
-
-function imagesOf(task: Task): string[] {
-  const parts = task.kind === 'chat' ? task.messages.flatMap((message) => message.parts ?? []) : [];
-  return parts.flatMap((part) => (part.type === 'text' ? [] : [part.image_url.url]));
 }
 
 /** Returns the vectors in the order of the inputs. A server may ignore `encoding_format` and send numbers. */

@@ -6,11 +6,15 @@ import { readAuthorization } from '../../base/signed-request.ts';
 const NOT_UTF8 = 'not-utf8';
 const NOT_SIGNED = 'not-signed';
 
+/** The size of each body that `jsonReader` has read, after decompression. */
+export const bodySizes = new WeakMap<object, number>();
+
 /** Returns JSON middleware that also rejects invalid UTF-8, and bodies that do not match their signed hash. */
 export function jsonReader(limit: string): RequestHandler {
   return express.json({
     limit,
     verify: (request, _response, bytes, encoding) => {
+      bodySizes.set(request, bytes.length);
       const signed = readAuthorization(request.headers.authorization);
       if (signed !== null && signed.bodyHash !== hashBytes(bytes))
         throw Object.assign(new Error(), { status: 401, type: NOT_SIGNED });

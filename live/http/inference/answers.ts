@@ -8,6 +8,15 @@ import type { RequestOutcome } from './gateway-user.ts';
 /** These headers stop caches and reverse proxies from buffering a stream. */
 export const STREAM_HEADERS = { 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' } as const;
 
+const KEEP_ALIVE_MS = 15_000;
+
+/** Calls `write` periodically until a stream ends, so that clients and proxies keep waiting for a slow model. */
+export function keepAlive(response: Response, write: () => void): void {
+  if (response.closed) return;
+  const timer = setInterval(() => response.writableEnded || write(), KEEP_ALIVE_MS);
+  response.once('close', () => clearInterval(timer));
+}
+
 export function maxDeadlineMsOf({ driver }: LiveNode): number {
   return Math.floor(driver.node.config.parameters.maxDeadlineUs / 1_000);
 }

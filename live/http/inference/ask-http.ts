@@ -14,7 +14,7 @@ import { toJson } from '../../base/json-shape.ts';
 import { isSigned } from '../../base/signed-request.ts';
 import { answerToJson } from '../../devices/payloads.ts';
 import type { LiveNode } from '../../node/live-node.ts';
-import { disconnectSignal, maxDeadlineMsOf, readOutput, STREAM_HEADERS } from './answers.ts';
+import { disconnectSignal, keepAlive, maxDeadlineMsOf, readOutput, STREAM_HEADERS } from './answers.ts';
 import type { KeyRequests } from '../access/api-key-access.ts';
 import { callerOf, isGuarded } from '../access/guard.ts';
 import type { Client, RequestOutcome, GatewayUser, InferenceRequest } from './gateway-user.ts';
@@ -77,6 +77,8 @@ export function routeAsk(
     };
     const question = readQuestion(body, defaults, maxDeadlineMsOf(live));
     if (typeof question === 'string') return sendError(response, 400, 'BAD_REQUEST', question);
+    // JSON parsers skip a space, whereas an empty piece would tell the client that it may no longer retry.
+    if (question.isStreamed) keepAlive(response, () => write(response, ' '));
     try {
       const beganMs = arrivalMsOf(response);
       let streamed = '';
@@ -92,7 +94,9 @@ export function routeAsk(
       metrics.observe((ending.endedWallUs - ending.askedWallUs) / 1_000_000);
       // An answer with a receipt is billed, so it is delivered even if it is late.
       const isLate =
-        ending.receipt === null && !response.headersSent && performance.now() - beganMs > question.deadlineMs;
+        ending.receipt === null &&
+        ending.firstTokenUs === undefined &&
+        performance.now() - beganMs > question.deadlineMs;
       sendOutcome(live, response, isLate && ending.code === OK ? { ...ending, ...LATE } : ending, streamed);
     } catch (error) {
       sendKeyReused(response, error);
@@ -166,8 +170,12 @@ export function sendOutcome(
 }
 
 function writeLine(response: Response, value: object): void {
+  write(response, `${JSON.stringify(value)}\n`);
+}
+
+function write(response: Response, text: string): void {
   if (!response.headersSent) response.writeHead(200, { 'Content-Type': NDJSON, ...STREAM_HEADERS });
-  response.write(`${JSON.stringify(value)}\n`);
+  response.write(text);
 }
 
 /** Converts a receipt to the JSON form that files also use. */

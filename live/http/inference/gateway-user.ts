@@ -26,7 +26,7 @@ import {
 import { PRIORITIES, type Priority } from '../../../core/schema/priority.ts';
 import { extraRememberUs, MAX_STREAM_US, type RequestSpec } from '../../../core/schema/request-spec.ts';
 import { decodePiece, encodeTask } from '../../devices/payloads.ts';
-import type { Task, TextDelta, TextDetails } from '../../inference/task.ts';
+import { imagesOf, type Task, type TextDelta, type TextDetails } from '../../inference/task.ts';
 import type { Reply } from '../agents/agent-calls.ts';
 import { AgentOwner } from '../agents/agent-owner.ts';
 import { conversationOf, partitionOf } from './cache-partitions.ts';
@@ -373,9 +373,8 @@ function refuseKeyInUse({ person, boot, n, question, priority }: PendingRequest)
 }
 
 function estimateTokens(task: Task, sizeBytes: number): number {
-  const parts = task.kind === 'chat' ? task.messages.flatMap((message) => message.parts ?? []) : [];
-  const images = parts.filter((part) => part.type === 'image_url');
-  const textBytes = images.reduce((rest, image) => rest - image.image_url.url.length, sizeBytes);
+  const images = imagesOf(task);
+  const textBytes = images.reduce((rest, url) => rest - url.length, sizeBytes);
   return Math.ceil(textBytes / BYTES_PER_TOKEN) + images.length * TOKENS_PER_IMAGE;
 }
 

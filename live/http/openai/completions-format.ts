@@ -1,6 +1,6 @@
 /** The answer format of `/chat/completions` and `/completions`. */
 import { randomUUID } from 'node:crypto';
-import type { TextDelta, TokenLogprob } from '../../inference/task.ts';
+import { isAllReasoning, type TextDelta, type TokenLogprob } from '../../inference/task.ts';
 import type { ApiError } from '../base/openai-errors.ts';
 import type { TextFormat, TextOutput, TokenCounts } from './openai-reply.ts';
 import type { ApiRequest } from './openai-requests.ts';
@@ -102,12 +102,14 @@ function reasoningFields(reasoning = ''): object {
   return reasoning === '' ? {} : { reasoning_content: reasoning, reasoning };
 }
 
-function usageOf({ cachedTokens }: TextOutput, { contextTokens, generatedTokens }: TokenCounts): object {
+function usageOf(output: TextOutput, { contextTokens, generatedTokens }: TokenCounts): object {
+  const { cachedTokens } = output;
   return {
     prompt_tokens: contextTokens,
     completion_tokens: generatedTokens,
     total_tokens: contextTokens + generatedTokens,
     ...(cachedTokens !== undefined && { prompt_tokens_details: { cached_tokens: cachedTokens } }),
+    ...(isAllReasoning(output) && { completion_tokens_details: { reasoning_tokens: generatedTokens } }),
   };
 }
 

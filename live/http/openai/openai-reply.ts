@@ -34,7 +34,7 @@ export class ApiReply {
     this.format = format;
   }
 
-  /** Sends the next part of a stream. Headers wait for the first part, so that earlier errors get their HTTP status. */
+  /** Sends a stream's next part, or a keep-alive if it is empty. Headers wait until then, so that earlier errors get their HTTP status. */
   write(text: string, { reasoning = '', logprobs = [] }: TextDetails): void {
     if (!this.response.headersSent) {
       this.response.writeHead(200, { 'Content-Type': 'text/event-stream; charset=utf-8', ...STREAM_HEADERS });

@@ -7,6 +7,7 @@ import {
   type Task,
   type UpstreamFields,
 } from '../../inference/task.ts';
+import { joinInstructions } from '../../upstream/strict-roles.ts';
 import { isName, MAX_TOKENS } from '../base/ask-request.ts';
 import { invalidValue, unsupportedParameter } from '../base/openai-errors.ts';
 import { readFields, readFlag, readInteger, readList, readNumber, type Fields } from './openai-fields.ts';
@@ -80,7 +81,7 @@ export function chatRequest(
   const top = readInteger(fields, 'top_logprobs', MAX_TOP_LOGPROBS, 0);
   const task: Task = {
     kind: 'chat',
-    messages,
+    messages: joinInstructions(messages),
     sampling: readSampling(fields, readFlag(fields['logprobs'], 'logprobs') ? (top ?? 0) : top),
     upstream: readUpstreamFields(fields),
   };

@@ -5,15 +5,16 @@ import { memoryOf } from '../../../core/models/registry.ts';
 import type { Answer } from '../../../core/schema/kinds.ts';
 import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { COMMUNITY } from '../../../core/trust/attestation.ts';
+import { imagesOf } from '../../inference/task.ts';
 import type { LiveNode } from '../../node/live-node.ts';
-import { disconnectSignal, maxDeadlineMsOf, readOutput } from '../inference/answers.ts';
+import { disconnectSignal, keepAlive, maxDeadlineMsOf, readOutput } from '../inference/answers.ts';
 import type { KeyRequests } from '../access/api-key-access.ts';
 import { Denied, sendDenied } from '../access/denied.ts';
 import { askInParts } from './embedding-batches.ts';
 import type { Client, GatewayUser } from '../inference/gateway-user.ts';
 import { callerOf } from '../access/guard.ts';
 import { nameOf, requestIdOf } from '../base/http-replies.ts';
-import { describeBodyError, jsonReader } from '../base/json-body.ts';
+import { bodySizes, describeBodyError, jsonReader } from '../base/json-body.ts';
 import type { Metrics } from '../metrics.ts';
 import { arrivalMsOf, type OpenRequests } from '../base/open-requests.ts';
 import { readPlacementTerms, type PlacementTerms } from '../base/ask-request.ts';
@@ -34,8 +35,14 @@ import { defaultRegionsOf, userPortOf } from '../access/user-listener.ts';
 type Reader = (body: unknown, recent: CallerItems) => ApiRequest;
 
 export const OPENAI_PATH = '/openai';
-/** This is below the 4 MiB limit for a prompt. */
-const BODY_LIMIT = '3mb';
+/** This is below `MAX_PROMPT_BYTES`. Base64 adds a third to an image's size. */
+const BODY_LIMIT = '16mb';
+const MAX_TEXT_BYTES = 3 << 20;
+const TOO_LARGE = new ApiError(
+  413,
+  'request_too_large',
+  'The request exceeds 16 MiB (about 12 MB of image files), or 3 MiB without its images. Send fewer or smaller images, or less text.',
+);
 const REGIONS_HEADER = 'Watershed-Regions';
 const TRUST_HEADER = 'Watershed-Min-Trust';
 const READERS: Readonly<Record<string, Reader>> = {
@@ -104,12 +111,15 @@ function serve(
     const caller = callerOf(request);
     const recent = items.of(`${caller?.peer} ${caller?.key?.id}`);
     const asked = read(request.body, recent);
+    const imageBytes = imagesOf(asked.task).reduce((sum, url) => sum + url.length, 0);
+    if (bodySizes.get(request)! - imageBytes > MAX_TEXT_BYTES) throw TOO_LARGE;
     const { model, maxTokens, isStreamed, cacheScope = '' } = asked;
     const truncate = asked.task.kind === 'embed' && userPortOf(request)?.config.truncate?.includes(model);
     const task = { ...asked.task, ...(truncate === true && { truncate }) };
     const terms = readHeaders(request, defaultRegionsOf(live, request), caller?.key?.grant);
     const format = asked.responses ? new ResponsesFormat(asked, recent) : new CompletionsFormat(asked);
     const reply = new ApiReply(response, asked, format);
+    if (isStreamed) keepAlive(response, () => reply.write('', {}));
     const question = {
       model,
       task,
@@ -138,8 +148,8 @@ function serve(
       metrics.observe((outcome.endedWallUs - outcome.askedWallUs) / 1_000_000);
       return { ending: outcome, output: readOutput(live, outcome, reply.streamed) };
     });
-    const hasStreamed = response.headersSent;
-    if (!hasStreamed) response.setHeader('x-request-id', headerValue(requestIdOf(live, ending)));
+    const hasStreamed = ending.firstTokenUs !== undefined;
+    if (!response.headersSent) response.setHeader('x-request-id', headerValue(requestIdOf(live, ending)));
     if (ending.answer === null || output === null)
       return reply.fail(
         errorOfOutcome(ending.code === OK ? { ...ending, code: UNKNOWN_OUTCOME } : ending, hasStreamed),
@@ -147,7 +157,7 @@ function serve(
     // OpenAI has no finish reason for a cancelled answer, which must not look complete.
     if (output.kind === 'text' && output.finishReason === 'cancelled')
       return reply.fail(errorOfOutcome({ ...ending, code: CANCELLED }, hasStreamed));
-    if (!hasStreamed) setSource(live, response, ending.answer);
+    if (!response.headersSent) setSource(live, response, ending.answer);
     reply.finish(output, ending.answer);
   };
 }
@@ -205,10 +215,14 @@ function handleError(onFault: (error: unknown) => void): ErrorRequestHandler {
     if (response.headersSent) return next(error);
     if (error instanceof ApiError) return sendApiError(response, error);
     if (status >= 500) return sendApiError(response, new ApiError(500, 'internal', 'The gateway failed.'));
-    const code = status === 413 ? 'request_too_large' : 'invalid_json';
+    if (status === 413) return sendApiError(response, TOO_LARGE);
     sendApiError(
       response,
-      new ApiError(status, code, `Cannot read the request: ${describeBodyError(error, BODY_LIMIT)}.`),
+      new ApiError(
+        status,
+        'invalid_json',
+        `Cannot read the request: ${describeBodyError(error, BODY_LIMIT)}.`,
+      ),
     );
   };
 }

@@ -1,6 +1,12 @@
 /** The answer format of `/responses`: a list of output items, each of which a stream opens, extends and closes. */
 import { randomBytes } from 'node:crypto';
-import type { FinishReason, TextDelta, TokenLogprob, ToolCall } from '../../inference/task.ts';
+import {
+  isAllReasoning,
+  type FinishReason,
+  type TextDelta,
+  type TokenLogprob,
+  type ToolCall,
+} from '../../inference/task.ts';
 import type { ApiError } from '../base/openai-errors.ts';
 import type { TextFormat, TextOutput, TokenCounts } from './openai-reply.ts';
 import type { ApiRequest } from './openai-requests.ts';
@@ -92,10 +98,10 @@ export class ResponsesFormat implements TextFormat {
     for (const call of toolCalls) this.addCall(call, status);
     const usage = {
       input_tokens: contextTokens,
-      input_tokens_details: { cached_tokens: cachedTokens },
+      input_tokens_details: { cached_tokens: cachedTokens, cache_write_tokens: 0 },
       output_tokens: generatedTokens,
-      // Clients require this field, but nodes do not count reasoning separately.
-      output_tokens_details: { reasoning_tokens: 0 },
+      // Clients require this field, but nodes cannot divide the count between reasoning and text.
+      output_tokens_details: { reasoning_tokens: isAllReasoning(output) ? generatedTokens : 0 },
       total_tokens: contextTokens + generatedTokens,
     };
     return this.describe(status, { usage, ...(reason !== undefined && { incomplete_details: { reason } }) });

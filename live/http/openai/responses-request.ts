@@ -1,5 +1,6 @@
 /** Translates a request to `/responses` into a chat task. */
 import type { ChatMessage } from '../../inference/task.ts';
+import { joinMessages } from '../../upstream/strict-roles.ts';
 import { invalidValue, unsupportedParameter, type ApiError } from '../base/openai-errors.ts';
 import { readFields, readList, readString, typeOf, type Fields } from './openai-fields.ts';
 import { ECHOED_FIELDS, readContent, readRole } from './openai-messages.ts';
@@ -28,7 +29,7 @@ const FIELDS = [
   // `max_tool_calls` limits only built-in tools. An overlong input is an error whatever `truncation` says.
   ...['max_tool_calls', 'truncation'],
 ];
-/** Together with the largest body, this stays below the 4 MiB limit for a prompt. */
+/** Together with the largest body, this stays below `MAX_PROMPT_BYTES`. */
 const MAX_REFERENCED_BYTES = 1_000_000;
 
 export function readResponsesRequest(body: unknown, recent: CallerItems): ApiRequest {
@@ -95,24 +96,11 @@ function readInput(input: unknown, recent: CallerItems): ChatMessage[] {
     if (isAnswerText(item) && isAnswerText(items[i - 1])) turns.at(-1)!.push(item);
     else turns.push([item]);
   });
-  return turns.map((turn) => (isAnswerText(turn[0]) ? mergeAnswer(turn) : turn[0]));
+  return turns.map((turn) => (isAnswerText(turn[0]) ? joinMessages(turn, '\n') : turn[0]));
 }
 
 function isAnswerText(item: ChatMessage | undefined): boolean {
   return item?.role === 'assistant' && item.parts === undefined;
-}
-
-function mergeAnswer(items: readonly ChatMessage[]): ChatMessage {
-  const join = (field: 'content' | 'reasoning'): string =>
-    items.flatMap((item) => item[field] || []).join('\n');
-  const reasoning = join('reasoning');
-  const toolCalls = items.flatMap((item) => item.toolCalls ?? []);
-  return {
-    role: 'assistant',
-    content: join('content'),
-    ...(reasoning !== '' && { reasoning }),
-    ...(toolCalls.length > 0 && { toolCalls }),
-  };
 }
 
 function badReference(path: string, problem: string): ApiError {

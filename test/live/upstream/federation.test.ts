@@ -1,5 +1,7 @@
+import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { expect } from 'chai';
 import OpenAI, { APIError } from 'openai';
 import { openIdentity } from '../../../live/base/identity.ts';
@@ -215,6 +217,82 @@ describe('a live federation with upstream servers', function () {
     const busy = await errorOf(chat('private'));
     expect(busy.status).to.equal(429);
     expect(Number(busy.headers!.get('retry-after'))).to.be.above(0);
+  });
+
+  it('carries 12 MB of photos to another node and another cluster, and refuses more', async () => {
+    const send = (model: string, photo: string) => {
+      const content = [{ type: 'image_url' as const, image_url: { url: photo } }];
+      return client.chat.completions.create({ model, messages: [{ role: 'user', content }] }, IN_EU);
+    };
+    const photo = `data:image/jpeg;base64,${randomBytes(12e6).toString('base64')}`;
+    for (const model of ['near', 'far']) {
+      await send(model, photo);
+      expect(server.requests.pop()!.body.messages[0].content[0].image_url.url === photo).to.equal(true);
+    }
+    const refusal = await errorOf(send('near', photo + 'A'.repeat(1e6)));
+    expect(refusal.message).to.match(/^413 .*12 MB of image files/);
+  });
+
+  it('sends instructions and a developer message as one system message', async () => {
+    const input = [{ role: 'developer' as const, content: 'B' }, ...MESSAGES];
+    await client.responses.create({ model: 'near', instructions: 'A', input });
+    expect(server.requests[0].body.messages).to.deep.equal([
+      { role: 'system', content: 'A\n\nB' },
+      ...MESSAGES,
+    ]);
+  });
+
+  it('says when all tokens went into reasoning', async () => {
+    const think = (content: string) =>
+      reply(200, events(delta({ reasoning_content: 'Hmm', content }, 'length'), usage(5, 9)));
+    server.script = think('\n');
+    expect((await chat('near')).usage!.completion_tokens_details).to.deep.equal({ reasoning_tokens: 9 });
+    expect((await client.responses.create({ model: 'near', input: PROMPT })).usage).to.deep.include({
+      input_tokens_details: { cached_tokens: 0, cache_write_tokens: 0 },
+      output_tokens_details: { reasoning_tokens: 9 },
+    });
+    openIdentity(join(nodesFolder, 'ann'));
+    const printed = async () =>
+      JSON.stringify(await runCommandLine('ask Why --model near --owner ~/ann --at ~', nodesFolder));
+    expect(await printed()).to.match(/all its tokens on reasoning.*--max-tokens/);
+    server.script = think('Because');
+    expect(await printed())
+      .to.include('--max-tokens')
+      .and.not.include('reasoning');
+  });
+
+  it('R5.3-5: keeps slow streams alive, and can still fail over or refuse afterwards', async () => {
+    let release = (): void => undefined;
+    const keptAlive = new Promise<void>((resolve) => (release = resolve));
+    const seen = new Set<string>();
+    server.script = spare.script = async (response, request) => {
+      const text = request.body.messages[0].content;
+      if (seen.has(text)) return answer('second')(response, request);
+      seen.add(text);
+      if (text === 'pause') response.write(events(delta({ content: 'a' })));
+      await keptAlive;
+      const status = text === 'refuse' ? 413 : 503;
+      return (text === 'pause' ? answer('b') : reply(status, ''))(response, request);
+    };
+    const post = (text: string) =>
+      fetch(`${url}/v1/ask`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ model: 'far', regions: ['eu'], text, stream: true }),
+      });
+    // Each call resolves when its headers arrive.
+    const [moved, refused, paused, failed] = await Promise.all([
+      client.chat.completions.create({ model: 'twice', messages: MESSAGES, stream: true }).asResponse(),
+      client.responses.create({ model: 'near', input: 'refuse', stream: true }),
+      post('pause'),
+      post('fail'),
+    ]);
+    release();
+    expect(await moved.text()).to.match(/\n: keep-alive\n.*"second".*\[DONE]/s);
+    expect(await errorOf(Readable.from(refused).toArray())).to.include({ code: 'context_length_exceeded' });
+    expect(await paused.text()).to.match(/^{"piece":"a"}\n{"piece":""}\n.*"text":"ab"/s);
+    expect(await failed.json()).to.include({ definite: true });
+    spare.requests.length = 0;
   });
 
   it('fails over to another node when an upstream is down', async () => {

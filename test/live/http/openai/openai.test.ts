@@ -224,10 +224,9 @@ describe('the OpenAI API of a gateway', function () {
       return [response.status, ((await response.json()) as Json)['error'].code];
     };
     expect(await post('/embeddings', '{"model":')).to.deep.equal([400, 'invalid_json']);
-    expect(await post('/embeddings', JSON.stringify({ input: 'a'.repeat(4_000_000) }))).to.deep.equal([
-      413,
-      'request_too_large',
-    ]);
+    expect(
+      await post('/embeddings', JSON.stringify({ model: 'any', input: 'a'.repeat(4_000_000) })),
+    ).to.deep.equal([413, 'request_too_large']);
     expect(await post('/rerank', '{}')).to.deep.equal([404, 'not_found']);
   });
 
