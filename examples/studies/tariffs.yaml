@@ -69,7 +69,7 @@ explore:
       to: 0.02EUR
       step: 0.001EUR
   charts: [subscribers, cash]
-  metrics: [costs covered, subscribed at the end, poorest pay]
+  metrics: [costs covered, poorest demand met, poorest pay]
   assumptions:
     - The cluster costs 24,000 EUR a month plus energy, and has enough capacity for all demand.
     - The mean income is 2,000 EUR a month. People with higher incomes value an answer more.

@@ -1,4 +1,6 @@
 /** The explorer's charts: months over the baseline, gains and losses, and a metric across a slider's range. */
+import { sum } from 'd3-array';
+import type { MonthRecord } from '../../sim/aggregate/records.ts';
 import {
   AXIS_HEIGHT,
   bottomAxis,
@@ -28,7 +30,7 @@ import {
   through,
   type SvgNode,
 } from '../figures/svg.ts';
-import { bandOf, directionOf, formatGain, valueOf, type Gain } from './effects.ts';
+import { bandOf, directionOf, formatGain, metricOf, valueOf, type Gain } from './effects.ts';
 import { nameMetric } from './findings.ts';
 import {
   formatPosition,
@@ -46,20 +48,51 @@ const entryOf = (label: string, colour: string, width: number): LegendEntry => (
   mark: (x, y) => line(x - 8, y, x + 8, y, colour, width),
 });
 
-/** Draws one cluster, or the whole federation. */
-export function monthsChart(
+const SUBSCRIBED: Quantity = {
+  name: 'subscribed',
+  title: 'People subscribed',
+  unit: '%',
+  field: 'subscribers',
+  per: 'people',
+};
+/** The share of everyone that a ratio covers, by the ratio's denominator. */
+const COVERAGE = new Map<Quantity['per'], Quantity>([
+  ['subscribers', SUBSCRIBED],
+  ['wanted', SUBSCRIBED],
+  ['sent', { name: 'sent', title: 'Demand sent', unit: '%', field: 'sent', per: 'demand' }],
+]);
+
+/** Draws one cluster, or the whole federation. A quantity that omits some people is followed by the share that it covers. */
+export function monthsCharts(
+  plan: Plan,
+  runs: PairedRuns,
+  quantities: readonly Quantity[],
+  cluster?: string,
+): Chart[] {
+  const all = new Set(quantities.flatMap((one) => [one, COVERAGE.get(one.per) ?? one]));
+  return [...all].map((one) => monthsChart(plan, runs, one, cluster));
+}
+
+/** Lists the clusters that close in any run, unless all do. Losing a dear cluster would look like a fall in bills. */
+function listClosing({ clusters }: Plan, runs: readonly ExploredRun[]): string[] {
+  const closures = runs.flatMap(({ events }) => events.filter(({ kind }) => kind === 'insolvent'));
+  const closing = clusters.filter(({ name }) => closures.some(({ cluster }) => cluster === name));
+  return closing.length === clusters.length ? [] : closing.map(({ name }) => name);
+}
+
+function monthsChart(
   plan: Plan,
   { baseline, chosen }: PairedRuns,
   quantity: Quantity,
   cluster?: string,
 ): Chart {
+  const coverage = COVERAGE.get(quantity.per);
+  const omitted =
+    coverage === undefined || cluster !== undefined ? [] : listClosing(plan, [...baseline, ...chosen]);
+  const isSelected = (one: MonthRecord): boolean => one.cluster === (cluster ?? one.cluster);
+  const isDrawn = (one: MonthRecord): boolean => isSelected(one) && !omitted.includes(one.cluster);
   const lineOf = (label: string, runs: readonly ExploredRun[]): Line & { marks: Mark[] } => {
-    const series = runs.map(({ months }) =>
-      byMonth(
-        months.filter((one) => one.cluster === (cluster ?? one.cluster)),
-        quantity,
-      ),
-    );
+    const series = runs.map(({ months }) => byMonth(months.filter(isDrawn), quantity));
     const length = Math.max(...series.map((one) => one.length));
     const marks = commonMarks(runs.map((run) => run.marks));
     return {
@@ -72,11 +105,22 @@ export function monthsChart(
     lineOf('baseline', baseline),
     ...(chosen === baseline ? [] : [lineOf('your settings', chosen)]),
   ];
-  const marks = combineMarks(lines);
+  const marks = combineMarks(lines, true);
+  const shareOf = (runs: readonly ExploredRun[]): string => {
+    const all = runs.flatMap(({ months }) => months.filter(isSelected));
+    const share =
+      sum(all.filter(isDrawn), (one) => one[coverage!.field]) / sum(all, (one) => one[coverage!.per!]);
+    return `${Math.round(100 * share || 0)}\u00a0%`;
+  };
+  const scope = omitted.length === 0 ? 'All clusters' : 'Clusters that never close';
+  const covers =
+    coverage === undefined
+      ? ''
+      : ` Covers ${shareOf(chosen)} of ${coverage.per}${chosen === baseline ? '' : ` (baseline ${shareOf(baseline)})`}.`;
   return {
     name: `months-${quantity.name}`,
     title: quantity.title,
-    subtitle: `${cluster === undefined ? 'All clusters' : labelOfCluster(plan, cluster)}, mean of ${counted(chosen.length, 'run')}.`,
+    subtitle: `${cluster === undefined ? scope : labelOfCluster(plan, cluster)}, mean of ${counted(chosen.length, 'run')}.${covers}`,
     draw: (width) => drawLines(lines, unitOf(quantity, plan.currency), width, 'range of the runs', marks),
     columns: ['settings', 'month', ...BAND_COLUMNS],
     rows: lines.flatMap(({ label, bands }) => bands.map((band, i) => [label, i + 1, ...cellsOf(band)])),
@@ -128,7 +172,11 @@ const [TOP, BOTTOM] = [26, 190];
 /** `position` is that of the scanned slider. Positions are evenly spaced, as on the slider. */
 export function rangeChart({ control, runs }: Scan, name: string, position: number): Chart {
   const bands = runs.map((own) => bandOf(own.map((run) => valueOf(run, name))));
-  const metric = runs.flat()[0]?.measurements.find((one) => one.metric.name === name)?.metric;
+  const metric = metricOf(runs.flat(), name);
+  const covers =
+    metric?.coverage === undefined
+      ? ''
+      : ` It also moves when people leave or a cluster closes: “${nameMetric(metric.coverage).title}” shows the share that it covers.`;
   const draw = (width: number): Drawing => {
     const y = linearScale(bands.flat(), BOTTOM, TOP, 45);
     const [left, right] = [marginOf(y), width - 20];
@@ -158,7 +206,7 @@ export function rangeChart({ control, runs }: Scan, name: string, position: numb
   return {
     name: `range-${title.toLowerCase().replace(/\W+/g, '-')}`,
     title,
-    subtitle: metric === undefined ? '' : `${metric.meaning}.`,
+    subtitle: metric === undefined ? '' : `${metric.meaning}.${covers}`,
     draw,
     columns: [control.name, ...BAND_COLUMNS],
     rows: bands.map((band, at) => [control.values[at], ...cellsOf(band)]),

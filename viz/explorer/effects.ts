@@ -1,5 +1,7 @@
 /** Means and ranges across seeds, and the gains and losses of groups of people. */
 import { extent, mean, sum } from 'd3-array';
+import type { CohortRecord } from '../../sim/aggregate/records.ts';
+import type { Metric } from '../../sim/record/measurement.ts';
 import type { Band } from '../figures/months.ts';
 import type { ExploredRun, PairedRuns, Plan, RunOutline } from './plan.ts';
 
@@ -18,15 +20,31 @@ const CENTS = new Intl.NumberFormat('en', {
 });
 
 export const INCOME_GROUPS = ['Poorest 20 %', 'Lower middle', 'Middle', 'Upper middle', 'Richest 20 %'];
+const USE_GROUPS = ['Lightest users', 'Light users', 'Average users', 'Heavy users', 'Heaviest users'];
+
+/** Records hold whole requests and cents, so a value that rounds to 0 at four decimals is a rounding error. */
+function withoutNoise(value: number): number {
+  return Math.abs(value) < 5e-5 ? 0 : value;
+}
 
 /** Returns the mean, the lowest and the highest value, or null if no run has a value. */
 export function bandOf(values: readonly (number | null)[]): Band | null {
   const [low, high] = extent(values, (one) => one);
-  return low === undefined ? null : [mean(values)!, low, high];
+  return low === undefined ? null : [withoutNoise(mean(values)!), low, high];
 }
 
 export function valueOf({ measurements }: RunOutline, name: string): number | null {
   return measurements.find(({ metric }) => metric.name === name)?.value ?? null;
+}
+
+export function meanOf(runs: readonly RunOutline[], name: string): number | undefined {
+  return bandOf(runs.map((run) => valueOf(run, name)))?.[0];
+}
+
+export function metricOf(runs: readonly RunOutline[], name: string): Metric | undefined {
+  for (const { measurements } of runs)
+    for (const { metric } of measurements) if (metric.name === name) return metric;
+  return undefined;
 }
 
 /** Returns the band of the differences from the baseline's run with the same seed. */
@@ -34,7 +52,7 @@ export function changeOf({ baseline, chosen }: PairedRuns, measure: Measure): Ba
   return bandOf(
     chosen.map((run, i) => {
       const [before, after] = [measure(baseline[i]), measure(run)];
-      return before === null || after === null ? null : after - before;
+      return before === null || after === null ? null : withoutNoise(after - before);
     }),
   );
 }
@@ -49,32 +67,45 @@ export function formatGain(band: Band | null): string {
   return band === null ? '–' : CENTS.format(band[0]).replace('-', '−');
 }
 
-/** Returns the change in consumer surplus of each income quintile, in one cluster or in all. */
+/** Returns the change in the consumer surplus of some people, whether or not they still subscribe. */
+function gainOf(label: string, runs: PairedRuns, isMember: (cohort: CohortRecord) => boolean): Gain {
+  const band = changeOf(runs, ({ cohorts }) => {
+    const own = cohorts.filter(isMember);
+    const personMonths = sum(own, (one) => one.personMonths);
+    return personMonths === 0 ? null : sum(own, ({ surplus }) => surplus) / personMonths;
+  });
+  return { label, band };
+}
+
+/** Returns the gain of each income quintile, in one cluster or in all. */
 export function gainsByIncome(runs: PairedRuns, cluster?: string): Gain[] {
-  return INCOME_GROUPS.map((label, i) => ({
-    label,
-    band: changeOf(runs, ({ quintiles, months }) => {
-      const own = quintiles.filter(
-        (one) => one.quintile === i + 1 && one.cluster === (cluster ?? one.cluster),
-      );
-      const personMonths = sum(own, ({ people }) => people) * months.at(-1)!.month;
-      return personMonths === 0 ? null : sum(own, ({ surplus }) => surplus) / personMonths;
-    }),
-  }));
+  return INCOME_GROUPS.map((label, i) =>
+    gainOf(label, runs, (one) => one.quintile === i + 1 && one.cluster === (cluster ?? one.cluster)),
+  );
+}
+
+export function gainsByUse(runs: PairedRuns): Gain[] {
+  if (!runs.baseline[0].hasUnequalUse || !runs.chosen[0].hasUnequalUse) return [];
+  return USE_GROUPS.map((label, i) => gainOf(label, runs, (one) => one.useQuintile === i + 1));
+}
+
+/** Returns the gain of each named group of users. */
+export function gainsByGroup(runs: PairedRuns): Gain[] {
+  const names = new Set(runs.baseline[0].cohorts.flatMap(({ group }) => group || []));
+  return [...names].map((name) => gainOf(name, runs, ({ group }) => group === name));
 }
 
 /** Returns the change in each cluster's consumer surplus, and in its closing cash less its debts to other clusters. */
 export function gainsByCluster({ clusters }: Plan, runs: PairedRuns): Gain[] {
-  return clusters.flatMap(({ name, label }) =>
-    (['subscribers', 'treasury'] as const).map((part) => ({
-      label: `${label}’s ${part}`,
+  return clusters.flatMap(({ name, label }) => [
+    gainOf(`${label}’s subscribers`, runs, ({ cluster }) => cluster === name),
+    {
+      label: `${label}’s treasury`,
       band: changeOf(runs, ({ months }) => {
         const own = months.filter(({ cluster }) => cluster === name);
         const personMonths = sum(own, ({ people }) => people);
-        if (personMonths === 0) return null;
-        const { cash, owed } = own.at(-1)!;
-        return (part === 'treasury' ? cash - owed : sum(own, ({ surplus }) => surplus)) / personMonths;
+        return personMonths === 0 ? null : (own.at(-1)!.cash - own.at(-1)!.owed) / personMonths;
       }),
-    })),
-  );
+    },
+  ]);
 }

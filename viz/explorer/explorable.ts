@@ -1,6 +1,7 @@
 /** A scenario with controls. The command line uses it to check the controls, and the page's worker to run them. */
 import { sum } from 'd3-array';
 import { parseSource, problemOfFile, SourcePath, type Source } from '../../formats/source.ts';
+import { hasUnequalUse } from '../../sim/aggregate/measurements.ts';
 import { simulateAggregate, type AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { ResolvedUse } from '../../sim/extensions/definition.ts';
 import { Problems } from '../../sim/scenario/problems.ts';
@@ -11,13 +12,18 @@ import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
 import type { Setting } from '../../sim/scenario/settings.ts';
 import { marksOf } from '../figures/marks.ts';
 import { QUANTITIES } from '../figures/months.ts';
+import { metricOf } from './effects.ts';
 import { settingsOf, type ExploredRun, type Plan, type Positions } from './plan.ts';
 
 const MAX_CACHED = 256;
 const DEFAULT_SEEDS = 8;
-const DEFAULT_CHARTS = ['bill', 'cash'];
+const DEFAULT_CHARTS = ['demand-met', 'cash'];
 const SERVICE_METRICS = ['consumer surplus', 'costs covered'];
 const VOTE_METRICS = ['captured', 'blocked'];
+/** Demand met can rise while light users leave, so these two always appear together. */
+const FIRST_HEADLINES = ['demand met', 'subscription rate'];
+const LAST_HEADLINES = [...SERVICE_METRICS, ...VOTE_METRICS, 'total welfare'];
+const MAX_HEADLINES = 4;
 
 export class Explorable {
   /** The scenario as it is written. */
@@ -72,7 +78,7 @@ export class Explorable {
     ): string[] => {
       const short = known.map((name) => name.split(', ')[0]);
       return (section[key] ?? usual).flatMap((name, i) => {
-        const found = known.find((one, at) => one === name || short[at] === name);
+        const found = findName(known, name);
         if (found === undefined && section[key] !== undefined)
           problems.addUnknown(place.at(key, i), key === 'charts' ? 'monthly chart' : 'metric', name, short);
         return found ?? [];
@@ -80,12 +86,13 @@ export class Explorable {
     };
     const hasPeople = clusters.length > 0;
     const charts = choose('charts', hasPeople ? QUANTITIES.map(({ name }) => name) : [], DEFAULT_CHARTS);
-    const metrics = choose(
-      'metrics',
-      run.measurements.map(({ metric }) => metric.name),
-      hasPeople ? SERVICE_METRICS : VOTE_METRICS,
-    );
+    const names = run.measurements.map(({ metric }) => metric.name);
+    const metrics = choose('metrics', names, hasPeople ? SERVICE_METRICS : VOTE_METRICS);
     if (problems.list.length > 0) throw new ScenarioError(problems.list);
+    const coverageOf = (name: string): string | undefined => metricOf([run], name)!.coverage;
+    const headlines = [...FIRST_HEADLINES, ...metrics, ...LAST_HEADLINES]
+      .flatMap((name) => findName(names, name) ?? [])
+      .filter((name) => coverageOf(name) === undefined);
     return {
       file: source.file,
       scenario: scenario.name,
@@ -95,7 +102,8 @@ export class Explorable {
       controls: section.controls,
       seeds: Array.from({ length: section.seeds ?? DEFAULT_SEEDS }, (_, i) => scenario.seed + i),
       charts,
-      metrics,
+      metrics: [...new Set(metrics.flatMap((name) => [name, coverageOf(name) ?? name]))],
+      headlines: [...new Set(headlines)].slice(0, MAX_HEADLINES),
       clusters,
       assumptions: section.assumptions ?? [],
     };
@@ -116,13 +124,15 @@ export class Explorable {
   }
 }
 
-function listClusters(
-  { clusters }: ResolvedScenario,
-  { months, quintiles }: AggregateResult,
-): Plan['clusters'] {
+/** `name` may lack its unit. */
+function findName(known: readonly string[], name: string): string | undefined {
+  return known.find((one) => one === name || one.split(', ')[0] === name);
+}
+
+function listClusters({ clusters }: ResolvedScenario, { quintiles }: AggregateResult): Plan['clusters'] {
   return clusters
     .flatMap(({ name, label }) => {
-      const subscribed = sum(months, (one) => (one.cluster === name ? one.subscribers : 0));
+      const subscribed = sum(quintiles, (one) => (one.cluster === name ? one.subscriberMonths : 0));
       const earned = sum(quintiles, (one) => (one.cluster === name ? one.income : 0));
       return subscribed === 0 ? [] : [{ name, label, income: earned / subscribed }];
     })
@@ -136,5 +146,11 @@ export function describeRun(scenario: ResolvedScenario, result: AggregateResult)
     return [`${key}: ${name}`, ...Object.entries(parameters).map((pair) => pair.join(' '))].join(', ');
   });
   const warnings = [...result.warnings, ...(scenario.notes ?? [])];
-  return { ...result, warnings, marks: marksOf(result, scenario), behaviours };
+  return {
+    ...result,
+    warnings,
+    marks: marksOf(result, scenario),
+    hasUnequalUse: hasUnequalUse(scenario),
+    behaviours,
+  };
 }

@@ -1,14 +1,16 @@
 /** The explorer's results as sentences. */
-import { extent, groups, least, mean, sum } from 'd3-array';
+import { extent, groups, least, sum } from 'd3-array';
 import type { Control } from '../../sim/scenario/resolve-explore.ts';
 import { formatNumber } from '../figures/chart.ts';
 import {
-  bandOf,
   changeOf,
   directionOf,
   formatGain,
   gainsByCluster,
   gainsByIncome,
+  gainsByUse,
+  meanOf,
+  metricOf,
   valueOf,
 } from './effects.ts';
 import {
@@ -73,11 +75,11 @@ function formatPositions(control: Control, positions: readonly number[]): string
 }
 
 /** Returns a metric's name for the start of a sentence, and a function that formats a value with its unit. */
-export function nameMetric(name: string): { title: string; format: (value: number) => string } {
+export function nameMetric(name: string): { title: string; format: (value: number | undefined) => string } {
   const [stem, ...unit] = name.split(', ');
   return {
     title: stem[0].toUpperCase() + stem.slice(1),
-    format: (value) => [formatNumber(value), ...unit].join('\u00a0'),
+    format: (value) => (value === undefined ? '–' : [formatNumber(value), ...unit].join('\u00a0')),
   };
 }
 
@@ -98,14 +100,16 @@ export function describeRange(plan: Plan, { control, runs }: Scan): RangeFinding
   if (events.length > 0) return events;
   return plan.metrics.flatMap((name) => {
     const { title, format } = nameMetric(name);
-    const means = runs.map((own) => mean(own, (run) => valueOf(run, name)));
+    // The lowest bill may only show where the most people have left.
+    if (metricOf(runs.flat(), name)?.coverage !== undefined) return [];
+    const means = runs.map((own) => meanOf(own, name));
     const [low, high] = extent(means, (one) => one);
     if (low === undefined) return [];
-    if (low === high) return { text: `“${title}” is ${format(low)} at every position.` };
+    if (format(low) === format(high)) return { text: `“${title}” is ${format(low)} at every position.` };
     const where = (value: number): string =>
       formatPositions(
         control,
-        [...means.keys()].filter((at) => means[at] === value),
+        [...means.keys()].filter((at) => format(means[at]) === format(value)),
       );
     return {
       text: `“${title}” is highest (${format(high)}) at ${where(high)}, and lowest (${format(low)}) at ${where(low)}.`,
@@ -124,7 +128,7 @@ export function describeChoice(plan: Plan, runs: PairedRuns): string[] {
     const when = after.length === 0 ? '' : `, in month ${[...new Set(extent(after))].join(' to ')}`;
     return `${clause} in ${after.length} of ${chosen.length} runs${isChanged ? ` (baseline: ${before.length})` : ''}${when}.`;
   });
-  const sentences = [...events, ...describeLevy(plan, chosen), ...describeGains(plan, runs)];
+  const sentences = [...events, ...describeGains(plan, runs), ...describeLevy(plan, chosen)];
   return events.length > 0 ? sentences : [...sentences, ...describeMetrics(plan, runs)];
 }
 
@@ -152,14 +156,14 @@ function describeLevy({ clusters, currency }: Plan, runs: readonly ExploredRun[]
   ];
 }
 
-/** Names the groups with the largest gains and losses: clusters, or in a single cluster its income quintiles. */
+/** Names the groups with the largest gains and losses: clusters, or in a single cluster its quintiles of income and use. */
 function describeGains(plan: Plan, runs: PairedRuns): string[] {
   const byCluster = gainsByCluster(plan, runs);
-  const byIncome = gainsByIncome(runs).map(({ label, band }) => ({
+  const byQuintile = [...gainsByIncome(runs), ...gainsByUse(runs)].map(({ label, band }) => ({
     label: `the ${label.toLowerCase()}`,
     band,
   }));
-  const gains = plan.clusters.length > 1 ? byCluster : [...byIncome, ...byCluster.slice(1)];
+  const gains = plan.clusters.length > 1 ? byCluster : [...byQuintile, ...byCluster.slice(1)];
   return [-1, 1].flatMap((sign) => {
     const most = gains
       .filter(({ band }) => directionOf(band) === sign && formatGain(band) !== '0.00')
@@ -175,14 +179,23 @@ function describeGains(plan: Plan, runs: PairedRuns): string[] {
 function describeMetrics({ metrics }: Plan, runs: PairedRuns): string[] {
   return metrics.flatMap((name) => {
     const { title, format } = nameMetric(name);
-    const [before, after] = [runs.baseline, runs.chosen].map((own) =>
-      bandOf(own.map((run) => valueOf(run, name))),
-    );
-    if (after === null) return [];
-    if (before === null || before[0] === after[0]) return `${title}: ${format(after[0])}.`;
+    const [before, after] = [runs.baseline, runs.chosen].map((own) => meanOf(own, name));
+    if (after === undefined) return [];
+    const [from, to] = [runs.baseline, runs.chosen].map((own) => {
+      const coverage = describeCoverage(own, name);
+      return `${format(meanOf(own, name))}${coverage && ` (${coverage})`}`;
+    });
+    if (before === undefined || format(before) === format(after)) return `${title}: ${to}.`;
     const isClear = directionOf(changeOf(runs, (run) => valueOf(run, name))) !== 0;
-    return `${title}: ${format(after[0])}, ${after[0] > before[0] ? 'up' : 'down'} from ${format(before[0])}${isClear ? '' : ', but not in every run'}.`;
+    return `${title}: ${to}, ${after > before ? 'up' : 'down'} from ${from}${isClear ? '' : ', but not in every run'}.`;
   });
+}
+
+/** Returns the share that a metric covers, e.g. `subscription rate 80 %`, or '' if it covers everyone. */
+export function describeCoverage(runs: readonly RunOutline[], name: string): string {
+  const coverage = metricOf(runs, name)?.coverage;
+  if (coverage === undefined) return '';
+  return `${coverage.split(', ')[0]} ${nameMetric(coverage).format(meanOf(runs, coverage))}`;
 }
 
 /** Groups warnings by subject, because their figures differ between runs. Returns one text for each, and the indexes of its lists. */

@@ -20,6 +20,8 @@ export interface Plan {
   readonly charts: readonly string[];
   /** The full names of the metrics to draw across a slider's range. */
   readonly metrics: readonly string[];
+  /** The full names of the headline figures. Their populations are fixed. */
+  readonly headlines: readonly string[];
   /** The clusters with subscribers, by falling mean income. */
   readonly clusters: readonly { readonly name: string; readonly label: string; readonly income: number }[];
   readonly assumptions: readonly string[];
@@ -30,6 +32,8 @@ export type RunOutline = Pick<AggregateResult, 'measurements' | 'events' | 'warn
 
 export interface ExploredRun extends AggregateResult {
   readonly marks: readonly Mark[];
+  /** False if there are no light or heavy users, because everyone in a cluster has the same demand. */
+  readonly hasUnequalUse: boolean;
   /** The behaviours in force, each with its parameters. */
   readonly behaviours: readonly string[];
 }

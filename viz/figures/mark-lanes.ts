@@ -2,7 +2,7 @@
 import { groups } from 'd3-array';
 import { LINE_HEIGHT, wrap, type Drawing, type Scale } from './chart.ts';
 import type { Mark } from './marks.ts';
-import { FAULT_COLOUR, INK, MUTED, node, text, type SvgNode } from './svg.ts';
+import { FAULT_COLOUR, INK, MUTED, node, SERIES_COLOURS, SURFACE, text, type SvgNode } from './svg.ts';
 
 const SYMBOLS: Readonly<Record<Mark['kind'], readonly [path: string, fill: string]>> = {
   cluster: ['m0,-5l5,5l-5,5l-5,-5z', FAULT_COLOUR],
@@ -15,13 +15,18 @@ export const LANE_HEIGHT = 13;
 /** Limits for each kind, so that frequent events do not hide the data. */
 const [MAX_ENTRIES, MAX_RULES] = [4, 12];
 
-/** Merges the marks of a chart's lines. A mark that only some lines have is labelled with their names. */
-export function combineMarks(lines: readonly { label: string; marks: readonly Mark[] }[]): Mark[] {
+/** Merges the marks of a chart's lines. A mark that only some lines have is labelled with their names, and can take a line's colour. */
+export function combineMarks(
+  lines: readonly { label: string; marks: readonly Mark[] }[],
+  isColoured = false,
+): Mark[] {
   const all = lines.flatMap((line) => line.marks.map((mark) => ({ line, mark })));
   return groups(all, ({ mark }) => JSON.stringify(mark)).map(([, same]) => {
     const [{ mark }] = same;
     const owners = [...new Set(same.map(({ line }) => line))].map(({ label }) => label);
-    return owners.length === lines.length ? mark : { ...mark, label: `${owners.join('; ')}: ${mark.label}` };
+    if (owners.length === lines.length) return mark;
+    const owner = isColoured && owners.length === 1 ? { line: lines.indexOf(same[0].line) } : {};
+    return { ...mark, ...owner, label: `${owners.join('; ')}: ${mark.label}` };
   });
 }
 
@@ -39,9 +44,17 @@ export function lanesOf(marks: readonly Mark[]): Mark[][] {
     .filter(({ length }) => length > 0);
 }
 
-function symbolOf({ kind }: Mark, x: number, y: number, ...children: SvgNode[]): SvgNode {
+function symbolOf({ kind, line }: Mark, x: number, y: number, ...children: SvgNode[]): SvgNode {
   const [path, fill] = SYMBOLS[kind];
-  return node('path', { d: `M${x.toFixed(1)},${y}${path}`, fill, 'data-mark': kind }, ...children);
+  const style =
+    line === undefined
+      ? { fill }
+      : {
+          fill: line === 0 ? SURFACE : SERIES_COLOURS[line],
+          stroke: SERIES_COLOURS[line],
+          'stroke-width': 1.5,
+        };
+  return node('path', { d: `M${x.toFixed(1)},${y}${path}`, ...style, 'data-mark': kind }, ...children);
 }
 
 /** Returns one line for each label, e.g. `tariff “raise” starts (france; months 6, 18)`. */
@@ -74,23 +87,33 @@ export function drawLanes(
     const y = top + i * LANE_HEIGHT;
     const months = groups(lane, ({ month }) => month);
     return months.flatMap(([month, same]) => {
-      const symbol = symbolOf(same[0], x(month), y, node('title', {}, describeMarks(same).join('\n')));
+      const symbols = groups(same, ({ line }) => line).map(([, own], at, { length }) =>
+        symbolOf(
+          own[0],
+          x(month) + 8 * (at - (length - 1) / 2),
+          y,
+          node('title', {}, describeMarks(own).join('\n')),
+        ),
+      );
       if (same[0].kind === 'fault') {
         const until = Math.max(...same.map(({ untilMonth = month }) => untilMonth));
         const width = Math.min(right, x(until + 0.5)) - x(month - 0.5);
         const style = { fill: FAULT_COLOUR, 'fill-opacity': 0.12 };
-        return [node('rect', { x: x(month - 0.5), y, width, height: bottom - y, ...style }), symbol];
+        return [node('rect', { x: x(month - 0.5), y, width, height: bottom - y, ...style }), ...symbols];
       }
-      if (['vote', 'finance'].includes(same[0].kind) || months.length > MAX_RULES) return [symbol];
-      const style = { stroke: MUTED, 'stroke-dasharray': '2 4' };
-      return [node('line', { x1: x(month), x2: x(month), y1: y, y2: bottom, ...style }), symbol];
+      if (['vote', 'finance'].includes(same[0].kind) || months.length > MAX_RULES) return symbols;
+      const style = {
+        stroke: (symbols.length === 1 && SERIES_COLOURS[same[0].line ?? -1]) || MUTED,
+        'stroke-dasharray': '2 4',
+      };
+      return [node('line', { x1: x(month), x2: x(month), y1: y, y2: bottom, ...style }), ...symbols];
     });
   });
 }
 
 export function withMarkKey({ width, height, nodes }: Drawing, marks: readonly Mark[]): Drawing {
   const key: SvgNode[] = [];
-  for (const lane of lanesOf(marks)) {
+  for (const [, lane] of lanesOf(marks).flatMap((all) => groups(all, ({ line }) => line))) {
     const entries = describeMarks(lane);
     if (entries.length > MAX_ENTRIES + 1)
       entries.splice(

@@ -17,6 +17,8 @@ export interface Mark {
   readonly label: string;
   /** The cluster or voting body. */
   readonly place?: string;
+  /** The index of the only line that has the event. The symbol gets that line's colour, and is hollow for the first. */
+  readonly line?: number;
 }
 
 /** Recurring proposals and their tariffs are numbered, but share one entry in a chart's key. */

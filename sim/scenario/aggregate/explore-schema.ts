@@ -32,7 +32,7 @@ export const exploreSchema = mapField('The page of `watershed explore`. It does 
     1,
   ).optional(),
   metrics: listField(
-    "The metrics to draw across a slider's range.",
+    "The metrics for the headline figures and for a slider's range.",
     textField('A metric, e.g. costs covered.'),
     1,
   ).optional(),

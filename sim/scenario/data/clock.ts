@@ -58,7 +58,7 @@ export function shareOrigins(traces: readonly LoneTrace[]): {
     const other = leaders.at(-1);
     if (other !== undefined)
       notes.push(
-        `${trace.name}: the replay begins at this file's first row, not on the clock of ${other.name}: ${findObstacle(trace, other)}, or give each a "start" (e.g. 0s) to keep them apart`,
+        `${trace.name}: the replay begins at this file's first row, not on the clock of ${other.name}: ${findObstacle(trace, other)}, or give each a "start" (e.g. 0s) to confirm separate clocks`,
       );
     leaders.push(trace);
   }

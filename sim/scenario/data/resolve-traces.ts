@@ -27,7 +27,7 @@ const MAX_PLAIN_ROWS = 500_000;
 const FROM_US = 10_000_000;
 const DEADLINE_US = 30_000_000;
 
-export interface Replay {
+interface Replay {
   readonly workloads: ResolvedWorkload[];
   readonly timeline: Timeline;
   readonly ownStartUs: number;

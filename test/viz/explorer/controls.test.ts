@@ -5,10 +5,12 @@ import { parse, stringify } from 'yaml';
 import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { hashScenario } from '../../../sim/scenario/hash.ts';
 import { FILES_ON_DISK, SHIPPED } from '../../../sim/scenario/read-scenario.ts';
-import { directionOf } from '../../../viz/explorer/effects.ts';
+import { monthsCharts } from '../../../viz/explorer/charts.ts';
+import { changeOf, directionOf, gainsByGroup, gainsByUse, meanOf } from '../../../viz/explorer/effects.ts';
 import { describeRun, Explorable } from '../../../viz/explorer/explorable.ts';
 import { describeChoice, describeRange, listRangeWarnings } from '../../../viz/explorer/findings.ts';
-import type { RunOutline } from '../../../viz/explorer/plan.ts';
+import type { PairedRuns, Plan, RunOutline } from '../../../viz/explorer/plan.ts';
+import { QUANTITIES } from '../../../viz/figures/months.ts';
 import { QUESTIONS } from '../../../viz/playground-questions.ts';
 
 const read = (path: string): string => readFileSync(join(SHIPPED, '..', path), 'utf8');
@@ -19,6 +21,13 @@ const open = (explore?: object): Explorable =>
   new Explorable('levy.yaml', stringify({ ...LEVY, explore }), FILES_ON_DISK);
 const withControl = (changes: object, rest: object = {}): Explorable =>
   open({ controls: { levy: { ...CONTROL, ...changes } }, ...rest });
+
+function runPair(explorable: Explorable, ...positions: number[]): PairedRuns {
+  const [baseline, chosen] = positions
+    .map((at) => explorable.resolve([at]))
+    .map((one) => [describeRun(one, simulateAggregate(one))]);
+  return { baseline, chosen };
+}
 
 describe("the explorer's controls", function () {
   this.timeout(60_000);
@@ -32,6 +41,18 @@ describe("the explorer's controls", function () {
   it('write amounts with three decimals unambiguously', () => {
     const range = { set: 'clusters.island.economy.fixed', from: '1EUR', to: '5EUR', step: '0.125EUR' };
     expect(withControl(range).plan().controls[0].values[1]).to.equal('1.1250EUR');
+  });
+
+  it('accept zero counts and rates', () => {
+    for (const range of [
+      { set: 'clusters.island.nodes.gpu', from: 0, to: 2, step: 2 },
+      { set: 'users.0.people', from: 0, to: 500, step: 500 },
+      { set: 'users.0.rate', from: '0/d', to: '15000/d', step: '15000/d' },
+    ]) {
+      const explorable = withControl(range);
+      const sentences = describeChoice(explorable.plan(), runPair(explorable, 1, 0));
+      expect(sentences.join(), range.set).to.not.match(/NaN|undefined|change nothing/);
+    }
   });
 
   it('set every listed path', () => {
@@ -110,15 +131,84 @@ describe("the explorer's findings", function () {
 
   it('say so when a setting has no effect', () => {
     const explorable = withControl({ set: 'aggregate.exit.tolerance' });
-    const [baseline, chosen] = [3, 4]
-      .map((at) => explorable.resolve([at]))
-      .map((one) => [describeRun(one, simulateAggregate(one))]);
-    expect(describeChoice(explorable.plan(), { baseline, chosen })[0]).to.contain('change nothing');
+    expect(describeChoice(explorable.plan(), runPair(explorable, 3, 4))[0]).to.contain('change nothing');
   });
 
   it('count a gain or a loss only if all seeds agree', () => {
     expect([directionOf([2, 1, 3]), directionOf([2, -1, 5]), directionOf([-2, -3, -1])]).to.deep.equal([
       1, 0, -1,
     ]);
+  });
+});
+
+describe('the explorer, when higher costs close the dearest cluster', () => {
+  const bill = QUANTITIES.filter(({ name }) => name === 'bill');
+  let plan: Plan;
+  let runs: PairedRuns;
+  const changeIn = (name: string) => meanOf(runs.chosen, name)! - meanOf(runs.baseline, name)!;
+
+  before(() => {
+    const costs = {
+      label: 'Costs',
+      about: 'Power.',
+      set: 'clusters.capital.economy.spending.0.amount',
+      values: ['7600EUR', '90000EUR'],
+    };
+    const text = stringify({ ...LEVY, explore: { controls: { costs }, metrics: ['monthly bill'] } });
+    const explorable = new Explorable(
+      'levy.yaml',
+      text.replace('people: 500', '$&\n    name: homes'),
+      FILES_ON_DISK,
+    );
+    [plan, runs] = [explorable.plan(), runPair(explorable, 0, 1)];
+  });
+
+  it('keeps the falling mean bill out of the headlines', () => {
+    expect(changeIn('monthly bill, EUR')).to.be.below(-1);
+    expect(plan.headlines).to.deep.equal([
+      'demand met, %',
+      'subscription rate, %',
+      'consumer surplus, EUR',
+      'costs covered, %',
+    ]);
+    expect(plan.metrics).to.deep.equal(['monthly bill, EUR', 'subscription rate, %']);
+  });
+
+  it('draws the bills of the same clusters on both lines, with the share that they cover', () => {
+    const [bills, share] = monthsCharts(plan, runs, bill);
+    const lastOf = ({ rows }: typeof bills) =>
+      rows.filter((row) => row[1] === 6).map((row) => Number(row[2]));
+    expect(lastOf(bills)[1]).to.be.at.least(lastOf(bills)[0] - 0.05);
+    expect(bills.subtitle).to.match(/never close.*Covers 7\d\s% of people/);
+    expect(lastOf(share)[1]).to.be.below(lastOf(share)[0] - 20);
+  });
+
+  it("gives light users, heavy users and named groups the losses of the run's metrics", () => {
+    const [light, , , , heavy] = gainsByUse(runs);
+    for (const [prefix, { band }] of Object.entries({
+      'light-use': light,
+      'heavy-use': heavy,
+      'homes:': gainsByGroup(runs)[0],
+    }))
+      expect(band![0])
+        .to.be.below(0)
+        .and.closeTo(changeIn(`${prefix} consumer surplus, EUR`), 1e-6);
+  });
+
+  it('marks an event differently in the baseline, in the chosen settings and in both', () => {
+    const [open, closed] = [runs.baseline, runs.chosen];
+    const fills = [
+      [open, closed],
+      [closed, open],
+      [closed, [...closed]],
+    ].map(([baseline, chosen]) => {
+      const { nodes } = monthsCharts(plan, { baseline, chosen }, bill)[0].draw(500);
+      return nodes.find(({ attributes }) => attributes['data-mark'] === 'cluster')!.attributes['fill'];
+    });
+    expect(new Set(fills).size).to.equal(3);
+  });
+
+  it('reports a rounding error as no change', () => {
+    expect(changeOf(runs, (run) => (run === runs.chosen[0] ? 0.1 + 0.2 : 0.3))).to.deep.equal([0, 0, 0]);
   });
 });

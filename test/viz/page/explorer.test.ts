@@ -108,6 +108,7 @@ describe('the policy explorer @browser', function () {
       .to.contain(chosen[0].digest)
       .and.contain(`--set economy.levy=${levy}%`);
 
+    await page.getByRole('button', { name: /^Show all/ }).click();
     const meansOf = (name: string) =>
       [baseline, chosen].map((runs) => mean(runs, (run) => measuresOf(run.measurements)[name]));
     const format = (name: string) =>
@@ -116,8 +117,18 @@ describe('the policy explorer @browser', function () {
       const cells = await page
         .locator(`${at('figures')} tr:has(b:text-is("${metric.name}")) td`)
         .allTextContents();
-      expect(cells.slice(0, 2), metric.name).to.deep.equal(format(metric.name));
+      const { name, coverage } = metric;
+      const shares =
+        coverage === undefined
+          ? ['', '']
+          : format(coverage).map((one) => `${coverage.split(', ')[0]} ${one}\u00a0%`);
+      expect(cells.slice(0, 2), name).to.deep.equal(format(name).map((one, i) => one + shares[i]));
     }
+    const [usual, met] = format('demand met, %');
+    expect(await textOf('headlines')).to.match(
+      new RegExp(`^Demand met${met} % −[\\d.]+ pointsbaseline ${usual} %`),
+    );
+    expect(await finding.getByRole('button').count()).to.equal(0);
     expect(await textOf('clusters')).to.contain(format('harbour: net levy, EUR').join(' → '));
 
     const [before, after] = meansOf('island: consumer surplus, EUR');
@@ -139,6 +150,24 @@ describe('the policy explorer @browser', function () {
       lowest: Math.min(...last),
       highest: Math.max(...last),
     });
+  });
+
+  it('shows the sliders, the headlines and the first charts on a laptop without scrolling', async () => {
+    await page.evaluate('scrollTo(0, 0)');
+    const parts = await page
+      .locator(`.sliders input, .headlines .card, ${at('months')} text:text-is("month")`)
+      .all();
+    expect(parts).to.have.length(3 + 4 + 2);
+    for (const part of parts) {
+      const { y, height } = (await part.boundingBox())!;
+      expect(y + height).to.be.below(650);
+    }
+  });
+
+  it('shows the range of the slider that was moved last', async () => {
+    await page.press('#control-tolerance', 'ArrowLeft');
+    expect(await page.inputValue(at('range-of'))).to.equal('tolerance');
+    await choiceIs('done');
   });
 
   it('fits a phone, and keeps a slider in view', async () => {

@@ -1,13 +1,15 @@
 /** The explorer's tables, and its assumptions. */
-import { groups, mean } from 'd3-array';
+import { groups } from 'd3-array';
 import {
   changeOf,
   directionOf,
   formatGain,
   gainsByIncome,
   INCOME_GROUPS,
+  meanOf,
   valueOf,
 } from '../../explorer/effects.ts';
+import { describeCoverage } from '../../explorer/findings.ts';
 import {
   settingsOf,
   type ExploredRun,
@@ -21,7 +23,7 @@ import { quote } from '../study/assumptions.ts';
 import { listOf, tableOf, type Content } from '../study/parts.ts';
 
 function formatMean(runs: readonly ExploredRun[], name: string): string {
-  const value = mean(runs, (run) => valueOf(run, name));
+  const value = meanOf(runs, name);
   return value === undefined ? '–' : formatNumber(value);
 }
 
@@ -29,9 +31,10 @@ export function clusterTables({ clusters, currency }: Plan, runs: PairedRuns): H
   if (clusters.length < 2) return [];
   const sides = [...new Set([runs.baseline, runs.chosen])];
   const metrics = [
-    `net levy, ${currency}`,
+    'demand met, %',
+    'subscription rate, %',
     `monthly bill, ${currency}`,
-    'answered, %',
+    `net levy, ${currency}`,
     `closing cash, ${currency}`,
   ];
   const totals = tableOf(
@@ -53,7 +56,7 @@ export function clusterTables({ clusters, currency }: Plan, runs: PairedRuns): H
   return [
     totals,
     tableOf(
-      `Subscribers’ gain by cluster and income, ${currency} a month`,
+      `Gain per person by cluster and income, ${currency} a month`,
       ['cluster', ...INCOME_GROUPS],
       rows,
     ),
@@ -67,7 +70,9 @@ export function figureTables(runs: PairedRuns): HTMLElement[] {
     const change = changeOf(runs, (run) => valueOf(run, name))?.map(formatSigned);
     return [
       element('span', '', element('b', '', name), element('small', 'muted', meaning)),
-      ...sides.map((own) => formatMean(own, name)),
+      ...sides.map((own) =>
+        element('span', '', formatMean(own, name), element('small', 'muted', describeCoverage(own, name))),
+      ),
       ...(change === undefined ? ['–', '–'] : [change[0], `${change[1]} to ${change[2]}`]),
     ];
   });

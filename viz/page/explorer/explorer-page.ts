@@ -1,6 +1,6 @@
 /** The policy explorer: sliders beside the results of the chosen settings and of the baseline. */
-import { gainsChart, monthsChart, rangeChart } from '../../explorer/charts.ts';
-import { gainsByCluster, gainsByIncome } from '../../explorer/effects.ts';
+import { gainsChart, monthsCharts, rangeChart } from '../../explorer/charts.ts';
+import { gainsByCluster, gainsByGroup, gainsByIncome, gainsByUse } from '../../explorer/effects.ts';
 import {
   describeChoice,
   describeRange,
@@ -16,6 +16,7 @@ import { buttonOf, element, redraw } from '../elements.ts';
 import { showCharts } from '../study/chart-card.ts';
 import { listOf, pickerOf, sectionOf, type Picker } from '../study/parts.ts';
 import { assumptionsCard, clusterTables, figureTables } from './details.ts';
+import { headlineCard } from './headlines.ts';
 import type { Runner } from './runner.ts';
 import { Sliders } from './sliders.ts';
 
@@ -45,6 +46,8 @@ export class ExplorerPage {
   private readonly cluster: Picker;
   private readonly quantities: readonly Picker[];
   private readonly parts = {
+    headlines: partOf('headlines', 'headlines'),
+    summary: partOf('summary', 'summary'),
     thresholds: partOf('thresholds'),
     findings: partOf('findings', 'card'),
     months: partOf('months', 'cards beside'),
@@ -64,7 +67,12 @@ export class ExplorerPage {
     this.plan = plan;
     this.runner = runner;
     const { controls, clusters, charts } = plan;
-    this.sliders = new Sliders(controls, window === parent, () => this.choose());
+    this.sliders = new Sliders(controls, window === parent, (moved) => {
+      const { select } = this.scanned;
+      if (moved < 0 || moved === select.selectedIndex) return this.choose();
+      select.selectedIndex = moved;
+      select.dispatchEvent(new Event('change'));
+    });
     this.scanned = pickerOf(
       'range-of',
       'Across the range of',
@@ -110,7 +118,7 @@ export class ExplorerPage {
     const gains = sectionOf('gains', 'Who gains and who loses', parts.gains, parts.clusters);
     const range = sectionOf('range', 'Every position of the slider', parts.range);
     const thresholds = element('div', 'card', this.scanned.label, parts.thresholds);
-    months.hidden = gains.hidden = plan.clusters.length === 0;
+    months.hidden = plan.clusters.length === 0;
     range.hidden = thresholds.hidden = this.sliders.root.hidden = plan.controls.length === 0;
     this.cluster.label.hidden = plan.clusters.length < 2;
     document.title = plan.question;
@@ -119,16 +127,16 @@ export class ExplorerPage {
       '',
       element('h1', '', plan.question),
       element('p', 'muted', plan.about),
-      element('div', 'cards beside', thresholds, parts.findings),
+      parts.headlines,
+      parts.summary,
     );
+    const findings = element('div', 'cards beside', parts.findings, thresholds);
+    const charts = months.hidden ? [range, findings] : [months, findings, gains, range];
     const details = [
       sectionOf('assumptions', 'Assumptions', parts.assumptions),
       sectionOf('figures', 'All figures', parts.figures),
     ];
-    this.root.replaceChildren(
-      this.sliders.root,
-      element('main', 'results', header, months, gains, range, ...details),
-    );
+    this.root.replaceChildren(this.sliders.root, element('main', 'results', header, ...charts, ...details));
   }
 
   private get origin(): Origin {
@@ -152,17 +160,35 @@ export class ExplorerPage {
   private drawSoon(): void {
     this.timer ??= setTimeout(() => {
       this.timer = undefined;
+      if (!this.isChoiceStale && this.drawnSeeds === this.runner.scannedSeeds) return;
       if (this.isChoiceStale) this.drawChoice();
       if (this.plan.controls.length > 0 && this.drawnSeeds !== this.runner.scannedSeeds) this.drawRange();
+      this.drawSummary(this.runner.paired);
     }, REDRAW_MS);
   }
 
   private drawMonths(runs: PairedRuns): void {
     const cluster = this.cluster.select.value || undefined;
-    const charts = this.quantities.map(({ select }) =>
-      monthsChart(this.plan, runs, QUANTITIES[select.selectedIndex], cluster),
-    );
-    showCharts(this.parts.months, charts, this.origin);
+    const quantities = this.quantities.map(({ select }) => QUANTITIES[select.selectedIndex]);
+    showCharts(this.parts.months, monthsCharts(this.plan, runs, quantities, cluster), this.origin);
+  }
+
+  /** Repeats one finding above the charts. Until a slider moves, that is the first finding about its range. */
+  private drawSummary({ chosen, baseline }: PairedRuns): void {
+    const { plan, runner } = this;
+    if (chosen.length === 0) return;
+    const isOfRange = chosen === baseline && plan.controls.length > 0;
+    const [ofRange] = isOfRange ? describeRange(plan, runner.scan) : [];
+    const [done, sentence = ''] =
+      ofRange === undefined
+        ? [chosen.length, describeChoice(plan, { chosen, baseline })[0]]
+        : [runner.scannedSeeds, `${runner.scan.control.label}: ${ofRange.text}`];
+    const { length } = listWarnings([...chosen, ...baseline]);
+    const progress = done < plan.seeds.length ? ` (${done} of ${plan.seeds.length} runs so far)` : '';
+    const label = `All findings${length === 0 ? '' : ` and ${counted(length, 'warning')}`}`;
+    const more = buttonOf(length === 0 ? 'link' : 'link caution', { id: 'more' }, label);
+    more.addEventListener('click', () => this.parts.findings.scrollIntoView());
+    redraw(this.parts.summary, [element('span', '', sentence, progress), more]);
   }
 
   private drawChoice(): void {
@@ -183,13 +209,14 @@ export class ExplorerPage {
         isChanged ? 'With your settings' : 'In the baseline',
         done < all ? ` (${done} of ${all} runs so far)` : '',
       ),
+      listOf(describeChoice(plan, runs), 'lead'),
       listOf(
         listWarnings(runs.chosen).map((one) => `Warning: ${one}`),
         'notes',
       ),
       ...foldWarnings(parts.findings, 'in the baseline', isChanged ? listWarnings(runs.baseline) : []),
-      listOf(describeChoice(plan, runs), 'lead'),
     );
+    parts.headlines.replaceChildren(...plan.headlines.map((name) => headlineCard(name, runs)));
     this.drawMonths(runs);
     if (isChanged && plan.clusters.length > 0) this.drawGains(runs);
     else
@@ -202,12 +229,24 @@ export class ExplorerPage {
   private drawGains(runs: PairedRuns): void {
     const { plan } = this;
     const byCluster =
-      'Subscribers gain the value of their answers, minus their bills. A treasury gains cash, minus debts to other clusters. Unspent levy counts for neither.';
-    const byIncome = 'Subscribers of all clusters, each ranked by income within their own cluster.';
+      'Subscribers gain the value of their answers, minus their bills, and nothing after they leave. A treasury gains cash, minus debts to other clusters. Unspent levy counts for neither.';
+    const everyone = 'Everyone, including former subscribers';
     const charts = [
+      gainsChart(
+        'income',
+        `${everyone}, ranked by income within each cluster.`,
+        gainsByIncome(runs),
+        plan.currency,
+      ),
+      gainsChart(
+        'use',
+        `${everyone}, in five equal groups by their demand if all were free.`,
+        gainsByUse(runs),
+        plan.currency,
+      ),
+      gainsChart('group', `${everyone}.`, gainsByGroup(runs), plan.currency),
       gainsChart('cluster', byCluster, gainsByCluster(plan, runs), plan.currency),
-      gainsChart('income', byIncome, gainsByIncome(runs), plan.currency),
-    ];
+    ].filter(({ rows }) => rows.length > 0);
     showCharts(this.parts.gains, charts, this.origin);
   }
 
@@ -216,7 +255,7 @@ export class ExplorerPage {
     const { scan, scannedSeeds: done } = this.runner;
     const i = plan.controls.indexOf(scan.control);
     const itemOf = ({ text, position }: RangeFinding, id: number): HTMLElement => {
-      if (position === undefined) return element('span', '', text);
+      if (position === undefined || position === sliders.positions[i]) return element('span', '', text);
       const button = buttonOf(
         'link',
         { id: String(id) },

@@ -3,16 +3,21 @@ import type { Control } from '../../../sim/scenario/resolve-explore.ts';
 import { formatPosition, type Positions } from '../../explorer/plan.ts';
 import { buttonOf, element } from '../elements.ts';
 
+/** With more sliders, a wide window shows only the explanation of the one in use. */
+const MAX_EXPLAINED = 4;
+
 export class Sliders {
   readonly root = element('aside', 'sliders');
   private readonly controls: readonly Control[];
   private readonly inputs: HTMLInputElement[] = [];
   private readonly readings: HTMLElement[] = [];
   private readonly note = element('p', 'link-note');
-  private readonly onChange: () => void;
+  private readonly about = element('p', 'about muted');
+  /** Receives the index of the slider that the reader has moved, or of the first that a link moves. Otherwise −1. */
+  private readonly onChange: (moved: number) => void;
 
   /** `hasLink` is false inside the playground, where a link would lack the edited scenario. */
-  constructor(controls: readonly Control[], hasLink: boolean, onChange: () => void) {
+  constructor(controls: readonly Control[], hasLink: boolean, onChange: (moved: number) => void) {
     this.controls = controls;
     this.onChange = onChange;
     const reset = buttonOf('action', { test: 'reset' }, 'Reset');
@@ -22,9 +27,11 @@ export class Sliders {
     copy.hidden = !hasLink;
     this.note.setAttribute('role', 'status');
     this.root.setAttribute('aria-label', 'Settings');
+    this.root.classList.toggle('dense', controls.length > MAX_EXPLAINED);
     const cards = controls.map((control) => this.addSlider(control));
     this.root.append(
       element('div', 'slider-list', ...cards, element('div', 'controls', reset, copy)),
+      this.about,
       this.note,
     );
     addEventListener('hashchange', () => this.readLink());
@@ -49,7 +56,11 @@ export class Sliders {
       if (position < 0) unknown.push(`${name}=${value}`);
       else positions[i] = position;
     }
-    this.show(positions);
+    const hasRange = new URLSearchParams(location.search).has('range-of');
+    this.show(
+      positions,
+      hasRange ? -1 : this.controls.findIndex(({ baseline }, i) => positions[i] !== baseline),
+    );
     if (unknown.length > 0)
       this.note.textContent = `The link’s ${unknown.join(', ')} was not applied, because no slider has that value.`;
   }
@@ -59,13 +70,15 @@ export class Sliders {
     const id = `control-${name}`;
     const input = Object.assign(element('input', ''), { type: 'range', id, max: String(values.length - 1) });
     input.setAttribute('aria-describedby', `about-${name}`);
-    input.addEventListener('input', () => this.show(this.positions));
+    input.addEventListener('input', () => this.show(this.positions, this.inputs.indexOf(input)));
     // Browsers limit how often a page may rewrite its URL, so this waits for the end of a drag.
     input.addEventListener('change', () => this.writeLink());
     const reading = element('b', '');
     this.inputs.push(input);
     this.readings.push(reading);
     const [low, usual, high] = [0, baseline, values.length - 1].map((at) => formatPosition(control, at));
+    for (const type of ['focus', 'pointerenter'])
+      input.addEventListener(type, () => (this.about.textContent = `${about} Baseline: ${usual}.`));
     return element(
       'div',
       'card',
@@ -80,7 +93,7 @@ export class Sliders {
     );
   }
 
-  private show(positions: Positions): void {
+  private show(positions: Positions, moved = -1): void {
     for (const [i, control] of this.controls.entries()) {
       const text = formatPosition(control, positions[i]);
       this.inputs[i].valueAsNumber = positions[i];
@@ -89,7 +102,7 @@ export class Sliders {
       this.readings[i].textContent = text;
     }
     this.note.textContent = '';
-    this.onChange();
+    this.onChange(moved);
   }
 
   private writeLink(): void {

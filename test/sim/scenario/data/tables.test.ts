@@ -197,8 +197,8 @@ describe('outage logs', () => {
   it('need a unit if "min" could be a minimum', () => {
     const text = 'start,node,duration_min,duration_max\n0,berlin,2,3\n';
     expect(() => logged(text)).to.throw('minutes or a minimum');
-    expect(logged(text, { unit: 's' }).faults[0].untilUs).to.equal(2e6);
-    expect(logged(text.replace('duration_max', 'ticket')).faults[0].untilUs).to.equal(120e6);
+    expect(logged(text, { unit: 's' }).faults[0]).to.include({ untilUs: 2e6 });
+    expect(logged(text.replace('duration_max', 'ticket')).faults[0]).to.include({ untilUs: 120e6 });
   });
 
   it('name the line of a wrong row', () => {
