@@ -6,17 +6,13 @@
  */
 import { stat } from 'node:fs/promises';
 import { parentPort, workerData } from 'node:worker_threads';
-import { env, listSupportedBackends } from 'onnxruntime-node';
-import { diagnoseCuda } from '../inference/cuda-diagnosis.ts';
 import { loadFolder, type FolderSettings } from '../inference/load-folder.ts';
 import { UnsupportedModel, describeError } from '../inference/model.ts';
 import type { LoadedModel, ModelDescription, ModelJob, Progress } from '../inference/model.ts';
-import { PROFILE_NAMES } from '../inference/session.ts';
 import { InvalidRequest, type InvalidRequestCode } from '../inference/task.ts';
 import type { AcceleratorErrorCode, ModelFile } from './accelerator.ts';
-import { FEATURE_COUNT, INPUT_NAME } from './embedding-model.ts';
 import { loadNgramModel } from './ngram-runner.ts';
-import { encodeModel } from '../models/onnx-writer.ts';
+import { probeProvider } from './provider-probe.ts';
 
 export type WorkerRequest =
   | { readonly type: 'run'; readonly id: number; readonly model: string; readonly job: ModelJob }
@@ -61,12 +57,12 @@ const settings = workerData as FolderSettings;
 const entries = new Map<string, Entry>();
 /** The ids of running jobs that have not been cancelled. */
 const wanted = new Set<number>();
+/** The ids of jobs that wait for memory. They are not charged for that time. */
+const waiting = new Set<number>();
 /** Loads and unloads in progress. */
 const changes = new Set<Promise<void>>();
 
-// Errors are thrown, so onnxruntime need not print them too.
-env.logLevel = 'fatal';
-const refusal = await probeProvider();
+const refusal = await probeProvider(settings);
 if (refusal === null) {
   port.on('message', onRequest);
   send({ type: 'ready' });
@@ -108,7 +104,11 @@ async function run(id: number, model: LoadedModel, job: ModelJob): Promise<void>
     for await (const progress of model.run(job)) {
       // Concurrent jobs share the thread, so each is charged an equal share of the elapsed time.
       const nowMs = performance.now();
-      computeMs += (nowMs - sinceMs) / Math.max(1, wanted.size);
+      if (progress.hasWaited) waiting.add(id);
+      else {
+        waiting.delete(id);
+        computeMs += (nowMs - sinceMs) / Math.max(1, wanted.size - waiting.size);
+      }
       sinceMs = nowMs;
       if (!wanted.has(id)) return;
       send({ type: 'progress', id, progress, computeUs: Math.ceil(computeMs * 1_000) });
@@ -119,6 +119,7 @@ async function run(id: number, model: LoadedModel, job: ModelJob): Promise<void>
     else send({ type: 'failed', id, code: 'INFERENCE_FAILED', message: describeError(error) });
   } finally {
     wanted.delete(id);
+    waiting.delete(id);
   }
 }
 
@@ -150,34 +151,6 @@ async function close(): Promise<void> {
   await Promise.all(changes);
   await Promise.all([...entries.keys()].map(unload));
   port.close();
-}
-
-/** Runs a graph that every provider supports, to tell an absent provider from an unsupported model. Returns the problem. */
-async function probeProvider(): Promise<string | null> {
-  const { provider } = settings;
-  if (!Object.hasOwn(PROFILE_NAMES, provider))
-    return `provider '${provider}' is unknown; known are ${Object.keys(PROFILE_NAMES).join(', ')}`;
-  const shape = ['batch', FEATURE_COUNT];
-  const graph = encodeModel({
-    name: 'probe',
-    description: 'The smallest graph with the expected signature.',
-    inputs: [{ name: INPUT_NAME, shape }],
-    outputs: [{ name: 'output', shape }],
-    initializers: [],
-    nodes: [{ name: 'squash', operator: 'Tanh', inputs: [INPUT_NAME], outputs: ['output'] }],
-  });
-  try {
-    await (await loadNgramModel(graph, settings)).release();
-    return null;
-  } catch (error) {
-    const unavailable = `provider '${provider}' is not available on this machine`;
-    if (provider === 'cuda') return `${unavailable}: ${diagnoseCuda()}. (${describeError(error)})`;
-    const bundled = listSupportedBackends().flatMap(({ name, bundled }) => (bundled ? name : []));
-    return (
-      `${unavailable}: ${describeError(error)} ` +
-      `(onnxruntime-node for ${process.platform} ${process.arch} includes ${bundled.join(', ')})`
-    );
-  }
 }
 
 function send(reply: WorkerReply): void {

@@ -4,7 +4,12 @@ import { Worker } from 'node:worker_threads';
 import { findProgram } from '../base/fresh-build.ts';
 import { DEFAULT_TOKENIZER_LIMITS, type TokenizerLimits } from '../inference/isolated-tokenizer.ts';
 import type { FolderSettings } from '../inference/load-folder.ts';
-import { describeError, type ModelDescription, type Provider } from '../inference/model.ts';
+import {
+  describeError,
+  type ComputeOptions,
+  type ModelDescription,
+  type Provider,
+} from '../inference/model.ts';
 import { InvalidRequest } from '../inference/task.ts';
 import type {
   Backend,
@@ -28,7 +33,7 @@ export interface ModelFile {
 
 const PROGRESS_SECONDS = 10;
 
-export interface AcceleratorOptions {
+export interface AcceleratorOptions extends ComputeOptions {
   readonly models: readonly ModelFile[];
   readonly provider: Provider;
   /** Threads for CPU kernels. The default is 1, which leaves the other cores to the node. */
@@ -50,6 +55,8 @@ export type AcceleratorErrorCode =
   | 'MODEL_REFUSED'
   /** The graph has unsupported inputs or outputs. */
   | 'MODEL_SIGNATURE'
+  /** The model was exported for another provider, and this one cannot run it. */
+  | 'MODEL_PROVIDER'
   /** The options are invalid, or a name is used twice. */
   | 'BAD_REQUEST'
   | 'UNKNOWN_MODEL'
@@ -96,8 +103,9 @@ export class Accelerator implements Backend {
     if (!Number.isSafeInteger(cpuThreads) || cpuThreads < 1)
       throw new AcceleratorError('BAD_REQUEST', `cpuThreads is an integer of 1 or more, found ${cpuThreads}`);
     const url = options.workerUrl ?? findProgram('devices/accelerator-worker');
-    const { promptCacheBytes = 1e9 } = options;
-    const worker = startWorker(url, { provider, cpuThreads, tokenizerLimits, promptCacheBytes });
+    const { promptCacheBytes = 1e9, device, contextLimit, kvCacheBytes } = options;
+    const limits = { tokenizerLimits, promptCacheBytes, contextLimit, kvCacheBytes };
+    const worker = startWorker(url, { provider, cpuThreads, device, ...limits });
     await waitUntilReady(worker);
     const accelerator = new Accelerator(worker, provider);
     try {
@@ -300,14 +308,14 @@ function waitUntilReady(worker: Worker): Promise<void> {
 }
 
 /** npm does not report an optional package that failed to install. */
-const RUNTIME_MISSING =
+export const RUNTIME_MISSING =
   'onnxruntime-node is not installed, or has no build for this machine. Compute nodes run their models with it. It is an optional package, so npm silently ' +
   'skips it if its installation fails. Set ONNXRUNTIME_NODE_INSTALL=skip, which skips its download of CUDA libraries ' +
   'from NuGet, and run `npm install onnxruntime-node` in the folder of node_modules. ' +
   `It has builds for Linux and Windows (x64, arm64) and macOS (arm64); this machine is ${process.platform} ${process.arch}. ` +
   'Everything but `live` works without it';
 
-function isRuntimeMissing(error: unknown): boolean {
+export function isRuntimeMissing(error: unknown): boolean {
   const { code, message } = error as NodeJS.ErrnoException;
   // On an unsupported platform the package installs, but `require` does not find its native binding.
   return /^(ERR_)?MODULE_NOT_FOUND$/.test(code ?? '') && /onnxruntime(-node|_binding)/.test(message);

@@ -118,9 +118,17 @@ export const settingsSchema = mapField('a node', {
   compute: mapField('the accelerator', {
     memory: sizeField('memory for models', 1, undefined, 'more than 0B'),
     provider: choiceField('the device', ['cpu', 'webgpu', 'cuda']).default('cpu'),
+    device: countField('the index of the CUDA device', 0, 1_023).optional(),
     threads: countField('CPU threads per model', 1, 1_024).default(1),
     slots: countField('concurrent jobs', 1, 4_096).default(8),
     queue: countField('waiting jobs', 0, 100_000).optional(),
+    contextLimit: countField('tokens in a prompt and its answer', 2, 100_000_000).optional(),
+    kvCache: sizeField(
+      "memory for the KV caches of each language model's running jobs",
+      1,
+      undefined,
+      'more than 0B',
+    ).optional(),
     promptCache: sizeField("main memory for each language model's prompt cache").optional(),
     disk: sizeField('space for published models').default(50e9),
     supports: listField(

@@ -145,6 +145,12 @@ function checkModels(
       'the models need more memory than this',
       'more, or fewer models',
     );
+  if (compute?.device !== undefined && compute.provider !== 'cuda')
+    problems.add(
+      root.at('compute', 'device'),
+      'only the cuda provider can choose a device',
+      'provider: cuda, or no device',
+    );
   if (upstreams.length > 0 && !roles.includes('compute'))
     problems.addOfKey(
       root.at('upstreams'),

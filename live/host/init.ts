@@ -81,6 +81,8 @@ ${section(
   threads: 1 # CPU threads per model
   slots: 8 # concurrent requests, which run in batches
   # queue: 16 # a fixed limit on waiting requests; by default, 20s of work
+  # contextLimit: 8192 # tokens per request; by default, the model's limit
+  # kvCache: 4GB # memory for each language model's running requests
   promptCache: 1GB # main memory per language model
   disk: 50GB # space for published models`,
 )}

@@ -1,18 +1,22 @@
 /** Combines the work of concurrent jobs into shared runs of a graph. */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { relativeError } from './session.ts';
+import { TOLERANCE, relativeError } from './session.ts';
 
 const MAX_WAIT_MS = 5;
 
-export interface BatchRules<Input, Output> {
+export interface BatchLimits {
+  /** The most padding tokens for one input. More would cost about as much as a separate run. */
+  readonly maxPadding?: number;
+  /** The most tokens in a batch, including padding. */
+  readonly maxTokens?: number;
+  readonly maxRows?: number;
+}
+
+export interface BatchRules<Input, Output> extends BatchLimits {
   /** Returns one output for each input. A run that fails must leave its inputs unchanged. */
   readonly run: (inputs: Input[]) => Promise<Output[]>;
   /** Returns an input's length in tokens, or `Infinity` if the input must run alone. */
   readonly lengthOf: (input: Input) => number;
-  /** The most padding tokens for one input. More would cost about as much as a separate run. */
-  readonly maxPadding: number;
-  /** The most tokens in a batch, including padding. */
-  readonly maxTokens: number;
   /** Resolves when the inputs that are being prepared are ready. A round waits briefly for them. */
   readonly prepared?: () => Promise<unknown>;
 }
@@ -42,7 +46,7 @@ export class Batcher<Input, Output> {
   }
 
   async #runRound(): Promise<void> {
-    const { maxPadding, maxTokens, prepared } = this.#rules;
+    const { maxPadding = Infinity, maxTokens = Infinity, maxRows = Infinity, prepared } = this.#rules;
     // Let the jobs of the previous round submit their next inputs.
     await nextTurn();
     if (prepared !== undefined) await Promise.race([prepared(), sleep(MAX_WAIT_MS)]).then(nextTurn);
@@ -50,9 +54,8 @@ export class Batcher<Input, Output> {
     const round = this.#waiting.splice(0).sort((a, b) => b.length - a.length || 0);
     while (round.length > 0) {
       const width = round[0].length;
-      const end = round.findIndex(
-        ({ length }, i) => i > 0 && (width * (i + 1) > maxTokens || width - length > maxPadding),
-      );
+      const rows = width === Infinity ? 1 : Math.min(maxRows, maxTokens / width);
+      const end = round.findIndex(({ length }, i) => i > 0 && (i + 1 > rows || width - length > maxPadding));
       await this.#runBatch(round.splice(0, end < 0 ? round.length : end));
     }
   }
@@ -71,8 +74,6 @@ export class Batcher<Input, Output> {
 
 export const UNBATCHED_NOTE =
   'Requests are not batched, because this graph fails or changes its output in a batch.';
-/** The relative error that batching may add. It allows for fp16 and TF32 rounding. */
-const TOLERANCE = 0.01;
 
 /** Returns ids that every vocabulary has. */
 export function trialIds(length: number, offset = 0): Int32Array {
@@ -83,12 +84,15 @@ export function trialIds(length: number, offset = 0): Int32Array {
  * Returns true if a padded input gets the same output in a batch as alone, and the other input's tokens change no bit of
  * it. Dynamic quantisation fails the second check, because it uses one scale for the whole batch.
  */
-export async function canBatch(run: (inputs: Int32Array[]) => Promise<Float32Array[]>): Promise<boolean> {
+export async function canBatch(
+  run: (inputs: Int32Array[]) => Promise<Float32Array[]>,
+  tolerance = TOLERANCE.full,
+): Promise<boolean> {
   try {
     const [alone] = await run([trialIds(4)]);
     const [, batched] = await run([trialIds(12, 1), trialIds(4)]);
     const [, again] = await run([trialIds(12, 2), trialIds(4)]);
-    return relativeError(batched, alone) <= TOLERANCE && relativeError(again, batched) === 0;
+    return relativeError(batched, alone) <= tolerance && relativeError(again, batched) === 0;
   } catch {
     return false;
   }

@@ -12,10 +12,11 @@ export function diagnoseCuda(runtime = findRuntime()): string {
     return 'onnxruntime-node supports CUDA on Linux x64 only; use the webgpu provider';
   const library = join(runtime, 'bin/napi-v6/linux/x64', PROVIDER_LIBRARY);
   if (!existsSync(library)) {
+    // The variable overrides the script's flag, and may still be `skip` from the installation.
     const script = `'${join(runtime, 'script/install.js').replaceAll("'", "'\\''")}'`;
     return (
       `${PROVIDER_LIBRARY} is missing. Install it, and again after every \`npm ci\`, with ` +
-      `\`node ${script} --onnxruntime-node-install=cuda12\`. It also needs NVIDIA's driver, the CUDA runtime and cuDNN 9`
+      `\`ONNXRUNTIME_NODE_INSTALL=cuda12 node ${script}\`. It also needs NVIDIA's driver, the CUDA runtime and cuDNN 9`
     );
   }
   const { stdout, error } = spawnSync('ldd', [library], { encoding: 'utf8', timeout: 10_000 });
@@ -29,7 +30,7 @@ export function explainLdd(output: string): string {
   const missing = Array.from(output.matchAll(/^\s*(\S+) => not found/gm), (match) => match[1]);
   if (missing.length === 0)
     return "no library is missing; check the GPU and NVIDIA's driver with `nvidia-smi`";
-  // The install script's flag says cuda12 whichever version the library was linked with.
+  // The install script's setting says cuda12 whichever version the library was linked with.
   const major = /libcu(?:dart|blas|blasLt)\.so\.(\d+)/.exec(output)?.[1] ?? '13';
   const packages = new Set(
     missing.flatMap((name) => {

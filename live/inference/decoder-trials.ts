@@ -1,6 +1,6 @@
 /** Runs a language model on fixed tokens while it loads, to check the device and to find out how the graph batches. */
 import { canBatch } from './batcher.ts';
-import { Sequence, type Decoder } from './decoder.ts';
+import type { Decoder } from './decoder.ts';
 import { UnsupportedModel, exportCommand } from './model.ts';
 import type { Padding } from './transformer-graph.ts';
 
@@ -18,7 +18,7 @@ export async function tryLanguageModel(
         `if there is one, or export the model with ${exportCommand('text-generation-with-past')}`,
       'MODEL_SIGNATURE',
     );
-  const sequence = new Sequence();
+  const sequence = decoder.start(ids.length);
   try {
     let afterPrompt: Float32Array = new Float32Array();
     for (const piece of graph.splitPrompt(ids.subarray(0, -1), pieceTokens))
@@ -28,20 +28,20 @@ export async function tryLanguageModel(
     if (logits.some(Number.isNaN)) throw new Error('the logits are not numbers');
     return logits.map((logit) => (isMasked(logit) ? 0 : logit));
   } finally {
-    sequence.moveTo(null);
+    sequence.free();
   }
 }
 
 /** Returns the padding with which the graph decodes a batch correctly, or null if there is none. */
-export async function findPadding(decoder: Decoder): Promise<Padding | null> {
+export async function findPadding(decoder: Decoder, tolerance: number): Promise<Padding | null> {
   for (const padding of ['left', 'right'] as const)
-    if (await canBatch((inputs) => tryBatch(decoder, inputs, padding))) return padding;
+    if (await canBatch((inputs) => tryBatch(decoder, inputs, padding), tolerance)) return padding;
   return null;
 }
 
 /** Decodes the last token of each input twice, so that the second step reads the cache that a batch wrote. */
 async function tryBatch(decoder: Decoder, inputs: Int32Array[], padding: Padding): Promise<Float32Array[]> {
-  const steps = inputs.map((ids) => ({ sequence: new Sequence(), ids: ids.subarray(-1) }));
+  const steps = inputs.map((ids) => ({ sequence: decoder.start(ids.length + 1), ids: ids.subarray(-1) }));
   try {
     for (const [i, { sequence }] of steps.entries())
       await decoder.append([{ sequence, ids: inputs[i].subarray(0, -1) }]);
@@ -49,12 +49,12 @@ async function tryBatch(decoder: Decoder, inputs: Int32Array[], padding: Padding
     // Reversing the rows moves them to a new block, which checks where the graph put the new token.
     return (await decoder.append(steps.toReversed(), padding)).reverse().map(centre);
   } finally {
-    for (const { sequence } of steps) sequence.moveTo(null);
+    for (const { sequence } of steps) sequence.free();
   }
 }
 
 /** Removes the logits' common offset, which would hide an error. */
-function centre(logits: Float32Array): Float32Array {
+export function centre(logits: Float32Array): Float32Array {
   const used = logits.filter((logit) => !isMasked(logit));
   const mean = used.reduce((sum, logit) => sum + logit, 0) / used.length;
   return used.map((logit) => logit - mean);

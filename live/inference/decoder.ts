@@ -1,130 +1,34 @@
-/**
- * Runs a decoder on one or more sequences, and manages their KV caches.
- *
- * A run returns the caches of all its sequences in one block. If the next run has the same sequences, the block is its
- * input as it is, and stays on the device. Otherwise the sequences' rows are copied into a new block in main memory.
- */
-import { Tensor } from 'onnxruntime-node';
-import { GpuReader } from './gpu-reader.ts';
-import { readFloats, type Padding, type TransformerGraph } from './transformer-graph.ts';
+/** The interface between a language model and the two ways of holding its KV caches: `LaneDecoder` and `BlockDecoder`. */
+import type { Tensor } from 'onnxruntime-node';
+import type { BatchLimits } from './batcher.ts';
+import type { Padding, TransformerGraph } from './transformer-graph.ts';
 
-/** One tensor [rows, heads, width, size] for each cache input of the graph. The tensors are never modified. */
-interface Block {
-  readonly tensors: readonly Tensor[];
-  readonly width: number;
-  /** The sequences that still need the tensors. */
-  users: number;
-  inMemory?: Promise<Tensor[]>;
-}
+/** One sequence's cache in main memory: a tensor [1, heads, tokens, size] for each cache input of the graph. */
+export type SavedCache = readonly Tensor[];
 
-/** The location of one sequence's keys and values. */
-export interface CacheRow {
-  readonly block: Block;
-  readonly row: number;
-  readonly start: number;
-}
-
-export class Sequence {
+export interface Sequence {
   /** The tokens whose keys and values are in the cache. */
   readonly ids: number[];
-  #cache: CacheRow | null = null;
-
-  constructor(ids: number[] = [], cache: CacheRow | null = null) {
-    this.ids = ids;
-    this.moveTo(cache);
-  }
-
-  get cache(): CacheRow | null {
-    return this.#cache;
-  }
-
-  /** Every sequence must end with `moveTo(null)`, because GPU buffers are not garbage-collected. */
-  moveTo(cache: CacheRow | null): void {
-    if (cache !== null) cache.block.users++;
-    if (this.#cache !== null && --this.#cache.block.users === 0)
-      for (const tensor of this.#cache.block.tensors) if (tensor.location !== 'cpu') tensor.dispose();
-    this.#cache = cache;
-  }
+  /** Every sequence must be freed, because the garbage collector does not see its memory. */
+  free(): void;
 }
 
 /** Tokens to append to a sequence. In a batch, each step has one token and a sequence that is not empty. */
-export interface Step {
-  readonly sequence: Sequence;
+export interface Step<Own extends Sequence = Sequence> {
+  readonly sequence: Own;
   readonly ids: Int32Array;
 }
 
-export class Decoder {
+export interface Decoder {
   readonly graph: TransformerGraph;
-  readonly #reader = new GpuReader();
-
-  constructor(graph: TransformerGraph) {
-    this.graph = graph;
-  }
-
+  readonly batchLimits: BatchLimits;
+  /** The number of copies of a running sequence's cache to budget for. */
+  readonly cacheCopies: number;
+  /** Starts a sequence that may grow to `maxTokens`. `saved` begins with the keys and values of `ids`. */
+  start(maxTokens: number, ids?: number[], saved?: SavedCache): Sequence;
   /** Returns the logits of each sequence's next token. If the run fails, the sequences are unchanged. */
-  async append(steps: readonly Step[], padding: Padding = 'left'): Promise<Float32Array[]> {
-    const { graph } = this;
-    const past = await this.#gather(
-      steps.map(({ sequence }) => sequence),
-      padding,
-    );
-    const rows = steps.map(({ sequence, ids }) => ({ ids, past: sequence.ids.length }));
-    const outputs = await graph.run(rows, padding, past.tensors, graph.session.outputNames);
-    const tensors = [...graph.cacheOutputs.values()].map((name) => outputs[name]);
-    const block = { tensors, width: past.width + steps[0].ids.length, users: 0 };
-    const { logits } = outputs;
-    return steps.map(({ sequence, ids }, row) => {
-      for (const id of ids) sequence.ids.push(id);
-      sequence.moveTo({ block, row, start: padding === 'left' ? block.width - sequence.ids.length : 0 });
-      const end = ((row + 1) * logits.size) / steps.length;
-      return readFloats(logits, end - logits.dims.at(-1)!, end);
-    });
-  }
-
-  /** Returns a copy of a sequence's cache in main memory, without the other rows of its batch. */
-  async copyCache(sequence: Sequence): Promise<CacheRow> {
-    return { block: await this.#pack([sequence], sequence.ids.length, 'left'), row: 0, start: 0 };
-  }
-
-  async release(): Promise<void> {
-    await this.#reader.release();
-    await this.graph.session.release();
-  }
-
-  async #gather(sequences: readonly Sequence[], padding: Padding): Promise<Block> {
-    const width = Math.max(...sequences.map(({ ids }) => ids.length));
-    if (width === 0) return { tensors: [], width, users: 0 };
-    const { block } = sequences[0].cache!;
-    const isUnchanged =
-      block.width === width &&
-      block.tensors[0].dims[0] === sequences.length &&
-      sequences.every(({ cache }, row) => cache?.block === block && cache.row === row);
-    return isUnchanged ? block : this.#pack(sequences, width, padding);
-  }
-
-  async #pack(sequences: readonly Sequence[], width: number, padding: Padding): Promise<Block> {
-    const sources = await Promise.all(sequences.map(({ cache }) => this.#read(cache!.block)));
-    const tensors = sources[0].map(({ type, dims: [, heads, , size] }, index) => {
-      const count = sequences.length * heads * width * size;
-      const packed = type === 'float16' ? new Uint16Array(count) : new Float32Array(count);
-      for (const [target, { cache, ids }] of sequences.entries()) {
-        const { block, row, start } = cache!;
-        const source = sources[target][index].data as typeof packed;
-        const offset = padding === 'left' ? width - ids.length : 0;
-        for (let head = 0; head < heads; head++) {
-          const from = ((row * heads + head) * block.width + start) * size;
-          const to = ((target * heads + head) * width + offset) * size;
-          packed.set(source.subarray(from, from + ids.length * size), to);
-        }
-      }
-      return new Tensor(type, packed, [sequences.length, heads, width, size]);
-    });
-    return { tensors, width, users: 0 };
-  }
-
-  async #read(block: Block): Promise<Tensor[]> {
-    if (block.tensors.some(({ dims }) => dims[2] !== block.width))
-      throw new Error('the graph drops tokens from its KV cache');
-    return (block.inMemory ??= Promise.all(block.tensors.map((tensor) => this.#reader.read(tensor))));
-  }
+  append(steps: readonly Step[], padding?: Padding): Promise<Float32Array[]>;
+  /** Returns a sequence's cache. The sequence cannot be continued afterwards. */
+  save(sequence: Sequence): Promise<SavedCache>;
+  release(): Promise<void>;
 }

@@ -1,11 +1,13 @@
 /** Text generation with a decoder-only transformer. Concurrent jobs decode in batches, and reuse cached prompts. */
 import { Batcher, UNBATCHED_NOTE } from './batcher.ts';
-import { Sequence, type CacheRow, type Decoder, type Step } from './decoder.ts';
+import { CacheBudget } from './cache-budget.ts';
+import type { Decoder, SavedCache, Sequence, Step } from './decoder.ts';
 import type { IsolatedTokenizer } from './isolated-tokenizer.ts';
 import { describeChoice } from './logprobs.ts';
 import type { Config } from '../models/json-config.ts';
-import { findPositions, readConfig } from './model-folder.ts';
-import type { LoadedModel, ModelDescription, ModelJob, Progress } from './model.ts';
+import { findPositions, readBuilderConfig, readConfig } from './model-folder.ts';
+import { UnsupportedModel } from './model.ts';
+import type { ComputeOptions, LoadedModel, ModelDescription, ModelJob, Progress } from './model.ts';
 import { PromptCache } from './prompt-cache.ts';
 import type { Vocabulary } from './prompt-encoder.ts';
 import { Sampler, resolveSampling } from './sampler.ts';
@@ -16,10 +18,8 @@ import type { Padding } from './transformer-graph.ts';
 /** Prefill chunk sizes, which bound the logits and let jobs interleave. Some GPUs are correct only with the smaller. */
 export const PIECE_TOKENS = [64, 16] as const;
 const ASSUMED_CONTEXT_TOKENS = 2_048;
-/** Beyond these sizes, a batch spends more on copying its cache than it saves on reading the weights. */
-const BATCH_LIMITS = { maxPadding: 256, maxTokens: 8_192 };
 
-export interface LanguageModelParts {
+export interface LanguageModelParts extends ComputeOptions {
   readonly folder: string;
   readonly config: Config;
   readonly decoder: Decoder;
@@ -34,25 +34,31 @@ export interface LanguageModelParts {
 
 export class LanguageModel implements LoadedModel {
   readonly description: ModelDescription;
-  readonly #parts: LanguageModelParts;
+  readonly parts: LanguageModelParts;
   readonly #defaults: Config;
   readonly #endIds: ReadonlySet<unknown>;
   readonly #batcher: Batcher<Step, Float32Array>;
-  readonly #prompts: PromptCache<CacheRow>;
+  readonly #prompts: PromptCache<SavedCache>;
+  readonly #budget: CacheBudget;
 
   constructor(parts: LanguageModelParts) {
     const { folder, config, vocabulary, pieceTokens, decoder, padding } = parts;
-    this.#parts = parts;
+    this.parts = parts;
     this.#prompts = new PromptCache(parts.promptCacheBytes);
     this.#batcher = new Batcher({
-      ...BATCH_LIMITS,
+      ...decoder.batchLimits,
       run: (steps) => decoder.append(steps, padding ?? 'left'),
       lengthOf: ({ sequence, ids }) =>
         padding !== null && ids.length === 1 && sequence.ids.length > 0 ? sequence.ids.length : Infinity,
     });
-    this.#defaults = readConfig(folder, 'generation_config.json');
+    const built = readBuilderConfig(folder).generation;
+    this.#defaults = { ...built, ...readConfig(folder, 'generation_config.json') };
     this.#endIds = new Set(
-      [this.#defaults['eos_token_id'] ?? config['eos_token_id'], vocabulary.eosId].flat(),
+      [
+        this.#defaults['eos_token_id'] ?? config['eos_token_id'],
+        built['eos_token_id'],
+        vocabulary.eosId,
+      ].flat(),
     );
     const positions = findPositions(config);
     const { hasChatTemplate } = vocabulary;
@@ -69,13 +75,23 @@ export class LanguageModel implements LoadedModel {
       notes.push(
         `Prompts are fed ${pieceTokens} tokens at a time, because this GPU computes longer pieces wrongly.`,
       );
-    const contextTokens = positions ?? ASSUMED_CONTEXT_TOKENS;
+    const { contextLimit = Infinity, kvCacheBytes = Infinity } = parts;
+    const tokenBytes = decoder.graph.cacheBytesPerToken * decoder.cacheCopies;
+    const cacheTokens = Math.floor(kvCacheBytes / tokenBytes);
+    if (cacheTokens < 2)
+      throw new UnsupportedModel(
+        `its KV cache needs ${tokenBytes} bytes for each token; raise compute.kvCache`,
+      );
+    this.#budget = new CacheBudget(cacheTokens);
+    const contextTokens = Math.min(positions ?? ASSUMED_CONTEXT_TOKENS, contextLimit, cacheTokens);
+    if (contextTokens === cacheTokens)
+      notes.push(`compute.kvCache limits the context to ${cacheTokens} tokens.`);
     this.description = { task: 'generation', contextTokens, hasChatTemplate, pooling: null, notes };
   }
 
   async *run(job: ModelJob): AsyncGenerator<Progress, void> {
     const { task, maxTokens, budgetTokens = Infinity, cachePartition } = job;
-    const { decoder, tokenizer, vocabulary, pieceTokens } = this.#parts;
+    const { decoder, tokenizer, vocabulary, pieceTokens } = this.parts;
     const { contextTokens } = this.description;
     const input = this.#readInput(task);
     const sampling = 'sampling' in task ? task.sampling : { temperature: 0 };
@@ -95,8 +111,11 @@ export class LanguageModel implements LoadedModel {
 
     const sampler = new Sampler(settings, prompt);
     const stream = new TextStream(vocabulary, sampling.stop ?? [], typeof input !== 'string');
-    const sequence = this.#startSequence(prompt, cachePartition);
+    const reservation = { tokens: prompt.length + limit };
+    let sequence: Sequence | undefined;
     try {
+      yield* this.#budget.reserve(reservation);
+      sequence = this.#startSequence(prompt, reservation.tokens, cachePartition);
       const cachedTokens = sequence.ids.length;
       if (cachedTokens > 0) yield { promptTokens: cachedTokens, generatedTokens: 0, cachedTokens };
       let logits: Float32Array = new Float32Array();
@@ -126,41 +145,40 @@ export class LanguageModel implements LoadedModel {
         logits = await this.#batcher.submit({ sequence, ids: Int32Array.of(id) });
       }
     } finally {
-      if (cachePartition !== undefined) await this.#keep(sequence, prompt.length, cachePartition);
-      sequence.moveTo(null);
+      if (sequence !== undefined && cachePartition !== undefined)
+        await this.#keep(sequence, prompt.length, cachePartition);
+      sequence?.free();
+      this.#budget.release(reservation);
     }
   }
 
   async release(): Promise<void> {
     this.#prompts.clear();
-    this.#parts.tokenizer.close();
-    await this.#parts.decoder.release();
+    this.parts.tokenizer.close();
+    await this.parts.decoder.release();
   }
 
-  #startSequence(prompt: Int32Array, partition: string | undefined): Sequence {
+  #startSequence(prompt: Int32Array, maxTokens: number, partition: string | undefined): Sequence {
+    const { decoder, padding, pieceTokens } = this.parts;
     // The last token always runs, because the cache has no logits.
     const prefix = partition === undefined ? null : this.#prompts.find(partition, prompt.subarray(0, -1));
-    if (prefix === null) return new Sequence();
+    if (prefix === null) return decoder.start(maxTokens);
     // A graph that fails the batch trial may quantise each run as a whole. Its output stays the same only if the prompt
     // is split as it would be without the cache, so only whole pieces of the earlier prompt are reused.
-    const { padding, pieceTokens } = this.#parts;
     const pieces = Math.floor(Math.min(prefix.length, prefix.promptTokens) / pieceTokens);
     const length = padding === null ? pieces * pieceTokens : prefix.length;
-    return new Sequence([...prompt.subarray(0, length)], prefix.cache);
+    return decoder.start(maxTokens, [...prompt.subarray(0, length)], prefix.cache);
   }
 
   /** Also keeps a cancelled job's cache, so that its retry need not start again. */
   async #keep(sequence: Sequence, promptTokens: number, partition: string): Promise<void> {
     const { ids } = sequence;
-    const { decoder, promptCacheBytes } = this.#parts;
-    if (ids.length === 0 || promptCacheBytes === 0 || decoder.graph.isMerged) return;
+    const { decoder, promptCacheBytes } = this.parts;
+    const bytes = ids.length * decoder.graph.cacheBytesPerToken;
+    if (bytes === 0 || bytes > promptCacheBytes || decoder.graph.isMerged) return;
     // The job has ended, so a failure to copy costs only a cache miss.
-    const cache = await decoder.copyCache(sequence).catch(() => null);
+    const cache = await decoder.save(sequence).catch(() => null);
     if (cache === null) return;
-    const bytes = cache.block.tensors.reduce(
-      (sum, { data }) => sum + (data as ArrayBufferView).byteLength,
-      0,
-    );
     this.#prompts.add({ partition, ids, promptTokens: Math.min(promptTokens, ids.length), cache, bytes });
   }
 

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { isAbsolute, join, relative, sep } from 'node:path';
 import { UnsupportedModel, describeError, exportCommand } from './model.ts';
-import { asConfig, type Config } from '../models/json-config.ts';
+import { BUILDER_CONFIG, asConfig, type Config } from '../models/json-config.ts';
 
 const MAX_CONFIG_MIB = 16;
 const DEFAULT_GRAPHS = ['onnx/model.onnx', 'model.onnx'];
@@ -67,12 +67,33 @@ export function readConfig(folder: string, name: string): Config {
   return asConfig(readJson(folder, name));
 }
 
-/** Reads config.json. A multimodal model keeps the settings of its language model in `text_config`. */
+/** Reads genai_config.json, and translates it into the keys of config.json and generation_config.json. */
+export function readBuilderConfig(folder: string): {
+  model: Config;
+  generation: Config;
+  provider: string | undefined;
+} {
+  const file = readConfig(folder, BUILDER_CONFIG);
+  const { decoder, context_length, eos_token_id } = asConfig(file['model']);
+  const { head_size, num_key_value_heads, session_options } = asConfig(decoder);
+  const [providers] = [asConfig(session_options)['provider_options']].flat();
+  const [provider, options] = Object.entries(asConfig(providers)).at(0) ?? [];
+  // A WebGPU export with LongRoPE states where its frequencies change.
+  const positions = Number(asConfig(options)['multiRotaryCacheConcatOffset']) || context_length;
+  return {
+    model: { head_dim: head_size, num_key_value_heads, max_position_embeddings: positions },
+    generation: { ...asConfig(file['search']), eos_token_id },
+    provider: provider?.toLowerCase(),
+  };
+}
+
+/** Reads config.json and genai_config.json. A multimodal model keeps its language model's settings in `text_config`. */
 export function readModelConfig(folder: string): Config {
-  if (!isFile(join(folder, 'config.json')))
+  if (!['config.json', BUILDER_CONFIG].some((name) => isFile(join(folder, name))))
     throw new UnsupportedModel("the folder has no config.json; copy it from the model's repository");
   const config = readConfig(folder, 'config.json');
-  return { ...asConfig(config['text_config']), ...config };
+  const built = Object.entries(readBuilderConfig(folder).model).filter(([, value]) => value !== undefined);
+  return { ...asConfig(config['text_config']), ...config, ...Object.fromEntries(built) };
 }
 
 /** Returns the first of these settings that is a positive integer. */

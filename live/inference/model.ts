@@ -4,6 +4,16 @@ import type { FinishReason, InferenceJob, TokenLogprob } from './task.ts';
 /** Where a model runs: the CPU, any GPU that Dawn drives (Vulkan, Metal, Direct3D), or an NVIDIA GPU. */
 export type Provider = 'cpu' | 'webgpu' | 'cuda';
 
+/** A compute node's optional settings for its models. */
+export interface ComputeOptions {
+  /** The index of the CUDA device. The default is 0. */
+  readonly device?: number | undefined;
+  /** The most tokens in a prompt and its output together, if that is less than the model allows. */
+  readonly contextLimit?: number | undefined;
+  /** Memory for the KV caches of each language model's running jobs. By default, there is no limit. */
+  readonly kvCacheBytes?: number | undefined;
+}
+
 /** How token vectors become one vector. `graph` means that the ONNX graph does it. */
 export type Pooling = 'mean' | 'cls' | 'max' | 'lasttoken' | 'graph';
 
@@ -24,6 +34,8 @@ export interface Progress {
   readonly generatedTokens: number;
   /** The part of `promptTokens` that came from the prompt cache. */
   readonly cachedTokens?: number;
+  /** True if the job did nothing but wait for memory. */
+  readonly hasWaited?: boolean;
   readonly text?: string;
   readonly logprobs?: readonly TokenLogprob[];
   readonly vectors?: readonly Float32Array[];
@@ -44,7 +56,7 @@ export interface LoadedModel {
 /** A model that cannot be loaded. The message names the cause and the remedy. */
 export class UnsupportedModel extends Error {
   override readonly name = 'UnsupportedModel';
-  readonly code: 'MODEL_MISSING' | 'MODEL_REFUSED' | 'MODEL_SIGNATURE';
+  readonly code: 'MODEL_MISSING' | 'MODEL_REFUSED' | 'MODEL_SIGNATURE' | 'MODEL_PROVIDER';
 
   constructor(message: string, code: UnsupportedModel['code'] = 'MODEL_REFUSED') {
     super(message);

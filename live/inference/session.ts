@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { InferenceSession, Tensor } from 'onnxruntime-node';
-import { UnsupportedModel, describeError, type Provider } from './model.ts';
+import { UnsupportedModel, describeError, type ComputeOptions, type Provider } from './model.ts';
 
 // onnxruntime stores fp16 tensors in a Float16Array if that exists (Node 24), but its native binding reads only
 // Uint16Array. It chooses the type once, when it creates its first tensor, so the global is hidden for that moment.
@@ -14,9 +14,11 @@ if (float16 !== undefined) {
   Object.defineProperty(globalThis, 'Float16Array', float16);
 }
 
-export interface SessionSettings {
+export interface SessionSettings extends ComputeOptions {
   readonly provider: Provider;
   readonly cpuThreads: number;
+  /** The folder of the external data, for a graph that is given as bytes. */
+  readonly dataFolder?: string;
   /** The outputs that stay on the device. onnxruntime-node supports this only for `webgpu`. */
   readonly deviceOutputs?: readonly string[];
 }
@@ -31,16 +33,19 @@ export const PROFILE_NAMES: Readonly<Record<Provider, string>> = {
 /** Matches the fused and quantised variants too, such as `MatMulInteger`, `QLinearConv` and `GroupQueryAttention`. */
 const HEAVY_OPERATOR = /MatMul|Gemm|Conv|Attention|Einsum|MoE|LSTM|GRU|RNN/;
 const QUANTISED_OPERATOR = /Integer|NBits|Bnb4|Quantize|^Q[A-Z]/;
-/** Maximum relative error of a GPU's output against the CPU's. It allows for TF32, fp16 and quantised rounding. */
-const TOLERANCE = { full: 0.01, reduced: 0.1 };
+/** Maximum relative error between two ways of computing an output. It allows for TF32, fp16 and quantised rounding. */
+export const TOLERANCE = { full: 0.01, reduced: 0.1 };
 
 /** Runs a model on a fixed input and returns its output. */
 export type Trial = (session: InferenceSession) => Promise<Float32Array>;
 
+/** onnxruntime cannot load or run a graph on a provider. Another provider might. */
+export class RuntimeRefusal extends UnsupportedModel {}
+
 export interface OpenSession {
   readonly session: InferenceSession;
   readonly notes: string[];
-  /** The index of the first trial whose output agrees with the CPU's. */
+  /** The index of the first trial whose output agrees with the reference. */
   readonly passedTrial: number;
 }
 
@@ -49,11 +54,13 @@ export interface OpenSession {
  * decides that when the session is created, so the profile of the trial holds for all later runs.
  *
  * @param trials alternative ways of computing one output. On a GPU, one of them must agree with the CPU.
+ * @param crossCheck computes that output with other input shapes. It is the reference if the CPU cannot run the graph.
  */
 export async function openSession(
   source: string | Uint8Array,
   settings: SessionSettings,
   trials: readonly Trial[],
+  crossCheck?: Trial,
 ): Promise<OpenSession> {
   const { provider } = settings;
   const profile = provider === 'cpu' ? null : await mkdtemp(join(tmpdir(), 'watershed-profile-'));
@@ -71,22 +78,31 @@ export async function openSession(
     const operators = await readProfile(profile);
     const notes = checkPlacement(operators, provider);
     const isReduced = operators.some(({ type, isHalf }) => isHalf || QUANTISED_OPERATOR.test(type));
-    const cpu = await createSession(source, { ...settings, provider: 'cpu' }, null);
-    const expected = await trials[0](cpu).finally(() => cpu.release());
+    let reference = "the CPU's";
+    let expected: Float32Array;
+    try {
+      const cpu = await createSession(source, { ...settings, provider: 'cpu' }, null);
+      expected = await trials[0](cpu).finally(() => cpu.release());
+    } catch (error) {
+      if (crossCheck === undefined) throw error;
+      expected = await crossCheck(session);
+      reference = 'its output for the same tokens in another shape';
+      notes.push(`The CPU cannot run this graph, so the GPU was checked only against ${reference}.`);
+    }
     for (let index = 0; ; output = await trials[index](session)) {
       const error = relativeError(output, expected);
       if (error <= (isReduced ? TOLERANCE.reduced : TOLERANCE.full))
         return { session, notes, passedTrial: index };
       if (++index === trials.length)
         throw new UnsupportedModel(
-          `its output on provider '${provider}' differs from the CPU's by ${(error * 100).toFixed(1)}%; ` +
+          `its output on provider '${provider}' differs from ${reference} by ${(error * 100).toFixed(1)}%; ` +
             'use another export of the model, or the cpu provider',
         );
     }
   } catch (error) {
     await session?.release();
     if (error instanceof UnsupportedModel) throw error;
-    throw new UnsupportedModel(`the trial run failed: ${describeError(error)}`);
+    throw new RuntimeRefusal(`the trial run failed: ${describeError(error)}`);
   } finally {
     if (profile !== null) await rm(profile, { recursive: true, force: true });
   }
@@ -94,11 +110,11 @@ export async function openSession(
 
 async function createSession(
   source: string | Uint8Array,
-  { provider, cpuThreads, deviceOutputs = [] }: SessionSettings,
+  { provider, device = 0, cpuThreads, dataFolder, deviceOutputs = [] }: SessionSettings,
   profileFolder: string | null,
 ): Promise<InferenceSession> {
   const options: InferenceSession.SessionOptions = {
-    executionProviders: [provider],
+    executionProviders: [provider === 'cuda' ? { name: provider, deviceId: device } : provider],
     intraOpNumThreads: cpuThreads,
     interOpNumThreads: 1,
     // Errors are thrown. onnxruntime's own log would repeat them, with token ids of the request.
@@ -107,6 +123,11 @@ async function createSession(
       ? {}
       : { enableProfiling: true, profileFilePrefix: join(profileFolder, 'trial') }),
   };
+  if (dataFolder !== undefined) {
+    options.extra = { session: { model_external_initializers_file_folder_path: dataFolder } };
+    // onnxruntime would keep a memory plan for every combination of input shapes.
+    options.enableMemPattern = false;
+  }
   if (provider === 'webgpu' && deviceOutputs.length > 0)
     options.preferredOutputLocation = Object.fromEntries(deviceOutputs.map((name) => [name, 'gpu-buffer']));
   try {
@@ -114,9 +135,7 @@ async function createSession(
       ? await InferenceSession.create(source, options)
       : await InferenceSession.create(source, options);
   } catch (error) {
-    throw new UnsupportedModel(
-      `onnxruntime cannot load it on provider '${provider}': ${describeError(error)}`,
-    );
+    throw new RuntimeRefusal(`onnxruntime cannot load it on provider '${provider}': ${describeError(error)}`);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Builds the inputs of an exported transformer from the names and types that its graph declares. */
 import { Tensor, type InferenceSession } from 'onnxruntime-node';
 import type { Config } from '../models/json-config.ts';
+import { ADDED } from './lane-graph.ts';
 import { findCount } from './model-folder.ts';
 import { UnsupportedModel, exportCommand } from './model.ts';
 
@@ -52,27 +53,29 @@ export class TransformerGraph {
   readonly session: InferenceSession;
   /** The name of the output that replaces each input of the KV cache. Empty if the graph has no cache. */
   readonly cacheOutputs = new Map<string, string>();
-  readonly #emptyCache: Tensors = {};
+  /** A tensor [1, heads, 0, size] for each key of `cacheOutputs`. */
+  readonly emptyCache: Tensor[] = [];
   readonly #inputs: Metadata[] = [];
 
   constructor(session: InferenceSession, config: Config) {
     this.session = session;
-    const unknown = session.inputNames.filter(
-      (name) => !Object.hasOwn(FEEDS, name) && !CACHE_INPUT.test(name),
-    );
+    const inputs = session.inputMetadata.filter(({ name }) => !name.startsWith(ADDED));
+    const unknown = inputs
+      .map(({ name }) => name)
+      .filter((name) => !Object.hasOwn(FEEDS, name) && !CACHE_INPUT.test(name));
     if (unknown.length > 0 || !session.inputNames.includes('input_ids'))
       throw new UnsupportedModel(
         `the graph has ${unknown.length > 0 ? `unknown inputs (${unknown.slice(0, 4).join(', ')})` : 'no input_ids'}; ` +
           `only text encoders and decoder-only transformers are supported, as exported by ${exportCommand('text-generation-with-past')}`,
         'MODEL_SIGNATURE',
       );
-    for (const input of session.inputMetadata) {
+    for (const input of inputs) {
       if (!input.isTensor)
         throw new UnsupportedModel(`input ${input.name} is not a tensor`, 'MODEL_SIGNATURE');
       if (!CACHE_INPUT.test(input.name)) this.#inputs.push(input);
       else {
         this.cacheOutputs.set(input.name, input.name.replace('past_key_values', 'present'));
-        this.#emptyCache[input.name] = emptyCacheTensor(input, config);
+        this.emptyCache.push(emptyCacheTensor(input, config));
       }
     }
   }
@@ -82,6 +85,10 @@ export class TransformerGraph {
     return this.session.inputNames.includes('use_cache_branch');
   }
 
+  get cacheBytesPerToken(): number {
+    return this.emptyCache.reduce((sum, tensor) => sum + countTokenBytes(tensor), 0);
+  }
+
   splitPrompt(prompt: Int32Array, pieceTokens: number): Int32Array[] {
     if (this.isMerged) return [prompt];
     return Array.from({ length: Math.ceil(prompt.length / pieceTokens) }, (_, i) =>
@@ -89,18 +96,21 @@ export class TransformerGraph {
     );
   }
 
-  /** @param cache a tensor for each key of `cacheOutputs`, or none if the rows have no past */
+  /**
+   * @param cache a tensor for each key of `cacheOutputs`, or none if the rows have no past
+   * @param feeds the inputs of the lanes, to which the others are added
+   */
   async run(
     rows: readonly Row[],
     padding: Padding,
     cache: readonly Tensor[],
     outputs: readonly string[],
+    feeds: Tensors = {},
   ): Promise<Tensors> {
     const past = Math.max(...rows.map((row) => row.past));
     const batch = { rows, padding, past, count: Math.max(...rows.map(({ ids }) => ids.length)) };
-    const feeds: Tensors = {};
-    for (const [i, [name, empty]] of Object.entries(this.#emptyCache).entries())
-      feeds[name] = cache[i] ?? empty.reshape([rows.length, ...empty.dims.slice(1)]);
+    for (const [i, name] of [...this.cacheOutputs.keys()].entries())
+      feeds[name] = cache[i] ?? this.emptyCache[i].reshape(this.emptyCache[i].dims.with(0, rows.length));
     for (const input of this.#inputs) feeds[input.name] = FEEDS[input.name](input, batch);
     try {
       return await this.session.run(feeds, outputs, { logSeverityLevel: 4 });
@@ -144,6 +154,19 @@ function emptyCacheTensor({ name, type, shape }: Metadata, config: Config): Tens
     );
   const dims = [1, heads, 0, size];
   return type === 'float16' ? new Tensor(type, new Uint16Array(), dims) : new Tensor(type, [], dims);
+}
+
+/** Returns the size of one token in one row of a cache tensor. */
+export function countTokenBytes({ type, dims: [, heads, , size] }: Tensor): number {
+  return heads * size * (type === 'float16' ? 2 : 4);
+}
+
+/** Returns the logits of each row's last token. */
+export function readLastLogits(logits: Tensor, rows: number): Float32Array[] {
+  return Array.from({ length: rows }, (_, row) => {
+    const end = ((row + 1) * logits.size) / rows;
+    return readFloats(logits, end - logits.dims.at(-1)!, end);
+  });
 }
 
 /** Returns a range of a float tensor's values, without copying if they are float32. */

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { TOKENIZER_FILE } from './archive.ts';
 import { ModelFault } from './file-names.ts';
+import { BUILDER_CONFIG } from './json-config.ts';
 
 export interface Selection {
   /** The folder that holds the tokenizer: '' or a path that ends with a slash. The version's file names start below it. */
@@ -16,7 +17,7 @@ export interface Selection {
 export const POOLING_FILES =
   /^(modules|sentence_bert_config|config_sentence_transformers|\d+_\w+\/config)\.json$/;
 const CONFIGURATION_FILES =
-  /^((tokenizer|tokenizer_config|special_tokens_map|config|generation_config|chat_template)\.json|chat_template\.jinja)$/;
+  /^((tokenizer|tokenizer_config|special_tokens_map|config|generation_config|genai_config|chat_template)\.json|chat_template\.jinja)$/;
 const LICENCE_FILES = /^(licen[cs]e|notice|use_policy)(\.(txt|md))?$/i;
 export const MODEL_CARD = 'README.md';
 
@@ -40,16 +41,19 @@ export function selectFiles(origin: string, names: readonly string[], variant?: 
       `${origin} has no ${TOKENIZER_FILE}. Copy it from the original model, or write it with Python's transformers:\n` +
         `  AutoTokenizer.from_pretrained(MODEL).save_pretrained(FOLDER)`,
     );
-  if (!below.includes('config.json'))
+  if (!below.includes('config.json') && !below.includes(BUILDER_CONFIG))
     throw new ModelFault(`${origin} has no config.json. Copy it from the original model.`);
   const patterns = [CONFIGURATION_FILES, POOLING_FILES, LICENCE_FILES];
   const companions = below.filter((name) => patterns.some((pattern) => pattern.test(name)));
   return { prefix, graph: graph.slice(prefix.length), companions };
 }
 
-/** A tokenizer in onnx/ does not count if the pooling files are only in the top folder. */
+/** A tokenizer in onnx/ does not count if the pooling files are only in the top folder. A builder's export is complete. */
 function hasConfiguration(names: readonly string[], prefix: string): boolean {
-  return names.includes(prefix + TOKENIZER_FILE) && (prefix === '' || !names.includes(TOKENIZER_FILE));
+  return (
+    names.includes(prefix + TOKENIZER_FILE) &&
+    (prefix === '' || names.includes(prefix + BUILDER_CONFIG) || !names.includes(TOKENIZER_FILE))
+  );
 }
 
 function chooseGraph(origin: string, names: readonly string[], variant: string | undefined): string {

@@ -11,6 +11,22 @@ export interface GraphOutline {
   readonly externalData: ReadonlyMap<string, number>;
 }
 
+/** The main graph's inputs and nodes, with their places in the file. */
+export interface GraphParts {
+  readonly inputs: NamedField[];
+  readonly nodes: ScannedNode[];
+}
+
+export interface ScannedNode extends Field {
+  readonly operator: string;
+  readonly inputs: string[];
+  readonly outputs: string[];
+  /** The attributes, and the operator's domain, whose name is empty. */
+  readonly settings: NamedField[];
+}
+
+type NamedField = Field & { readonly name: string };
+
 type Kind = 'model' | 'training' | 'function' | 'graph' | 'node' | 'attribute' | 'sparse' | 'tensor';
 
 /** For each message, the fields that can contain a tensor. */
@@ -38,22 +54,27 @@ const MAX_HEADER_BYTES = 15;
 const MAX_TEXT_BYTES = 4_096;
 const MAX_LISTED_VALUES = 4_096;
 
-/** A length-delimited field: its number and the byte range of its content. */
+/** A length-delimited field: its number, the offset of its tag, and the byte range of its content. */
 interface Field {
   readonly number: number;
+  readonly tagAt: number;
   readonly start: number;
   readonly end: number;
 }
 
-/** Scans the file at `path`, named `graph` in the model. Throws ModelFault on invalid ONNX or an unsafe data path. */
-export async function scanGraph(path: string, graph: string): Promise<GraphOutline> {
+/**
+ * Scans the file at `path`, named `graph` in the model. Throws ModelFault on invalid ONNX or an unsafe data path.
+ *
+ * @param parts lists to fill, which take memory in proportion to the number of nodes
+ */
+export async function scanGraph(path: string, graph: string, parts?: GraphParts): Promise<GraphOutline> {
   const file = await open(path, 'r');
   try {
     const { size } = await file.stat();
     if (size > MAX_GRAPH_BYTES)
       throw new ModelFault(`${graph} exceeds ONNX's limit of 2 GiB; export it with external data`);
-    const scanner = new Scanner(file, graph);
-    await scanner.visit({ number: 0, start: 0, end: size }, 'model', 0);
+    const scanner = new Scanner(file, graph, parts);
+    await scanner.visit({ number: 0, tagAt: 0, start: 0, end: size }, 'model', 0);
     if (!scanner.hasGraph) throw scanner.notOnnx();
     const { inputs, outputs, externalData } = scanner;
     return { inputs, outputs, externalData };
@@ -84,11 +105,13 @@ class Scanner {
   hasGraph = false;
   private readonly file: FileHandle;
   private readonly graph: string;
+  private readonly parts: GraphParts | undefined;
   private readonly window = Buffer.alloc(WINDOW_BYTES);
   private windowStart = 0;
   private windowEnd = 0;
 
-  constructor(file: FileHandle, graph: string) {
+  constructor(file: FileHandle, graph: string, parts: GraphParts | undefined) {
+    this.parts = parts;
     this.file = file;
     this.graph = graph;
   }
@@ -104,12 +127,32 @@ class Scanner {
     this.hasGraph ||= isMainGraph;
     for await (const field of this.fieldsOf(message)) {
       const child = CHILDREN[kind][field.number];
+      if (isMainGraph && child === 'node') this.parts?.nodes.push(await this.readNode(field));
+      if (isMainGraph && field.number === GRAPH_INPUT)
+        this.parts?.inputs.push({ ...field, name: await this.textIn(field, 1) });
       if (child !== undefined) await this.visit(field, child, depth + 1);
       else if (isMainGraph && (field.number === GRAPH_INPUT || field.number === GRAPH_OUTPUT)) {
         const names = field.number === GRAPH_INPUT ? this.inputs : this.outputs;
         if (names.length < MAX_LISTED_VALUES) names.push(await this.textIn(field, 1));
       }
     }
+  }
+
+  private async readNode(message: Field): Promise<ScannedNode> {
+    const node: ScannedNode = {
+      ...message,
+      operator: await this.textIn(message, 4),
+      inputs: [],
+      outputs: [],
+      settings: [],
+    };
+    for await (const field of this.fieldsOf(message)) {
+      if (field.number === 1) node.inputs.push(await this.textOf(field));
+      if (field.number === 2) node.outputs.push(await this.textOf(field));
+      if (field.number === 5) node.settings.push({ ...field, name: await this.textIn(field, 1) });
+      if (field.number === 7) node.settings.push({ ...field, name: '' });
+    }
+    return node;
   }
 
   /**
@@ -149,14 +192,16 @@ class Scanner {
   /** Returns a string field of a message. As in protobuf, the last occurrence wins. */
   private async textIn(message: Field, number: number): Promise<string> {
     let text = '';
-    for await (const { number: found, start, end } of this.fieldsOf(message)) {
-      if (found !== number) continue;
-      if (end - start > MAX_TEXT_BYTES)
-        throw new ModelFault(`${this.graph} has a name of more than ${MAX_TEXT_BYTES} bytes`);
-      if (start < this.windowStart || end > this.windowEnd) await this.moveWindow(start);
-      text = this.window.toString('utf8', start - this.windowStart, end - this.windowStart);
-    }
+    for await (const field of this.fieldsOf(message))
+      if (field.number === number) text = await this.textOf(field);
     return text;
+  }
+
+  private async textOf({ start, end }: Field): Promise<string> {
+    if (end - start > MAX_TEXT_BYTES)
+      throw new ModelFault(`${this.graph} has a name of more than ${MAX_TEXT_BYTES} bytes`);
+    if (start < this.windowStart || end > this.windowEnd) await this.moveWindow(start);
+    return this.window.toString('utf8', start - this.windowStart, end - this.windowStart);
   }
 
   /** Yields a message's length-delimited fields. Throws on anything unparsable, because it could hide a tensor. */
@@ -174,6 +219,7 @@ class Scanner {
     while (at < end) {
       if (at < this.windowStart || Math.min(end, at + MAX_HEADER_BYTES) > this.windowEnd)
         await this.moveWindow(at);
+      const tagAt = at;
       const tag = readVarint(5);
       const wire = tag % 8;
       if (tag < 8 || tag >= 2 ** 32) throw this.notOnnx();
@@ -185,7 +231,7 @@ class Scanner {
       else throw this.notOnnx();
       at += length;
       if (at > end) throw this.notOnnx();
-      if (wire === WIRE.bytes) yield { number: Math.floor(tag / 8), start: at - length, end: at };
+      if (wire === WIRE.bytes) yield { number: Math.floor(tag / 8), tagAt, start: at - length, end: at };
     }
   }
 

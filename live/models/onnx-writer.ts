@@ -76,7 +76,7 @@ function encodeGraph(graph: ModelGraph): Uint8Array {
   ]);
 }
 
-function encodeNode(node: GraphNode): Uint8Array {
+export function encodeNode(node: GraphNode): Uint8Array {
   return concat([
     ...node.inputs.map((input) => encodeString(1, input)),
     ...node.outputs.map((output) => encodeString(2, output)),

@@ -14,6 +14,7 @@ import {
   seedShape,
 } from '../../core/schema/admission-documents.ts';
 import type { ModelFile, Provider } from '../devices/accelerator.ts';
+import type { ComputeOptions } from '../inference/model.ts';
 import type { RosterEntry } from '../base/identity.ts';
 import type { UpstreamConfig } from '../upstream/config.ts';
 import type { JournalLimits } from '../devices/journal-ring.ts';
@@ -32,7 +33,7 @@ export interface Launch {
   readonly isSingleUser?: boolean;
 }
 
-export interface LiveConfig {
+export interface LiveConfig extends ComputeOptions {
   readonly name: string;
   /** The peer port. */
   readonly host: string;

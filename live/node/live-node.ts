@@ -131,13 +131,10 @@ export class LiveNode {
 
   /** Opens the node's devices and port without booting it. Rejects on a bad folder, configuration, model or port. */
   static async open(folder: string, config: LiveConfig, events: LiveNodeEvents): Promise<LiveNode> {
-    const { provider, models, cpuThreads = 1, promptCacheBytes } = config;
     // Load the models before counting the boot, because a node cannot start without its accelerator.
-    const isUsed = models.length > 0 || runsPublishedModels(config);
+    const isUsed = config.models.length > 0 || runsPublishedModels(config);
     const onLoading = (model: string, seconds: number): void => events.onLoading?.(model, seconds);
-    const accelerator = isUsed
-      ? await Accelerator.create({ onLoading, provider, models, cpuThreads, promptCacheBytes })
-      : null;
+    const accelerator = isUsed ? await Accelerator.create({ ...config, onLoading }) : null;
     const http = createPeerServer(openIdentity(folder));
     http.on('timeout', closeIfIdle);
     try {

@@ -19,6 +19,7 @@ import {
   readJson,
   useVariants,
 } from '../live/inference/tiny-models.ts';
+import { itLong } from '../support/long.ts';
 
 const HERE = fileURLToPath(new URL('.', import.meta.url));
 /** Debian's chromium-common installs SwiftShader and a Vulkan loader here. */
@@ -112,6 +113,12 @@ describe('webgpu on SwiftShader', function () {
       expect(liveBuffers).to.equal(0);
     });
   }
+
+  for (const family of ['llama', 'qwen3', 'phi3', 'gemma2'])
+    (family === 'qwen3' ? it : itLong)(`equals onnxruntime-genai with the builder's ${family}`, async () => {
+      const notes = (await runProgram('builder-job.ts', family)).join(' ');
+      expect(notes.includes('The CPU cannot run this graph')).to.equal(family === 'qwen3');
+    });
 
   const node = (operator: string, inputs: string[], outputs: string[], attributes = {}): GraphNode => ({
     name: operator,

@@ -1,5 +1,6 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { federationOption, type CliCommand } from '../../terminal/command.ts';
+import type { DiagnoseOptions } from './diagnose.ts';
 import type { ModelTarget } from './nodes.ts';
 
 export function addModelCommands(program: CliCommand): void {
@@ -47,6 +48,7 @@ export function addModelCommands(program: CliCommand): void {
     .option('--no-normalize', "leave an embedding model's vectors unscaled")
     .option('--max-length <tokens>', "an embedding model's longest input", parseNumber)
     .option('--test-load', 'load the model before signing even if it is larger than 1 GiB')
+    .option('--no-test-load', 'check only the files, e.g. if the graph needs a GPU')
     .option('--version <n>', 'version number (default: the newest plus one)', parseNumber)
     .option('--licence <text>', "licence (default: the model card's, or unknown)")
     .option('--purpose <text>', 'what the model is for', '')
@@ -63,6 +65,30 @@ export function addModelCommands(program: CliCommand): void {
       'model publish hf:sentence-transformers/all-MiniLM-L6-v2',
     )
     .action((file: string, options: ModelTarget) => run('publish', options, file, options));
+  model
+    .add(
+      'diagnose',
+      "Test a language model on this machine's GPU or CPU",
+      'It verifies the output, and prints the device, the speed and the memory used.',
+    )
+    .argument('<source>', 'a folder, an .onnx file, or hf:OWNER/NAME[@REVISION]')
+    .option('--file <variant>', 'the graph to use if there are several')
+    .addOption(
+      new Option('--provider <name>', 'where to run it').choices(['cpu', 'webgpu', 'cuda']).default('cpu'),
+    )
+    .option('--device <index>', 'the CUDA device (default: 0)', parseNumber)
+    .option('--threads <n>', 'CPU threads', parseNumber, 1)
+    .option(
+      '--contexts <tokens>',
+      'context lengths to time (default: 64,1000,4000, or less to fit the model)',
+      (text: string) => text.split(',').map(parseNumber),
+    )
+    .option('--json', 'print the result as JSON')
+    .examples('model diagnose ./my-model --provider cuda')
+    .action(async (source: string, options: DiagnoseOptions) => {
+      const { diagnoseModel } = await import('./diagnose.ts');
+      process.exitCode = await diagnoseModel(source, options);
+    });
   add('list', 'List models and the nodes that have them')
     .examples('model list')
     .action((where: ModelTarget) => run('list', where));

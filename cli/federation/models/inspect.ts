@@ -22,14 +22,15 @@ export function splitPurpose(text: string): { purpose: string; source: string | 
   return { purpose: text.replace(SOURCE_LINE, ''), source: SOURCE_LINE.exec(text)?.[1] };
 }
 
-/** Throws a ModelFault if compute nodes could not run the model. `alwaysLoad` test-loads it even if it is large. */
+/** Throws a ModelFault if compute nodes could not run the model. Unless `loads` is given, only a small model is test-loaded. */
 export async function checkModelRuns(
   source: string,
   model: ModelFiles,
-  alwaysLoad = false,
+  loads?: boolean,
   signal?: AbortSignal,
 ): Promise<void> {
-  if (packModel(model).sizeBytes > MAX_TEST_LOAD_BYTES && !alwaysLoad) {
+  if (loads === false) return checkSignature(source, model);
+  if (packModel(model).sizeBytes > MAX_TEST_LOAD_BYTES && !loads) {
     checkSignature(source, model);
     printError(
       'note: the model is larger than 1 GiB, so its files were checked but it was not loaded. Add --test-load to load it before signing.',
@@ -37,8 +38,8 @@ export async function checkModelRuns(
     return;
   }
   const description = await withLoadableModel(model, signal, (copy) => testLoad(source, copy));
-  if (description !== null && model.outline.inputs.includes('input_ids'))
-    printError(describeModel(description));
+  if (description === null) checkSignature(source, model);
+  else if (model.outline.inputs.includes('input_ids')) printError(describeModel(description));
 }
 
 function describeModel({ task, contextTokens, hasChatTemplate, pooling }: ModelDescription): string {
@@ -49,7 +50,7 @@ function describeModel({ task, contextTokens, hasChatTemplate, pooling }: ModelD
   return `Tested: ${kind}, for up to ${formatNumber(contextTokens)} tokens.`;
 }
 
-/** For a model too large to test-load, rejects common unsupported graphs by their input and output names. */
+/** For a model that is not test-loaded, rejects common unsupported graphs by their input and output names. */
 function checkSignature(source: string, { outline: { inputs, outputs } }: ModelFiles): void {
   if (inputs.includes(INPUT_NAME)) return;
   if (!inputs.includes('input_ids') || inputs.some((name) => /^(encoder|decoder|pixel)_/.test(name)))

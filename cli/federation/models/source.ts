@@ -82,7 +82,7 @@ export async function withLoadableModel<T>(
   }
 }
 
-/** Loads the model and runs it once. Returns null if the runtime is not installed. `shown` names it in errors. */
+/** Loads the model and runs it once. Returns null if that needs a GPU or the missing runtime. `shown` names it in errors. */
 export async function testLoad(shown: string, location: ModelLocation): Promise<ModelDescription | null> {
   const name = 'tried';
   try {
@@ -100,6 +100,12 @@ export async function testLoad(shown: string, location: ModelLocation): Promise<
     // A machine that only publishes does not need the runtime.
     if (error.code === 'RUNTIME_MISSING') {
       printError(`warning: ${shown} was not test-loaded, because onnxruntime-node is not installed`);
+      return null;
+    }
+    if (error.code === 'MODEL_PROVIDER') {
+      printError(
+        `warning: ${shown} was not tested, because it is exported for a GPU and the CPU cannot run it. Test it on a GPU with \`watershed model diagnose\`.`,
+      );
       return null;
     }
     throw new ModelFault(

@@ -369,7 +369,7 @@ describe('live accelerator', () => {
       expect(message).to.include("provider 'cuda' is not available on this machine");
       if (process.platform === 'linux' && process.arch === 'x64') {
         expect(message).to.include('libonnxruntime_providers_cuda.so is missing');
-        const [, script] = /`node '(\/.*)' --onnxruntime-node-install=cuda12`/.exec(message)!;
+        const [, script] = /`ONNXRUNTIME_NODE_INSTALL=cuda12 node '(\/.*)'`/.exec(message)!;
         expect(existsSync(script), script).to.equal(true);
       }
       const unknown = await expectRefusal(openPath(modelPath, 'gpu' as Provider), 'PROVIDER_UNAVAILABLE');
@@ -501,6 +501,7 @@ describe('live accelerator', () => {
         'models/file-names',
         'models/json-config',
         'devices/ngram-runner',
+        'devices/provider-probe',
         'base/fresh-build',
         'base/no-telemetry',
         ...readdirSync(new URL('inference', SOURCE_URL)).map((file) => `inference/${basename(file, '.ts')}`),

@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { diagnoseCuda, explainLdd } from '../../../live/inference/cuda-diagnosis.ts';
@@ -22,6 +23,15 @@ describe('the diagnosis of the cuda provider', () => {
 
   if (process.platform !== 'linux' || process.arch !== 'x64') return;
   const variant = useVariants();
+
+  it('gives an install command that overrides ONNXRUNTIME_NODE_INSTALL=skip', () => {
+    const runtime = variant(TINY_EMBED, {
+      'script/install.js': 'console.log(process.env.ONNXRUNTIME_NODE_INSTALL)',
+    });
+    const [, command] = /with `(.*?)`/.exec(diagnoseCuda(runtime))!;
+    const env = { ...process.env, ONNXRUNTIME_NODE_INSTALL: 'skip' };
+    expect(execSync(command, { env, encoding: 'utf8' })).to.equal('cuda12\n');
+  });
 
   it("asks ldd about the provider's library", () => {
     // In place of the CUDA library, we use a real library that has been moved away from its dependency.

@@ -16,6 +16,7 @@ import type {
 const TINY_MODELS = fileURLToPath(new URL('../../tiny-models', import.meta.url));
 export const TINY_CHAT = join(TINY_MODELS, 'tiny-chat');
 export const TINY_EMBED = join(TINY_MODELS, 'tiny-embed');
+export const BUILDER = join(TINY_MODELS, 'builder');
 export const LONG_PROMPT = 'Tell me a long story.';
 
 export interface ExpectedGeneration {

@@ -7,6 +7,7 @@ import { PUBLISHER_FOLDER } from '../../../../live/pilot/layout.ts';
 import { openIdentity } from '../../../../live/base/identity.ts';
 import { listModelsAt } from '../../../../live/client/publisher.ts';
 import { MODEL, ModelCluster, modelClusterNode, writeModel } from '../../../live/support/model-cluster.ts';
+import { BUILDER } from '../../../live/inference/tiny-models.ts';
 import { pilotNode } from '../../../live/support/pilot.ts';
 import { writeSplitModel } from '../../../live/support/split-model.ts';
 import { freePort } from '../../../support/free-port.ts';
@@ -162,6 +163,17 @@ describe('watershed model', function () {
     expect(said.join(' '), 'the earlier revocation date applies').to.contain(withdrawn[0]!.withdrawnFrom);
     expect(await type('point', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1)).to.equal(0);
     expect(said.join(' ')).to.contain('it is revoked');
+  });
+
+  it("publish accepts a builder's export, and warns if only a GPU could test it", async () => {
+    for (const [name, message] of [
+      ['llama-int4-cpu', /Tested: a language model with a chat template, for up to 512 tokens/],
+      ['qwen3-int4-cuda', /was not tested.*model\s+diagnose/s],
+    ] as const) {
+      const held = { ...published, name: `my/${name}`, point: false };
+      expect(await type('publish', 'one', PUBLISHER_FOLDER, join(BUILDER, name), held)).to.equal(0);
+      expect(said.join(' ').replace(/\s+/g, ' ')).to.match(message);
+    }
   });
 
   it('creates no key at a mistyped path, and explains an unreachable node', async () => {

@@ -6,7 +6,7 @@ import OpenAI from 'openai';
 import { parseDocument } from 'yaml';
 import type { NodeHost } from '../../../../live/host/node-host.ts';
 import { layOut } from '../../../../live/pilot/layout.ts';
-import { chat, failureOf } from '../../inference/tiny-models.ts';
+import { LONG_PROMPT, chat, failureOf } from '../../inference/tiny-models.ts';
 import { CHAT, EMBED, MODEL_FILES, waitUntilServed } from '../../support/chat-pilot.ts';
 import { startInProcess } from '../../support/local-nodes.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../../support/pilot.ts';
@@ -25,7 +25,8 @@ describe("a node's inference settings", function () {
     ]);
     const [node] = await layOut(scenario, { folder, modelFiles: MODEL_FILES, isSingleUser: true });
     path = join(node.folder, 'node.yaml');
-    writeFileSync(path, readFileSync(path, 'utf8').replace(/slots: \d+/, 'promptCache: 0B'));
+    const settings = 'promptCache: 0B\n  contextLimit: 100\n  kvCache: 300kB';
+    writeFileSync(path, readFileSync(path, 'utf8').replace(/slots: \d+/, settings));
     host = await startInProcess(node, []);
     const { url } = host.runtime!.users!;
     await waitUntilServed(url, CHAT);
@@ -44,6 +45,23 @@ describe("a node's inference settings", function () {
     const ask = () => client.completions.create({ model: CHAT, prompt: 'The river flows to', max_tokens: 2 });
     await ask();
     expect((await ask()).usage!.prompt_tokens_details?.cached_tokens ?? 0).to.equal(0);
+  });
+
+  it('limit the context', async () => {
+    const error = await failureOf(client.completions.create({ model: CHAT, prompt: '~'.repeat(100) }));
+    expect(error).to.include({ status: 400, code: 'context_length_exceeded' });
+  });
+
+  it('make a request wait while the KV cache has no room for it', async () => {
+    const order: number[] = [];
+    const accelerator = host.runtime!.live['accelerator']!;
+    const job = {
+      model: accelerator.modelNames.find((name) => name.startsWith(CHAT))!,
+      task: chat(LONG_PROMPT),
+      maxTokens: 0,
+    };
+    await Promise.all([0, 1].map((i) => accelerator.run({ ...job, onText: () => order.push(i) })));
+    expect(order.join('')).to.match(/^0{9,}1{9,}$/);
   });
 
   it("give the core one conversation key for each of a single user's chats", async () => {
