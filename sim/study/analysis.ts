@@ -163,6 +163,9 @@ export function estimateMetric(
       const numbers = present(columnOf(results[i], metric, field));
       return numbers.length === 0 ? [] : [[field, numbers.reduce((sum, one) => sum + one)] as const];
     });
+    // A few runs just short of 100 % do not decide the mean, and its distribution-free interval allows for them.
+    const isSteadyShare =
+      measure?.method === 'bounded' && measure.most - measure.least < 0.05 * (range[1]! - range[0]!);
     const pairs = subtractPairs(columns[base], columns[i]);
     const difference =
       base === i ? null : estimateDifference(columns[base], columns[i], range, methods.differences);
@@ -175,7 +178,7 @@ export function estimateMetric(
         measure !== null && measure.count < FEW_SEEDS
           ? Math.ceil((2 * FEW_SEEDS * columns[i].length) / measure.count)
           : 0,
-        ...present(range).map((bound) => suggestSeeds(values, bound)),
+        ...(isSteadyShare ? [] : present(range)).map((bound) => suggestSeeds(values, bound)),
         suggestSeeds(pairs, 0),
       ),
     };
