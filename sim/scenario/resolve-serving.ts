@@ -4,9 +4,7 @@ import { objectiveSchema } from './base/serving-schema.ts';
 import type { Problems } from './problems.ts';
 import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
 import { scenarioSchema, type Cluster } from './schema.ts';
-import type { Users } from './users-schema.ts';
-import type { WorkloadContext } from './places/workload-context.ts';
-import type { SourcePath } from '../../formats/source.ts';
+import { resolveLimits } from './places/resolve-group.ts';
 import { formatDuration } from '../../formats/units.ts';
 import type { SectionEntries, SectionReader } from './sections.ts';
 
@@ -16,35 +14,6 @@ export function resolveObjective(
 ): Pick<ResolvedScenario, 'objective'> {
   const item = reader.single('objective', objectiveSchema);
   return item?.value ? resolveLimits(item.value, item.place, problems) : {};
-}
-
-function resolveLimits(
-  value: NonNullable<Users['objective']>,
-  place: SourcePath,
-  problems: Problems,
-): Pick<ResolvedScenario, 'objective'> {
-  const limits = Object.entries(value).map(([name, us]) => [`${name}Us`, us] as const);
-  if (limits.length === 0)
-    problems.add(place, 'the objective has no limit', 'firstToken, perToken or latency');
-  return { objective: Object.fromEntries(limits) };
-}
-
-/** Resolves the name and the objective of an entry under `users` or `traces`. */
-export function resolveGroup(
-  { name, objective }: Pick<Users, 'name' | 'objective'>,
-  place: SourcePath,
-  { clusters, problems }: WorkloadContext,
-): Pick<ResolvedWorkload, 'group' | 'objective'> {
-  if (name !== undefined && clusters.has(name))
-    problems.add(
-      place.at('name'),
-      `the cluster ${name} already has metrics under this name`,
-      `another name, e.g. ${name}-users`,
-    );
-  return {
-    ...(name === undefined ? {} : { group: name }),
-    ...(objective && resolveLimits(objective, place.at('objective'), problems)),
-  };
 }
 
 export function resolveWarmUp(

@@ -2,7 +2,7 @@ import type { Problems } from './problems.ts';
 import { trustOf } from './places/resolve-nodes.ts';
 import { resolvePlaces } from './places/resolve-places.ts';
 import type { QuantileTable, ResolvedAsk, ResolvedWorkload } from './resolved.ts';
-import { resolveGroup } from './resolve-serving.ts';
+import { resolveGroup } from './places/resolve-group.ts';
 import { MAX_DURATION_US } from './schema.ts';
 import type { Users } from './users-schema.ts';
 import type { Item } from './sections.ts';

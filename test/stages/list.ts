@@ -40,7 +40,7 @@ export const STAGES: readonly Stage[] = [
       'live/pilot/{lost-pod-hosts,outages,restart,trust}.long.ts',
       'mutation/runners.long.ts',
       'scenarios/shipped-checked.long.ts',
-      'sim/**/{checks-option,fault-schedules,interval-coverage}.long.ts',
+      'sim/**/{checks-option,fault-schedules,interval-coverage,known-answers}.long.ts',
       'viz/page/legibility.long.ts',
     ],
   },

@@ -28,7 +28,15 @@ export interface RunSummary
     Partial<
       Pick<
         Summary,
-        'invariants' | 'breaches' | 'malice' | 'refused' | 'agents' | 'debts' | 'fast' | 'pieceUs'
+        | 'invariants'
+        | 'breaches'
+        | 'malice'
+        | 'refused'
+        | 'agents'
+        | 'debts'
+        | 'fast'
+        | 'pieceUs'
+        | 'warmUpUs'
       >
     > {
   readonly verdict: string;

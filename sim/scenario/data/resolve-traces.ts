@@ -18,7 +18,7 @@ import type { Trace } from './data-schema.ts';
 import { Names } from './names.ts';
 import { TraceBuilder } from './trace-builder.ts';
 import { PREFIX_BLOCK_TOKENS, TraceFile } from './trace-file.ts';
-import { resolveGroup } from '../resolve-serving.ts';
+import { resolveGroup } from '../places/resolve-group.ts';
 import { withResampling } from './resolve-resampling.ts';
 import { resolveRetry } from '../base/extension-use.ts';
 
