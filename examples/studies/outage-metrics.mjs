@@ -14,6 +14,13 @@ export default defineExtension({
       meaning: 'Proposals that passed',
       measure: ({ votes }) => votes.filter(({ outcome }) => outcome === 'passed').length,
     },
+    'later-unmet': {
+      meaning: "Unmet requests per 100 of everyone's demand, from the third year on",
+      measure({ months }) {
+        const later = months.filter(({ month }) => month > 24);
+        return 100 * (1 - sum(later, 'answered') / sum(later, 'demand'));
+      },
+    },
     'later-failures': {
       meaning: 'Failed requests per 100 sent, from the third year on',
       measure({ months }) {

@@ -85,7 +85,7 @@ export function listUnappliedTariffs(world: World): string[] {
       .filter((one) => hasPassed(one.name))
       .map(
         (one) =>
-          `${name}, ${one.name}: the tariff passed, but is not in force; check the parameters tariffRise, lifelineRequests and tariffNotice`,
+          `${name}, ${one.name}: the tariff passed, but is not in force; check its track's timelock and the parameters tariffRise, lifelineRequests and tariffNotice`,
       );
   });
 }

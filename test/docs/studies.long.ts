@@ -66,7 +66,9 @@ describe('the numbers of the shipped studies', function () {
     const variants = sweep(page, [1, 3], [1]);
     const rows = {
       'Mean surplus': 'consumer surplus, EUR',
-      'Surplus, poorest quintile': 'poorest-surplus, EUR',
+      'Surplus, poorest quintile': 'poorest consumer surplus, EUR',
+      'Surplus, light users': 'light-use consumer surplus, EUR',
+      'Demand met, %': 'demand met, %',
       'Poorest still subscribed, %': 'poorest-subscribed, %',
       'Costs covered, %': 'costs covered, %',
     };
@@ -81,6 +83,8 @@ describe('the numbers of the shipped studies', function () {
     const [calm, hit] = sweep(page, [0, 1], [0]);
     const rows = {
       'Rise passes in month 21, %': 'second-rise, %',
+      'Demand met, %': 'demand met, %',
+      'Unmet demand in years 3 to 5, %': 'later-unmet',
       'Nodes bought': 'nodes bought',
       'Failed requests in years 3 to 5, %': 'later-failures',
       'Consumer surplus, EUR a month': 'consumer surplus, EUR',
