@@ -100,8 +100,9 @@ function addRemedy(
   if (!(error instanceof RuntimeRefusal) || !isFile(join(folder, BUILDER_CONFIG))) return error;
   const { provider: builtFor = 'cpu' } = readBuilderConfig(folder);
   const command =
-    `python -m onnxruntime_genai.models.builder -m OWNER/NAME -o FOLDER -p int4 -e ${provider}` +
-    (hasWindowedCache(parts) ? ' --extra_options windowed_kv_cache=false' : '');
+    `python -m onnxruntime_genai.models.builder -m OWNER/NAME -o FOLDER \\\n` +
+    `    -p int4 -e ${provider} --extra_options hf_token=false` +
+    (hasWindowedCache(parts) ? ' windowed_kv_cache=false' : '');
   const isForOther = builtFor !== provider && Object.hasOwn(PROFILE_NAMES, builtFor);
   const other = isForOther ? `It was exported for ${builtFor}. Use that provider, or export` : 'Export';
   return new UnsupportedModel(

@@ -118,6 +118,8 @@ describe('webgpu on SwiftShader', function () {
     (family === 'qwen3' ? it : itLong)(`equals onnxruntime-genai with the builder's ${family}`, async () => {
       const notes = (await runProgram('builder-job.ts', family)).join(' ');
       expect(notes.includes('The CPU cannot run this graph')).to.equal(family === 'qwen3');
+      // SwiftShader is wrong for long pieces, and the check without the CPU must notice that too.
+      if (family === 'qwen3') expect(notes).to.include('16 tokens at a time');
     });
 
   const node = (operator: string, inputs: string[], outputs: string[], attributes = {}): GraphNode => ({

@@ -3,7 +3,7 @@ import { RUNTIME_MISSING, isRuntimeMissing } from '../../../live/devices/acceler
 import type { Diagnosis } from '../../../live/devices/diagnosis.ts';
 import { describeError, type Provider } from '../../../live/inference/model.ts';
 import { ModelFault } from '../../../live/models/file-names.ts';
-import { formatNumber, printError, printLine } from '../../terminal/lines.ts';
+import { COLUMNS, formatNumber, printError, printLine, wrap } from '../../terminal/lines.ts';
 import { USAGE, UsageError } from '../../terminal/usage.ts';
 import { formatBytes } from './progress.ts';
 import { openSource, withLoadableModel } from './source.ts';
@@ -54,7 +54,7 @@ export async function diagnoseModel(source: string, options: DiagnoseOptions): P
 
 function printDiagnosis(diagnosis: Diagnosis, provider: Provider): void {
   const { device, difference, sample, loadedBytes, measurements, notes } = diagnosis;
-  printLine(`Device   ${provider}: ${device}`);
+  printLine(`Device   ${wrap(`${provider}: ${device}`, COLUMNS - 9).join('\n'.padEnd(10))}`);
   printLine(`Output   passed; reading token by token changes it by ${(difference * 100).toFixed(2)}%`);
   printLine(`Sample   ${sample.question} ${JSON.stringify(sample.answer)}`);
   printLine(`Loaded   ${formatBytes(loadedBytes)} of main memory\n`);

@@ -70,7 +70,7 @@ describe("exports of onnxruntime-genai's builder", function () {
   it('are refused on the CPU with the export command, if only a GPU can run them', async () => {
     const error = await failureOf(withModel(join(BUILDER, 'qwen3-int4-cuda'), {}, async () => undefined));
     expect(error.code).to.equal('MODEL_PROVIDER');
-    expect(error.message).to.match(/exported for cuda.*\n.*builder .* -e cpu$/);
+    expect(error.message).to.match(/exported for cuda.*\n.*builder .* \\\n.* -e cpu /);
   });
 
   it('decode a full batch of mixed lengths as they read each prompt, and return only the new keys', () =>

@@ -20,9 +20,10 @@ import {
 } from '../../../live/models/hub-model.ts';
 import { parseHubSource, readHubSettings } from '../../../live/models/hub-settings.ts';
 import { openLocalModel } from '../../../live/models/local-model.ts';
+import { BUILDER } from '../inference/tiny-models.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { failureOf, graphBytes } from './graph-bytes.ts';
-import { ScriptedHub, type Files } from './scripted-hub.ts';
+import { ScriptedHub, readFiles, type Files } from './scripted-hub.ts';
 
 const WEIGHTS = Buffer.from(Array.from({ length: 200_000 }, (_, i) => i % 251));
 const CONFIGURATION: Files = { 'tokenizer.json': '{}', 'config.json': '[]' };
@@ -78,6 +79,13 @@ describe('downloads from the hub', () => {
       return true;
     };
   };
+
+  it("fetches all of a builder's export, which has no config.json", async () => {
+    const files = readFiles(join(BUILDER, 'llama-int4-cpu'));
+    hub.repositories.set('acme/built', { files });
+    const { path } = await fetchHubModel('hf:acme/built', optionsOf());
+    expect(readFiles(path)).to.deep.include(files);
+  });
 
   it('fetch only what the version needs, into the standard cache layout, after asking once', async () => {
     const plans: DownloadPlan[] = [];
