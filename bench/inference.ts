@@ -6,6 +6,7 @@ import '../live/base/no-telemetry.ts';
 import { oneOf, wholeNumber } from './arguments.ts';
 import { measureBatching } from './inference/batching.ts';
 import type { Settings } from './inference/cluster.ts';
+import { measureContext } from './inference/context.ts';
 import { measureEmbeddings } from './inference/embeddings.ts';
 import { measureGeneration } from './inference/generation.ts';
 import { measurePrefixReuse } from './inference/prefix-reuse.ts';
@@ -20,6 +21,10 @@ const OPTIONS = {
   rounds: { type: 'string', default: '5' },
   baseline: { type: 'string' },
   gguf: { type: 'string' },
+  'llama-options': { type: 'string', default: '' },
+  trace: { type: 'string' },
+  requests: { type: 'string', default: '32' },
+  python: { type: 'string' },
   only: { type: 'string' },
   'embedding-model': { type: 'string', default: 'hf:Xenova/all-MiniLM-L6-v2' },
   'language-model': { type: 'string', default: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct' },
@@ -33,6 +38,7 @@ const PARTS = {
   embeddings: measureEmbeddings,
   generation: measureGeneration,
   batching: measureBatching,
+  context: measureContext,
   prefix: measurePrefixReuse,
   proxy: measureProxy,
   cpu: measureRequestCpu,
@@ -53,6 +59,10 @@ export async function measure(args: string[]): Promise<BenchmarkResults> {
     peers: resolve(values.peers),
     baseline: values.baseline,
     gguf: values.gguf,
+    llamaOptions: values['llama-options'],
+    trace: values.trace,
+    requests: wholeNumber('--requests', values.requests, 1, 10_000),
+    python: values.python,
     timings: {
       file: resolve(values.table),
       batches: values.batches.split(',').map((size) => wholeNumber('--batches', size, 1, 4_096)),

@@ -25,6 +25,12 @@ export interface Settings {
   readonly baseline?: string | undefined;
   /** The language model as a GGUF file, for llama-server. */
   readonly gguf?: string | undefined;
+  readonly llamaOptions: string;
+  /** An Azure trace, and the number of its requests to send. */
+  readonly trace?: string | undefined;
+  readonly requests: number;
+  /** A Python that has onnxruntime-genai. */
+  readonly python?: string | undefined;
   /** The table of times to write, and the batch sizes and prompt lengths to measure for it. */
   readonly timings: {
     readonly file: string;
