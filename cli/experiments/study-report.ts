@@ -140,7 +140,9 @@ const FIRST = ['demand met, %', 'answered, %', 'half answered within, s', '95 % 
 
 function defaultMetrics(metrics: readonly Metric[], main?: Metric): readonly Metric[] {
   // Only aggregate runs have a surplus. They list their main metrics first.
-  const usual = metrics.some(isSurplus) ? [] : metrics.filter(({ name }) => FIRST.includes(name));
+  const usual = metrics.some(isSurplus)
+    ? []
+    : metrics.filter(({ name }) => FIRST.includes(name) || name.endsWith('within objective, %'));
   return [
     ...new Set([...(main === undefined ? [] : [main]), ...(usual.length > 0 ? usual : metrics.slice(0, 3))]),
   ];

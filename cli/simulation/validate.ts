@@ -55,7 +55,7 @@ function describeScenario({ clusters, nodes, durationUs, workloads, faults }: Re
   const parts = [
     counted(clusters.length, 'cluster'),
     counted(nodes.length, 'node'),
-    `about ${counted(Math.round(asked), 'request')}`,
+    `${workloads.some(({ thinkUs }) => thinkUs !== undefined) ? 'up to ' : ''}about ${counted(Math.round(asked), 'request')}`,
     counted(faults.length, 'fault'),
     formatDuration(durationUs),
   ];

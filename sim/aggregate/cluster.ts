@@ -198,7 +198,7 @@ export class Cluster {
       this.leave('insolvent');
       this.context.warn(
         `${this.name}, insolvency`,
-        '"answered", "served" and "monthly bill" omit its people after it closes; "demand met" includes them',
+        '"answered", "served" and "monthly bill" omit its people after it closes; "demand met" includes them. Closing also stops the fall of its cash',
       );
     } else if (this.status === 'member' && this.treasury.paysLevy && this.wantsToLeave()) {
       if (isLastMember) this.stayAlone();

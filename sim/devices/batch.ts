@@ -1,4 +1,5 @@
 import { sumOf } from '../base/arithmetic.ts';
+import { groupBy } from '../base/group-by.ts';
 import type { Timings } from '../scenario/base/profile-schema.ts';
 import { decodeRunUs, prefillUs } from './profile-times.ts';
 
@@ -8,13 +9,22 @@ export class Sequence {
   readonly promptTokens: number;
   readonly cachedTokens: number;
   readonly slowPpm: number;
+  /** Set if its model has its own profile. */
+  readonly timings: Timings | undefined;
   /** The passes that it still needs. The first is its prefill, which produces the first token. */
   passesLeft: number;
   private readonly steps: number;
   private readonly maxTokens: number;
 
   /** @param slowPpm the relative compute time of the model version; a slow version needs more steps for the same tokens */
-  constructor(promptTokens: number, maxTokens: number, slowPpm = 1_000_000, cachedTokens = 0) {
+  constructor(
+    promptTokens: number,
+    maxTokens: number,
+    slowPpm = 1_000_000,
+    cachedTokens = 0,
+    timings?: Timings,
+  ) {
+    this.timings = timings;
     this.promptTokens = promptTokens;
     this.cachedTokens = cachedTokens;
     this.maxTokens = maxTokens;
@@ -43,6 +53,7 @@ export class Sequence {
 /**
  * Continuous batching. The accelerator runs one pass at a time, and never interrupts it. If prompts are waiting, the
  * next pass is a prefill of all of them. Otherwise it is a decode step, which gives every running request one token.
+ * Models with their own profiles take turns within a pass, so their times add up.
  *
  * A request's KV cache holds its prompt and its tokens so far. If a prompt does not fit, it and all later requests wait.
  * If the next step does not fit, the newest request is preempted: it frees its cache, waits at the head of the queue, and
@@ -88,7 +99,7 @@ export class Batch {
       const steps = this.canAdmit() ? 0 : this.countSteps(0, nowUs) - 1;
       if (steps > 0) {
         this.pass = 'decode';
-        this.freeAtUs += this.runUs(0, steps);
+        this.freeAtUs += this.timeSteps(0)(steps);
         this.finishPasses(steps);
       }
       this.startPass();
@@ -100,7 +111,7 @@ export class Batch {
     if (this.isEmpty()) return Infinity;
     if (this.pass === null) this.startPass();
     if (this.pass === 'prefill' || this.canAdmit()) return this.freeAtUs;
-    return this.freeAtUs + this.runUs(1, this.countSteadySteps() - 1);
+    return this.freeAtUs + this.timeSteps(1)(this.countSteadySteps() - 1);
   }
 
   /** Returns the number of requests that wait for KV memory. */
@@ -121,19 +132,20 @@ export class Batch {
         this.waiting[0].phase = 'waiting';
       }
       this.pass = 'decode';
-      this.freeAtUs += this.runUs(0, 1);
+      this.freeAtUs += this.timeSteps(0)(1);
       return;
     }
-    let [count, tokens, slowPpm] = [0, 0, 0];
-    for (; this.canAdmit(); count++) {
-      const sequence = this.waiting.shift()!;
-      this.sequences.push(sequence);
-      sequence.phase = 'prefill';
-      tokens += sequence.promptTokens - sequence.cachedTokens + sequence.tokens;
-      slowPpm += sequence.slowPpm;
+    const running = this.sequences.length;
+    while (this.canAdmit()) {
+      this.waiting[0].phase = 'prefill';
+      this.sequences.push(this.waiting.shift()!);
     }
     this.pass = 'prefill';
-    this.freeAtUs += Math.ceil((prefillUs(this.timings.prefill, tokens) * slowPpm) / (count * 1e6));
+    for (const same of splitByModel(this.sequences.slice(running))) {
+      const tokens = sumOf(same, (one) => one.promptTokens - one.cachedTokens + one.tokens);
+      const passUs = prefillUs((same[0].timings ?? this.timings).prefill, tokens);
+      this.freeAtUs += Math.ceil((passUs * sumOf(same, ({ slowPpm }) => slowPpm)) / (same.length * 1e6));
+    }
   }
 
   private finishPasses(count: number): void {
@@ -158,16 +170,20 @@ export class Batch {
   }
 
   private fits(passes: number, moreTokens = 0): boolean {
-    return this.kvCapacity === Infinity || this.contextAfter(passes) + moreTokens <= this.kvCapacity;
+    return (
+      this.kvCapacity === Infinity || contextAfter(this.sequences, passes) + moreTokens <= this.kvCapacity
+    );
   }
 
-  private contextAfter(passes: number): number {
-    return sumOf(this.sequences, (one) => one.promptTokens + one.tokensAfter(passes));
-  }
-
-  /** Returns the time of `steps` decode steps that follow the next `skipped` ones. */
-  private runUs(skipped: number, steps: number): number {
-    return decodeRunUs(this.timings, this.sequences.length, this.contextAfter(skipped), steps);
+  /** Returns a function that times a number of decode steps, which follow the next `skipped` ones. */
+  private timeSteps(skipped: number): (steps: number) => number {
+    const parts = splitByModel(this.sequences);
+    const contexts = parts.map((same) => contextAfter(same, skipped));
+    return (steps) =>
+      parts.reduce(
+        (us, same, i) => us + decodeRunUs(same[0].timings ?? this.timings, same.length, contexts[i], steps),
+        0,
+      );
   }
 
   /** Returns the number of decode steps until a request finishes or the memory runs out. */
@@ -178,12 +194,18 @@ export class Batch {
 
   /** Returns how many steady steps after the next `skipped` ones fit between `freeAtUs` and `nowUs`. */
   private countSteps(skipped: number, nowUs: number): number {
-    const context = this.contextAfter(skipped);
-    return findLargest(
-      this.countSteadySteps() - skipped,
-      (steps) => this.freeAtUs + decodeRunUs(this.timings, this.sequences.length, context, steps) <= nowUs,
-    );
+    const runUs = this.timeSteps(skipped);
+    return findLargest(this.countSteadySteps() - skipped, (steps) => this.freeAtUs + runUs(steps) <= nowUs);
   }
+}
+
+function contextAfter(sequences: readonly Sequence[], passes: number): number {
+  return sumOf(sequences, (one) => one.promptTokens + one.tokensAfter(passes));
+}
+
+function splitByModel(sequences: Sequence[]): Sequence[][] {
+  const isOneModel = sequences.length > 0 && sequences.every(({ timings }) => timings === undefined);
+  return isOneModel ? [sequences] : groupBy(sequences, ({ timings }) => timings);
 }
 
 /** Returns the largest number from 1 to `most` that passes a monotonic test, or 0. */

@@ -53,12 +53,18 @@ export function listProfileNotes({ nodes }: ResolvedScenario): string[] {
   const profiled = nodes.filter(({ profile }) => profile !== undefined);
   return groupBy(profiled, ({ profile }) => profile!.name).flatMap((same) => {
     const models = [
-      ...new Set(same.flatMap((node) => [...node.installedModels, ...(node.wantedModels ?? [])])),
+      ...new Set(
+        same.flatMap((node) =>
+          [...node.installedModels, ...(node.wantedModels ?? [])].filter(
+            (model) => !Object.hasOwn(node.modelProfiles ?? {}, model),
+          ),
+        ),
+      ),
     ];
     if (models.length < 2) return [];
     const names =
       models.length === 2 ? models.join(' and ') : `${models[0]} and ${models.length - 1} other models`;
-    return `profile ${same[0].profile!.name} gives ${names} the same times, whatever their "reads" and "writes"; if they differ in speed, give each its own nodes and profile`;
+    return `profile ${same[0].profile!.name} gives ${names} the same times, whatever their "reads" and "writes"; to time them separately, set "modelProfiles"`;
   });
 }
 

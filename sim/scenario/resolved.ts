@@ -289,6 +289,8 @@ export interface ResolvedNode {
   readonly speedPpm: number;
   /** Measured times that depend on the batch. They replace the token rates of the node's models. */
   readonly profile?: ResolvedProfile;
+  /** The times of the models that run in their own passes, by model name. */
+  readonly modelProfiles?: Readonly<Record<string, ResolvedProfile>>;
   /** GPUs, power and memory limits, from the node and its profile. */
   readonly accelerator?: ResolvedAccelerator;
   /** Overheads in addition to the cost of protocol steps. */

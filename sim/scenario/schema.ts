@@ -167,6 +167,11 @@ const nodeFields = {
     NAME,
     EXACT_NAME,
   ).optional(),
+  modelProfiles: namedField(
+    "Profiles for the models that `profile` does not describe. Each such model runs its own passes, and shares the node's memory.",
+    MODEL,
+    patternField('An accelerator profile.', NAME, EXACT_NAME),
+  ).optional(),
   ...acceleratorFields,
   models: listField('Models that are installed and loaded at the start.', modelName('A model.')).optional(),
   follows: listField(

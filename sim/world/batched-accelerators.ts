@@ -108,12 +108,14 @@ export class BatchedAccelerators {
     const cache = prompt && device.cacheOf(infer);
     const cachedTokens = cache?.find(prompt!, world.nowUs) ?? 0;
     if (asked !== undefined) asked.cachedTokens = cachedTokens;
+    const { modelProfiles = {} } = machine.spec;
+    const timings = Object.hasOwn(modelProfiles, infer.model) ? modelProfiles[infer.model] : undefined;
     world.serving.onJobStarted(machine);
     device.jobs.set(request.n, {
       reply,
       cause: world.events,
       running,
-      sequence: new Sequence(infer.contextTokens, whole.generatedTokens, slowPpm, cachedTokens),
+      sequence: new Sequence(infer.contextTokens, whole.generatedTokens, slowPpm, cachedTokens, timings),
       cache,
       prompt,
       isStreamed: infer.isStreamed === true,

@@ -32,8 +32,7 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
         ? comparisons.metrics.includes(name) && (isNarrowed || !isDetail)
         : name === precision.metric,
     )
-    // Counts, such as the number of requests, often only restate the input.
-    .sort((a, b) => Number(a.kind === 'count') - Number(b.kind === 'count'));
+    .sort((a, b) => rankOf(a) - rankOf(b));
   if (candidates.length === 0) return { metric: 0, text: 'The runs had nothing to measure.' };
   const changes = listChanges(study, candidates);
   const departures = changes.filter(isClearDeparture);
@@ -54,6 +53,12 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
         ? describeMeans(study, metric, nameOf)
         : describeChange(study, change, [...others, ...findLeavers(study, change)], nameOf)),
   };
+}
+
+/** An objective is the user's own criterion. Counts and the places of answers often only restate the input. */
+function rankOf({ name, kind }: Metric): number {
+  if (name.endsWith('within objective, %')) return 0;
+  return kind === 'count' || /^answered (by|in) /.test(name) ? 2 : 1;
 }
 
 function listChanges({ variants }: StudyReport, metrics: readonly Metric[]): Change[] {
@@ -86,7 +91,8 @@ function findLeavers(study: StudyReport, main: Change): Change[] {
     ({ variant, size, difference }) =>
       variant === main.variant && size >= NOTABLE_CHANGE && (difference.p ?? 1) < ALPHA,
   );
-  const largest = greatest(clear, ({ size }) => size);
+  // A part of the people is singled out only if it is affected clearly more than everyone.
+  const largest = greatest(clear, ({ metric, size }) => (metric === rates[0] ? 1.5 : 1) * size);
   return largest === undefined || [main.metric.name, main.metric.coverage].includes(largest.metric.name)
     ? []
     : [largest];
@@ -150,6 +156,16 @@ function describeChange(
     const [from, to] = [base, variant].map((i) => withUnit(variants[i].measures[other.name]!.mean, other));
     return ` ${subjectOf(other)} goes from ${from} to ${to}.`;
   });
+  const opposite = greatest(
+    listChanges(study, [metric]).filter(
+      (one) => one.difference.isSignificant && one.difference.mean * difference.mean < 0,
+    ),
+    (one) => Math.abs(one.difference.mean),
+  );
+  if (opposite !== undefined)
+    also.unshift(
+      ` The effect reverses with ${nameOf(opposite.variant)} (${formatSigned(opposite.difference.mean)}).`,
+    );
   const isWarned = [base, variant].some((i) => (variants[i].warnings ?? []).length > 0);
   return (
     `${subjectOf(metric)} ${difference.mean > 0 ? 'rises' : 'falls'} from ${before} to ${after} ` +

@@ -195,17 +195,35 @@ function resolveNode(fields: Fields, definitions: Definitions): Kind | null {
   };
 }
 
-function profileOf(fields: Fields, { profiles, problems }: Definitions): Pick<ResolvedNode, 'profile'> {
-  const { profile: name, types } = fields.all;
-  if (name === undefined) return {};
-  const place = fields.placeOf('profile');
+function profileOf(
+  fields: Fields,
+  { profiles, models, problems }: Definitions,
+): Pick<ResolvedNode, 'profile' | 'modelProfiles'> {
+  const { profile: main, modelProfiles, types } = fields.all;
+  const [place, placeOfOthers] = [fields.placeOf('profile'), fields.placeOf('modelProfiles')];
+  if (main === undefined) {
+    if (modelProfiles)
+      problems.addOfKey(placeOfOthers, 'modelProfiles on a node without a profile', '"profile" as well');
+    return {};
+  }
   if (!types!.includes('compute'))
     problems.addOfKey(place, 'profile on a node that is not of type compute', 'compute among its types');
-  if (!profiles.has(name)) problems.addUnknown(place, 'profile', name, profiles.keys());
-  const found = profiles.get(name)?.value ?? null;
-  if (found === null) return {};
-  const { prefill, decode, decodePer1000Tokens = 0 } = found;
-  return { profile: { name, prefill, decode, ...(decodePer1000Tokens > 0 && { decodePer1000Tokens }) } };
+  const find = (name: string, at: SourcePath): NonNullable<ResolvedNode['profile']>[] => {
+    if (!profiles.has(name)) problems.addUnknown(at, 'profile', name, profiles.keys());
+    const found = profiles.get(name)?.value ?? null;
+    if (found === null) return [];
+    const { prefill, decode, decodePer1000Tokens = 0 } = found;
+    return [{ name, prefill, decode, ...(decodePer1000Tokens > 0 && { decodePer1000Tokens }) }];
+  };
+  const others = Object.entries(modelProfiles ?? {}).flatMap(([model, name]) => {
+    if (!models.has(model)) problems.addUnknown(placeOfOthers.at(model), 'model', model, models.keys(), true);
+    return find(name, placeOfOthers.at(model)).map((one) => [model, one] as const);
+  });
+  const profile = find(main, place).at(0);
+  return {
+    ...(profile && { profile }),
+    ...(others.length > 0 && { modelProfiles: Object.fromEntries(others) }),
+  };
 }
 
 function acceleratorOf(fields: Fields, { profiles, problems }: Definitions): Pick<Kind, 'accelerator'> {

@@ -63,12 +63,12 @@ export function compare(
   metrics: string[] = [],
   results: VariantResults[] = scenarios.map((one) => runSeeds(one, 5)),
 ) {
-  const variants = scenarios.map((scenario, i) => ({ name: 'AB'[i], settings: {}, scenario }));
+  const variants = scenarios.map((scenario, i) => ({ name: 'ABC'[i], settings: {}, scenario }));
   const { length } = results[0];
   const progress = { done: 2 * length, total: 2 * length, precision: null };
   const study = { build: '', variants, results, seeds: { from: 1, to: length }, progress };
   const report = reportStudy(study, analyse(variants, results, { metrics }));
-  return { ...report, headline: findHeadline(report, (i) => 'AB'[i]).text };
+  return { ...report, headline: findHeadline(report, (i) => 'ABC'[i]).text };
 }
 
 /** A small town whose revenue depends on the seed. It closes if that stays too far below its monthly costs. */

@@ -103,3 +103,29 @@ describe('a warm-up', () => {
     expect(() => oneServer({ ...sections, warmUp: '70s' })).to.throw('no request would be sent');
   });
 });
+
+describe('two models on one GPU', () => {
+  it('each have their own speed, and take turns while both are busy', () => {
+    const model = { memory: '8GB', reads: 1_000, writes: 100 };
+    const profile = (step: string) => ({ prefill: { 1: '1ms', 100: '1ms' }, decode: { 1: step, 2: step } });
+    const perTokenMs = (...names: string[]) => {
+      const users = names.map((name) =>
+        group({ name, people: 1, think: '0s', streamed: '100%', asks: [{ model: name }] }),
+      );
+      const { groups } = run(
+        {
+          models: { chat: model, coder: model },
+          profiles: { quick: profile('10ms'), slow: profile('50ms') },
+          users,
+        },
+        { models: ['chat', 'coder'], profile: 'quick', modelProfiles: { coder: 'slow' } },
+      ).summary().serving!;
+      return names.map((name) => Math.round(groups![name].perTokenMs.p50!));
+    };
+    expect([perTokenMs('chat'), perTokenMs('coder'), perTokenMs('chat', 'coder')]).to.deep.equal([
+      [10],
+      [50],
+      [60, 60],
+    ]);
+  });
+});
