@@ -7,6 +7,7 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { statusOf } from '../../live/host/status.ts';
 import { Hosts } from '../live/hosts.ts';
+import { itLong } from '../support/long.ts';
 
 const HOME = fileURLToPath(new URL('../..', import.meta.url));
 const GUIDE = 'docs/guides/operators.md';
@@ -65,7 +66,7 @@ describe('the documented installation', function () {
     }
   });
 
-  it('from a git URL gives the command and the library', () => {
+  itLong('from a git URL gives the command and the library', () => {
     const project = join(folder, 'project');
     mkdirSync(project);
     writeFileSync(join(project, 'package.json'), '{ "name": "somebody", "type": "module", "private": true }');
