@@ -18,7 +18,7 @@ import { findBaselines } from './variant.ts';
 import {
   describeRareEvents,
   findTraceUse,
-  FIXED_TRACE,
+  listTraceWarnings,
   listCaveats,
   type AnalysedVariant,
   type TraceUse,
@@ -101,7 +101,7 @@ export function analyse(
     Object.assign(family[i], { adjustedP, isSignificant: adjustedP < ALPHA });
   const needed = tested.map((one) => max(estimates[metrics.indexOf(one)], ({ neededSeeds }) => neededSeeds)!);
   const warnings = [
-    ...(traces === 'fixed' ? [FIXED_TRACE] : []),
+    ...listTraceWarnings(labels),
     ...describeRareEvents(labels, results, metrics, tested),
     ...describeFewSeeds(
       results[0].length,

@@ -1,5 +1,5 @@
 /** Finds the sources of variation that a study's intervals miss: a fixed trace, and rare events. */
-import { mode, variance } from 'd3-array';
+import { mode, sum, variance } from 'd3-array';
 import { isTraced } from '../base/trace-rows.ts';
 import { labelOf, type Metric } from './metric.ts';
 import { columnOf, type VariantResults } from './results.ts';
@@ -21,8 +21,31 @@ export function findTraceUse(variants: readonly AnalysedVariant[]): TraceUse | u
   return traced.every(({ resample }) => resample !== undefined) ? 'resampled' : 'fixed';
 }
 
-export const FIXED_TRACE =
+const FIXED_TRACE =
   'every seed replays the same requests, so the intervals hold only for this one trace, and no difference counts as significant; to vary the requests, add e.g. "resample: 30s" to each trace';
+
+/** A bootstrap of a smaller sample underestimates the variation of queues. */
+const ENOUGH = { blocks: 30, requests: 500 };
+
+export function listTraceWarnings(variants: readonly AnalysedVariant[]): string[] {
+  const use = findTraceUse(variants);
+  if (use !== 'resampled') return use === 'fixed' ? [FIXED_TRACE] : [];
+  const isShort = variants.some(({ scenario }) => {
+    const traced = scenario!.workloads.filter(isTraced);
+    const requests = sum(traced, ({ fromUs, untilUs, meanGapUs }) => (untilUs - fromUs) / meanGapUs);
+    return traced.some(
+      ({ resample: span }) =>
+        span !== undefined &&
+        (requests < ENOUGH.requests ||
+          Math.round((span.untilUs - span.fromUs) / span.blockUs) < ENOUGH.blocks),
+    );
+  });
+  return isShort
+    ? [
+        `the resampled trace is short, so the intervals may be too narrow; replay at least ${ENOUGH.blocks} blocks and ${ENOUGH.requests} requests`,
+      ]
+    : [];
+}
 
 /** Events that change the rest of a run, with the metric that counts them and the behaviour that enables them. */
 const EVENTS = [

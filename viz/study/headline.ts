@@ -178,7 +178,7 @@ function describeDoubt(change: Change): string {
   if (change.difference.isSignificant) return '';
   return change.difference.isAlike && isClearDeparture(change)
     ? ' Every seed shows this, but statistical significance needs more seeds.'
-    : ' This difference is not statistically significant.';
+    : ` This difference is not statistically significant${(change.difference.p ?? 1) < ALPHA ? ' after the correction for multiple tests' : ''}.`;
 }
 
 function describeMeans(study: StudyReport, metric: Metric, nameOf: NameOf): string {

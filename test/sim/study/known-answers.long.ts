@@ -39,12 +39,13 @@ describe('studies with a known answer', function () {
     expect(reports.flatMap(({ warnings, caveats }) => [...warnings!, ...caveats!])).to.deep.equal([]);
   });
 
-  it('cover a small effect on the traffic from which a resampled trace came', () => {
+  /** Each study has its own trace of the same traffic. The true effect of a 2 % faster server comes from 200 other traces. */
+  function studyTraces(seconds: number) {
     const variantsOf = (trace: number, fields: object = {}) =>
       ['100%', '102%'].map((speed) =>
-        oneServer({ duration: '170s', traces: [randomTrace(trace, 120, fields)] }, { speed }),
+        oneServer({ duration: `${seconds + 50}s`, traces: [randomTrace(trace, seconds, fields)] }, { speed }),
       );
-    const fresh = Array.from({ length: 300 }, (_, i) =>
+    const fresh = Array.from({ length: 200 }, (_, i) =>
       variantsOf(1_000 + i).flatMap((one) => runSeeds(one, 1, i)),
     );
     const truth = differenceOf(
@@ -55,18 +56,30 @@ describe('studies with a known answer', function () {
       ),
       MEDIAN,
     ).mean;
-    const reports = STUDIES.map((i) => {
-      const scenarios = variantsOf(i, { resample: '10s' });
-      return compare(
-        scenarios,
-        ['p50'],
-        scenarios.map((one) => runSeeds(one, 6, 6 * i)),
-      );
-    });
-    expect(listMisses('resampled', reports, MEDIAN, truth)).to.have.length.at.most(10);
-    const fixed = STUDIES.slice(0, 20).map((i) => compare(variantsOf(i), ['p50']));
-    for (const { warnings } of listMisses('fixed', fixed, MEDIAN, truth))
-      expect(warnings!.join()).to.contain('this one trace');
+    return (count: number, fields: object) => {
+      const reports = STUDIES.slice(0, count).map((i) => {
+        const scenarios = variantsOf(i, fields);
+        return compare(
+          scenarios,
+          ['p50'],
+          scenarios.map((one) => runSeeds(one, 6, 6 * i)),
+        );
+      });
+      const misses = listMisses(`${seconds} s, ${JSON.stringify(fields)}`, reports, MEDIAN, truth).length;
+      return { misses, warnings: reports.map(({ warnings }) => warnings!.join()) };
+    };
+  }
+
+  it('cover a small effect on the traffic from which a resampled trace came', () => {
+    const { misses, warnings } = studyTraces(600)(50, { resample: '20s' });
+    expect(misses).to.be.at.most(5);
+    expect(warnings.join('')).to.equal('');
+  });
+
+  it('warn if that trace is short or fixed', () => {
+    const study = studyTraces(120);
+    for (const text of study(100, { resample: '10s' }).warnings) expect(text).to.contain('trace is short');
+    for (const text of study(20, {}).warnings) expect(text).to.contain('this one trace');
   });
 
   it('name a rare insolvency when they miss its effect, and cover it with the seeds that they suggest', () => {

@@ -43,6 +43,7 @@ describe('a resampled trace', () => {
     );
     expect(fixed.headline).to.match(/^On this one trace/);
     expect(fixed.variants[1].differences![MEDIAN]!.isSignificant).to.equal(false);
+    expect(resampled.warnings![0]).to.contain('the resampled trace is short');
     const { measures, differences } = resampled.variants[1];
     expect(measures['requests']!.isAlike).to.equal(false);
     expect(differences!['requests']).to.include({ least: 0, most: 0 });

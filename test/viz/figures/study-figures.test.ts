@@ -64,8 +64,8 @@ describe('the figures of a study', function () {
     expect(study.variants.some(({ effects }) => effects[metric]?.isSignificant)).to.equal(true);
     expect(text).to.match(/(rises|falls) from .*1EUR.* to .*6EUR/);
     const [first] = study.months;
-    const other = { ...first, bands: first.bands.with(3, study.months[2].bands[3]) };
-    expect(headlineQuantity({ ...study, months: [first, other] })).to.equal(3);
+    const other = { ...first, bands: first.bands.with(4, study.months[2].bands[4]) };
+    expect(headlineQuantity({ ...study, months: [first, other] })).to.equal(4);
   });
 
   it('put each mean into the cell of its settings', () => {
@@ -105,7 +105,7 @@ describe('the figures of a study', function () {
 
   it('are valid SVG with fixed colours, in which labels stay text', () => {
     const files = readdirSync(figures).filter((name) => name.endsWith('.svg'));
-    expect(files).to.have.length(18);
+    expect(files).to.have.length(19);
     for (const name of files) {
       const text = readFileSync(join(figures, name), 'utf8');
       const fail = (problem: unknown) => expect.fail(`${name}: ${String(problem)}`);
@@ -131,7 +131,9 @@ describe('the figures of a study', function () {
   });
 
   it('keep the means of all seeds when only the first seeds have dots, and say so', async () => {
-    const [whole, cut] = [await read(grid), await read(grid, { runs: 8, variants: 4 })];
+    const whole = await read(grid);
+    // The limit is for a study of 40 metrics.
+    const cut = await read(grid, { runs: (7 * whole.metrics.length) / 40, variants: 4 });
     expect(cut.variants.map(({ runs }) => runs.length)).to.deep.equal([2, 2, 2, 2]);
     expect(cut.variants.map(({ means }) => means)).to.deep.equal(whole.variants.map(({ means }) => means));
     expect(metricCharts(cut, 0).at(-1)!.subtitle).to.contain('only the first 2 seeds');
