@@ -22,7 +22,7 @@ export function spread(countries, servers) {
   }));
 }
 
-export function buildScenario(name, policy, fleet, { start, minutes }) {
+export function buildScenario(name, policy, fleet, { start, minutes, resample }) {
   const server = {
     models: ['meta/llama-2-70b'],
     profile: 'llama2-70b-a100-tp2',
@@ -52,6 +52,7 @@ export function buildScenario(name, policy, fleet, { start, minutes }) {
       model: 'meta/llama-2-70b',
       regions: policy === 'anywhere' ? 'anywhere' : [POLICIES[policy](country)],
       streamed: '100%',
+      resample,
       start: `${start}min`,
       until: `${60 * minutes + 10}s`,
     })),

@@ -52,5 +52,5 @@ for (const [policy, regionOf] of Object.entries(POLICIES)) {
   const fleet = [...new Set(COUNTRIES.map(regionOf))].flatMap((region) => sizeFleet(policy, region));
   console.log(`${policy}: ${fleet.map(({ name, servers }) => `${name} ${servers}`).join(', ')}\n`);
   writeScenario(`${policy}-day`, policy, fleet, { start: 0, minutes: 24 * 60 });
-  writeScenario(`${policy}-peak`, policy, fleet, peakWindow(COUNTRIES, 10));
+  writeScenario(`${policy}-peak`, policy, fleet, { ...peakWindow(COUNTRIES, 10), resample: '20s' });
 }
