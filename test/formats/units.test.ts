@@ -52,7 +52,7 @@ describe('the quantity parser', () => {
     for (const text of ['1.5', '0.00001%', '%']) expect(parseQuantity(SHARE, text), text).to.equal(null);
     for (const text of ['24', '24gb', '0.5B', '24 GB'])
       expect(parseQuantity(SIZE, text), text).to.equal(null);
-    for (const text of ['0/min', '40', '40/minute', 'min']) expect(parseGap(text), text).to.equal(null);
+    for (const text of ['-1/min', '40', '40/minute', 'min']) expect(parseGap(text), text).to.equal(null);
   });
 
   it('reads back every duration that it writes', () => {

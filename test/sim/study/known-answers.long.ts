@@ -82,7 +82,7 @@ describe('studies with a known answer', function () {
     for (const text of study(20, {}).warnings) expect(text).to.contain('this one trace');
   });
 
-  it('name a rare insolvency when they miss its effect, and cover it with the seeds that they suggest', () => {
+  it('name a rare insolvency when they miss its effect, also with many seeds', () => {
     const metric = 'demand met, %';
     const scenarios = [town(50), town(147)];
     const all = scenarios.map((one) => runSeeds(one, 4_000));
