@@ -20,7 +20,7 @@ export interface Metric {
   readonly meaning: string;
   /** Describes the denominator, e.g. `requests sent`. */
   readonly per?: string;
-  /** Set if a policy can change whom the metric counts. Names the metric that gives their share of everyone. */
+  /** Set if a policy can change the population of the metric. Names the metric that gives the share covered. */
   readonly coverage?: string;
   /** Set for one cluster's part of a total. Studies print and test it only if `--metrics` names it with a colon, e.g. `france:`. */
   readonly isDetail?: true;

@@ -20,7 +20,7 @@ export interface ServingReport {
 
 /** The metrics of a named group of users. Times start at a request's first attempt, and cover only answers. */
 export interface GroupFigures {
-  /** What became of the requests that the group wanted to send. */
+  /** The outcomes of the requests that the group wanted to send. */
   readonly demand: DemandCounts;
   /** Time until the whole answer arrived. */
   readonly latencyMs: Latencies;
@@ -36,7 +36,7 @@ export interface GroupFigures {
 
 /** The serving metrics of one cluster, or of all. A figure is null if its input is not set or there was nothing to measure. */
 export interface ServingFigures {
-  /** What became of all the requests that users wanted to send. Absent in older runs. */
+  /** The outcomes of all the requests that users wanted to send. Absent in older runs. */
   readonly demand?: DemandCounts;
   /** Time to first token of streamed answers. */
   readonly firstTokenMs: Latencies;

@@ -53,7 +53,7 @@ export interface StudyReport {
   readonly precision?: Precision;
   /** Warnings about unreliable intervals. Each variant has the `warnings` of its runs. */
   readonly warnings?: readonly string[];
-  /** Says what the intervals include and what they cannot rule out. */
+  /** Notes on the variation that the intervals include or omit. */
   readonly caveats?: readonly string[];
   /** Present if the runs replay traces. With a `fixed` one, no difference is significant. */
   readonly traces?: 'fixed' | 'resampled';
