@@ -63,8 +63,15 @@ function findModelFault(world: World, task: ModelTask): Fault {
   const server = world.machines.find((one) => hasModel(world, one, ask.model) && mayServe(world, task, one));
   // `debtors-warned` judges whether a refusal for debts is justified.
   if (server === undefined || citesDebts(last?.refused?.reason)) return undefined;
+  if (last?.refused?.reason?.code === 'guest-quota' && hasLostLedger(world, gateway)) return undefined;
   const outcome = last?.refused?.detail ?? 'no answer';
   return `${gateway.spec.name} does not serve model ${ask.model}, although ${server.spec.name} can run it (${outcome})`;
+}
+
+/** Accounts are stored only on the cluster's gateways. */
+function hasLostLedger({ machines }: World, { cluster }: Machine): boolean {
+  const gateways = machines.filter((one) => one.cluster === cluster && one.spec.types.includes('gateway'));
+  return gateways.every(({ diskLosses }) => diskLosses > 0);
 }
 
 const DEBTS = ['unpaid-bills', 'rejected-debt'];

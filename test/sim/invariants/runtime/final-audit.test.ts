@@ -40,6 +40,17 @@ describe('final-audit', () => {
     expect(world.nowUs).to.be.below(35 * SECOND_US);
   });
 
+  it('accepts that an account is gone if every gateway has lost its disk', () => {
+    const wipe = 'faults: [{ at: 3s, for: 1s, wipe: france }]';
+    const { world, faults } = audit(
+      town(
+        `economy: { tariffs: { later: { from: 20s } } }\nparameters: { strangerRequests: 0, tariffNotice: 5s }\n${wipe}`,
+      ),
+    );
+    expect(world.finalAudit.models[0]!.last!.refused!.reason!.code).to.equal('guest-quota');
+    expect(faults).to.deep.equal([]);
+  });
+
   it('does not run unless every node has healed', () => {
     const { world, checker } = simulate(
       town('calm: { at: 5s, core: [france], within: 20s }\nmalice: [{ node: france/node-1, as: forger }]'),
