@@ -9,26 +9,57 @@ import { TraceReader, type TraceRow } from './trace-rows.ts';
 /** The least number of blocks in a stratum. With fewer, the samples vary noticeably less than new traces would. */
 export const BLOCKS_PER_STRATUM = 10;
 
-/** Yields the rows that a run replays, in order of time. Traces with the same span and seed get the same blocks. */
-export function* replayRows(workload: ResolvedWorkload, seed: number): Generator<TraceRow, undefined> {
-  const reader = new TraceReader(workload);
-  if (workload.resample === undefined) {
-    yield* reader;
-    return;
+/**
+ * The rows that a run replays, in order of time. Traces with the same span and seed get the same blocks. The position is
+ * plain data, because checkpoints cannot copy a generator.
+ */
+export class TraceReplay {
+  private readonly reader: TraceReader;
+  private readonly resample: ResolvedWorkload['resample'];
+  private readonly root: number;
+  private position = 0;
+  private stratum = 0;
+  private block = 0;
+  /** The rows of the current block. */
+  private rows: readonly TraceRow[] = [];
+
+  constructor(workload: ResolvedWorkload, seed: number) {
+    this.reader = new TraceReader(workload);
+    this.resample = workload.resample;
+    this.root = keyOfName(`resample ${seed}`);
   }
-  const { blockUs, fromUs, untilUs } = workload.resample;
-  const root = keyOfName(`resample ${seed}`);
-  const strata = Math.max(1, Math.floor((untilUs - fromUs) / blockUs / BLOCKS_PER_STRATUM));
-  const startOf = (stratum: number): number => fromUs + Math.round((untilUs - fromUs) * (stratum / strata));
-  for (let stratum = 0; stratum < strata; stratum++) {
-    const [startUs, endUs] = [startOf(stratum), startOf(stratum + 1)];
-    for (let block = 0, atUs = startUs; atUs < endUs; block++, atUs += blockUs) {
-      const lengthUs = Math.min(blockUs, endUs - atUs);
-      const sourceUs = startUs + Math.floor((drawKeyed(root, stratum, block) / 2 ** 32) * (endUs - startUs));
-      const headUs = Math.min(lengthUs, endUs - sourceUs);
-      yield* copyRows(reader, sourceUs, headUs, atUs);
-      if (headUs < lengthUs) yield* copyRows(reader, startUs, lengthUs - headUs, atUs + headUs);
-    }
+
+  /** Returns undefined after the last row, and for a workload without a trace. */
+  read(): TraceRow | undefined {
+    if (this.resample === undefined) return this.reader.at(this.position++);
+    while (this.position === this.rows.length) if (!this.sampleBlock()) return undefined;
+    return this.rows[this.position++];
+  }
+
+  *[Symbol.iterator](): Generator<TraceRow> {
+    for (let row = this.read(); row !== undefined; row = this.read()) yield row;
+  }
+
+  /** Returns false after the last block. */
+  private sampleBlock(): boolean {
+    const { reader, root, stratum, block } = this;
+    const { blockUs, fromUs, untilUs } = this.resample!;
+    const strata = Math.max(1, Math.floor((untilUs - fromUs) / blockUs / BLOCKS_PER_STRATUM));
+    if (stratum === strata) return false;
+    const [startUs, endUs] = [stratum, stratum + 1].map(
+      (i) => fromUs + Math.round((untilUs - fromUs) * (i / strata)),
+    );
+    const atUs = startUs + block * blockUs;
+    const lengthUs = Math.min(blockUs, endUs - atUs);
+    const sourceUs = startUs + Math.floor((drawKeyed(root, stratum, block) / 2 ** 32) * (endUs - startUs));
+    const headUs = Math.min(lengthUs, endUs - sourceUs);
+    this.rows = [
+      ...copyRows(reader, sourceUs, headUs, atUs),
+      ...(headUs < lengthUs ? copyRows(reader, startUs, lengthUs - headUs, atUs + headUs) : []),
+    ];
+    this.position = 0;
+    [this.stratum, this.block] = atUs + blockUs < endUs ? [stratum, block + 1] : [stratum + 1, 0];
+    return true;
   }
 }
 

@@ -1,5 +1,5 @@
 /** Writes the data of a resolved scenario back as scenario syntax, so that a derived scenario needs no data files. */
-import { replayRows } from '../base/resampled-trace.ts';
+import { TraceReplay } from '../base/resampled-trace.ts';
 import { isTraced } from '../base/trace-rows.ts';
 import { writeFault } from './faults/write-faults.ts';
 import type { RawScenario } from './raw-scenario.ts';
@@ -27,7 +27,7 @@ export function inlineData(written: RawScenario, scenario: ResolvedScenario): Ra
 
 function writeTrace(workload: ResolvedWorkload, seed: number): object {
   const { cluster, users, fromUs, untilUs, deadlineUs, asks, streaming, prefixBlockTokens } = workload;
-  const all = [...replayRows(workload, seed)];
+  const all = [...new TraceReplay(workload, seed)];
   const optional = (['user', 'session', 'prefix'] as const).filter((key) =>
     all.some((row) => row[key] !== undefined),
   );

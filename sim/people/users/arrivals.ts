@@ -71,7 +71,7 @@ export class Arrivals {
     const meanUs = workload.thinkUs ?? workload.meanGapUs;
     if (meanUs === NEVER_US) return;
     const gapPpm = valueAtQuantile(workload.gapQuantiles, drawKeyed(root, n, GAP));
-    group.row = rows.next().value;
+    group.row = rows.read();
     const atUs = isTraced(workload)
       ? (group.row?.atUs ?? Infinity)
       : afterUs + Math.max(leastGapUs, demand.gapUs(n, afterUs, Math.floor((gapPpm * meanUs) / 1_000_000)));

@@ -3,6 +3,7 @@ import { hexWords } from '../../../core/kernel/digest.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { MAX_DEADLINE_US, type RequestSpec } from '../../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
+import type { TraceReplay } from '../../base/resampled-trace.ts';
 import type { TraceRow } from '../../base/trace-rows.ts';
 import { LENGTH_MARK, OVERLONG_PROMPT_PREFIX } from '../../devices/accelerator.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../../engine/seeds.ts';
@@ -36,7 +37,7 @@ export interface Group {
   readonly totalWeight: number;
   readonly root: number;
   readonly demand: Demand;
-  readonly rows: Iterator<TraceRow, undefined>;
+  readonly rows: TraceReplay;
   /** The trace's row for the next request. */
   row: TraceRow | undefined;
   readonly conversations: Conversations;

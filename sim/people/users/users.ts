@@ -20,7 +20,7 @@ import type { Population } from '../population.ts';
 import type { RequestId } from '../../base/names.ts';
 import { drawKeyed, keyOfName } from '../../engine/seeds.ts';
 import type { World } from '../../world/world.ts';
-import { replayRows } from '../../base/resampled-trace.ts';
+import { TraceReplay } from '../../base/resampled-trace.ts';
 import { isWarmUp } from '../../base/token-timings.ts';
 import { Arrivals } from './arrivals.ts';
 import { DemandTotals } from './demand-totals.ts';
@@ -94,7 +94,7 @@ export class Users implements Population {
         totalWeight,
         root,
         demand: new Demand(world, workload, root),
-        rows: replayRows(workload, world.scenario.seed),
+        rows: new TraceReplay(workload, world.scenario.seed),
         row: undefined,
         conversations: new Conversations(workload, i),
       };

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { replayRows } from '../../../sim/base/resampled-trace.ts';
+import { TraceReplay } from '../../../sim/base/resampled-trace.ts';
 import { compare, group, oneServer, randomTrace, runSeeds, town } from './study-support.ts';
 
 const MEDIAN = 'half answered within, s';
@@ -17,7 +17,7 @@ describe('a resampled trace', () => {
     const [workload] = load('10s').workloads;
     const uses = new Array(501).fill(0);
     for (let seed = 1; seed <= 400; seed++) {
-      const rows = [...replayRows(workload, seed)];
+      const rows = [...new TraceReplay(workload, seed)];
       for (const row of rows) uses[row.contextTokens]++;
       expect(rows.slice(1).every((row, i) => row.atUs >= rows[i].atUs)).to.equal(true);
       expect(rows.filter(({ atUs }) => atUs < 110e6).length).to.be.closeTo(100, 5);
