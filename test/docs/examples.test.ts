@@ -96,6 +96,7 @@ function read(words: readonly string[]): { command: Command; given: string[]; op
       const option = path.flatMap((one) => one.options).find(({ long }) => long === word);
       expect(option, `${words.join(' ')}: there is no ${word}`).not.to.equal(undefined);
       options.push([word, option!.required ? words[++i]! : '']);
+      while (option!.variadic && words[i + 1]?.startsWith('--') === false) i++;
     }
   }
   return { command: path.at(-1)!, given, options };
