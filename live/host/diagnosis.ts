@@ -1,7 +1,7 @@
 /** Turns the facts about a node into problems, each with a remedy. It performs no I/O. */
 import { join } from 'node:path';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
-import { daysLeft, WARN_DAYS, type Expiry } from './expiry.ts';
+import { checkExpiries, type Expiry } from './expiry.ts';
 import type { MemberReport, NodeReport } from './node-report.ts';
 import type { Probe } from './probes.ts';
 import { podsText, stopVerdictOf } from './stop-verdict.ts';
@@ -289,24 +289,6 @@ function* checkBilling({ report }: Facts): Generator<Problem> {
     yield warning('billing', `Bills may be incomplete: ${gap.message}.`, GAP_REMEDIES[gap.cause]);
 }
 
-function* checkExpiries({ expiries }: Facts): Generator<Problem> {
-  for (const expiry of expiries) {
-    const [days, what, remedy] = [
-      daysLeft(expiry),
-      sentenceCase(expiry.what),
-      `${sentenceCase(expiry.remedy)}.`,
-    ];
-    const date = new Date(expiry.untilMs).toISOString().slice(0, 10);
-    if (days < 0) yield error('expiry', `${what} expired on ${date}.`, remedy);
-    else if (days < (expiry.warnDays ?? WARN_DAYS))
-      yield warning(
-        'expiry',
-        `${what} expires on ${date}, in ${days} ${days === 1 ? 'day' : 'days'}.`,
-        remedy,
-      );
-  }
-}
-
 function* checkModels({ folder, report }: Facts): Generator<Problem> {
   for (const { name, state, problem } of report?.models ?? []) {
     if (state === 'loading')
@@ -365,8 +347,4 @@ function* checkUpkeep({ folder, report, members, isKeyExposed }: Facts): Generat
 
 export function labelOf({ name, id }: Pick<MemberReport, 'name' | 'id'>): string {
   return name ?? `node ${id.slice(0, 12)}`;
-}
-
-function sentenceCase(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

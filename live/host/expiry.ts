@@ -77,3 +77,30 @@ export function expiriesOfNode(node: Node): Expiry[] {
 export function daysLeft({ untilMs }: Expiry): number {
   return Math.floor((untilMs - Date.now()) / DAY_MS);
 }
+
+interface ExpiryProblem {
+  readonly severity: 'error' | 'warning';
+  readonly area: 'expiry';
+  readonly message: string;
+  readonly remedy: string;
+}
+
+/** Reports the deadlines that are near or past. */
+export function* checkExpiries({ expiries }: { expiries: readonly Expiry[] }): Generator<ExpiryProblem> {
+  for (const expiry of expiries) {
+    const days = daysLeft(expiry);
+    if (days >= (expiry.warnDays ?? WARN_DAYS)) continue;
+    const date = new Date(expiry.untilMs).toISOString().slice(0, 10);
+    const when = days < 0 ? `expired on ${date}` : `expires on ${date}, in ${days} ${days === 1 ? 'day' : 'days'}`;
+    yield {
+      severity: days < 0 ? 'error' : 'warning',
+      area: 'expiry',
+      message: `${sentenceCase(expiry.what)} ${when}.`,
+      remedy: `${sentenceCase(expiry.remedy)}.`,
+    };
+  }
+}
+
+function sentenceCase(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
