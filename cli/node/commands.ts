@@ -29,6 +29,11 @@ function withSettings(command: CliCommand, areRequired: boolean): CliCommand {
       '--metrics <host:port>',
       'port for metrics and health checks, or "none" (default: 127.0.0.1:7490)',
     )
+    .option('--member-page', 'serve the web page for members, on a gateway')
+    .option(
+      '--default-regions <region...>',
+      "where a gateway may send members' requests (default: its region)",
+    )
     .option('--admin <key...>', 'public keys or key folders that may manage this node through a gateway')
     .option('--pod-storage <size>', 'space for pods (default: 10GB)')
     .option('--memory <size>', 'memory for models (default: 4GB)')

@@ -26,6 +26,8 @@ export interface InitOptions {
   readonly roles?: readonly string[];
   readonly listen?: string;
   readonly users?: string;
+  readonly memberPage?: boolean;
+  readonly defaultRegions?: readonly string[];
   readonly metrics?: string;
   readonly admin?: readonly string[];
   readonly podStorage?: string;
@@ -67,14 +69,19 @@ export function createNode(folder: string, options: InitOptions): InitChoices & 
 
 function choicesOf(options: InitOptions): InitChoices {
   const address = endpointOf('--address', options.address, PEER_PORT);
-  const written = options.roles?.flatMap((list) => list.split(/[\s,]+/)).filter((role) => role !== '');
-  const roles = written ?? (address === null ? ['compute'] : NODE_TYPES);
+  const roles = splitLists(options.roles) ?? (address === null ? ['compute'] : NODE_TYPES);
   for (const [flag, value, role] of [
     ['--pod-storage', options.podStorage, 'pod-host'],
     ['--memory', options.memory, 'compute'],
-  ] as const)
-    if (value !== undefined && !roles.includes(role))
+    ['--member-page', options.memberPage, 'gateway'],
+    ['--default-regions', options.defaultRegions, 'gateway'],
+  ] as const) {
+    if (value === undefined) continue;
+    if (!roles.includes(role))
       throw new UsageError(`${flag} has no effect on this node; add ${role} to --roles`);
+    if (role === 'gateway' && options.users === 'none')
+      throw new UsageError(`${flag} has no effect with --users none`);
+  }
   // Several nodes of a trial can share one machine if each has its own loopback address.
   const local = address !== null && isLoopback(address.host) ? address.host : null;
   const users = roles.includes('gateway')
@@ -87,6 +94,8 @@ function choicesOf(options: InitOptions): InitChoices {
     address,
     listen: endpointOf('--listen', options.listen ?? 'none', PEER_PORT),
     users: endpointOf('--users', options.users ?? users, USERS_PORT),
+    memberPage: options.memberPage === true,
+    defaultRegions: splitLists(options.defaultRegions) ?? null,
     metrics: endpointOf('--metrics', options.metrics ?? local ?? '127.0.0.1', METRICS_PORT),
     admins: (options.admin ?? []).map((word) =>
       hasIdentity(word) ? formatKey(readIdentity(word).publicKey) : word.trim(),
@@ -95,6 +104,10 @@ function choicesOf(options: InitOptions): InitChoices {
     memory: options.memory ?? '4GB',
     models: Object.fromEntries((options.model ?? []).map((pair) => modelOf(pair, roles))),
   };
+}
+
+function splitLists(lists: readonly string[] | undefined): string[] | undefined {
+  return lists?.flatMap((list) => list.split(/[\s,]+/)).filter((word) => word !== '');
 }
 
 function endpointOf(flag: string, text: string, defaultPort: number): Endpoint | null {

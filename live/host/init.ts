@@ -14,6 +14,8 @@ export interface InitChoices {
   readonly address: Endpoint | null;
   readonly listen: Endpoint | null;
   readonly users: Endpoint | null;
+  readonly memberPage: boolean;
+  readonly defaultRegions: readonly string[] | null;
   readonly metrics: Endpoint | null;
   /** Public keys, as `formatKey` writes them. */
   readonly admins: readonly string[];
@@ -44,6 +46,7 @@ export function initNode(folder: string, choices: InitChoices): Identity {
 
 function settingsText(choices: InitChoices): string {
   const { name, roles, region, address, listen, users, metrics, admins, podStorage, memory } = choices;
+  const regions = `defaultRegions: [${(choices.defaultRegions ?? ['eu']).map(yaml).join(', ')}]`;
   const models = Object.entries(choices.models).map(
     ([model, source]) => `  ${yaml(model)}: ${yaml(source)}\n`,
   );
@@ -110,8 +113,8 @@ ${section(
   host: ${yaml(users?.host ?? '0.0.0.0')}
   port: ${users?.port ?? 7443}
   hostnames: [${address === null ? '' : JSON.stringify(address.host)}] # the names that clients use
-  # defaultRegions: [eu] # for requests and new API keys that name no regions
-  # memberPage: true # on a gateway, serve a web page for members at /member/
+  ${section(choices.defaultRegions !== null, regions)} # for requests and new API keys that name no regions
+  ${section(choices.memberPage, 'memberPage: true')} # on a gateway, serve a web page for members at /member/
   # allowedOrigins: [https://chat.example.org] # web pages that may call /openai
   # truncate: [acme/embed-v1] # embedding models whose long inputs are cut
   # certificateFile: fullchain.pem

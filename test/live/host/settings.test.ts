@@ -56,6 +56,8 @@ describe('node init and node.yaml', function () {
     ['--region eu/fr --address 0.0.0.0', 'at which other nodes reach this one'],
     ['--region eu/fr --address none --roles gateway', 'only a compute node can have no address'],
     ['--region eu/fr --address a.org --roles gatway', 'did you mean "gateway"'],
+    ['--region eu/fr --address a.org --roles compute --member-page', 'add gateway to --roles'],
+    ['--region eu/fr --address a.org --users none --default-regions eu', 'no effect with --users none'],
     ['--region eu/fr --address a.org --pod-storage 10G', 'did you mean "10GB"'],
     ['--region eu/fr --address a.org --admin watershed-operator:abc', 'the whole line that'],
   ])
