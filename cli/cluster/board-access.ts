@@ -5,7 +5,9 @@ import { LiveIds, type Identity } from '../../live/base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../../live/base/json-shape.ts';
 import { CallFailed, callSigned } from '../../live/client/caller.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
-import { Agenda } from '../../core/board/agenda.ts';
+import { hashRuling, rulingShape, type Ruling } from '../../core/rulings/ruling.ts';
+import type { Expiry } from '../../live/client/expiry.ts';
+import { RenewalAgenda } from '../../live/cluster/renewal.ts';
 import { detailOf } from '../../live/cluster/peer-calls.ts';
 import {
   batchShape,
@@ -91,7 +93,14 @@ function callFounder(folder: string, body?: object): Fields | null {
   if (body !== undefined) writeState(folder, { ...state, board: board.contents }, ids);
   const log = { genesis: jsonOf(genesisShape, genesis, ids), names: {}, documents: [] };
   const decisions = { format: 1, node: folder, wallMs: Date.now(), ...log };
-  return { format: 1, decisions, admissionUs: parameters.admissionUs, board: board.toJson(), faults };
+  return {
+    format: 1,
+    decisions,
+    admissionUs: parameters.admissionUs,
+    board: board.toJson(),
+    deadlines: [],
+    faults,
+  };
 }
 
 const batchesShape = list(batchShape, MAX_BATCHES);
@@ -107,21 +116,36 @@ export interface DraftItem extends DraftState {
 export class BoardView {
   readonly log: DecisionLog;
   readonly board: LiveBoard;
-  readonly agenda: Agenda;
+  readonly agenda: RenewalAgenda;
+  /** The node's list of deadlines. Null if it runs 0.3.0 or earlier, which sends no rulings either. */
+  readonly deadlines: readonly Expiry[] | null;
   private readonly fields: Fields;
   private readonly states: readonly DraftState[];
 
   /** Throws JsonError. `what` names the source in errors. */
   constructor(json: unknown, ids: LiveIds, what: string) {
-    const { format, decisions, admissionUs, board, draftStates = [] } = fieldsOf(json, what);
-    if (format !== 1 || board === undefined || !Number.isSafeInteger(admissionUs))
+    const {
+      format,
+      decisions,
+      admissionUs,
+      board,
+      draftStates = [],
+      rulings = [],
+      deadlines,
+    } = fieldsOf(json, what);
+    if (format !== 1 || board === undefined || !Number.isSafeInteger(admissionUs) || !Array.isArray(rulings))
       throw new JsonError(`${what}: expected a file from \`watershed cluster sign --export\``);
-    this.fields = { format, decisions, admissionUs, draftStates };
+    this.fields = { format, decisions, admissionUs, draftStates, rulings, deadlines };
+    this.deadlines = Array.isArray(deadlines) ? deadlines.map((one) => readExpiry(one, what)) : null;
     this.states = fromJson(draftStatesShape, draftStates, ids, what);
     this.log = new DecisionLog(decisions, ids, what);
-    const { authority, genesis } = this.log;
+    const { authority } = this.log;
     this.board = liveBoard(ids, () => authority).review(fromJson(boardShape, board, ids, what));
-    this.agenda = new Agenda(this.board, genesis, admissionUs as number);
+    const verified = new Map<Peer, Ruling[]>();
+    for (const one of rulings.map((ruling) => fromJson(rulingShape, ruling, ids, what)))
+      if (one.genesis === this.board.genesis && ids.verify(one.issuer, hashRuling(ids, one), one.signature))
+        verified.set(one.subject, [...(verified.get(one.subject) ?? []), one]);
+    this.agenda = new RenewalAgenda(this.board, this.log, admissionUs as number, verified);
   }
 
   /** The drafts that have not taken effect, oldest first. */
@@ -143,6 +167,13 @@ export class BoardView {
   toJson(): object {
     return { ...this.fields, board: this.board.toJson() };
   }
+}
+
+function readExpiry(json: unknown, source: string): Expiry {
+  const { what, untilMs, remedy } = fieldsOf(json, source);
+  if (typeof untilMs !== 'number' || Number.isNaN(new Date(untilMs).getTime()))
+    throw new JsonError(`${source}: a deadline has no valid date`);
+  return { what: String(what), untilMs, remedy: String(remedy) };
 }
 
 /** Sends batches and drafts to a node. Returns the node's updated board, and the reason for each rejection. */

@@ -1,12 +1,12 @@
 /** Describes what an operator is about to sign. The text is derived from the signed terms, and covers all of them. */
 import { peeringHash } from '../../core/peering/peering.ts';
 import type { PeeringTerms } from '../../core/schema/border-documents.ts';
-import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { TRUST_LEVELS, VERIFIED } from '../../core/trust/attestation.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import type { AgendaItem } from '../../core/board/agenda.ts';
 import type { Board } from '../../core/board/board.ts';
 import { relationsOf } from '../../core/board/relations.ts';
-import { fingerprintOf, type Admission, type BatchTerms } from '../../core/board/shapes.ts';
+import { fingerprintOf, PENDING_US, type Admission, type BatchTerms } from '../../core/board/shapes.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import type { BoardView, DraftItem } from './board-access.ts';
 import { countNeeded } from '../../core/board/drafts.ts';
@@ -22,6 +22,9 @@ import { findRuleWarnings } from '../../live/client/governance-warnings.ts';
 import { describeCouncil } from './council.ts';
 import { printJoinCommand } from '../governance/council-text.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { describeExpiry } from '../../live/client/expiry.ts';
+import { RENEW } from '../../live/cluster/deadlines.ts';
 
 const TITLES: Readonly<Record<AgendaItem['kind'], string>> = {
   admission: 'Admit a node',
@@ -37,22 +40,47 @@ export function dateOf(wallUs: number): string {
   return `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
 
-export function printItem(
-  { board, log, agenda }: BoardView,
-  { kind, code, terms, signers }: AgendaItem,
-): void {
+export function printItem(view: BoardView, { kind, code, terms, signers }: AgendaItem): void {
+  const { board, log, agenda } = view;
   const reason = kind === 'renewal' ? agenda.renewalReason : null;
   const signed = signers.map((one) => log.callOperator(one)).join(', ');
   const lines = [
-    ...terms.admissions.flatMap((admission) => describeAdmission(board, admission)),
+    ...terms.admissions.flatMap((admission) => describeAdmission(view, admission)),
     ...(terms.admissions.length > 0 ? [`valid until ${dateOf(terms.untilWallUs)}`] : []),
     ...describeRecord(board, terms),
     ...terms.peerings.flatMap((peering) => describePeering(peering, board.genesis)),
     ...new Set(terms.revocations.map((hash) => describeRevocation(board, hash))),
     `${signers.length} of ${board.authority.threshold} signatures${signed === '' ? '' : ` (${signed})`}`,
+    ...(signers.length === 0 ? [] : [`signatures are due by ${dateOf(terms.fromWallUs + PENDING_US)}`]),
   ];
-  printLine(`${code}  ${TITLES[kind]}${reason === null ? '' : `, because ${reason}`}`);
+  printLine(
+    `${code}  ${agenda.isPeeringRenewal({ kind, code, terms, signers }) ? 'Renew a peering on the same terms' : TITLES[kind]}${reason === null ? '' : `, because ${reason}`}`,
+  );
   for (const line of lines) printLine(`    ${escapeControls(line)}`);
+  if (kind !== 'renewal') return;
+  for (const { left, right } of terms.peerings)
+    printLine(
+      `The operators of ${escapeControls((left.genesis === board.genesis ? right : left).cluster)} must sign the peering too.`,
+    );
+  printUnrenewed(view);
+}
+
+/** Prints the next deadline that a renewal would extend, and all those that it would not. */
+export function printDeadlines(view: BoardView): void {
+  const next = view.deadlines?.find(({ remedy }) => remedy === RENEW);
+  if (next !== undefined)
+    printLine(escapeControls(`The first document expires on ${dateOf(next.untilMs * 1_000)}: ${next.what}.`));
+  printUnrenewed(view);
+}
+
+function printUnrenewed({ deadlines }: BoardView): void {
+  if (deadlines === null)
+    return printLine(
+      "This node's release reports neither deadlines nor changes of trust levels, so a renewal here extends no promotion. Sign at an upgraded node, or also run `watershed trust renew`.",
+    );
+  const others = deadlines.filter(({ remedy }) => remedy !== RENEW);
+  if (others.length > 0) printLine('A renewal does not extend these:');
+  for (const one of others) printLine(`    ${escapeControls(describeExpiry(one).join(' '))}`);
 }
 
 export function printDraft(view: BoardView, draft: DraftItem): void {
@@ -109,9 +137,23 @@ function describeCharter({ board: { cards, ids }, log }: BoardView, charter: Cha
   ];
 }
 
-function describeAdmission(board: Board, { subject, name, trust, runBy }: Admission): string[] {
+/** Explains a member's level in a renewal, unless it simply continues. */
+function* explainLevel({ board, log, agenda }: BoardView, subject: Peer, trust: number): Generator<string> {
+  const held = board.grants.get(subject)!;
+  const { promotion, trust: due } = agenda.levelOf(subject);
+  if (trust < due) yield `  its promotion to ${TRUST_LEVELS[due]} needs another renewal`;
+  else if (promotion !== null)
+    yield `  ${promotion.untilWallUs > board.wallUs ? 'extends' : 'restores'} the promotion by ${log.callOperator(promotion.issuer)} (until ${dateOf(promotion.untilWallUs)})`;
+  else if (trust < held.trust) yield `  no longer ${TRUST_LEVELS[held.trust]}`;
+  else if (!agenda.hasCurrentSigner(held)) yield '  admitted at this level by former operators';
+  if (trust === VERIFIED && agenda.auditsSinceWallUs !== null)
+    yield '  counts as community while the node has no audit';
+}
+
+function describeAdmission(view: BoardView, { subject, name, trust, runBy }: Admission): string[] {
+  const { board } = view;
   const line = `${name}: trust level ${TRUST_LEVELS[trust]}${runBy === '' ? '' : `, run by ${runBy}`}`;
-  if (board.grants.has(subject)) return [line];
+  if (board.grants.has(subject)) return [line, ...explainLevel(view, subject, trust)];
   const card = board.cards.get(subject);
   const fingerprint = `fingerprint ${fingerprintOf(board.ids.idOf(subject))}`;
   if (card === undefined) return [line, `  ${fingerprint}; this node has not applied`];

@@ -9,7 +9,7 @@ import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import type { BoardView, Call, DraftItem } from './board-access.ts';
 import { chooseCharter, listCandidates } from './charter.ts';
-import { dateOf, printDraft, printItem } from './item-text.ts';
+import { printDeadlines, printDraft, printItem } from './item-text.ts';
 import { draftCouncil, type CouncilChoices } from './council.ts';
 
 export interface Choices extends CouncilChoices {
@@ -94,6 +94,8 @@ export async function select(
     else if (draft?.fault === '') drafts.push(draft);
     else if (draft !== undefined) throw new ClusterError(`${typed} is out of date, so nothing was signed`);
   }
+  if (approvals.has('renewal'))
+    items.push(...listed.filter((one) => agenda.isPeeringRenewal(one) && !items.includes(one)));
   if (approvals.has('charter') && choices.scope === 'council')
     drafts.push(await draftCouncil(view, self, choices, call));
   else if (approvals.has('charter'))
@@ -154,11 +156,11 @@ export async function ask(
   const { items, drafts }: Selection = { items: [], drafts: [] };
   const [first] = [...listed, ...waiting];
   if (first === undefined) {
-    const { firstExpiryUs } = agenda;
-    const next = firstExpiryUs === null ? '' : `\nThe first document expires on ${dateOf(firstExpiryUs)}.`;
-    printLine(`Nothing needs to be signed.${next}`);
+    printLine('Nothing needs to be signed.');
+    printDeadlines(view);
     return { items, drafts };
   }
+  if (listed.every(({ kind }) => kind !== 'renewal')) printDeadlines(view);
   for (const item of listed) {
     printLine();
     printItem(view, item);

@@ -16,7 +16,6 @@ import {
 import { readKey } from './operator-keys.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
 import { explain } from '../../core/wording/reason.ts';
-import { findBatchConflict } from '../../core/board/conflicts.ts';
 import { countNeeded, endorseDraft } from '../../core/board/drafts.ts';
 import { ask, readApprovals, select, type Choices } from './selection.ts';
 
@@ -78,7 +77,7 @@ async function deliver(call: Call, { board, drafts }: BoardView): Promise<BoardV
   const fresh = [...board.batches].flatMap(([hash, batch]) =>
     before.board.batches.get(hash)?.isComplete === true ? [] : [batch],
   );
-  const conflicts = fresh.map(({ terms }) => findBatchConflict(before.board, terms));
+  const conflicts = fresh.map(({ terms }) => before.agenda.findConflict(terms));
   const waiting = chartersLast(drafts).flatMap(({ hash, fault }) =>
     fault === '' ? [board.drafts.get(hash)!] : [],
   );

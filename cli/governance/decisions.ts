@@ -17,6 +17,7 @@ import {
   formatTime,
   councilVoterOf,
 } from './format.ts';
+import { printUnconfirmed } from './unconfirmed.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
@@ -68,6 +69,7 @@ export async function showDecisions(which: string | undefined, options: Decision
   for (const [name, proposal] of proposals) printBlock(describeOpen(log, name, proposal));
   if (log.steps.length > 0) printLine('\nDecided');
   for (const step of log.steps) printLine(`  ${describeDecision(log, step)}`);
+  printUnconfirmed(log);
   const rivals = describeConflicts(log);
   if (rivals.length > 0)
     printLine(

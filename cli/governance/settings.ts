@@ -15,6 +15,7 @@ import {
 } from '../../live/client/change-text.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
 import { ClusterClient, type ClusterOptions, selectCouncil } from '../connection/cluster-client.ts';
+import { printUnconfirmed } from './unconfirmed.ts';
 import { formatTime } from './format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { CAPABILITIES } from '../../core/schema/capabilities.ts';
@@ -29,6 +30,7 @@ export async function showSettings(
   const inForce = told['inForce'] as Parameters;
   printLine(`${escapeControls(log.node)} at ${formatTime(log.wallUs)}`);
   const decided = log.archive === null ? [] : describeDecided(log, configured, inForce);
+  printUnconfirmed(log);
   decided.push(...describeCouncil(told, log));
   const sayThat = (one: DecidedSetting): string =>
     describeChange({ ...one, subject: null, teller: null }, log);
@@ -56,6 +58,7 @@ function describeCouncil(told: Record<string, unknown>, { ids, node, wallUs }: D
   if (!(told['council'] as { documents?: unknown[] } | null | undefined)?.documents?.length) return [];
   const log = new DecisionLog(selectCouncil(told), ids, node);
   if (log.archive === null) return [];
+  printUnconfirmed(log);
   const { chain } = log.archive;
   const overridden = (told['divergences'] as Divergence[]).map(({ council }) => council);
   return [...rulesAt(chain, chain.effects, wallUs).effects.values()].flatMap(

@@ -8,6 +8,7 @@ import { signHash } from '../../live/base/identity.ts';
 import { findNode } from '../../live/base/node-names.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import { findOperator } from '../../live/client/change-text.ts';
+import { appointedAttestors, effectsAt } from '../../live/client/expiry.ts';
 import type { NodeTrust, TrustView } from '../../live/client/trust-view.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
@@ -79,10 +80,29 @@ export async function renewTrust(options: GrantOptions & { from?: string }): Pro
   const former =
     from === undefined ? [] : [KEY_ID_PATTERN.test(from) ? log.ids.peerOf(from) : findOperator(log, from)];
   const view = await readTrust(context);
+  const temporary = appointedAttestors(effectsAt(log.archive, log.wallUs), 'temporary');
+  const own = log.ids.peerOf(context.identity.id);
+  const lasting = view.attestors.filter(
+    (key) => key === own || log.authority.operators.includes(key) || !temporary.includes(key),
+  );
   const attested = view.nodes
-    .map((node) => ({ node, ...view.attestedOf(node, [...view.attestors, ...former]) }))
+    .map((node) => ({ node, ...view.renewableOf(node, [...view.attestors, ...former]) }))
     .filter(({ level, ceiling }) => level > EXPERIMENTAL || ceiling < VERIFIED);
   const wanted = attested.flatMap((one) => {
+    if (view.renewableOf(one.node, [...lasting, ...former]).level < one.level) {
+      warn(
+        `${one.node.name} is not renewed, because the decision that appointed its attestor is unconfirmed`,
+      );
+      return [];
+    }
+    const given = view.renewableOf(
+      one.node,
+      one.node.rulings.map(({ issuer }) => issuer),
+    ).level;
+    if (given > one.level)
+      warn(
+        `a former attestor's promotion is not renewed; to restore it, run watershed trust attest ${one.node.name} --level ${TRUST_LEVELS[given]}`,
+      );
     if (one.level < VERIFIED || !view.needsAudit(one.node)) return one;
     // A new ruling would replace an earlier one that still keeps the node verified.
     const isExempt = view.attestedOf({ ...one.node, attestations: [] }).unauditedUntilWallUs !== null;

@@ -61,6 +61,7 @@ function abbreviate(names: readonly string[]): string {
 function describeNode(log: DecisionLog, view: TrustView, node: NodeTrust) {
   const { id, name, listed, types } = node;
   const { level, ceiling, untilWallUs, issuers } = view.attestedOf(node);
+  const renewable = view.renewableOf(node).level;
   const isAttested = level > EXPERIMENTAL;
   const audit = view.auditOf(node);
   const signers = [...node.attestations, ...node.rulings].map(({ issuer }) => issuer);
@@ -80,6 +81,9 @@ function describeNode(log: DecisionLog, view: TrustView, node: NodeTrust) {
     vouchers.length > 0 && `vouched for by ${vouchers.join(', ')}`,
     ...describeAudit(log, view, node),
     isAttested && untilWallUs < view.wallUs + WARN_US && 'its level expires soon; run watershed trust renew',
+    renewable > level &&
+      listed !== null &&
+      `its promotion to ${TRUST_LEVELS[renewable]} has expired; run watershed trust renew`,
     ...former.map(
       (key) =>
         `${nameOfKey(log, key)} is no longer an attestor, so the trust level that it attested has lapsed; see --from in watershed trust renew --help`,

@@ -88,7 +88,7 @@ export class Agenda {
   /** The partly signed batches that `list` omits, because they would undo a later change. */
   get conflicts(): { readonly code: string; readonly reason: Reason }[] {
     return this.board.pending.flatMap(({ terms }) => {
-      const reason = this.isNeeded(terms) ? findBatchConflict(this.board, terms) : null;
+      const reason = this.isNeeded(terms) ? this.findConflict(terms) : null;
       return reason === null ? [] : [{ code: this.itemOf(terms, []).code, reason }];
     });
   }
@@ -172,17 +172,6 @@ export class Agenda {
     };
   }
 
-  /** The time at which the first of the cluster's documents expires, or null if it has none. */
-  get firstExpiryUs(): number | null {
-    const documents = [
-      ...this.board.members.flatMap(({ grant }) => [grant.certificate, ...grant.attestations]),
-      ...relationsOf(this.board).flatMap(({ peering, revocation }) =>
-        revocation === null ? (peering ?? []) : [],
-      ),
-    ];
-    return documents.length === 0 ? null : Math.min(...documents.map(({ untilWallUs }) => untilWallUs));
-  }
-
   draftAdmission(card: Card, { trust, runBy }: AdmissionChoices): BatchTerms {
     const admission: Admission = { subject: card.node, name: card.name, trust, runBy };
     const needsRecord = isBridge(card) || this.board.record === null;
@@ -244,14 +233,12 @@ export class Agenda {
     if (applicants.length > 0) return admissions.length === 1 && isLocal ? 'admission' : 'other';
     if (admissions.length === 0) return isLocal ? 'record' : 'other';
 
-    const isUnchanged = ({ subject, trust, runBy }: Admission): boolean =>
-      grants.get(subject)!.trust === trust && grants.get(subject)!.runBy === runBy;
     const current = relationsOf(this.board).flatMap(({ peering, revocation }) =>
       peering === null || revocation !== null ? [] : [essenceOf(peering, ids)],
     );
     const offered = complete.flatMap((one) => one.terms.peerings).map((one) => peeringHash(ids, one));
     const isRenewal =
-      admissions.every(isUnchanged) &&
+      admissions.every((one) => this.keepsLevel(one)) &&
       peerings.every(
         (one) => current.includes(essenceOf(one, ids)) || offered.includes(peeringHash(ids, one)),
       ) &&
@@ -259,9 +246,19 @@ export class Agenda {
     return isRenewal ? 'renewal' : 'other';
   }
 
+  /** Returns true if a renewal may contain this admission of a member. */
+  protected keepsLevel({ subject, trust, runBy }: Admission): boolean {
+    const held = this.board.grants.get(subject)!;
+    return held.trust === trust && held.runBy === runBy;
+  }
+
+  findConflict(terms: BatchTerms): Reason | null {
+    return findBatchConflict(this.board, terms);
+  }
+
   /** Returns false for a batch that is pointless by now, or that would undo a later change. */
   hasEffect(terms: BatchTerms): boolean {
-    return this.isNeeded(terms) && findBatchConflict(this.board, terms) === null;
+    return this.isNeeded(terms) && this.findConflict(terms) === null;
   }
 
   /** Returns false for a batch that later batches or decisions have made pointless. */

@@ -98,6 +98,15 @@ export class TrustView {
     return { ...root, ceiling, issuers: [...issuers], unauditedUntilWallUs };
   }
 
+  /** Like `attestedOf`, but a promotion counts even after it has expired. */
+  renewableOf(node: NodeTrust, attestors = this.attestors): AttestedLevel {
+    const rulings = node.rulings.map((one) => ({
+      ...one,
+      untilWallUs: Math.max(one.untilWallUs, this.wallUs + 1),
+    }));
+    return this.attestedOf({ ...node, rulings }, attestors);
+  }
+
   /** Returns the node's audit in force, assuming that exactly these keys are auditors. */
   auditOf({ rulings }: NodeTrust, auditors = this.auditors): ReturnType<typeof currentAuditOf> {
     if (this.auditing === undefined) return null;

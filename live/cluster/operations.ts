@@ -21,6 +21,8 @@ import {
 import { validCertificateOf, hasAddress, memberCardsOf } from '../../core/board/supply.ts';
 import { explain } from '../../core/wording/reason.ts';
 import { fetchBootNumber, listDraftStates, receiveDraft } from './drafts.ts';
+import { rulingShape } from '../../core/rulings/ruling.ts';
+import { listDeadlines, rulingsOf } from './deadlines.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -34,6 +36,10 @@ export function view(replica: BoardReplica): object {
     admissionUs: live.driver.node.config.parameters.admissionUs,
     board: board.toJson(),
     draftStates: jsonOf(draftStatesShape, listDraftStates(replica), live.ids),
+    rulings: [...rulingsOf(live.driver.node).values()]
+      .flat()
+      .map((one) => jsonOf(rulingShape, one, live.ids)),
+    deadlines: listDeadlines(live.driver.node, board, null),
     gateway: users?.invitation ?? null,
   };
 }

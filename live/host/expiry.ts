@@ -1,81 +1,39 @@
-/** Lists the dates at which a node's signed documents expire. */
+/** Gives a node's deadlines to its status, log and metrics, and reports those that are near or past. */
 import type { Ids } from '../../core/kernel/peers.ts';
 import { certificateOf } from '../../core/membership/affiliation.ts';
-import type { Node } from '../../core/node/node-state.ts';
-import type { Certificate } from '../../core/schema/admission-documents.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
-import { attestationsInForce, currentAuditOf } from '../../core/trust/ruled-levels.ts';
-import { attestedLevelOf } from '../../core/trust/standing-log.ts';
-import { PEER } from '../../core/trust/attestation.ts';
+import { dayOf, daysLeft, describeExpiry, expiryOf, isDue, type Expiry } from '../client/expiry.ts';
+import { clusterOf } from '../cluster/board-replica.ts';
+import { abridge, listDeadlines, listVouches, RENEW } from '../cluster/deadlines.ts';
+import type { LiveNode } from '../node/live-node.ts';
 
-export const DAY_MS = 24 * 3_600_000;
-/** Days of warning before expiry, for a document without a start date. Others get a warning from half their lifetime. */
-export const WARN_DAYS = 60;
-const RENEW = 'the operators renew it with `watershed cluster sign`';
+export { DAY_MS, daysLeft, type Expiry } from '../client/expiry.ts';
 
-export interface Expiry {
-  /** The document, e.g. `the admission`. */
-  readonly what: string;
-  readonly untilMs: number;
-  readonly remedy: string;
-  readonly warnDays?: number;
-}
-
-type Validity = Pick<Certificate, 'fromWallUs' | 'untilWallUs'>;
 type Signed = Pick<NodeConfig, 'genesis' | 'certificate' | 'attestations' | 'peerings' | 'vouches'>;
 
+/** Lists only a node's own documents. It is for a node that is stopped or has no board. */
 export function expiriesOf(
   { genesis, certificate, attestations, peerings, vouches }: Signed,
   ids: Pick<Ids, 'idOf'>,
 ): Expiry[] {
-  const latest = new Map<string, Expiry>();
-  const add = (what: string, { fromWallUs, untilWallUs }: Validity, remedy = RENEW): void => {
-    const untilMs = Math.floor(untilWallUs / 1_000);
-    const halfDays = Math.floor((untilWallUs - fromWallUs) / 2_000 / DAY_MS);
-    const warnDays = fromWallUs === 0 ? WARN_DAYS : Math.max(1, halfDays);
-    if (untilMs > (latest.get(what)?.untilMs ?? 0)) latest.set(what, { what, untilMs, remedy, warnDays });
-  };
-  if (certificate !== null) add('the admission', certificate);
-  for (const attestation of attestations)
-    add('the trust attestation', attestation, `${RENEW} or \`watershed trust renew\``);
-  for (const { peering, revocation } of peerings) {
-    const { left, right, untilWallUs } = peering;
-    // Do not warn about a peering that was revoked or expired long ago.
-    if (revocation !== null || untilWallUs / 1_000 < Date.now() - WARN_DAYS * DAY_MS) continue;
-    const partner = left.cluster === genesis.cluster ? right : left;
-    add(`the peering with ${partner.cluster}`, peering, `${RENEW} in both clusters`);
-  }
-  for (const vouch of vouches) {
-    // A vouch that was withdrawn or left to expire needs no remedy.
-    const isWithdrawn = vouches.some(({ subject, level }) => subject === vouch.subject && level === 0);
-    if (isWithdrawn || vouch.untilWallUs / 1_000 < Date.now()) continue;
-    const what = `the vouch for node ${ids.idOf(vouch.subject).slice(0, 12)}`;
-    add(what, vouch, 'renew it with `watershed trust vouch`');
-  }
-  return [...latest.values()];
+  const [attestation] = attestations.toSorted((left, right) => right.untilWallUs - left.untilWallUs);
+  return [
+    ...(certificate === null ? [] : [expiryOf('the admission', certificate, RENEW)]),
+    ...(attestation === undefined ? [] : [expiryOf('the trust attestation', attestation, RENEW)]),
+    ...peerings.flatMap(({ peering, revocation }) => {
+      const { cluster } = peering.left.cluster === genesis.cluster ? peering.right : peering.left;
+      return revocation === null ? [expiryOf(`the peering with ${cluster}`, peering, RENEW)] : [];
+    }),
+    ...listVouches(vouches, certificate?.subject ?? null, (peer) => ids.idOf(peer)),
+  ];
 }
 
-export function expiriesOfNode(node: Node): Expiry[] {
-  const { genesis, peerings, vouches } = node.config;
-  // Only the attestations and rulings that determine the node's trust level matter.
-  // Audits are left out here, because their expiry has another remedy.
-  const ruled = node.config.ruled?.get(node.self);
-  const unaudited = { ...node.config, ruled: new Map(ruled && [[node.self, { ...ruled, audits: [] }]]) };
-  const inForce = attestationsInForce(unaudited, node.self, node.config.attestations);
-  const { level } = attestedLevelOf(inForce, Date.now() * 1_000);
-  const attestations = inForce.filter((one) => one.level >= Math.max(level, PEER));
-  const expiries = expiriesOf(
-    { genesis, attestations, peerings, vouches, certificate: certificateOf(node) },
-    node.pure,
-  );
-  const audit = currentAuditOf(ruled, Date.now() * 1_000);
-  if (audit === null) return expiries;
-  const remedy = 'an auditor renews it with `watershed trust audit`';
-  return [...expiries, { what: 'the audit', untilMs: Math.floor(audit.untilWallUs / 1_000), remedy }];
-}
-
-export function daysLeft({ untilMs }: Expiry): number {
-  return Math.floor((untilMs - Date.now()) / DAY_MS);
+export function expiriesOfNode(live: LiveNode): Expiry[] {
+  const { node } = live.driver;
+  const board = clusterOf(live)?.board;
+  return board?.grants.has(node.self)
+    ? listDeadlines(node, board, node.self)
+    : expiriesOf({ ...node.config, certificate: certificateOf(node) }, live.ids);
 }
 
 interface ExpiryProblem {
@@ -85,22 +43,18 @@ interface ExpiryProblem {
   readonly remedy: string;
 }
 
-/** Reports the deadlines that are near or past. */
+/** Reports the deadlines that are near or past. Those with the same remedy are one problem. */
 export function* checkExpiries({ expiries }: { expiries: readonly Expiry[] }): Generator<ExpiryProblem> {
-  for (const expiry of expiries) {
-    const days = daysLeft(expiry);
-    if (days >= (expiry.warnDays ?? WARN_DAYS)) continue;
-    const date = new Date(expiry.untilMs).toISOString().slice(0, 10);
-    const when = days < 0 ? `expired on ${date}` : `expires on ${date}, in ${days} ${days === 1 ? 'day' : 'days'}`;
+  const due = expiries.filter(isDue).sort((left, right) => left.untilMs - right.untilMs);
+  for (const shared of new Set(due.map(({ remedy }) => remedy))) {
+    const [first, ...others] = due.filter(({ remedy }) => remedy === shared) as [Expiry, ...Expiry[]];
+    const [message, remedy] = describeExpiry(first);
+    const more = others.map(({ what, untilMs }) => `${what} (${dayOf(untilMs)})`);
     yield {
-      severity: days < 0 ? 'error' : 'warning',
+      severity: daysLeft(first) < 0 && !first.isOptional ? 'error' : 'warning',
       area: 'expiry',
-      message: `${sentenceCase(expiry.what)} ${when}.`,
-      remedy: `${sentenceCase(expiry.remedy)}.`,
+      message: more.length === 0 ? message : `${message} Also due: ${abridge(more, '; ')}.`,
+      remedy,
     };
   }
-}
-
-function sentenceCase(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -2,7 +2,8 @@
 import type { Logger } from 'pino';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeReach, readinessOf } from '../node/readiness.ts';
-import { DAY_MS, daysLeft, expiriesOfNode, WARN_DAYS } from './expiry.ts';
+import { DAY_MS, daysLeft, isDue } from '../client/expiry.ts';
+import { expiriesOfNode } from './expiry.ts';
 import { ownTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import type { Upstream } from '../upstream/upstream.ts';
@@ -49,10 +50,9 @@ export class HealthLog {
     for (const votes of this.votes) votes.check();
     if (performance.now() - this.warnedMs < DAY_MS) return;
     this.warnedMs = performance.now();
-    for (const expiry of expiriesOfNode(this.live.driver.node)) {
+    for (const expiry of expiriesOfNode(this.live).filter(isDue)) {
       const days = daysLeft(expiry);
-      if (days >= 0 && days < (expiry.warnDays ?? WARN_DAYS))
-        this.log.warn({ days }, `${expiry.what} expires in ${days} days; ${expiry.remedy}`);
+      this.log.warn({ days }, `${expiry.what} ${days < 0 ? 'has expired' : `expires in ${days} days`}; ${expiry.remedy}`);
     }
   }
 

@@ -126,7 +126,7 @@ export function reportRunning(host: AdminHost): NodeReport {
     admittedMs: startOf(certificateOf(node)),
     standing: isRemoved(config.genesis, node.self) ? 'removed' : departure,
     members: [...members.values()],
-    expiries: expiriesOfNode(node),
+    expiries: expiriesOfNode(live),
     upstreams: [...live.upstreams].map(([model, one]) => ({
       model,
       server: one.config.server,

@@ -187,7 +187,7 @@ export class NodeRuntime {
   }
 
   private get expiring(): Expiring[] {
-    const documents = expiriesOfNode(this.live.driver.node);
+    const documents = expiriesOfNode(this.live);
     const untilMs = this.users?.certificate?.expiresMs;
     return untilMs === undefined ? documents : [...documents, { what: 'the user port certificate', untilMs }];
   }

@@ -1,0 +1,112 @@
+/** The form of a deadline, and the deadlines that follow from a decision log. */
+import { CHANGES, numberOfChange } from '../../core/governance/documents/changes.ts';
+import { mayDecide } from '../../core/governance/documents/tracks.ts';
+import type { Archive } from '../../core/governance/log/archive.ts';
+import { keyOf, rulesAt, type Effect } from '../../core/governance/rules/rules.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { NEVER_US } from '../../core/kernel/time.ts';
+
+export const DAY_MS = 24 * 3_600_000;
+/** Days of warning for a document without a start date. Others get a warning from half their lifetime. */
+export const WARN_DAYS = 60;
+/** How long a removal is still reported after it has lapsed. */
+const LAPSED_US = 30 * DAY_MS * 1_000;
+
+export interface Expiry {
+  /** The document, e.g. `the admission`. No two entries of a list have the same text. */
+  readonly what: string;
+  readonly untilMs: number;
+  readonly remedy: string;
+  readonly warnDays?: number;
+  /** True if the operators may let it lapse on purpose, so that its expiry is no error. */
+  readonly isOptional?: boolean;
+}
+
+export interface Validity {
+  readonly fromWallUs: number;
+  readonly untilWallUs: number;
+}
+
+export function expiryOf(what: string, { fromWallUs, untilWallUs }: Validity, remedy: string): Expiry {
+  const halfDays = Math.max(0, untilWallUs - fromWallUs) / 2_000 / DAY_MS;
+  const warnDays = fromWallUs === 0 ? WARN_DAYS : Math.floor(halfDays) || halfDays;
+  return { what, untilMs: Math.floor(untilWallUs / 1_000), remedy, warnDays };
+}
+
+export function isDue({ untilMs, warnDays = WARN_DAYS }: Expiry): boolean {
+  return untilMs - Date.now() < warnDays * DAY_MS;
+}
+
+export function daysLeft({ untilMs }: Expiry, nowMs = Date.now()): number {
+  return Math.floor((untilMs - nowMs) / DAY_MS);
+}
+
+export function dayOf(ms: number): string {
+  return new Date(ms).toISOString().slice(0, 10);
+}
+
+/** Returns two sentences: the deadline and its remedy. */
+export function describeExpiry(expiry: Expiry, nowMs = Date.now()): [message: string, remedy: string] {
+  const [days, date] = [daysLeft(expiry, nowMs), dayOf(expiry.untilMs)];
+  const when =
+    days < 0 ? `expired on ${date}` : `expires on ${date}, in ${days} ${days === 1 ? 'day' : 'days'}`;
+  return [sentenceOf(`${expiry.what} ${when}`), sentenceOf(expiry.remedy)];
+}
+
+function sentenceOf(text: string): string {
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+}
+
+export function effectsAt(archive: Archive | null, wallUs: number): Effect[] {
+  return archive === null ? [] : [...rulesAt(archive.chain, archive.chain.effects, wallUs).effects.values()];
+}
+
+/** Returns the attestors that decisions have appointed, either until a date or permanently. */
+export function appointedAttestors(effects: readonly Effect[], term: 'temporary' | 'permanent'): Peer[] {
+  return effects
+    .filter(({ change }) => CHANGES[change.what] === 'attestor' && change.value === 1)
+    .filter(({ untilWallUs }) => (untilWallUs === NEVER_US) === (term === 'permanent'))
+    .map(({ change }) => change.subject!);
+}
+
+/** Lists the decisions that end unless they are confirmed, and the removals that recently ended for that reason. */
+export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry[] {
+  if (archive === null) return [];
+  const { chain, charter, decisions } = archive;
+  const inForce = effectsAt(archive, wallUs);
+  // A model's trial ends in its approval, and a seat's term in an election.
+  const temporary = inForce.filter(
+    ({ change, untilWallUs }) =>
+      untilWallUs !== NEVER_US && !['release', 'seat'].includes(CHANGES[change.what]!),
+  );
+  const lapsed = [...new Map(chain.effects.map((one) => [keyOf(one.change), one])).values()]
+    .filter((one) => isRemoval(one) && one.untilWallUs <= wallUs && wallUs < one.untilWallUs + LAPSED_US)
+    .filter(({ change }) => !inForce.some((one) => isRemoval(one) && keyOf(one.change) === keyOf(change)));
+  const track = chain.rules.tracks.find((one) => mayDecide(one, numberOfChange('confirm')));
+  const voteUs = track === undefined ? Infinity : track.discussionUs + track.ballotUs + track.timelockUs;
+  const [body, scope] = charter.council === null ? ['', ''] : [` of ${charter.scope}`, ' --scope council'];
+  const byHeight = new Map([...temporary, ...lapsed].map((one) => [one.height, one]));
+  return [...byHeight.values()].map(({ decision, height, fromWallUs, untilWallUs }) => {
+    const { title, track: decidedOn } = decisions[height - 1]!.entry.proposal!;
+    const vote = [...archive.open].find(
+      ([, { proposal }]) =>
+        proposal?.changes.some(({ what, name }) => CHANGES[what] === 'confirm' && name === decision) &&
+        Math.max(wallUs, proposal.wallUs + voteUs) < untilWallUs,
+    );
+    const remedy =
+      wallUs + voteUs < untilWallUs
+        ? `to make it permanent, start a vote before ${dayOf((untilWallUs - voteUs) / 1_000)} with \`watershed propose "Confirm ${height}" --confirm ${height}${scope}\``
+        : `a new vote to confirm it would end too late. If it is still needed, repeat it with \`watershed propose --track ${decidedOn}${scope}\`, and confirm the new decision`;
+    return {
+      what: `the unconfirmed decision ${height}${body} (${title})`,
+      untilMs: Math.floor(untilWallUs / 1_000),
+      remedy: vote === undefined ? remedy : `vote on its confirmation with \`watershed vote ${vote[0].slice(0, 8)} yes${scope}\``,
+      isOptional: true,
+      warnDays: Math.ceil((untilWallUs - fromWallUs) / 1_000 / DAY_MS),
+    };
+  });
+}
+
+function isRemoval({ change: { what, value } }: Effect): boolean {
+  return CHANGES[what] === 'remove-operator' || (CHANGES[what] === 'node' && value === 0);
+}
