@@ -7,6 +7,8 @@ const MIN_ADMITTED = 32;
 /** Event loop lag above which the node counts as overloaded. */
 const BUSY_MS = 500;
 const TICK_MS = 50;
+/** The system limits the connections that can wait, so a responsive loop clears any backlog within this time. */
+const MAX_BACKLOG_MS = 5_000;
 
 const BEGAN = 'beganMs';
 
@@ -34,7 +36,7 @@ export class OpenRequests {
       this.untilMs += Math.max(0, lateMs);
       if (lateMs < this.lateMs && nowMs < this.untilMs) return;
       this.lateMs = Math.max(0, lateMs);
-      this.untilMs = nowMs + this.lateMs;
+      this.untilMs = nowMs + Math.min(this.lateMs, MAX_BACKLOG_MS);
     }, TICK_MS);
     this.timer.unref();
   }

@@ -77,3 +77,21 @@ describe('the estimated wait after a pause of 1.5 s', () => {
       expect(waits).to.deep.equal([...Array(30).fill(1_500), turnMs - 50]);
     });
 });
+
+describe('the estimated wait after a pause of an hour', () => {
+  afterEach(() => mock.reset());
+
+  it('ends after five seconds, so that new requests do not miss their deadlines for another hour', () => {
+    let nowMs = 0;
+    mock.method(performance, 'now', () => nowMs);
+    mock.timers.enable({ apis: ['setInterval'] });
+    const open = new OpenRequests();
+    const waits = [3_600_050, ...Array(100).fill(50)].map((ms) => {
+      nowMs += ms;
+      mock.timers.tick(50);
+      return open.waitedMs;
+    });
+    open.close();
+    expect(waits.slice(-2)).to.deep.equal([3_600_000, 0]);
+  });
+});
