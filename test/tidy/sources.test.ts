@@ -22,6 +22,7 @@ const TOP_LEVEL = new Set([
     'package.json',
     'tsconfig.json',
     'README.md',
+    'SECURITY.md',
   ],
   ...['cli', 'bench', 'deploy', 'docs', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'LICENSE'],
   ...['index.ts', 'examples', 'package-lock.json', 'tsconfig.build.json', 'eslint.config.js', 'knip.json'],
