@@ -9,7 +9,7 @@ import {
 } from '../../live/base/identity.ts';
 import { CallFailed, readCard, readFrom, type NodeCard } from '../../live/client/caller.ts';
 import { listMembers } from '../../live/client/members.ts';
-import { DecisionLog } from '../../live/client/decision-log.ts';
+import { asCouncilLog, DecisionLog } from '../../live/client/decision-log.ts';
 import {
   findNewestSubfolder,
   findRunningFederation,
@@ -178,12 +178,12 @@ export function selectCouncil({ council, ...answer }: Record<string, unknown>): 
     throw new CallFailed(
       'the cluster belongs to no council; its operators join one with watershed propose --join',
     );
-  const { documents, names } = fieldsOf(council, 'council');
+  const { documents } = fieldsOf(council, 'council');
   if (Array.isArray(documents) && documents.length === 0)
     throw new CallFailed(
       "the council's charter has not arrived; check its signatures with watershed cluster sign, and the peerings with watershed cluster peer",
     );
-  return { ...answer, scope: 'council', documents, names, tariffs: [] };
+  return asCouncilLog(answer, council);
 }
 
 function folderOf(dir: string | undefined): string | null {

@@ -42,15 +42,18 @@ export class DecisionLog {
   readonly faults: readonly LogFault[];
   /** Tariffs by locally computed hash, so altered prices never match a proposal. Earlier releases send no tariffs. */
   readonly tariffs = new Map<string, { readonly tariff: Tariff; readonly fromWallUs: number | null }>();
+  /** For a council's log, the partners of the supplying node's cluster. Null if the node did not list them. */
+  readonly peered: readonly string[] | null;
   private readonly names: Readonly<Record<string, unknown>>;
 
   /** Throws JsonError if the JSON is not a decision log. */
   constructor(json: unknown, ids: LiveIds, what: string) {
-    const { format, node, wallMs, genesis, names, documents, tariffs, scope } = fieldsOf(json, what);
+    const { format, node, wallMs, genesis, names, documents, tariffs, scope, peered } = fieldsOf(json, what);
     if (format !== 1 || !Array.isArray(documents) || typeof wallMs !== 'number')
       throw new JsonError(`${what}: expected a file from watershed decisions --export`);
     this.ids = ids;
     this.isCouncil = scope === 'council';
+    this.peered = Array.isArray(peered) ? peered.map(String) : null;
     this.node = String(node);
     this.wallUs = Math.floor(wallMs) * 1_000;
     this.genesis = fromJson(genesisShape, genesis, ids, `${what}: genesis`);
@@ -143,6 +146,12 @@ export class DecisionLog {
     const name = this.names[id];
     return typeof name === 'string' ? name : `${id.slice(0, 8)}…`;
   }
+}
+
+/** Replaces the cluster's log in a node's answer with the one in its field `council`. */
+export function asCouncilLog(answer: Record<string, unknown>, council: unknown): Record<string, unknown> {
+  const { documents, names, peered } = fieldsOf(council, 'council');
+  return { ...answer, scope: 'council', documents, names, peered, tariffs: [] };
 }
 
 /** Returns all current and former operators, in order of admission. */
