@@ -14,20 +14,24 @@ export class LiveDecisions {
   }
 
   get all(): Decisions {
-    const told = [...this.byCluster.values()];
-    return {
-      proposals: told.flatMap(({ proposals }) => proposals),
-      rules: told.flatMap(({ rules }) => rules),
-    };
+    return joinDecisions([...this.byCluster.values()]);
   }
 
   takeHeight(node: number, height: number | null): void {
     this.heights[node] = height;
   }
 
-  /** Keeps each proposal's most complete report. Ties go to the earlier report, as a restarted node lacks timestamps. */
+  /** A report covers the node's cluster and its council. */
   take(node: number, { proposals, rules }: Decisions): void {
-    const { cluster } = this.nodes[node]!;
+    for (const cluster of new Set(rules.map((one) => one.cluster)))
+      this.merge(node, cluster, {
+        proposals: proposals.filter((one) => one.cluster === cluster),
+        rules: rules.filter((one) => one.cluster === cluster),
+      });
+  }
+
+  /** Keeps each proposal's most complete report. Ties go to the earlier report, as a restarted node lacks timestamps. */
+  private merge(node: number, cluster: string, { proposals, rules }: Decisions): void {
     const known = this.byCluster.get(cluster) ?? { proposals: [], rules: [] };
     const all = new Map(known.proposals.map((one) => [one.id, one]));
     for (const one of proposals) {
@@ -60,6 +64,10 @@ export class LiveDecisions {
       return lacks === 0 || states[i] !== 'up' ? [] : [[i, lacks] as const];
     });
   }
+}
+
+export function joinDecisions(all: readonly Decisions[]): Decisions {
+  return { proposals: all.flatMap(({ proposals }) => proposals), rules: all.flatMap(({ rules }) => rules) };
 }
 
 function extentOf({ said, polls, tallies, entries, extendedUs, droppedUs }: ProposalHistory): number {

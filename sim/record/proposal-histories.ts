@@ -1,5 +1,6 @@
 import type { Node } from '../../core/feature/node.ts';
 import type { Ledger } from '../../core/economy/ledger/state.ts';
+import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 import type { Archive } from '../../core/governance/log/archive.ts';
 import {
   beginChain,
@@ -332,7 +333,11 @@ export class ProposalHistories {
     this.setTimes(chain, one);
     const track = trackOf(chain, one.proposal);
     if (track === undefined) return;
-    const electorate = chain.electorate.map(({ operator }) => operator);
+    // An appointed council draws a model's reviewers before the vote, and counts only their ballots.
+    const electorate =
+      chain.rules.council === null
+        ? chain.electorate.map(({ operator }) => operator)
+        : votersOn(this.naming.pure, chain, one.proposal);
     const delegations = this.delegations.map(({ delegation }) => delegation);
     const count = countBallots(track, electorate, one.ballots, delegations);
     const last = one.story.tallies.at(-1);

@@ -11,15 +11,26 @@ export interface CouncilSettings {
   readonly refused: readonly SettingRecord[];
 }
 
+/** Returns the rules of the council that a cluster with these settings follows, or null. */
+export function findCouncil(
+  decisions: Decisions,
+  settings: readonly SettingRecord[],
+  atUs: number,
+): RulesSnapshot | null {
+  const joined = settings.find(
+    ({ what, name, value }) => what === 'join' && value === 1 && name.startsWith('council '),
+  );
+  if (joined === undefined) return null;
+  // A simulation has one council, which is recorded without its name.
+  return findRules(decisions, joined.name.split('@')[0], atUs) ?? findRules(decisions, 'council', atUs);
+}
+
 export function findCouncilSettings(
   decisions: Decisions,
   { cluster, settings }: RulesSnapshot,
   atUs: number,
 ): CouncilSettings {
-  const isFollowing = settings.some(
-    ({ what, name, value }) => what === 'join' && value === 1 && name.startsWith('council '),
-  );
-  const council = isFollowing ? findRules(decisions, 'council', atUs) : null;
+  const council = findCouncil(decisions, settings, atUs);
   const acting = (council?.settings ?? []).filter(
     ({ what, name, value }) =>
       ACTING.includes(what) && value !== null && !(what === 'peering' && name === cluster),

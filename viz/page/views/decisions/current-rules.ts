@@ -32,6 +32,7 @@ export function drawCurrentRules(
       ),
     ];
   const { held, refused } = findCouncilSettings(decisions, rules, store.positionUs);
+  const admission = `A new node joins the cluster with the signature of ${countOf(rules.threshold, 'operator')}.`;
   const selected = store.selection?.kind === 'node' ? store.selection.name : null;
   return [
     ...drawConflicts(decisions, cluster, store.positionUs),
@@ -43,11 +44,8 @@ export function drawCurrentRules(
     drawOperators(rules, store.positionUs, selected, shown !== undefined && isVotedOn(shown) ? shown : null),
     element('p', 'message', describeValidators(rules)),
     drawTracks(rules.tracks),
-    element(
-      'p',
-      'message',
-      `A new node joins the cluster with the signature of ${countOf(rules.threshold, 'operator')}.`,
-    ),
+    // Regions and councils admit no nodes.
+    ...(nodesOf(store.header, cluster).length === 0 ? [] : [element('p', 'message', admission)]),
   ];
 }
 
@@ -97,6 +95,12 @@ function drawOverrides(refused: readonly SettingRecord[]): HTMLElement[] {
   return [message];
 }
 
+const OFFICES: Readonly<Record<string, string>> = {
+  'admit-operator': 'operator',
+  seat: 'seated',
+  cluster: 'seated',
+};
+
 /** Draws the decided settings. `held` lists the council decisions that apply to the cluster. */
 function drawSettings(
   own: readonly SettingRecord[],
@@ -114,13 +118,9 @@ function drawSettings(
     ],
     [...own, ...held].map((setting) => {
       const { what, value, before, fromUs, untilUs, proposal } = setting;
-      const isOfOperator = setting.operator !== null;
+      const isOfOperator = setting.operator !== null && what !== 'join';
       const title = proposals.find(({ id }) => id === proposal)?.title ?? proposal;
-      const is = isOfOperator
-        ? what === 'admit-operator'
-          ? 'operator'
-          : 'removed'
-        : formatValue(setting, value);
+      const is = isOfOperator ? (OFFICES[what] ?? 'removed') : formatValue(setting, value);
       return [
         describeTarget(setting),
         untilUs === null ? is : `${is}, until ${formatClock(untilUs)}`,
@@ -199,7 +199,7 @@ const SUBJECTS: Readonly<Record<string, string>> = {
   election: 'election rules',
   release: 'staged model releases',
   protocol: 'protocol changes',
-  cluster: 'clusters counted for readiness',
+  cluster: 'member clusters',
   ready: 'readiness for protocol changes',
 };
 

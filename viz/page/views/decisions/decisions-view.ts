@@ -2,7 +2,8 @@ import type { Decisions, ProposalHistory } from '../../../../sim/record/decision
 import { throttleFetch } from '../../polling.ts';
 import { drawDropdown } from '../../choice.ts';
 import { drawDownloads, originOf } from '../../download/downloads.ts';
-import { findStatus, isVotedOn } from '../../proposal-status.ts';
+import { findCouncil } from '../../guidance.ts';
+import { findRules, findStatus, isVotedOn } from '../../proposal-status.ts';
 import { openOnClick, redraw } from '../../elements.ts';
 import { clusterOf } from '../../nodes.ts';
 import type { PageView, ViewContext } from '../../page-view.ts';
@@ -135,12 +136,12 @@ class DecisionsPage {
     );
   }
 
-  /** The cluster's proposals that were open during the timeline's visible range. */
-  private get proposals(): ProposalHistory[] {
+  /** Returns the proposals of a cluster or council that were open during the timeline's visible range. */
+  private proposalsOf(name: string | undefined): ProposalHistory[] {
     const { store } = this.place;
     const [fromUs, untilUs] = store.window.range(store.startUs, store.untilUs);
     return this.decisions.proposals
-      .filter(({ cluster }) => cluster === this.cluster)
+      .filter(({ cluster }) => cluster === name)
       .filter(({ proposedUs, closesUs }) => proposedUs <= untilUs && closesUs >= fromUs)
       .slice(-MOST_ROWS);
   }
@@ -148,7 +149,7 @@ class DecisionsPage {
   /** The proposal to chart: the selected one, or else one that is being voted on, or else the last one voted on. */
   private get shown(): ProposalHistory | undefined {
     const { selection, positionUs } = this.place.store;
-    const { proposals } = this;
+    const proposals = this.proposalsOf(this.cluster);
     const known = proposals.filter(({ proposedUs }) => proposedUs <= positionUs);
     return (
       proposals.find(({ id }) => selection?.kind === 'proposal' && selection.name === id) ??
@@ -162,8 +163,13 @@ class DecisionsPage {
     const { cluster, shown, decisions } = this;
     const { store } = this.place;
     if (cluster === undefined) return;
-    const list = drawProposals(decisions, this.proposals, store.positionUs, shown?.id ?? null);
-    redraw(this.find('.proposals'), [list]);
+    const atUs = store.positionUs;
+    const council = findCouncil(decisions, findRules(decisions, cluster, atUs)?.settings ?? [], atUs);
+    const lists = (council === null ? [cluster] : [cluster, council.cluster]).map((name) => {
+      const caption = /^council( |$)/.test(name) ? `Proposals of the ${name}` : 'Proposals';
+      return drawProposals(caption, decisions, this.proposalsOf(name), atUs, shown?.id ?? null);
+    });
+    redraw(this.find('.proposals'), lists);
     this.markRows();
     redraw(this.find('.in-force'), drawCurrentRules(store, decisions, cluster, shown));
     this.markLinks();

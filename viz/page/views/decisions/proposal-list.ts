@@ -21,13 +21,14 @@ const COLUMNS = [
 
 /** Draws a table of proposals with their status at `atUs`. Each title links to the inspector. */
 export function drawProposals(
+  caption: string,
   decisions: Decisions,
   proposals: readonly ProposalHistory[],
   atUs: number,
   selected: string | null,
 ): HTMLTableElement {
   const table = tableOf(
-    'Proposals',
+    caption,
     COLUMNS,
     proposals.map((proposal) => {
       const standing = findStatus(proposal, atUs);
