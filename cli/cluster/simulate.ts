@@ -4,30 +4,36 @@ import { join } from 'node:path';
 import { subscriptionAt } from '../../core/economy/ledger/records.ts';
 import { findTariff } from '../../core/economy/ledger/tariffs.ts';
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
+import { HOUR_US } from '../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
 import { LiveIds, readIdentity } from '../../live/base/identity.ts';
 import { describeChange, describeDuration } from '../../live/client/change-text.ts';
 import { readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
+import { listApprovedModels, requiresApproval } from '../../live/client/model-approvals.ts';
 import { fetchSurvey } from '../../live/recording/operator-calls.ts';
 import { exportScenario } from '../../live/recording/scenario-export.ts';
 import { sumOf } from '../../live/recording/statistics.ts';
 import { MIN_ANSWERS } from '../../live/recording/traffic-log.ts';
 import { applyChange, type WhatIf } from '../../live/recording/what-if.ts';
+import { groupBy } from '../../sim/base/group-by.ts';
 import { ClusterClient, keyFolder } from '../connection/cluster-client.ts';
 import { compareScenarios, type StudyOptions } from '../experiments/study.ts';
 import { findProposal } from '../governance/find-proposal.ts';
+import { readBindingLogs } from '../governance/model-approval.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
-import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { counted, escapeControls, formatNumber, printError, printLine } from '../terminal/lines.ts';
 import { findNodeUrl, type ObserveOptions } from './observe.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { keyOf, rulesAt } from '../../core/governance/rules/rules.ts';
 
 const NAMES = ['current', 'proposed'];
 const REFUSED = 1;
+/** A shorter sample may be one burst, whose rate says nothing about a month. */
+const MIN_BILLED_US = 12 * HOUR_US;
 
 export async function simulateProposal(
   word: string,
-  options: ObserveOptions & StudyOptions,
+  options: ObserveOptions & StudyOptions & { readonly extrapolate?: boolean },
 ): Promise<number> {
   const url = await findNodeUrl(options);
   const client = new ClusterClient(options);
@@ -47,17 +53,25 @@ export async function simulateProposal(
     );
     return REFUSED;
   }
-  const current = { ...survey, ...billingOf(await readLedger(client.nodesOf('gateway'), operator, log.ids)) };
+  const billing = billingOf(await readLedger(client.nodesOf('gateway'), operator, log.ids));
+  const unbilled = options.extrapolate === true ? null : findShortSample(survey);
+  const current = { ...survey, ...(unbilled === null && billing) };
   const configured = { ...DEFAULT_PARAMETERS, ...(told['configured'] as Partial<Parameters>) };
   let proposed: WhatIf = current;
   const warnings: string[] = [];
-  const own = log.isCouncil
-    ? (await new ClusterClient({ ...options, scope: 'cluster' }).read(log.ids)).log
-    : null;
+  const logs = await readBindingLogs(client, log);
+  const approvedIn = (cluster: string): string[] =>
+    listApprovedModels(cluster === survey.cluster ? logs : [log], log, changes);
+  const context = { ids: log.ids, tariffs: log.tariffs, configured, approvedIn };
   for (const change of changes.flatMap((one) => expandEviction(log, one))) {
-    const isExempt = own !== null && changes.includes(change) && isOverridden(own, change);
+    // These approvals take effect through `approvedIn`.
+    if (changes.some(requiresApproval) && isApprovalInUse(survey, change)) continue;
+    const isExempt = log.isCouncil && changes.includes(change) && isOverridden(logs.at(-1)!, change);
     const bound = [...otherMembersOf(log), ...(isExempt ? [] : [survey.cluster])];
-    const result = applyChange(proposed, change, { ids: log.ids, tariffs: log.tariffs, configured, bound });
+    const result =
+      CHANGES[change.what] === 'tariff' && unbilled !== null
+        ? unbilled
+        : applyChange(proposed, change, { ...context, bound });
     const text = escapeControls(describeChange(change, log));
     if (typeof result === 'string') {
       warnings.push(`Not modelled: ${text} (${result}).`);
@@ -68,6 +82,8 @@ export async function simulateProposal(
     if (['parameter', 'limit'].includes(CHANGES[change.what]))
       warnings.push(`Not modelled: any effect on pods, agents, payments or votes when ${text}.`);
   }
+  if (changes.some(requiresApproval))
+    warnings.push('A model with an approved version is assumed to run in that version.');
   // Until the first tariff starts, the service is free.
   const free = proposed.tariff && { tariff: { ...proposed.tariff, fixedMicros: 0, blocks: [] } };
   const variants = [{ ...free, ...current }, proposed];
@@ -88,7 +104,11 @@ export async function simulateProposal(
     show,
     origin: {
       names: NAMES.map((name) => `the ${name} setup`),
-      warnings: [...warnings, ...listAssumptions(proposed)],
+      warnings: [
+        ...listStoppedModels(proposed),
+        ...warnings,
+        ...listAssumptions(proposed, billing.tariff === undefined ? null : unbilled),
+      ],
       command: ['compare', ...files, '--seeds', options.seeds!, '--metrics', show],
     },
   });
@@ -124,14 +144,45 @@ function billingOf({ tariffs, records, wallUs }: LedgerReport): Pick<WhatIf, 'ta
   return { accounts: { count, prepaidTokens }, ...(tariff === null ? {} : { tariff }) };
 }
 
-function listAssumptions({ cluster, demands, members, tariff, accounts, withdrawn }: WhatIf): string[] {
+function isApprovalInUse({ members, partners }: WhatIf, { what, name, value }: Change): boolean {
+  const served = [...members.flatMap(({ models }) => models), ...partners.flatMap(({ imports }) => imports)];
+  return CHANGES[what] === 'model' && value === 1 && served.some((model) => name.startsWith(`${model}@`));
+}
+
+/** Returns the reason why the load cannot be extended to a month, or null. One gateway's burst would dominate the bill. */
+function findShortSample({ demands }: WhatIf): string | null {
+  const spanUs = Math.min(...demands.map(({ count, meanGapUs }) => count * meanGapUs));
+  if (spanUs >= MIN_BILLED_US) return null;
+  return `a gateway's requests cover only ${describeSpan(spanUs)}, and a monthly bill needs ${describeSpan(MIN_BILLED_US)}; if this load lasts day and night, add --extrapolate`;
+}
+
+function describeSpan(us: number): string {
+  return describeDuration(Math.ceil(us / 1e6) * 1e6);
+}
+
+function listStoppedModels({ withdrawn = [], demands }: WhatIf): string[] {
+  const total = counted(sumOf(demands.map(({ count }) => count)), 'request');
+  return groupBy(withdrawn, ({ model }) => model).map((group) => {
+    const { model } = group[0]!;
+    const clusters = [...new Set(group.map(({ cluster }) => cluster))].sort().join(', ');
+    const asked = sumOf(demands.map((one) => (one.model === model ? one.count : 0)));
+    return escapeControls(
+      `${clusters} would stop serving ${model}, which ${formatNumber(asked)} of the last ${total} asked for.`,
+    );
+  });
+}
+
+function listAssumptions(
+  { cluster, demands, members, tariff, accounts, withdrawn }: WhatIf,
+  unbilled: string | null,
+): string[] {
   const requests = counted(sumOf(demands.map(({ count }) => count)), 'request');
   const spanUs = Math.max(...demands.map(({ count, meanGapUs }) => count * meanGapUs));
   const silent = members.filter(({ source }) => source !== 'self').map(({ name }) => escapeControls(name));
   return [
-    `The load repeats the last ${requests} of this cluster's users, which arrived within ${describeDuration(Math.ceil(spanUs / 1e6) * 1e6)}.`,
+    `The load repeats the last ${requests} of this cluster's users, which arrived within ${describeSpan(spanUs)}.`,
     tariff === undefined
-      ? 'There are no bills, because the cluster has no tariff.'
+      ? `There are no bills, because ${unbilled ?? 'the cluster has no tariff'}.`
       : `The monthly bill assumes this load day and night, shared equally by ${counted(accounts!.count, 'account')}, and leaves out storage. Demand does not respond to prices.`,
     ...(withdrawn?.some((one) => one.cluster !== cluster)
       ? ["The council's other members are assumed to withdraw the model, but each can override the decision."]

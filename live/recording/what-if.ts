@@ -4,6 +4,7 @@ import { CHANGES, type Change } from '../../core/governance/documents/changes.ts
 import { clampToLimit } from '../../core/governance/rules/effects.ts';
 import { DEFAULT_PARAMETERS, type ParameterName, type Parameters } from '../../core/schema/parameters.ts';
 import type { DecisionLog } from '../client/decision-log.ts';
+import { requiresApproval } from '../client/model-approvals.ts';
 import { ExportLayout } from './export-layout.ts';
 import type { Survey } from './survey.ts';
 
@@ -24,6 +25,8 @@ export interface ChangeContext extends Pick<DecisionLog, 'ids' | 'tariffs'> {
   readonly configured: Parameters;
   /** The clusters that would apply the change. */
   readonly bound: readonly string[];
+  /** Returns the models that would have an approved version in a cluster if the whole proposal passed. */
+  approvedIn(cluster: string): readonly string[];
 }
 
 const OVERRIDDEN = "this cluster's own decision takes precedence";
@@ -32,6 +35,7 @@ const OVERRIDDEN = "this cluster's own decision takes precedence";
 export function applyChange(before: WhatIf, change: Change, context: ChangeContext): WhatIf | string {
   const { name, value, subject } = change;
   const what = CHANGES[change.what];
+  if (requiresApproval(change)) return stopUnapproved(before, context);
   // Overriding a council's decision on a model does not stop the other members from applying it.
   if (!context.bound.includes(before.cluster) && what !== 'export' && what !== 'model') return OVERRIDDEN;
   if (what === 'parameter' || what === 'limit') return setParameter(before, change, context.configured);
@@ -56,11 +60,11 @@ export function applyChange(before: WhatIf, change: Change, context: ChangeConte
 function setParameter(before: WhatIf, change: Change, configured: Parameters): WhatIf | string {
   const name = change.name.split('.')[0] as ParameterName;
   if (!Object.hasOwn(DEFAULT_PARAMETERS, name)) return 'this release does not know the parameter';
-  if (name === 'modelApproval') return 'the scenario has no approvals of models';
   const current = before.parameters[name] ?? DEFAULT_PARAMETERS[name];
   const isLimit = CHANGES[change.what] === 'limit' && change.value !== null;
   const value = isLimit ? clampToLimit(change, current) : (change.value ?? configured[name]);
   if (value === current) return 'the value stays as it is';
+  if (name === 'modelApproval') return 'a model cannot be measured before it is in use';
   return { ...before, parameters: { ...before.parameters, [name]: value } };
 }
 
@@ -93,6 +97,18 @@ function banModel(before: WhatIf, version: string, bound: readonly string[]): Wh
     withdraw(before, model, bound) ??
     (bound.includes(before.cluster) ? 'no member runs that model' : OVERRIDDEN)
   );
+}
+
+function stopUnapproved(before: WhatIf, { bound, approvedIn }: ChangeContext): WhatIf | string {
+  const layout = new ExportLayout(before);
+  const added = bound.flatMap((cluster) => {
+    const approved = approvedIn(cluster);
+    return [...new Set(layout.nodesOf(cluster).flatMap(({ models }) => models))]
+      .filter((model) => !approved.includes(model))
+      .map((model) => ({ cluster, model }));
+  });
+  if (added.length > 0) return { ...before, withdrawn: [...(before.withdrawn ?? []), ...added] };
+  return bound.includes(before.cluster) ? 'every model in use has an approved version' : OVERRIDDEN;
 }
 
 /** Returns null if none of the clusters serves the model. */

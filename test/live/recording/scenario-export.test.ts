@@ -209,6 +209,20 @@ describe('an exported scenario with a proposed change', function () {
     expect(apply('export', { name: 'a/near' })).to.contain('stops no import');
   });
 
+  it('loses the models without approval in each cluster that must require it', () => {
+    for (const change of [
+      changeOf('parameter', { name: 'modelApproval', value: 1 }),
+      changeOf('limit', { name: 'modelApproval.least', value: 1 }),
+    ]) {
+      const approving = (approved: string[], ...bound: string[]) =>
+        applyChange(SURVEY, change, { ...context, bound, approvedIn: () => approved }) as WhatIf;
+      expect(answered(approving(['a/far'], 'france', 'germany'))).to.deep.equal(['a/far']);
+      expect(answered(approving([], 'germany'))).to.deep.equal(['a/near']);
+      expect(answered(approving([], 'france', 'germany'))).to.deep.equal([]);
+      expect(approving(['a/near'], 'france')).to.contain('every model in use');
+    }
+  });
+
   it("ignores a council's change that the cluster has overridden", () => {
     for (const change of [
       changeOf('parameter', { name: 'retries', value: 0 }),
