@@ -177,7 +177,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
     .option('--invite', 'print an invitation that lets another cluster offer a peering')
     .option(
       '--export <model>',
-      'model that your cluster serves to the other, or "all" (repeatable)',
+      'model that your cluster serves to the other, "all" or "none" (repeatable)',
       repeatable,
     )
     .option(

@@ -17,6 +17,8 @@ import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { explain } from '../../core/wording/reason.ts';
 import { idOfKeyText } from '../../live/base/key-text.ts';
 import { tracksWith } from '../../live/client/charter-draft.ts';
+import { findMissingPeerings } from '../../live/client/governance-warnings.ts';
+import { splitRemedy } from '../governance/warning-text.ts';
 import { describeCouncilTerms } from '../governance/council-text.ts';
 import { councilVoterOf, describeTrack } from '../governance/format.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -124,6 +126,7 @@ function operatorsOf({ board }: BoardView, cluster: string): readonly Peer[] {
 export function describeCouncil(view: BoardView, { tellers, tracks, council }: Charter): string[] {
   const names = displayNamesOf(view.board);
   const keyOf = (peer: Peer): string => fingerprintOf(view.board.ids.idOf(peer));
+  const peered = relationsOf(view.board).flatMap(({ name, isPeered }) => (isPeered ? [name] : []));
   const voted = tracks.filter(({ decides }) =>
     decides.some((what) => !['seat', 'recall'].includes(CHANGES[what]!)),
   );
@@ -140,5 +143,11 @@ export function describeCouncil(view: BoardView, { tellers, tracks, council }: C
       (track) =>
         `${track.name} (${track.decides.map((what) => CHANGES[what]).join(', ')}): ${describeTrack(track, `${councilVoterOf(track)}s`)}`,
     ),
+    ...findMissingPeerings(view.board.authority.cluster, council!.clusters, peered).flatMap(
+      ({ message, remedy }) => [`warning: ${message}`, ...splitRemedy(remedy).map((line) => `  ${line}`)],
+    ),
+    ...(tellers.length > 2
+      ? ['the other clusters also need peerings with each other; `cluster sign` checks them there']
+      : []),
   ];
 }

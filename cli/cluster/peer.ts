@@ -84,13 +84,15 @@ function readTerms(options: PeerOptions): {
   imports: string[];
   price: PeeringTerms['price'];
 } {
-  const [exports = [], imports = []] = [options.export, options.import].map((names = []) =>
+  const named = [options.export, options.import].map((names = []) =>
     [...new Set(names.flatMap((one) => one.split(/[\s,]+/)))]
       .filter((one) => one !== '')
       .map((one) => (one === 'all' ? '*' : one)),
   );
-  if (exports.length + imports.length === 0)
+  if (named.flat().length === 0)
     throw new UsageError('name the models with --export, --import or both; "all" stands for every model');
+  // A peering without models still carries a council's votes.
+  const [exports = [], imports = []] = named.map((names) => (names.join() === 'none' ? [] : names));
   for (const names of [exports, imports])
     if (names.length > MAX_MODELS || names.some((one) => Buffer.byteLength(one) > MAX_NAME_BYTES))
       throw new UsageError(

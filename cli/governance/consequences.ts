@@ -11,7 +11,11 @@ import { findRuleWarnings } from '../../live/client/governance-warnings.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
 
 /** Returns the rules that would apply if the changes passed now. */
-function rulesAfter({ archive, wallUs }: DecisionLog, changes: readonly Change[], probationUs = 0): Rules {
+export function rulesAfter(
+  { archive, wallUs }: DecisionLog,
+  changes: readonly Change[],
+  probationUs = 0,
+): Rules {
   const { chain } = archive!;
   const terms = { decision: '', height: chain.height + 1, fromWallUs: wallUs, untilWallUs: NEVER_US };
   const effects = changes.map((change) => ({ ...terms, change, votesFromWallUs: wallUs + probationUs }));

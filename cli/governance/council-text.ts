@@ -1,11 +1,15 @@
 /** Describes a council's seats and the progress of its RFCs. */
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import type { Rfc } from '../../core/governance/councils/rfcs.ts';
+import type { Change } from '../../core/governance/documents/changes.ts';
 import type { Charter, CouncilTerms } from '../../core/governance/documents/documents.ts';
 import { DEFAULT_IMPLEMENTATIONS } from '../../core/governance/rules/appointed-council.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
+import { findMissingPeerings } from '../../live/client/governance-warnings.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { counted, escapeControls, printLine } from '../terminal/lines.ts';
+import { rulesAfter } from './consequences.ts';
+import { formatWarning } from './warning-text.ts';
 
 export function describeCouncilTerms({ reviewers, implementations }: CouncilTerms): string {
   return `a model has up to ${counted(reviewers, 'reviewer')}; an RFC needs ${counted(implementations, 'implementation')}`;
@@ -14,6 +18,14 @@ export function describeCouncilTerms({ reviewers, implementations }: CouncilTerm
 /** Prints the command unwrapped, so that it can be pasted into a shell. */
 export function printJoinCommand({ scope }: Charter, id: string): void {
   console.log(`  watershed propose Join --join '${scope}@${id}=on'`);
+}
+
+/** Warns if this cluster lacks peerings with the council's members, as they are after the changes. */
+export function warnOfMissingPeerings(log: DecisionLog, changes: readonly Change[] = []): void {
+  if (log.peered === null) return;
+  const members = rulesAfter(log, changes).seats.map(({ place }) => place);
+  for (const warning of findMissingPeerings(log.genesis.cluster, members, log.peered))
+    for (const line of formatWarning(warning)) console.error(line);
 }
 
 export function printCouncil(log: DecisionLog): void {

@@ -23,7 +23,7 @@ import { printError, counted, escapeControls, printLine } from '../terminal/line
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { describeLostVotes, describeVotesNeeded } from './vote-counts.ts';
-import { printCouncil } from './council-text.ts';
+import { printCouncil, warnOfMissingPeerings } from './council-text.ts';
 import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 
 export interface DecisionsOptions extends ClusterOptions {
@@ -77,6 +77,7 @@ export async function showDecisions(which: string | undefined, options: Decision
     );
   for (const line of rivals) printLine(`  ${line}`);
   if (proposals.length + log.steps.length === 0) printLine('Nothing has been proposed yet.');
+  warnOfMissingPeerings(log);
   if (!log.isCouncil && told['council'])
     printLine("\nFor the council's votes and decisions, add --scope council.");
   return 0;
@@ -86,7 +87,7 @@ export async function showDecisions(which: string | undefined, options: Decision
 function ofCluster(told: Record<string, unknown>): unknown {
   return Object.fromEntries(
     Object.entries(told).filter(
-      ([name]) => !['configured', 'inForce', 'divergences', 'council'].includes(name),
+      ([name]) => !['configured', 'inForce', 'divergences', 'council', 'peered'].includes(name),
     ),
   );
 }

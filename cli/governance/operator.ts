@@ -12,6 +12,7 @@ import { type Identity, hasIdentity, LiveIds, openIdentity, readIdentity } from 
 import { fieldsOf } from '../../live/base/json-shape.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import {
+  changeOf,
   findOperator,
   readChanges,
   describeDuration,
@@ -26,6 +27,7 @@ import { findShareWarnings } from '../../formats/vote-shares.ts';
 import { gatewaysIn } from '../connection/targets.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { describeConsequences, findContradiction } from './consequences.ts';
+import { warnOfMissingPeerings } from './council-text.ts';
 import { describeChanges, formatTime, describeReviewers } from './format.ts';
 import { isReplacementKey, withKeyReplacements } from './key-replacement.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
@@ -154,6 +156,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     ];
     for (const warning of warnings) printError(escapeControls(warning));
     if (!log.isCouncil) await warnOfDemotions({ at, url, log, identity }, changes);
+    warnOfMissingPeerings(log, changes);
     await warnOfStoppedModels(at, log, changes);
   });
 }
@@ -230,6 +233,7 @@ export function vote(word: string, typed: string, where: ClusterOptions): Promis
       await warnOfDemotions({ at, url, log, identity }, proposal.changes);
     const isNew = await operator.vote(name, chosen);
     printLine(`${log.shortNameOf(name)}  ${escapeControls(proposal.title)}: ${choice}`);
+    warnOfMissingPeerings(log, proposal.changes);
     if (!votersOn(log.ids, chain, proposal).includes(operator.peer))
       printLine(
         'You are not a reviewer of this model. Your vote counts only if a change of seats makes you one.',
@@ -312,7 +316,8 @@ export function appoint(node: string, where: ClusterOptions): Promise<number> {
       throw new UsageError(
         `${card.name} is already the validator for ${log.callOperator(other.operator)}; each operator needs a separate node`,
       );
-    if (operator.hasAppointed(card))
+    // In a council, a repeated appointment adds a log entry, which ends a new validator's recovery without a vote.
+    if (!log.isCouncil && operator.hasAppointed(card))
       return printLine(`You have already appointed ${escapeControls(card.name)}.`);
     await operator.appoint(card);
     printLine(
@@ -337,13 +342,22 @@ export async function apply(
   // A gateway answers only signed requests.
   if (options.scope !== 'council' && gatewaysIn(options.dir) !== null) openApplicantKey(key);
   const at = new ClusterClient(options);
-  const { log } = await at.read(new LiveIds([]));
+  const { log } = await at.read(new LiveIds([])).catch((error: unknown) => {
+    if (options.scope !== 'council' || !(error instanceof CallFailed) || error.code !== 'NOT_ADMITTED')
+      throw error;
+    throw new CallFailed(
+      `the gateway does not know this key; add the line from \`watershed cluster key ${key}\` to \`admins\` in its node.yaml, and restart it`,
+    );
+  });
   const { name = log.genesis.cluster } = options;
   if (!log.isCouncil) checkNewName(log, name);
+  // A council application replaces the cluster's seat, and keeps its validator if that is running.
+  const kept = log.archive?.chain.rules.seats.find(({ place }) => log.isCouncil && place === name)?.teller;
   const taken = assignedValidators(log).map((teller) => log.ids.idOf(teller));
   const cards =
     options.teller === undefined ? await at.cards(log.genesis.cluster) : [await at.card(options.teller)];
-  const card = cards.find(({ id }) => !taken.includes(id));
+  const card =
+    cards.find(({ id }) => log.ids.peerOf(id) === kept) ?? cards.find(({ id }) => !taken.includes(id));
   if (card === undefined) throw new UsageError('no free validator node; each operator needs a separate node');
   if (card.cluster !== log.genesis.cluster)
     throw new UsageError(`${card.name} belongs to another cluster: ${card.cluster}`);
@@ -361,7 +375,10 @@ export async function apply(
   printLine(
     `Application written to ${file}, with ${escapeControls(card.name)} as your validator. Ask ${log.isCouncil ? 'a seat holder' : 'an operator'} to run: watershed propose "Admit ${name}" --admit ${file}${scopeFlagOf(log)}`,
   );
-  if (log.isCouncil) printLine(`The voters should compare your key's fingerprint: ${fingerprintOf(id)}`);
+  if (!log.isCouncil) return 0;
+  printLine(`The voters should compare your key's fingerprint: ${fingerprintOf(id)}`);
+  const holder = { subject: log.ids.peerOf(id), teller: log.ids.peerOf(card.id) };
+  warnOfMissingPeerings(log, [changeOf('cluster', { name, value: 1, ...holder })]);
   return 0;
 }
 

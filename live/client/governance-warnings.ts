@@ -13,6 +13,8 @@ export interface GovernanceWarning {
     | 'operator-key-final'
     | 'validator-key-final'
     | 'validator-missing'
+    | 'validator-recovering'
+    | 'peering-missing'
     | 'seat-missing'
     | 'log-missing';
   readonly message: string;
@@ -83,6 +85,30 @@ function* checkValidators(rules: Rules, wallUs: number): Generator<GovernanceWar
     remedy:
       'Back up those nodes with `watershed node backup`. Three voting operators with a validator each can lose one.',
   };
+}
+
+/**
+ * Warns if a council's member has too few peerings for the council to survive the loss of one cluster. A cluster knows
+ * only its own peerings. If every member peers with half of the seats, the peerings contain a cycle through all members
+ * (Dirac's theorem), so the others stay connected without any one of them.
+ */
+export function findMissingPeerings(
+  cluster: string,
+  members: readonly string[],
+  peered: readonly string[],
+): GovernanceWarning[] {
+  const others = [...new Set(members)].filter((one) => one !== cluster);
+  const missing = others.filter((one) => !peered.includes(one));
+  const needed = Math.ceil((others.length + 1) / 2) - (others.length - missing.length);
+  if (!members.includes(cluster) || missing.length === 0 || needed <= 0) return [];
+  const partners = missing.length === 1 ? missing[0] : `${needed} of these clusters`;
+  return [
+    {
+      code: 'peering-missing',
+      message: `${cluster} has no peering with ${missing.join(', ')}, so the loss of one cluster can stop the council.`,
+      remedy: `Ask ${partners} for the LINE from \`watershed cluster peer --invite\`, and to accept this offer with \`watershed cluster sign\`: watershed cluster peer LINE --export none`,
+    },
+  ];
 }
 
 /** Returns false if the seat's node is banned, or is the placeholder of a replaced key (see key-replacement.ts). */

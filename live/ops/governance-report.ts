@@ -9,6 +9,7 @@ import { countBallots } from '../../core/governance/voting/tally.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { operatorLabel } from '../client/decision-log.ts';
 import {
+  findMissingPeerings,
   findRuleWarnings,
   hasValidator,
   warningWithoutCharter,
@@ -99,7 +100,35 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
       remedy:
         'Check the peerings, the signatures in `watershed cluster sign`, and the charter hash in `watershed settings`.',
     });
-  return [...warnings, ...checkSeat(live)];
+  return [...warnings, ...checkSeat(live), ...checkRedundancy(live)];
+}
+
+/** Returns the clusters with which a signed peering is in force, whether or not they are reachable. */
+export function peeredClustersOf({ driver }: LiveNode): string[] {
+  const { peerings, genesis } = driver.node.config;
+  return peerings
+    .filter(({ peering, revocation }) => revocation === null && peering.untilWallUs > Date.now() * 1_000)
+    .map(({ peering: { left, right } }) => (left.cluster === genesis.cluster ? right : left).cluster);
+}
+
+/** Finds the reasons why the council could not decide after the loss of one other cluster. */
+function* checkRedundancy(live: LiveNode): Generator<GovernanceWarning> {
+  const chain = councilArchiveOf(live)?.chain;
+  if (!chain?.rules.council) return;
+  const { self, config, features } = live.driver.node;
+  const { seats } = chain.rules;
+  const members = seats.map(({ place }) => place);
+  yield* findMissingPeerings(config.genesis.cluster, members, peeredClustersOf(live));
+  // Among three validators, recovery needs both others. It ends after two log entries, and an appointment makes one.
+  if (seats.length !== 3 || seats.every(({ teller }) => teller !== self)) return;
+  const { closing } = (features['governance'] as Scopes).scopes.get(chain.id)!;
+  if ((closing?.wholeFrom ?? Infinity) > chain.height + 1)
+    yield {
+      code: 'validator-recovering',
+      message:
+        'This council validator is new or restored, and counts votes only while both other clusters are up.',
+      remedy: `While they are, the seat holder repeats this until the warning ends, usually twice: watershed appoint ${live.config.name} --scope council`,
+    };
 }
 
 function* checkSeat(live: LiveNode): Generator<GovernanceWarning> {

@@ -13,6 +13,7 @@ import { toJson } from '../../base/json-shape.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { documentJson } from '../../../core/governance/log/exported-log.ts';
 import { findJoinedCouncil } from '../../../core/governance/councils/following.ts';
+import { peeredClustersOf } from '../../ops/governance-report.ts';
 
 /** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
 interface DecisionsResponse {
@@ -35,6 +36,11 @@ interface SettingsResponse {
   readonly inForce: Parameters;
   /** Settings on which the cluster overrides the council that it follows. */
   readonly divergences: readonly Divergence[];
+}
+
+interface CouncilResponse extends Pick<DecisionsResponse, 'documents' | 'names'> {
+  /** The clusters with which this cluster has a peering. */
+  readonly peered?: readonly string[];
 }
 
 export function routeDecisions(app: Express, live: LiveNode): void {
@@ -72,11 +78,8 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
 }
 
 /** Returns the log of the cluster's council, or null if it has joined none. It has no documents until the charter arrives. */
-function describeCouncil({
-  ids,
-  names,
-  driver,
-}: LiveNode): Pick<DecisionsResponse, 'documents' | 'names'> | null {
+function describeCouncil(live: LiveNode): CouncilResponse | null {
+  const { ids, names, driver } = live;
   const state = driver.node.features['governance'] as Scopes | null;
   const joined = state && findJoinedCouncil(state);
   if (!joined) return null;
@@ -86,6 +89,7 @@ function describeCouncil({
   return {
     documents: documentsIn(archive).map((document) => documentJson(document, ids)),
     names: Object.fromEntries([...names].filter(([id]) => validators.has(id))),
+    peered: peeredClustersOf(live),
   };
 }
 
