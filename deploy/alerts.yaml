@@ -18,6 +18,22 @@ groups:
           summary: '{{ $labels.instance }} runs, but serves no requests.'
           remedy: /readyz gives the reason. Run `watershed node status DIR` for remedies.
 
+      - alert: WatershedStatusError
+        # This includes members who cannot use a model or their files, and a lost quorum.
+        expr: watershed_problems{severity="error"} > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: &status
+          summary: '{{ $labels.instance }} reports a problem in the area "{{ $labels.area }}".'
+          remedy: Run `watershed node status DIR`, or open the dashboard, for the cause and its remedy.
+
+      - alert: WatershedStatusWarning
+        # The omitted areas have their own rules below.
+        expr: watershed_problems{severity="warning",area!~"clock|expiry|peering|reachability|replicas"} > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations: *status
+
       - alert: WatershedNodeRestarting
         expr: changes(process_start_time_seconds{job="watershed"}[30m]) >= 3
         labels: { severity: warning }
@@ -107,12 +123,13 @@ groups:
           remedy: Run `watershed node status DIR` for the cause.
 
       - alert: WatershedPodsUnderReplicated
-        expr: watershed_pods_short > 0
+        # Unlike `watershed_pods_short`, this ignores replicas for which the cluster has no eligible host.
+        expr: watershed_problems{area="replicas",severity="warning"} > 0
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} pods on {{ $labels.instance }} have too few replicas.'
-          remedy: Restore the missing pod hosts, or add hosts in the regions that the pods allow.
+          summary: '{{ $labels.instance }} reports missing or unusable replicas.'
+          remedy: Run `watershed node status DIR`, and restore the pod hosts that it names.
 
       - alert: WatershedPodsDamaged
         expr: watershed_pods_damaged > 0

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasIdentity } from '../../live/base/identity.ts';
 import { ADMIN_SOCKET } from '../../live/folder/admin-socket.ts';
+import { matchesId } from '../../live/base/node-names.ts';
 
 /** Matches a URL or `host:port`, or a comma-separated list of them. */
 export const ADDRESS_PATTERN = /^(https?:|[\w.-]+:\d+(,|$))/;
@@ -18,6 +19,10 @@ export function isNodeFolder(word: string): boolean {
 }
 
 /** Returns true if `word` is the node's name, with or without the `cluster/` prefix. */
-export function matchesNodeName({ name }: { readonly name: string }, word: string): boolean {
+export function matchesNodeName(
+  { name, id = '' }: { readonly name: string; readonly id?: string },
+  word: string,
+): boolean {
+  if (matchesId(id, word)) return true;
   return [name, name.slice(name.indexOf('/') + 1)].some((one) => one.normalize() === word.normalize());
 }

@@ -1,4 +1,4 @@
-import type { GovernanceReport } from '../../live/ops/governance-report.ts';
+import { isAdvice, type GovernanceReport } from '../../live/ops/governance-report.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
@@ -18,12 +18,10 @@ export function printGovernance({ votes, warnings }: GovernanceReport): void {
     printLine(`    proposed by ${escapeControls(author)}: ${changes.join(', ')}`);
     printLine(`    ${yes} yes, ${no} no, of ${electorate}; ${deadline}`);
   }
-  if (warnings.length > 0) console.log("\nFor the cluster's operators:");
-  for (const { message, remedy } of warnings) {
-    printLine(`  warning: ${escapeControls(message)}`);
-    const [advice = '', command] = escapeControls(remedy).split(/ (?=watershed propose )/);
-    printLine(`    ${advice}`);
-    // A wrapped command could not be pasted into a shell.
-    if (command !== undefined) console.log(`      ${command}`);
+  const advice = warnings.filter(isAdvice);
+  if (advice.length > 0) console.log("\nAdvice for the cluster's operators:");
+  for (const { message, remedy } of advice) {
+    printLine(`  ${escapeControls(message)}`);
+    printLine(`    ${escapeControls(remedy)}`);
   }
 }

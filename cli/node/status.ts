@@ -7,6 +7,8 @@ import { formatBytes } from '../federation/models/progress.ts';
 import { counted, escapeControls, formatNumber, printError, printLine, wrap } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { printGovernance } from './governance-status.ts';
+import { fingerprintOf } from '../../core/board/shapes.ts';
+import { listNames } from '../../live/ops/problem.ts';
 
 /** The exit codes of monitoring plugins for "warning" and "critical", and the LSB code for a service that is not running. */
 const [WARNINGS, ERRORS, DOWN] = [1, 2, 3];
@@ -36,6 +38,12 @@ function describeBilling({ gap, isReplicated }: NonNullable<NodeStatus['billing'
   return `${gap === null ? 'caught up' : 'not caught up'}; ${copies}`;
 }
 
+function describeRoute({ state, via, obstacles }: NodeStatus['routes'][number]): string {
+  if (state === 'routed') return `routed to ${listNames(via.map((name) => ({ name })))}`;
+  if (state === 'blocked') return `blocked, because ${obstacles[0]!.cause}`;
+  return 'not checked, because a node sent no report or runs an earlier release';
+}
+
 function print(found: NodeStatus): void {
   const { name, id, state, cluster, address, release, pid, members, expiries, disk, problems } = found;
   console.log(`${labelOf({ name, id })} is ${state}.`);
@@ -60,7 +68,7 @@ function print(found: NodeStatus): void {
       member.address,
     ];
     console.log(`  ${escapeControls(cells.join('  '))}`.trimEnd());
-    if (member.roles.length > 0) console.log(`    ${member.roles.join(', ')}`);
+    console.log(`    ${fingerprintOf(member.id)}  ${member.roles.join(', ')}`.trimEnd());
   }
   if (found.models.length + found.upstreams.length > 0) console.log('\nModels:');
   for (const model of found.models)
@@ -69,6 +77,9 @@ function print(found: NodeStatus): void {
     );
   for (const upstream of found.upstreams)
     printLine(`  ${escapeControls(upstream.model)}: ${upstream.state}, upstream (${upstream.server})`);
+  if (found.routes.length > 0) console.log("\nMembers' requests:");
+  for (const route of found.routes)
+    printLine(`  ${escapeControls(`${route.model}: ${describeRoute(route)}`)}`);
   if (found.pods !== null) printPods(found.pods);
   if (expiries.length > 0) console.log('\nExpiry dates:');
   for (const expiry of expiries) {
@@ -83,7 +94,10 @@ function print(found: NodeStatus): void {
     // An error in node.yaml has an excerpt, whose columns must stay aligned.
     if (area === 'settings' && message.includes('\n')) console.log(`${severity}: ${message}`);
     else printLine(`${severity}: ${escapeControls(message)}`);
-    for (const line of wrap(escapeControls(remedy), 78)) console.log(`  ${line}`);
+    const [advice = '', ...command] = escapeControls(remedy).split(/(?<=:) (?=watershed )/);
+    for (const line of wrap(advice, 78)) console.log(`  ${line}`);
+    // A wrapped command could not be pasted into a shell.
+    if (command.length > 0) console.log(`    ${command.join(' ')}`);
   }
   if (found.governance !== null) printGovernance(found.governance);
   if (found.stop !== null) {

@@ -313,7 +313,7 @@ function candidateAt(
 }
 
 /** The load assumed for a node that has not reported one yet: no free capacity. */
-const NO_LOAD: Load = {
+export const NO_LOAD: Load = {
   running: 0,
   queued: 0,
   slots: 0,

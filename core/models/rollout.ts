@@ -168,7 +168,7 @@ export function isUsable(node: Node, host: ModelHost, id: string, now: Now): boo
 }
 
 /** Applies the operators' decisions (R8.2-3). Once they have approved one version of a model, all others need approval too. */
-function isApproved({ config }: Node, host: ModelHost, id: string): boolean {
+export function isApproved({ config }: Node, host: ModelHost, id: string): boolean {
   if (!mayServeVersion(config, entryOf(host, id)!.name, id)) return false;
   const versions = config.decided?.versions;
   if (versions === undefined) return true;

@@ -115,7 +115,11 @@ export function chooseCrossing(
 }
 
 /** A remote bridge that either cluster has demoted gets only test requests (R8.1-5). */
-function mayForward(node: Node, { peer, genesis }: SessionState, { minTrust }: RequestSpec): boolean {
+export function mayForward(
+  node: Node,
+  { peer, genesis }: SessionState,
+  { minTrust }: Pick<RequestSpec, 'minTrust'>,
+): boolean {
   const level = node.hooks.isReportedDemoted(node, genesis, peer)
     ? EXPERIMENTAL
     : trustCeilingOf(node.config, peer);

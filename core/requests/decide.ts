@@ -113,7 +113,7 @@ export function chooseNode(
 
 /** The first filter that a candidate fails, or REJECTED_NONE. */
 export function findRejection(
-  spec: RequestSpec,
+  spec: Pick<RequestSpec, 'allowedRegions' | 'minTrust'>,
   requiredMemoryBytes: number,
   candidate: Candidate,
 ): RejectionReason {

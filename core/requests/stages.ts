@@ -172,7 +172,7 @@ function askOneOf(step: Step, searcher: Searcher, search: Search, candidates: re
 }
 
 /** Applies this node's known trust rulings and governance decisions to the candidates from a lookup. */
-function applyDecisions(
+export function applyDecisions(
   { config }: Node,
   model: string,
   candidates: readonly Candidate[],

@@ -87,6 +87,7 @@ export class BoardReplica {
     this.partners = new PartnerExchange(live, this.board);
     this.sync = new Sync(this);
     live.departed = departedOf(state.board);
+    live.board = this.board;
     replicas.set(live, this);
   }
 

@@ -14,7 +14,7 @@ const STALLED_COPY_MS = 120_000;
 export function createAdminApp(host: AdminHost): Express {
   const app = express();
   app.use(express.json({ limit: '4mb' }));
-  app.get('/status', (_request, response) => void response.json(reportRunning(host)));
+  app.get('/status', async (_request, response) => void response.json(await reportRunning(host)));
   app.get(
     '/money',
     async (_request, response) => void response.json(await runtimeOf(host).operations.feed.readMoney()),

@@ -4,32 +4,19 @@ import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { checkExpiries, type Expiry } from './expiry.ts';
 import type { MemberReport, NodeReport } from './node-report.ts';
 import type { Probe } from './probes.ts';
-import { podsText, stopVerdictOf } from './stop-verdict.ts';
+import { stopVerdictOf } from './stop-verdict.ts';
 import { formatEndpoint, type Endpoint } from '../folder/settings-schema.ts';
 import type { NodeSettings } from '../folder/settings.ts';
+import { CLUSTER } from '../../core/governance/documents/documents.ts';
+import { RENEW_COMMAND } from '../ops/cluster-view.ts';
+import { isAdvice } from '../ops/governance-report.ts';
+import { error, podsText, shellWord, warning, type Problem } from '../ops/problem.ts';
 
 const WARN_CLOCK_MS = 2_000;
+const UNCOUNTED_MS = 3_600_000;
 const LOW_DISK_BYTES = 1e9;
 
-export interface Problem {
-  /** An error stops the node from doing its work. A warning needs attention before it becomes an error. */
-  readonly severity: 'error' | 'warning';
-  readonly area:
-    | 'process'
-    | 'settings'
-    | 'membership'
-    | 'reachability'
-    | 'port'
-    | 'clock'
-    | 'disk'
-    | 'data'
-    | 'model'
-    | 'billing'
-    | 'expiry'
-    | 'release';
-  readonly message: string;
-  readonly remedy: string;
-}
+export type { Problem };
 
 export interface ProbedMember extends MemberReport {
   /** Null if the member was not contacted. */
@@ -67,17 +54,13 @@ export function diagnose(facts: Facts): Problem[] {
     checkUpstreams,
     checkExpiries,
     checkUpkeep,
+    checkGovernance,
   ];
-  const problems = checks.flatMap((check) => [...check(facts)]);
+  const problems = [
+    ...checks.flatMap((check) => [...check(facts)]),
+    ...(facts.report?.service?.problems ?? []),
+  ];
   return problems.sort((left, right) => +(left.severity === 'warning') - +(right.severity === 'warning'));
-}
-
-function error(area: Problem['area'], message: string, remedy: string): Problem {
-  return { severity: 'error', area, message, remedy };
-}
-
-function warning(area: Problem['area'], message: string, remedy: string): Problem {
-  return { severity: 'warning', area, message, remedy };
 }
 
 /** Reports the effects of a copied folder: two processes with one key, and API keys that may have been revoked. */
@@ -178,7 +161,7 @@ const FAILURES = {
   other: ['does not complete a connection', "Check that the address leads to that node's peer port."],
 } as const;
 
-function* checkReachability({ members, ownProbe }: Facts): Generator<Problem> {
+function* checkReachability({ members, ownProbe, report }: Facts): Generator<Problem> {
   if (ownProbe !== null && ownProbe.failure !== null)
     yield warning(
       'reachability',
@@ -187,16 +170,37 @@ function* checkReachability({ members, ownProbe }: Facts): Generator<Problem> {
     );
   for (const member of members) {
     const { probe, state, address } = member;
+    const name = labelOf(member);
+    const isDown = state === 'dead' || (state === 'unknown' && report?.readiness?.phase === 'isolated');
+    const removal = ` If it is permanently lost, pass this proposal: watershed propose Remove --remove-node ${shellWord(member.name ?? member.id)}`;
     if (probe !== null && probe.failure !== null) {
       const [symptom, remedy] = FAILURES[probe.failure];
-      yield warning('reachability', `${labelOf(member)} at ${address} ${symptom}.`, remedy);
-    } else if (state === 'dead')
+      yield warning('reachability', `${name} at ${address} ${symptom}.`, isDown ? remedy + removal : remedy);
+    } else if (member.hasExpired)
       yield warning(
         'reachability',
-        `${labelOf(member)} is declared dead.`,
-        'Run `watershed node status` on its machine.',
+        `${name} is outside the cluster, because its admission has expired.`,
+        `The operators run: ${RENEW_COMMAND}`,
+      );
+    else if (state === 'dead' || (isDown && probe === null))
+      yield warning(
+        'reachability',
+        `${name} is declared dead.`,
+        `Run \`watershed node status\` on its machine.${removal}`,
       );
   }
+}
+
+function* checkGovernance({ report }: Facts): Generator<Problem> {
+  for (const found of report?.governance?.warnings ?? [])
+    if (!isAdvice(found)) yield warning('governance', found.message, found.remedy);
+  for (const { id, scope, closesMs } of report?.governance?.votes ?? [])
+    if (Date.now() > closesMs + UNCOUNTED_MS)
+      yield warning(
+        'governance',
+        `Proposal ${id.slice(0, 8)} has waited over an hour for its count.`,
+        `Start the validators that this command names: watershed decisions${scope === CLUSTER ? '' : ' --scope council'}`,
+      );
 }
 
 function* checkClocks({ members, report }: Facts): Generator<Problem> {

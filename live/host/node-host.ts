@@ -19,6 +19,7 @@ import { liveConfigOf } from '../folder/node-config.ts';
 import { NodeRuntime, type RuntimeEvents } from './runtime.ts';
 import { readSettings, SETTINGS_FILE, type NodeSettings } from '../folder/settings.ts';
 import type { Launch } from '../node/config.ts';
+import { diagnoseRunning } from './status.ts';
 
 const POLL_MS = 250;
 
@@ -192,7 +193,12 @@ export class NodeHost implements AdminHost {
             .join('\n'),
         );
       const config = liveConfigOf({ folder, identity, settings, documents, ids, models }, launcher?.launch);
-      return NodeRuntime.open(folder, { ...config, unavailableModels }, log, { ...launcher, onFailed });
+      return NodeRuntime.open(folder, { ...config, unavailableModels }, log, {
+        ...launcher,
+        onFailed,
+        diagnose: () => diagnoseRunning(this, this.settings),
+        listModels: () => pinned.report().map(({ name }) => name),
+      });
     });
     this.runtime = runtime;
     await Promise.race([launcher?.onListening(runtime), this.stopped]);

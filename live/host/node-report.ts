@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { countKeysBeforeDisk } from '../../core/economy/api-keys/key-status.ts';
 import { billingStatusOf } from '../../core/economy/usage/completeness.ts';
-import { bitOfType, MEMBER_STATES } from '../../core/membership/member.ts';
+import { bitOfType, type MEMBER_STATES } from '../../core/membership/member.ts';
 import { certificateOf, hasLeft, isDeparting } from '../../core/membership/affiliation.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import { VERSION } from '../../core/node/version.ts';
@@ -19,12 +19,15 @@ import type { KeyConflict } from '../net/instances.ts';
 import { podHealthOf, type PodHealth } from '../node/pod-health.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
 import { governanceWarningsOf, openVotesOf, type GovernanceReport } from '../ops/governance-report.ts';
+import { rosterOf } from '../node/roster.ts';
+import type { Diagnosis } from '../ops/service-check.ts';
 import type { UpstreamConfig } from '../upstream/config.ts';
 import type { HealthReport } from '../upstream/health.ts';
 import type { AdminHost } from './admin-host.ts';
 import { readDocuments } from '../folder/documents.ts';
 import { expiriesOf, expiriesOfNode, type Expiry } from './expiry.ts';
 import type { ModelReport } from './pinned-models.ts';
+import { readState } from '../cluster/state-file.ts';
 
 export interface MemberReport {
   readonly id: string;
@@ -33,6 +36,8 @@ export interface MemberReport {
   readonly address: string;
   /** `unknown` for a seed or a former contact that the node has not heard of since it started. */
   readonly state: (typeof MEMBER_STATES)[number] | 'unknown';
+  /** Set if the member's admission has expired. */
+  readonly hasExpired?: true;
   /** Null until the nodes have exchanged their versions. */
   readonly release: string | null;
   /** Why this member's release cannot work with this node's, or null. */
@@ -76,6 +81,8 @@ export interface NodeReport {
   readonly pods?: (PodHealth & { readonly damageFound: number }) | null;
   /** Absent unless the node runs and its cluster has a ledger. */
   readonly billing?: BillingReport;
+  /** Whether the cluster serves its members. Absent like `pods`. */
+  readonly service?: Diagnosis;
   readonly isDiskFull: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
   readonly staleSettings: readonly string[];
@@ -86,9 +93,11 @@ const NO_CLUSTER: NodeReport = {
   ...{ name: null, members: [], expiries: [], isDiskFull: false, staleSettings: [] },
 };
 
-export function reportRunning(host: AdminHost): NodeReport {
+export async function reportRunning(host: AdminHost): Promise<NodeReport> {
+  const service = await host.runtime?.operations.service.run();
   const { runtime, folder, identity } = host;
   const own = {
+    ...(service && { service }),
     pid: process.pid,
     models: host.models?.report() ?? [],
     staleSettings: host.findStaleSettings(),
@@ -98,10 +107,14 @@ export function reportRunning(host: AdminHost): NodeReport {
   const { node } = live.driver;
   const { config, membership } = node;
   const members = new Map<Peer, MemberReport>();
-  const add = (peer: Peer, address: string, state: MemberReport['state'], types = 0): void => {
+  const add = (
+    peer: Peer,
+    address: string,
+    state: MemberReport['state'],
+    roles: readonly string[] = [],
+  ): void => {
     const id = live.ids.idOf(peer);
     const greeting = live.transport.greetings.get(id);
-    const roles = NODE_TYPES.filter((type) => (types & bitOfType(type)) !== 0);
     const versions = {
       release: greeting === undefined ? null : (greeting.release ?? '0.1.0'),
       incompatibility: greeting?.fault ?? null,
@@ -109,12 +122,20 @@ export function reportRunning(host: AdminHost): NodeReport {
     members.set(peer, { id, name: live.names.get(id) ?? null, roles, address, state, ...versions });
   };
   const table = membership?.table;
+  const roster = rosterOf(live).slice(1);
   if ((table?.liveCount ?? 1) === 1)
     for (const { peer, address } of [...config.seeds, ...node.known])
       if (peer !== null && peer !== node.self && !isRemoved(config.genesis, peer) && !live.departed.has(peer))
         add(peer, address, 'unknown');
-  for (let row = 1; table !== undefined && row < table.count; row++)
-    add(table.peerAt(row), table.addressAt(row), MEMBER_STATES[table.stateAt(row)]!, table.typesAt(row));
+  // Nodes that have left stay listed until the gossip table forgets them.
+  for (let row = 1; table !== undefined && row < table.count; row++) {
+    const roles = NODE_TYPES.filter((type) => (table.typesAt(row) & bitOfType(type)) !== 0);
+    add(table.peerAt(row), table.addressAt(row), 'left', roles);
+  }
+  for (const { peer, address, state, types, hasExpired } of roster) {
+    add(peer, address, !isStarted(node) || members.get(peer)?.state === 'unknown' ? 'unknown' : state, types);
+    if (hasExpired) members.set(peer, { ...members.get(peer)!, hasExpired });
+  }
   const pods = podHealthOf(node, live.names, live.driver.readClocks());
   const billing = billingStatusOf(node, live.driver.readClocks());
   const departure = hasLeft(node) ? 'left' : isDeparting(node) ? 'leaving' : null;
@@ -163,14 +184,17 @@ export function reportStored(folder: string, identity: Identity): NodeReport {
   const addresses = new Map(
     contacts.flatMap(({ peer, address }) => (peer === null ? [] : [[ids.idOf(peer), address]])),
   );
+  const cards = new Map(readState(folder, ids)?.board.cards.map((card) => [ids.idOf(card.node), card]));
+  const nameOf = (id: string): string | null =>
+    cards.has(id) ? `${documents.genesis.cluster}/${cards.get(id)!.name}` : null;
   addresses.delete(identity.id);
-  const unknown = { name: null, roles: [], state: 'unknown', release: null, incompatibility: null } as const;
+  const unknown = { roles: [], state: 'unknown', release: null, incompatibility: null } as const;
   return {
     ...NO_CLUSTER,
     cluster: documents.genesis.cluster,
     admittedMs: startOf(certificate),
     standing: affiliation?.hasLeft === true ? 'left' : null,
-    members: [...addresses].map(([id, address]) => ({ id, address, ...unknown })),
+    members: [...addresses].map(([id, address]) => ({ id, name: nameOf(id), address, ...unknown })),
     expiries: expiriesOf({ ...documents, certificate }, ids),
   };
 }

@@ -2,10 +2,11 @@
  * A running node's services for operators.
  *
  * - Monitoring: metrics-listener.ts serves health checks and the metrics of host-metrics.ts.
+ * - Diagnosis: service-check.ts collects each member's service-report.ts.
  * - Dashboard: dashboard-routes.ts logs operators in, and cluster-recorder.ts polls each member's activity-feed.ts.
  * - Export: survey.ts collects each member's traffic-log.ts, and scenario-export.ts writes the scenario.
  *
- * A member gives its reports only to a node that shows an operator's grant (grant.ts).
+ * A member gives its other reports only to a node that shows an operator's grant (grant.ts).
  */
 import type { Express, Request, Response } from 'express';
 import type { Envelope } from '../../core/kernel/envelope.ts';
@@ -20,12 +21,21 @@ import type { LiveNode } from '../node/live-node.ts';
 import { ActivityFeed } from '../recording/activity-feed.ts';
 import { DashboardRoutes } from '../recording/dashboard-routes.ts';
 import { GRANT_HEADER, readGrant, type Grant } from '../ops/grant.ts';
-import { addHostMetrics, type Expiring } from '../ops/host-metrics.ts';
+import { addHostMetrics, addProblemMetrics, type Expiring } from '../ops/host-metrics.ts';
+import type { ServiceSettings } from '../ops/service-report.ts';
 import { membersOf } from '../ops/neighbours.ts';
 import { MAX_SURVEYED, measure, surveyCluster } from '../recording/survey.ts';
 import { TrafficLog } from '../recording/traffic-log.ts';
+import { warning } from '../ops/problem.ts';
+import { reuseRecent } from '../ops/recent.ts';
+import { ServiceCheck, type Diagnosis } from '../ops/service-check.ts';
+
+/** The metrics and the dashboard share a diagnosis for this long. */
+const DIAGNOSIS_MS = 10_000;
 
 export interface OperationsHost {
+  diagnose(): Promise<Diagnosis>;
+  readSettings(): ServiceSettings;
   countOpen(): number;
   listExpiring(): readonly Expiring[];
   onFault(error: unknown): void;
@@ -35,6 +45,8 @@ export class Operations {
   readonly live: LiveNode;
   private readonly host: OperationsHost;
   readonly feed: ActivityFeed;
+  readonly service: ServiceCheck;
+  private readonly diagnose: () => Promise<Diagnosis>;
   private readonly traffic = new TrafficLog();
   private readonly dashboard: DashboardRoutes;
   private metrics: Metrics | null = null;
@@ -43,6 +55,13 @@ export class Operations {
     this.live = live;
     this.host = host;
     this.feed = new ActivityFeed(live, () => host.countOpen());
+    this.service = new ServiceCheck(live, () => host.readSettings());
+    this.diagnose = reuseRecent(DIAGNOSIS_MS, () =>
+      host.diagnose().catch(({ message }: Error) => ({
+        routes: [],
+        problems: [warning('process', `The diagnosis failed: ${message}`, 'Run `watershed node status`.')],
+      })),
+    );
     this.dashboard = new DashboardRoutes(live, this.feed, (error) => host.onFault(error));
   }
 
@@ -50,7 +69,9 @@ export class Operations {
     const { live, feed, traffic, dashboard } = this;
     this.metrics = metrics;
     addHostMetrics(metrics.registry, live, () => this.host.listExpiring());
-    dashboard.mount(app);
+    addProblemMetrics(metrics.registry, this.diagnose);
+    this.service.mount(app);
+    dashboard.mount(app, this.diagnose);
     const readBody = jsonReader('1kb');
     app.post('/v1/dashboard/logins', readBody, (request, response) => {
       const grant = this.admitGrant(authenticator, request, response);
@@ -95,6 +116,7 @@ export class Operations {
 
   onEnded(ending: RequestOutcome): void {
     this.traffic.add(ending);
+    this.service.onEnded(ending);
     this.feed.onEnded(ending);
   }
 

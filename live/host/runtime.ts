@@ -26,6 +26,7 @@ import type { LiveConfig } from '../node/config.ts';
 import { LiveConsole } from '../node/console.ts';
 import { LiveNode } from '../node/live-node.ts';
 import type { Expiring } from '../ops/host-metrics.ts';
+import type { Diagnosis } from '../ops/service-check.ts';
 import { Operations } from './operations.ts';
 import { expiriesOfNode } from './expiry.ts';
 import { HealthLog } from './health-log.ts';
@@ -37,6 +38,10 @@ const DRAIN_POLL_MS = 50;
 export interface RuntimeEvents {
   /** Called when the node has stopped on an error. The process should exit. */
   onFailed(error: Error): void;
+  /** Returns the whole diagnosis. Without it, the metrics and the dashboard show only the cluster's problems. */
+  diagnose?(): Promise<Diagnosis>;
+  /** Returns the hub and local models in node.yaml. */
+  listModels?(): readonly string[];
   onLoading?(model: string, seconds: number): void;
   onNoted?(envelope: Envelope, wallUs: number): void;
   /** Called when a request through this gateway has ended. */
@@ -108,6 +113,11 @@ export class NodeRuntime {
     this.console = new LiveConsole(live);
     this.health = new HealthLog(live, log);
     this.operations = new Operations(live, {
+      diagnose: () => events.diagnose?.() ?? this.operations.service.run(),
+      readSettings: () => ({
+        defaultRegions: this.users?.config.defaultRegions,
+        models: events.listModels?.() ?? [],
+      }),
       countOpen: () => this.user?.openCount ?? 0,
       listExpiring: () => this.expiring,
       onFault: (error) => log.error({ error: String((error as Error).stack) }, 'the dashboard failed'),

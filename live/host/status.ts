@@ -9,8 +9,16 @@ import { diagnose, type Facts, type Problem, type ProbedMember } from './diagnos
 import type { Expiry } from './expiry.ts';
 import { describeDeniedFiles, findDeniedFiles } from './file-access.ts';
 import { addressOf, listenerOf } from '../folder/node-config.ts';
-import { reportStored, type BillingReport, type NodeReport, type UpstreamReport } from './node-report.ts';
+import {
+  reportRunning,
+  reportStored,
+  type BillingReport,
+  type NodeReport,
+  type UpstreamReport,
+} from './node-report.ts';
 import type { GovernanceReport } from '../ops/governance-report.ts';
+import type { Diagnosis } from '../ops/service-check.ts';
+import type { AdminHost } from './admin-host.ts';
 import type { ModelReport } from './pinned-models.ts';
 import { probeNode, probePort, type Probe } from './probes.ts';
 import { stopVerdictOf, type StopVerdict } from './stop-verdict.ts';
@@ -38,6 +46,8 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly members: readonly ProbedMember[];
   readonly models: readonly ModelReport[];
   readonly upstreams: readonly UpstreamReport[];
+  /** Whether an ordinary member's request for each model would be routed. */
+  readonly routes: Diagnosis['routes'];
   readonly expiries: readonly Expiry[];
   readonly disk: Facts['disk'];
   /** The cluster's open votes and governance warnings. Null unless the node runs as a member. */
@@ -54,8 +64,7 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
 /** Throws SettingsError or KeyError if the folder is not a node's. */
 export async function statusOf(folder: string): Promise<NodeStatus> {
   const problems: Problem[] = [];
-  const fail = (area: Problem['area'], message: string, remedy: string): void =>
-    void problems.push({ severity: 'error', area, message, remedy });
+  const fail = failInto(problems);
   const denied = findDeniedFiles(folder);
   if (denied !== null) {
     const { message, remedy } = describeDeniedFiles(folder, denied);
@@ -94,28 +103,10 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     fail('disk', (error as Error).message, 'Restore a backup, unless the message names another remedy.');
   }
   const address = settings === null ? null : addressOf(settings);
-  const isListening = (report?.readiness ?? null) !== null;
-  const [members, ownProbe, ports] = await Promise.all([
-    probeMembers(identity, report),
-    isListening && address !== null ? probeIfPossible(identity, identity.id, address) : null,
-    state === 'down' && settings !== null ? probePorts(settings) : [],
-  ]);
-  const expiries = [...(report?.expiries ?? []), ...userCertificateOf(folder, settings, fail)];
-  const disk = diskOf(folder);
-  const isKeyExposed = process.platform !== 'win32' && (statSync(join(folder, 'key.pem')).mode & 0o077) !== 0;
-  const damagedLogs = listDamagedLogs(folder);
-  const facts = {
-    folder,
-    settings,
-    report,
-    members,
-    ownProbe,
-    ports,
-    expiries,
-    disk,
-    isKeyExposed,
-    damagedLogs,
-  };
+  const ports = state === 'down' && settings !== null ? await probePorts(settings) : [];
+  const disk = diskOf(folder, measureContents(folder));
+  const facts = await completeFacts({ folder, settings, report, ports, disk }, identity, problems);
+  const { members, expiries } = facts;
   return {
     name: report?.name ?? settings?.name ?? null,
     id: identity.id,
@@ -125,12 +116,51 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     ...{ address, state, members, expiries, disk },
     models: report?.models ?? [],
     upstreams: report?.upstreams ?? [],
+    routes: report?.service?.routes ?? [],
     governance: report?.governance ?? null,
     pods: report?.pods ?? null,
     stop: stopVerdictOf(report),
     billing: report?.billing ?? null,
     problems: [...problems, ...diagnose(facts)],
   };
+}
+
+/** Runs the same diagnosis inside the node, for its metrics and dashboard. */
+export async function diagnoseRunning(host: AdminHost, settings: NodeSettings): Promise<Diagnosis> {
+  const { folder, identity } = host;
+  const report = await reportRunning(host);
+  // Measuring every file would block the node.
+  const disk = diskOf(folder, report.pods?.bytes ?? 0);
+  const problems: Problem[] = [];
+  const facts = await completeFacts({ folder, settings, report, ports: [], disk }, identity, problems);
+  return { routes: report.service?.routes ?? [], problems: [...problems, ...diagnose(facts)] };
+}
+
+/** Probes the members and reads the folder. An unreadable certificate is added to `problems`. */
+async function completeFacts(
+  known: Pick<Facts, 'folder' | 'settings' | 'report' | 'ports' | 'disk'>,
+  identity: Identity,
+  problems: Problem[],
+): Promise<Facts> {
+  const { folder, settings, report } = known;
+  const [members, ownProbe] = await Promise.all([
+    probeMembers(identity, report),
+    report?.readiness && settings !== null
+      ? probeIfPossible(identity, identity.id, addressOf(settings))
+      : null,
+  ]);
+  return {
+    ...known,
+    members,
+    ownProbe,
+    expiries: [...(report?.expiries ?? []), ...userCertificateOf(folder, settings, failInto(problems))],
+    isKeyExposed: process.platform !== 'win32' && (statSync(join(folder, 'key.pem')).mode & 0o077) !== 0,
+    damagedLogs: listDamagedLogs(folder),
+  };
+}
+
+function failInto(problems: Problem[]): (area: Problem['area'], message: string, remedy: string) => void {
+  return (area, message, remedy) => void problems.push({ severity: 'error', area, message, remedy });
 }
 
 function probeMembers(identity: Identity, report: NodeReport | null): Promise<ProbedMember[]> {
@@ -187,15 +217,15 @@ function userCertificateOf(
   }
 }
 
-function diskOf(folder: string): Facts['disk'] {
+function diskOf(folder: string, dataBytes: number): Facts['disk'] {
   const { bavail, blocks, bsize } = statfsSync(folder);
+  return { freeBytes: bavail * bsize, totalBytes: blocks * bsize, dataBytes };
+}
+
+function measureContents(folder: string): number {
   const contents = join(folder, 'contents');
   const sizes = (existsSync(contents) ? readdirSync(contents) : []).map(
     (name) => statSync(join(contents, name), { throwIfNoEntry: false })?.size ?? 0,
   );
-  return {
-    freeBytes: bavail * bsize,
-    totalBytes: blocks * bsize,
-    dataBytes: sizes.reduce((sum, size) => sum + size, 0),
-  };
+  return sizes.reduce((sum, size) => sum + size, 0);
 }

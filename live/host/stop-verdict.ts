@@ -1,5 +1,6 @@
 /** Decides whether a node can be stopped without making data unavailable. It performs no I/O. */
 import type { NodeReport } from './node-report.ts';
+import { podsText } from '../ops/problem.ts';
 
 interface StopReason {
   readonly message: string;
@@ -20,10 +21,6 @@ export function stopVerdictOf(report: NodeReport | null): StopVerdict | null {
   const isOutside = report.standing === 'left' || report.standing === 'removed';
   const reasons = isOutside ? [] : [...podReasons(report), ...billingReasons(report)];
   return { isSafe: reasons.length === 0, reasons };
-}
-
-export function podsText(count: number): string {
-  return `${count.toLocaleString('en-US')} ${count === 1 ? 'pod' : 'pods'}`;
 }
 
 function* podReasons({ pods }: NodeReport): Generator<StopReason> {

@@ -1,9 +1,7 @@
 /** Makes a node vouch for another node, by order of its owner or of one of its admins. */
 import type { Express } from 'express';
-import { membersOf } from '../../core/membership/members.ts';
 import { TRUST_RESULT, VOUCH, type TrustResult } from '../../core/rulings/rulings.ts';
 import { integer, record, text, upTo, type Of } from '../../core/kernel/shape.ts';
-import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import { hashVouch } from '../../core/trust/standing-hashes.ts';
 import { signHash } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
@@ -14,6 +12,7 @@ import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { AdminError } from '../folder/admin-socket.ts';
 import { explain } from '../../core/wording/reason.ts';
+import { rosterOf } from '../node/roster.ts';
 
 const BODY_LIMIT = 4_096;
 
@@ -52,7 +51,7 @@ export async function vouch({ live, console }: Voucher, json: unknown): Promise<
   const { ids, identity } = live;
   const { self, config } = live.driver.node;
   const { subject: word, level, lastsUs } = fromJson(orderShape, json, ids, 'vouch');
-  const members = NODE_TYPES.flatMap((type) => membersOf(live.driver.node, type));
+  const members = rosterOf(live).map(({ peer }) => peer);
   const known = [...new Set([...members, ...config.vouches.map(({ subject }) => subject)])].map((peer) => {
     const id = ids.idOf(peer);
     return { peer, id, name: live.names.get(id) ?? id.slice(0, 12) };

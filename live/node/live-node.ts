@@ -5,6 +5,7 @@ import type { Server as HttpsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Board } from '../../core/board/board.ts';
 import { addressOf } from '../../core/membership/members.ts';
 import { ACCELERATOR, DISK, NETWORK, type Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
@@ -120,6 +121,10 @@ export class LiveNode {
   isRefused = false;
   /** The nodes that have announced their departure on the cluster's board. The core forgets departures at a restart. */
   departed: ReadonlySet<Peer> = new Set();
+  /** The cluster's signed admissions and peerings. Null if the node's folder has no board. */
+  board: Board | null = null;
+  /** Returns the models for which an ordinary member's request would not be routed. */
+  listBlockedModels = (): Promise<readonly string[]> => Promise.resolve([]);
   private readonly accelerator: Accelerator | null;
   private readonly boot: Boot;
   private readonly events: LiveNodeEvents;

@@ -177,10 +177,8 @@ function countReplica({ node, pods, now, places, live, counts }: Survey, entry: 
     return;
   }
 
-  const isRecent = ({ wallUs }: { wallUs: number }): boolean => Math.abs(now.wallUs - wallUs) < SETTLE_US;
-  const isSettled = !copy.versions.some(isRecent) && !copy.receipts.some(isRecent);
-  const hasReplica = (peer: Peer): boolean =>
-    printAt(peer) === entry.print || others.get(peer)?.revision === entry.revision;
+  const isSettled = hasSettled(copy, now);
+  const hasReplica = (peer: Peer): boolean => hasConfirmed(entry, peer);
   const keys = keysOf(copy);
   const hasKeys = (held: readonly number[] = []): boolean => keys.every((key) => held.includes(key));
   const isIntact = !isDamaged(entry);
@@ -209,4 +207,41 @@ function countReplica({ node, pods, now, places, live, counts }: Survey, entry: 
   const isComplete = peers.length - lacking.length + 1 >= podCopies;
   if (!isComplete && lacking.some(({ peer }) => !isIdle(node, entry, now, peer) && isHolder(peer)))
     counts.unconfirmed++;
+}
+
+function hasSettled({ versions, receipts }: NonNullable<PodEntry['copy']>, now: Now): boolean {
+  const isRecent = ({ wallUs }: { wallUs: number }): boolean => Math.abs(now.wallUs - wallUs) < SETTLE_US;
+  return !versions.some(isRecent) && !receipts.some(isRecent);
+}
+
+function hasConfirmed({ others, print, revision }: PodEntry, peer: Peer): boolean {
+  return (others.get(peer)?.print ?? '') === print || others.get(peer)?.revision === revision;
+}
+
+/**
+ * Counts the pods with fewer live replicas than the admitted hosts could hold, and those that no live host may serve.
+ * `admitted` describes the hosts by their signed documents, which is all that a restarted node knows of a dead host.
+ */
+export function countShortfall(
+  node: Node,
+  pods: PodHost,
+  admitted: readonly PlacementHost[],
+  now: Now,
+): { lacking: number; unserved: number } {
+  const live = placesOf(node, pods.peerHosts, now).filter(({ peer }) => isAlive(node, peer));
+  const down = admitted.filter(({ peer }) => !isAlive(node, peer));
+  const counts = { lacking: 0, unserved: 0 };
+  for (const entry of pods.entries.values()) {
+    const rule = isDeletedOrExpired(entry, now) ? null : replicaRuleOf(entry);
+    if (rule === null) continue;
+    const able = live.filter((place) => mayHold(rule, place));
+    const absent = down.filter((place) => mayHold(rule, place)).length;
+    if (!able.some((place) => !rule.isSealed || mayHaveKey(place))) {
+      if (entry.copy !== null || absent > 0) counts.unserved++;
+    } else if (entry.copy !== null && hasSettled(entry.copy, now)) {
+      const held = able.filter(({ peer }) => peer === node.self || hasConfirmed(entry, peer)).length;
+      if (held < Math.min(node.config.parameters.podCopies, able.length + absent)) counts.lacking++;
+    }
+  }
+  return counts;
 }

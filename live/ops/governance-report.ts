@@ -41,6 +41,11 @@ export interface GovernanceReport {
   readonly warnings: readonly GovernanceWarning[];
 }
 
+/** Returns true for a risk that every cluster with one or two operators has. Such a cluster is still healthy. */
+export function isAdvice({ code }: GovernanceWarning): boolean {
+  return code === 'operator-key-final' || code === 'validator-key-final';
+}
+
 function labelOf(live: LiveNode, operator: Peer, archive = archiveOf(live)): string {
   return operatorLabel({ ids: live.ids, genesis: live.driver.node.given.genesis, archive }, operator);
 }

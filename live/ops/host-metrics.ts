@@ -1,5 +1,6 @@
 /** The metrics that deploy/alerts.yaml needs. Request, pod and billing metrics are in ../http/metrics.ts. */
 import { statfsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { VERSION } from '../../core/node/version.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
@@ -8,10 +9,13 @@ import { readinessOf } from '../node/readiness.ts';
 import { membersOf, partnersOf } from './neighbours.ts';
 import { openVotesOf } from './governance-report.ts';
 import { probe } from './peer-calls.ts';
+import { AREAS } from './problem.ts';
+import type { Diagnosis } from './service-check.ts';
 import { median } from '../../core/kernel/quantile.ts';
 
 const CLOCK_PERIOD_MS = 60_000;
 const CLOCK_PEERS = 5;
+const DIAGNOSIS_WAIT_MS = 1_000;
 
 type Sample = readonly [value: number, labels?: Record<string, string>];
 
@@ -95,7 +99,7 @@ export function addHostMetrics(
     [],
     () => [[(live.config.unavailableModels ?? 0) + upstreamsUp().filter(([value]) => value === 0).length]],
   );
-  gauge('watershed_members_known', 'Members that this node knows, including itself', [], () => [
+  gauge('watershed_members_known', 'Admitted nodes that have not left, including this one', [], () => [
     [readinessOf(live).members.known],
   ]);
   gauge('watershed_members_reachable', 'Members that this node considers alive, including itself', [], () => [
@@ -146,16 +150,52 @@ export function addHostMetrics(
   );
 }
 
+/** Exports the diagnosis. If it is slow because a member does not answer, a scrape gets the previous result. */
+export function addProblemMetrics(registry: Registry, diagnose: () => Promise<Diagnosis>): void {
+  let last: Diagnosis | null = null;
+  const read = (): Promise<Diagnosis | null> =>
+    Promise.race([
+      diagnose().then((found) => (last = found)),
+      sleep(DIAGNOSIS_WAIT_MS, last, { ref: false }),
+    ]);
+  const gauge = gaugeIn(registry);
+  gauge('watershed_problems', 'Problems that `node status` reports', ['area', 'severity'], async () => {
+    const problems = (await read())?.problems;
+    if (problems === undefined) return [];
+    return AREAS.flatMap((area) =>
+      ['error', 'warning'].map((severity): Sample => [
+        problems.filter((one) => one.area === area && one.severity === severity).length,
+        { area, severity },
+      ]),
+    );
+  });
+  gauge(
+    'watershed_model_routed',
+    "1 if an ordinary member's request would be routed, otherwise 0",
+    ['model'],
+    async () =>
+      ((await read())?.routes ?? [])
+        .filter(({ state }) => state !== 'unknown')
+        .map(({ model, state }) => [Number(state === 'routed'), { model }]),
+  );
+}
+
 function gaugeIn(registry: Registry) {
-  return (name: string, help: string, labelNames: string[], read: () => Sample[]): void => {
+  return (
+    name: string,
+    help: string,
+    labelNames: string[],
+    read: () => Sample[] | Promise<Sample[]>,
+  ): void => {
     new Gauge({
       name,
       help,
       labelNames,
       registers: [registry],
-      collect() {
+      async collect() {
+        const samples = await read();
         this.reset();
-        for (const [value, labels = {}] of read()) this.set(labels, value);
+        for (const [value, labels = {}] of samples) this.set(labels, value);
       },
     });
   };

@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { trustAt } from '../../core/directory/trust-reports.ts';
 import { loadOf } from '../../core/inference/load.ts';
-import { bitOfType, LEFT } from '../../core/membership/member.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { agreementWith, peeredKeys } from '../../core/peering/agreements.ts';
 import { recordOf } from '../../core/peering/cluster-directory.ts';
@@ -11,6 +10,7 @@ import { NODE_TYPES, type Load, type Manifest } from '../../core/schema/manifest
 import { ownTrust } from '../../core/trust/attestation.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { Contact } from '../net/peer-tls.ts';
+import { rosterOf } from '../node/roster.ts';
 
 export const idSchema = z.string().regex(/^[0-9a-f]{64}$/);
 export const textSchema = z.string().max(512);
@@ -68,20 +68,16 @@ export interface Neighbour extends Contact {
 }
 
 /** Returns the other members that have not left. */
-export function membersOf({ driver, ids }: LiveNode): Neighbour[] {
-  const table = driver.node.membership?.table;
-  const members: Neighbour[] = [];
-  for (let row = 1; table !== undefined && row < table.count; row++) {
-    if (table.stateAt(row) === LEFT) continue;
-    members.push({
-      id: ids.idOf(table.peerAt(row)),
-      address: table.addressAt(row),
-      isAlive: table.isLiveAt(row),
-      types: NODE_TYPES.filter((type) => (table.typesAt(row) & bitOfType(type)) !== 0),
-      rttUs: table.rttUsAt(row),
-    });
-  }
-  return members;
+export function membersOf(live: LiveNode): Neighbour[] {
+  return rosterOf(live)
+    .slice(1)
+    .map(({ id, address, state, types, rttUs }) => ({
+      id,
+      address,
+      isAlive: state !== 'dead',
+      types,
+      rttUs,
+    }));
 }
 
 /** Empty unless the node is a bridge. */

@@ -21,10 +21,14 @@ export interface PeerReply {
 export class PeerCalls {
   private readonly agent: PeerAgent;
   private readonly address: string;
+  private readonly timeoutMs: number;
 
-  constructor(live: LiveNode, { id, address }: Contact) {
-    this.address = address;
-    this.agent = Object.assign(new PeerAgent(live.identity, id), { keepAlive: true });
+  /** With `mayTunnel`, an outbound-only node is reached through its own connection to this node. */
+  constructor(live: LiveNode, { id, address }: Contact, { timeoutMs = TIMEOUT_MS, mayTunnel = false } = {}) {
+    const openStream = mayTunnel && address === NO_ADDRESS ? () => live.transport.tunnelTo(id) : undefined;
+    this.address = openStream === undefined ? address : 'https://outbound.invalid';
+    this.timeoutMs = timeoutMs;
+    this.agent = Object.assign(new PeerAgent(live.identity, id, false, openStream), { keepAlive: true });
   }
 
   /** Resolves to null if the node has no address, does not respond in time, or sends too much. */
@@ -32,7 +36,7 @@ export class PeerCalls {
     const base = this.address === NO_ADDRESS ? null : hrefOf(this.address);
     if (base === null) return null;
     const url = new URL(path, withHttps(new URL(base)));
-    const options = { agent: this.agent, headers, signal: AbortSignal.timeout(TIMEOUT_MS) };
+    const options = { agent: this.agent, headers, signal: AbortSignal.timeout(this.timeoutMs) };
     try {
       const response = await sendRequest(url, options);
       const text = (await readReply(response, MAX_BYTES)).toString('utf8');

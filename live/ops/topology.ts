@@ -27,7 +27,6 @@ export function topologyOf(live: LiveNode, descriptions: ReadonlyMap<string, Des
   const all = [...descriptions].sort(([left], [right]) => left.localeCompare(right)).map(([, one]) => one);
   const listed = new Map(all.flatMap(({ listed }) => listed.map((profile) => [profile.id, profile])));
   const unknown = {
-    region: own.region,
     trust: 1,
     models: [],
     memoryBytes: 0,
@@ -41,7 +40,14 @@ export function topologyOf(live: LiveNode, descriptions: ReadonlyMap<string, Des
     // Index nodes route by their own view of a node's trust, which includes vouches.
     if (told !== undefined) return { ...told, trust: indexed?.trust ?? told.trust, id, name, source: 'self' };
     return indexed === undefined
-      ? { ...unknown, id, types, name, source: 'none' }
+      ? {
+          ...unknown,
+          region: live.board?.cards.get(live.ids.peerOf(id))?.region ?? own.region,
+          id,
+          types,
+          name,
+          source: 'none',
+        }
       : { ...indexed, name, source: 'index' };
   });
   members.sort((left, right) => left.name.localeCompare(right.name));

@@ -242,6 +242,7 @@ function headerOf({ cluster, region, members, partners, names }: Topology): Fram
         : 'Of peered clusters, only the bridges are shown. Their trust levels are not known.',
     seed: 0,
     durationUs: 0,
+    hasDiagnosis: true,
     startedWallMs: Date.now(),
     periodUs: FRAME_PERIOD_MS * 1_000,
     regions: [...paths].map((path) => ({ path, label: path, ...coordinatesOf(path) })),

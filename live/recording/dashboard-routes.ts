@@ -6,6 +6,7 @@ import type { LiveNode } from '../node/live-node.ts';
 import type { ActivityFeed } from './activity-feed.ts';
 import type { Dashboard } from './dashboard.ts';
 import { isInForce } from '../ops/grant.ts';
+import type { Diagnosis } from '../ops/service-check.ts';
 import { Sessions } from '../ops/sessions.ts';
 
 const BASE = '/dashboard';
@@ -50,7 +51,7 @@ export class DashboardRoutes {
     this.cookieName = `__Secure-watershed-${live.identity.id.slice(0, 8)}`;
   }
 
-  mount(app: Express): void {
+  mount(app: Express, diagnose: () => Promise<Diagnosis>): void {
     const router = express.Router({ strict: true });
     router.get('/login', (_request, response) => sendPage(response, 'Logging in…', true));
     router.get('/login.js', (_request, response) => void response.type('js').send(LOGIN_SCRIPT));
@@ -63,6 +64,7 @@ export class DashboardRoutes {
         return sendPage(response.status(401), 'You are not logged in', false);
       if (grant === null)
         return sendError(response, 401, 'NOT_LOGGED_IN', 'log in with `watershed cluster dashboard`');
+      if (request.path === '/problems') return void response.json((await diagnose()).problems);
       const { live, feed, sessions } = this;
       const host = {
         live,

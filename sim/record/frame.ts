@@ -20,6 +20,8 @@ export interface FrameHeader {
   readonly durationUs: number;
   /** Start of a live federation, in ms since 1970. */
   readonly startedWallMs?: number;
+  /** Set by a node that serves its problems with its live dashboard. */
+  readonly hasDiagnosis?: true;
   /** Interval between frames. */
   readonly periodUs: number;
   /** Regions, with display labels and coordinates in degrees. */

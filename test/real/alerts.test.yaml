@@ -49,8 +49,15 @@ tests:
       - { series: 'watershed_key_refusals_total{instance="good",reason="revoked"}', values: 0+9x400 }
       - { series: 'watershed_models_unavailable{instance="bad"}', values: 1x400 }
       - { series: 'watershed_models_unavailable{instance="good"}', values: 0x390 1x9 }
-      - { series: 'watershed_pods_short{instance="bad"}', values: 2x400 }
-      - { series: 'watershed_pods_short{instance="good"}', values: 0x390 2x9 }
+      - { series: 'watershed_problems{instance="bad",area="replicas",severity="warning"}', values: 2x400 }
+      - {
+          series: 'watershed_problems{instance="good",area="replicas",severity="warning"}',
+          values: 0x390 2x9,
+        }
+      - { series: 'watershed_problems{instance="bad",area="routing",severity="error"}', values: 1x400 }
+      - { series: 'watershed_problems{instance="good",area="routing",severity="error"}', values: 0x397 1x2 }
+      - { series: 'watershed_problems{instance="bad",area="governance",severity="warning"}', values: 1x400 }
+      - { series: 'watershed_problems{instance="good",area="expiry",severity="warning"}', values: 1x400 }
       - { series: 'watershed_pods_damaged{instance="bad"}', values: 1x400 }
       - { series: 'watershed_pods_damaged{instance="good"}', values: 0x395 1x4 }
       - { series: 'watershed_pods_keyless{instance="bad"}', values: 1x400 }
@@ -89,6 +96,8 @@ tests:
           - { labels: '{alertname="WatershedDiskFull",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedRequestsFailing",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedPodsUnderReplicated",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedStatusError",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedStatusWarning",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedPodsDamaged",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedPodsKeyless",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedDiskDamagesPods",instance="bad"}', value: 1 }

@@ -158,7 +158,7 @@ async function findHosts(at: string | undefined, reader: Identity | null): Promi
     : readNodes(folderAt(at))!.filter(({ types }) => types.includes('pod-host'));
   if (!Array.isArray(hosts)) throw new UsageError(`${at} is not a Watershed node`);
   return hosts
-    .map(({ name, url }) => ({ name, url: resolveUrl(gateway, url) }))
+    .map((host) => ({ ...host, url: resolveUrl(gateway, host.url) }))
     .toSorted((left, right) => (left.name < right.name ? -1 : 1));
 }
 

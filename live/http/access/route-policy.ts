@@ -94,6 +94,7 @@ export const ROUTES: readonly RouteRule[] = [
     checks: 'the session cookie of an operator in office, except on the login page',
   },
   { method: 'post', path: '/v1/survey', allow: ['operator'] },
+  { method: 'get', path: '/v1/reports/service', allow: ['member'] },
   // These routes also need an operator's grant.
   { method: 'get', path: '/v1/reports/money', allow: ['member'] },
   { method: 'get', path: '/v1/reports/activity', allow: ['member'] },

@@ -2,10 +2,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { pipeline } from 'node:stream';
 import type { Express, Request, Response } from 'express';
-import { ALIVE, bitOfType, LEFT, typesOf } from '../../../core/membership/member.ts';
 import { addressOf } from '../../../core/membership/members.ts';
 import { NO_ADDRESS } from '../../../core/schema/admission-documents.ts';
-import { NODE_TYPES } from '../../../core/schema/manifest.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { relayPathOf, splitRelayed } from '../../base/relay-path.ts';
 import { hrefOf } from '../../net/link.ts';
@@ -13,6 +11,7 @@ import { isRelayed, PeerAgent, withHttps } from '../../net/peer-tls.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { nameOf, sendError } from '../base/http-replies.ts';
 import { openRequest } from '../../base/http-client.ts';
+import { rosterOf } from '../../node/roster.ts';
 
 /** Longer than the longest time that a request may ask a member to wait. */
 const RELAY_MS = 70_000;
@@ -33,20 +32,13 @@ export function routeMembers(app: Express, live: LiveNode): void {
 
 /** The first member is this node, even if it is not admitted. */
 function listMembers(live: LiveNode): object[] {
-  const { node } = live.driver;
-  const describe = (peer: Peer, types: number, isAlive: boolean): object => ({
-    id: live.ids.idOf(peer),
+  return rosterOf(live).map(({ id, peer, types, state }) => ({
+    id,
     name: nameOf(live, peer),
-    types: NODE_TYPES.filter((type) => (types & bitOfType(type)) !== 0),
+    types,
     url: memberUrlOf(live, peer),
-    isAlive,
-  });
-  const members = [describe(node.self, typesOf(node.config.manifest), true)];
-  const table = node.membership?.table;
-  for (let row = 1; table !== undefined && row < table.count; row++)
-    if (table.stateAt(row) !== LEFT)
-      members.push(describe(table.peerAt(row), table.typesAt(row), table.stateAt(row) === ALIVE));
-  return members;
+    isAlive: state === 'alive',
+  }));
 }
 
 function relay(live: LiveNode, agents: Map<string, PeerAgent>, request: Request, response: Response): void {
@@ -61,7 +53,8 @@ function relay(live: LiveNode, agents: Map<string, PeerAgent>, request: Request,
     );
   // A request for the gateway itself passes the guard again, with its inner path.
   if (id === identity.id) return void live.handler(Object.assign(request, { url: target }), response);
-  if (transport.standingOf(id) !== 'member')
+  const isKnown = transport.standingOf(id) === 'member';
+  if (!isKnown && !rosterOf(live).some((member) => member.id === id))
     return sendError(response, 404, 'NOT_FOUND', 'no member of this cluster has this id');
   const peer = ids.peerOf(id);
   const fail = (reason: string): void => {
@@ -74,6 +67,7 @@ function relay(live: LiveNode, agents: Map<string, PeerAgent>, request: Request,
         `${live.config.name} cannot reach ${nameOf(live, peer)}: ${reason}`,
       );
   };
+  if (!isKnown) return fail('it is down; start it first');
   const address = addressOf(live.driver.node, peer);
   const href = address === NO_ADDRESS ? 'https://outbound.invalid' : hrefOf(address);
   if (href === null) return fail('its address is invalid');

@@ -2,10 +2,9 @@
 import type { Express } from 'express';
 import { trustAt } from '../../../core/directory/trust-reports.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { hasMemberType, membersOf } from '../../../core/membership/members.ts';
 import { rulingShape } from '../../../core/rulings/ruling.ts';
 import type { Rulings } from '../../../core/rulings/state.ts';
-import { attestationShape, NODE_TYPES } from '../../../core/schema/manifest.ts';
+import { attestationShape } from '../../../core/schema/manifest.ts';
 import { isAttestor, isAuditor, isPublisher } from '../../../core/trust/authority.ts';
 import { toJson } from '../../base/json-shape.ts';
 import { listLegacyMembers } from '../../node/legacy-members.ts';
@@ -13,6 +12,7 @@ import type { LiveNode } from '../../node/live-node.ts';
 import type { Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
 import { isInForce } from '../../../core/trust/standing.ts';
+import { rosterOf } from '../../node/roster.ts';
 
 export interface NodeTrustReport {
   readonly id: string;
@@ -75,14 +75,14 @@ function describeTrust(live: LiveNode): TrustReport {
   const idsOf = (keys: readonly Peer[]): string[] => [...new Set(keys)].map((key) => live.ids.idOf(key));
   const attestors = [...genesis.operators, ...config.attestors, ...(decided?.attestors.keys() ?? [])];
   const publishers = [...genesis.operators, ...config.publishers, ...(decided?.publishers.keys() ?? [])];
-  const members = NODE_TYPES.flatMap((type) => membersOf(node, type));
-  const peers = new Set([node.self, ...members, ...(config.ruled?.keys() ?? [])]);
+  const members = new Map(rosterOf(live).map(({ peer, types }) => [peer, types]));
+  const peers = new Set([...members.keys(), ...(config.ruled?.keys() ?? [])]);
   return {
     format: 1,
     wallMs: Date.now(),
     attestors: idsOf(attestors.filter((key) => isAttestor(config, key))),
     publishers: idsOf(publishers.filter((key) => isPublisher(config, key))),
-    nodes: [...peers].map((peer) => describeNode(live, peer)),
+    nodes: [...peers].map((peer) => describeNode(live, peer, members.get(peer) ?? [])),
     auditing: {
       auditors: idsOf([...(decided?.auditors?.keys() ?? [])].filter((key) => isAuditor(config, key))),
       requiredSinceWallUs: decided?.auditsSinceWallUs ?? null,
@@ -93,14 +93,14 @@ function describeTrust(live: LiveNode): TrustReport {
   };
 }
 
-function describeNode(live: LiveNode, peer: Peer): NodeTrustReport {
+function describeNode(live: LiveNode, peer: Peer, types: readonly string[]): NodeTrustReport {
   const { node } = live.driver;
   const id = live.ids.idOf(peer);
   const rulings = (node.features['rulings'] as Rulings | null)?.rulings.get(peer) ?? [];
   return {
     id,
     name: live.names.get(id) ?? id.slice(0, 12),
-    types: NODE_TYPES.filter((type) => hasMemberType(node, peer, type)),
+    types,
     rulings: rulings.map((ruling) => toJson(rulingShape, ruling, (one) => live.ids.idOf(one))),
     listed: describeListing(live, peer),
   };

@@ -76,10 +76,12 @@ export function openAiRouter(live: LiveNode, { user, keys, metrics, open, onFaul
   for (const [path, read] of Object.entries(READERS))
     if (user !== null && keys !== null)
       router.post(path, guard, readJson, serve(live, user, keys, metrics, read));
-  router.get(
-    '/v1/models',
-    (_request, response) => void response.json({ object: 'list', data: listModels(live) }),
-  );
+  router.get('/v1/models', async (request, response) => {
+    // The member page cannot choose other regions or trust levels, as API clients can, so it gets only usable models.
+    const isPage = request.get('Sec-Fetch-Site') === 'same-origin' && callerOf(request)?.key === undefined;
+    const blocked = isPage ? await live.listBlockedModels() : [];
+    response.json({ object: 'list', data: listModels(live).filter(({ id }) => !blocked.includes(id)) });
+  });
   // Some clients encode the slash in a model's name, and others do not.
   router.get('/v1/models/*name', (request, response) => {
     const name = request.params.name.join('/');

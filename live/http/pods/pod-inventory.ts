@@ -1,8 +1,6 @@
 /** Routes that list an owner's pods and replicas on a pod host, and the pod hosts of a cluster. */
 import type { Express, Response } from 'express';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { hasMemberType, memberStateOf } from '../../../core/membership/members.ts';
-import { ALIVE, LEFT } from '../../../core/membership/member.ts';
 import type { Of } from '../../../core/kernel/shape.ts';
 import { podPolicyShape } from '../../../core/schema/pod-terms.ts';
 import { currentVersionsOf, sizeOf } from '../../../core/schema/pod-version.ts';
@@ -15,6 +13,7 @@ import type { LiveNode } from '../../node/live-node.ts';
 import { describeAbsence } from '../../node/pod-counts.ts';
 import { toJson } from '../../base/json-shape.ts';
 import type { Authenticator, SignedPodCall } from '../access/authenticator.ts';
+import { rosterOf } from '../../node/roster.ts';
 
 /** Returns true if this node is a pod host and the caller is the owner. Otherwise it sends an error response. */
 function requireOwner({ driver }: LiveNode, visit: SignedPodCall, response: Response): boolean {
@@ -92,25 +91,17 @@ export function routeInventory(app: Express, live: LiveNode, authenticator: Auth
 export function routePodHosts(app: Express, live: LiveNode): void {
   app.get('/v1/pod-hosts', (request, response) => {
     const { node } = live.driver;
-    const table = node.membership?.table;
-    const peers =
-      table === undefined ? [] : Array.from({ length: table.count }, (_, row) => table.peerAt(row));
-    if (!peers.includes(node.self)) peers.push(node.self);
-    const hosts = peers.filter((peer) =>
-      peer === node.self
-        ? node.pods !== null
-        : hasMemberType(node, peer, 'pod-host') && memberStateOf(node, peer) !== LEFT,
-    );
+    const hosts = rosterOf(live).filter(({ types }) => types.includes('pod-host'));
     // The member page may contact only its own gateway, even under `watershed live`.
     const isBrowser = request.get('Sec-Fetch-Site') === 'same-origin';
     const self = describeAbsence(node, live.names);
     response.json({
       ...(self === null ? {} : { self }),
-      hosts: hosts.map((peer) => ({
-        id: node.pure.idOf(peer),
+      hosts: hosts.map(({ id, peer, state }) => ({
+        id,
         name: nameOf(live, peer),
-        url: isBrowser ? relayPathOf(node.pure.idOf(peer)) : memberUrlOf(live, peer),
-        isAlive: peer === node.self || memberStateOf(node, peer) === ALIVE,
+        url: isBrowser ? relayPathOf(id) : memberUrlOf(live, peer),
+        isAlive: state === 'alive',
       })),
     });
   });

@@ -15,6 +15,7 @@ import { ViewSwitch } from './view-switch.ts';
 import { VIEWS } from './views.ts';
 import { drawFirstRequestHint } from '../views/ask/first-request.ts';
 import { linkSequences } from '../views/sequence/links.ts';
+import { followProblems } from '../overview/problems.ts';
 
 export interface DashboardOptions {
   /** The clock to share with other dashboards. Default: a new clock. */
@@ -86,6 +87,7 @@ async function assemble(root: HTMLElement, source: Source, options: DashboardOpt
   const { signal } = closing;
   drawHeader(store, root);
   if (!store.isLive) await drawOverview(store, root);
+  else if (store.header.hasDiagnosis) void followProblems(root, signal);
   const views = new ViewSwitch(store, root, VIEWS, signal);
   new Player(store, root, signal, drawFinder(store, root));
   new Timeline(store, root, signal);

@@ -1,0 +1,57 @@
+/** Lists a cluster's nodes from their admissions, because the gossip table forgets a dead node after `forgetUs`. */
+import type { Peer } from '../../core/kernel/peers.ts';
+import { bitOfType, LEFT, MEMBER_STATES } from '../../core/membership/member.ts';
+import { memberStateOf } from '../../core/membership/members.ts';
+import { NODE_TYPES, type NodeType } from '../../core/schema/manifest.ts';
+import { isRemoved } from '../../core/trust/genesis.ts';
+import type { LiveNode } from './live-node.ts';
+
+export interface RosterEntry {
+  readonly peer: Peer;
+  readonly id: string;
+  readonly name: string;
+  readonly types: NodeType[];
+  readonly address: string;
+  /** `dead` includes an admitted node that is not in the gossip table. */
+  readonly state: (typeof MEMBER_STATES)[number];
+  readonly hasExpired: boolean;
+  /** The smoothed round trip of the failure detector's probes, or 0 if unknown. */
+  readonly rttUs: number;
+}
+
+/** Returns this node, and then all others that have neither left nor been removed. */
+export function rosterOf({ driver: { node }, board, departed, ids, names }: LiveNode): RosterEntry[] {
+  const entries = new Map<Peer, RosterEntry>();
+  const add = (peer: Peer, roles: readonly string[], address: string, more: Partial<RosterEntry>): void => {
+    const id = ids.idOf(peer);
+    const name = names.get(id) ?? id.slice(0, 12);
+    const types = NODE_TYPES.filter((type) => roles.includes(type));
+    entries.set(peer, {
+      peer,
+      id,
+      name,
+      types,
+      address,
+      state: 'dead',
+      hasExpired: false,
+      rttUs: 0,
+      ...more,
+    });
+  };
+  add(node.self, node.config.manifest.types, node.config.address, { state: 'alive' });
+  const table = node.membership?.table;
+  for (let row = 1; table !== undefined && row < table.count; row++) {
+    const [peer, state] = [table.peerAt(row), MEMBER_STATES[table.stateAt(row)]!];
+    const hasLeft = state === 'left' || (state === 'dead' && departed.has(peer));
+    if (hasLeft || isRemoved(node.config.genesis, peer)) continue;
+    const roles = NODE_TYPES.filter((type) => (table.typesAt(row) & bitOfType(type)) !== 0);
+    add(peer, roles, table.addressAt(row), { state, rttUs: table.rttUsAt(row) });
+  }
+  for (const { grant, card } of board?.members ?? []) {
+    const hasExpired = grant.certificate.untilWallUs <= Date.now() * 1_000;
+    // The gossip table can learn of a departure before the board does.
+    if (entries.has(grant.subject) || (!hasExpired && memberStateOf(node, grant.subject) === LEFT)) continue;
+    add(grant.subject, card?.roles ?? [], card?.address ?? '', { hasExpired });
+  }
+  return [...entries.values()];
+}

@@ -1,0 +1,142 @@
+/** Checks a cluster's pod hosts, peerings and quorums against its signed documents. It performs no I/O. */
+import { quorumOf } from '../../core/governance/consensus/quorum.ts';
+import type { Chain } from '../../core/governance/log/chain.ts';
+import type { Seat } from '../../core/governance/rules/rules.ts';
+import { isPermitted, OPERATIONS } from '../../core/trust/permissions.ts';
+import {
+  advisePromotion,
+  adviseStart,
+  explainPeering,
+  isUp,
+  withRole,
+  type ClusterView,
+} from './cluster-view.ts';
+import { error, listNames, podsText, warning, type Problem } from './problem.ts';
+
+export function* checkPodHosts(view: ClusterView): Generator<Problem> {
+  const hosts = withRole(view, 'pod-host');
+  if (hosts.length === 0) return;
+  const down = hosts.filter((host) => !isUp(host));
+  if (down.length === hosts.length)
+    return yield error(
+      'replicas',
+      'Members cannot read or store files: no pod host is up.',
+      adviseStart(down),
+    );
+  const told = hosts.flatMap((host) =>
+    host.report?.pods ? { ...host, ...host.report, ...host.report.pods } : [],
+  );
+  const isComplete = told.length + down.length === hosts.length;
+  const untrusted = told
+    .filter(({ trust }) => !isPermitted(trust, 'hold-primary'))
+    .sort((left, right) => right.grantedLevel - right.trust - (left.grantedLevel - left.trust));
+  const start = down.length > 0 ? adviseStart(down) : null;
+  const promote = untrusted[0] && advisePromotion(untrusted[0], OPERATIONS['hold-primary']);
+  const inspect =
+    'If this persists, run `watershed pod hosts`, and `watershed node status` on each pod host.';
+  if (isComplete && !told.some(({ hasMajority }) => hasMajority))
+    yield error(
+      'replicas',
+      'The pod hosts have no majority, so repairs, sharing, policy changes and deletions wait.',
+      start ?? inspect,
+    );
+  if (isComplete && untrusted.length === told.length)
+    yield error(
+      'replicas',
+      'Members cannot store files: no live pod host has the trust level verified.',
+      start ?? promote!,
+    );
+  // Several hosts count the same pod, so their counts cannot be added.
+  const most = (count: 'lacking' | 'unserved'): number => Math.max(0, ...told.map((host) => host[count]));
+  if (most('unserved') > 0)
+    yield error(
+      'replicas',
+      `No live host has the region and trust level to serve ${podsText(most('unserved'))}.`,
+      start ?? promote ?? inspect,
+    );
+  if (most('lacking') > 0)
+    yield warning(
+      'replicas',
+      `Replicas of at least ${podsText(most('lacking'))} are missing.`,
+      start ?? inspect,
+    );
+  // The diagnosis describes this node's own disk and replicas in more detail.
+  for (const host of told.filter(({ peer }) => peer !== view.node.self)) {
+    const remedy = `Run \`watershed node status\` on ${host.name}.`;
+    if (host.isQuarantined)
+      yield warning(
+        'replicas',
+        `The replicas on ${host.name} are in quarantine.`,
+        'Run `watershed pod hosts` for the cause.',
+      );
+    if (host.isDiskFull) yield warning('replicas', `The disk of ${host.name} is full.`, remedy);
+    if (host.unrepairable > 0)
+      yield error(
+        'replicas',
+        `${host.name} cannot repair the data or keys of ${podsText(host.unrepairable)}.`,
+        remedy,
+      );
+  }
+}
+
+/** The list of deadlines reports expired peerings. */
+export function* checkPeerings(view: ClusterView): Generator<Problem> {
+  for (const peering of view.peerings.filter(({ state }) => state === 'down')) {
+    const [cause, remedy] = explainPeering(view, peering);
+    yield warning('peering', `The peering with ${peering.name} is down: ${cause}.`, remedy);
+  }
+}
+
+export function* checkValidators({ members }: ClusterView, { electorate }: Chain): Generator<Problem> {
+  const validators = members.filter(({ peer }) => electorate.some(({ teller }) => teller === peer));
+  const down = validators.filter((one) => !isUp(one));
+  const [count, quorum] = [validators.length - down.length, quorumOf(electorate.length)];
+  if (count < quorum)
+    yield error(
+      'governance',
+      `The cluster cannot count votes: it reaches ${count} of ${electorate.length} validators, and needs ${quorum}.`,
+      down.length > 0
+        ? `A lost validator must be restored from its backup. ${adviseStart(down)}`
+        : 'Bring back the validators that `watershed decisions` names, with `watershed node join`.',
+    );
+}
+
+export function* checkCouncil(view: ClusterView, { electorate, charter }: Chain): Generator<Problem> {
+  const { node, members, peerings } = view;
+  const own = node.config.genesis.cluster;
+  const open = peerings.filter(({ state }) => state === 'up' || state === 'unknown');
+  const sessions = members.flatMap(({ report }) => report?.sessions ?? []);
+  const unpeered = electorate.filter(
+    ({ place }) =>
+      place !== own && !peerings.some(({ name, state }) => name === place && state !== 'expired'),
+  );
+  const mayBeReached = (seat: Seat): boolean => {
+    if (seat.place === own) return members.some((one) => one.peer === seat.teller && isUp(one));
+    // Other seats forward the council's documents.
+    if (
+      unpeered.includes(seat) ||
+      peerings.some(({ name, state }) => name === seat.place && state === 'suspended')
+    )
+      return open.some(({ name }) => electorate.some(({ place }) => place === name));
+    const direct = sessions.filter(({ id }) => id === node.pure.idOf(seat.teller));
+    return (
+      open.some(({ name }) => name === seat.place) &&
+      (direct.length === 0 || direct.some(({ isLive }) => isLive))
+    );
+  };
+  const namesOf = (seats: readonly Seat[]): string => listNames(seats.map(({ place }) => ({ name: place })));
+  const missing = electorate.filter((seat) => !mayBeReached(seat));
+  const quorum = quorumOf(electorate.length);
+  if (electorate.length - missing.length < quorum)
+    yield error(
+      'governance',
+      `Votes in ${charter.scope} cannot be counted here: that needs ${quorum} of ${electorate.length} seats, and this cluster does not reach the validators of ${namesOf(missing)}.`,
+      'Have those validators started, and restore or add the peerings with their clusters. `watershed decisions --scope council` names the nodes.',
+    );
+  if (unpeered.length > 0)
+    yield warning(
+      'governance',
+      `This cluster has no peering with ${namesOf(unpeered)} in ${charter.scope}, so their votes arrive only while another cluster forwards them.`,
+      'Ask each for the line that `watershed cluster peer --invite` prints, and run `watershed cluster peer LINE --import all`. Both sides then run `watershed cluster sign`.',
+    );
+}

@@ -1,0 +1,125 @@
+/** Joins the signed admissions and peerings with the live members' service reports. The checks read only this view. */
+import { relationsOf } from '../../core/board/relations.ts';
+import type { Now } from '../../core/kernel/time.ts';
+import type { Node } from '../../core/node/node-state.ts';
+import { sideOf } from '../../core/peering/peering.ts';
+import type { NodeType } from '../../core/schema/manifest.ts';
+import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { rosterOf, type RosterEntry } from '../node/roster.ts';
+import { parseReply, PeerCalls } from './peer-calls.ts';
+import { listNames, shellWord } from './problem.ts';
+import { grantedLevelOf, serviceReportSchema, type ServiceReport } from './service-report.ts';
+
+export const SERVICE_PATH = '/v1/reports/service';
+export const RENEW_COMMAND = 'watershed cluster sign --approve renewal';
+const REPLY_MS = 3_000;
+const MAX_ASKED = 64;
+
+export interface MemberView extends RosterEntry {
+  /** The local and upstream models on the node's signed card. */
+  readonly pinned: readonly string[];
+  readonly grantedLevel: number;
+  /** Null if the node is down, runs an earlier release, was not asked or did not reply. */
+  readonly report: ServiceReport | null;
+}
+
+export interface PeeringView {
+  readonly name: string;
+  /** `unknown`: a live bridge sent no report. */
+  readonly state: 'up' | 'down' | 'unknown' | 'expired' | 'suspended';
+  /** The models that the peering names, or that the partner last offered. */
+  readonly imports: readonly string[];
+}
+
+export interface ClusterView {
+  readonly node: Node;
+  readonly now: Now;
+  /** This node comes first. */
+  readonly members: readonly MemberView[];
+  /** The peerings that both sides have signed, and neither has ended. */
+  readonly peerings: readonly PeeringView[];
+}
+
+export async function viewCluster(live: LiveNode, own: ServiceReport): Promise<ClusterView> {
+  const { node } = live.driver;
+  const roster = rosterOf(live);
+  const asked = new Set(roster.filter(isUp).slice(1, 1 + MAX_ASKED));
+  const members = await Promise.all(
+    roster.map(async (member) => ({
+      ...member,
+      pinned: live.board?.cards.get(member.peer)?.models.map(({ name }) => name) ?? [],
+      grantedLevel: grantedLevelOf(live, member.peer),
+      report: member.peer === node.self ? own : asked.has(member) ? await fetchReport(live, member) : null,
+    })),
+  );
+  return { node, now: live.driver.readClocks(), members, peerings: viewPeerings(live, members) };
+}
+
+async function fetchReport(live: LiveNode, member: RosterEntry): Promise<ServiceReport | null> {
+  const calls = new PeerCalls(live, member, { timeoutMs: REPLY_MS, mayTunnel: true });
+  return parseReply(await calls.get(SERVICE_PATH).finally(() => calls.close()), serviceReportSchema);
+}
+
+function viewPeerings({ board, driver }: LiveNode, members: readonly MemberView[]): PeeringView[] {
+  const bridges = withRole({ members }, 'bridge').filter(isUp);
+  const sessions = bridges.flatMap(({ report }) => report?.sessions ?? []);
+  const stateOf = (name: string): PeeringView['state'] => {
+    if (driver.node.config.decided?.suspendedClusters.includes(name) === true) return 'suspended';
+    if (sessions.some(({ cluster, isLive }) => cluster === name && isLive)) return 'up';
+    return bridges.some(({ report }) => report === null) ? 'unknown' : 'down';
+  };
+  return (board === null ? [] : relationsOf(board)).flatMap((relation) => {
+    const { name, genesis, peering, revocation, partner, isPeered } = relation;
+    if (peering === null || revocation !== null) return [];
+    const named = sideOf(peering, genesis)!.exports.filter((model) => model !== '*');
+    const imports = [...named, ...partner.report.models.map((model) => model.name)];
+    return { name, state: isPeered ? stateOf(name) : 'expired', imports };
+  });
+}
+
+export function isUp({ state }: RosterEntry): boolean {
+  return state !== 'dead';
+}
+
+export function withRole({ members }: Pick<ClusterView, 'members'>, role: NodeType): MemberView[] {
+  return members.filter(({ types }) => types.includes(role));
+}
+
+/** Returns the remedy for nodes that are down. */
+export function adviseStart(down: readonly MemberView[]): string {
+  const expired = down.filter(({ hasExpired }) => hasExpired);
+  return expired.length > 0
+    ? `Renew the admission of ${listNames(expired)}: ${RENEW_COMMAND}`
+    : `Start ${listNames(down)}, or restore the connection.`;
+}
+
+/** Returns the remedy for a node whose trust level is below `needed`. */
+export function advisePromotion({ name, report, grantedLevel }: MemberView, needed: number): string {
+  if (report !== null && report.maxTrust < needed)
+    return `Set \`maxTrust: ${TRUST_LEVELS[needed]}\` in the node.yaml of ${name}, and restart it.`;
+  // An attestation is also a ceiling, so suggesting less than a lapsed level would demote the node.
+  const level = TRUST_LEVELS[Math.max(needed, grantedLevel)];
+  return `If the operators trust that node, run: watershed trust attest ${shellWord(name)} --level ${level}`;
+}
+
+/** Returns the cause and the remedy for a peering that carries no requests. */
+export function explainPeering(view: ClusterView, { name, state }: PeeringView): [string, string] {
+  if (state === 'expired')
+    return [`the peering with ${name} has expired`, `The operators of both clusters run: ${RENEW_COMMAND}`];
+  if (state === 'suspended')
+    return [
+      `a decision has suspended the peering with ${name}`,
+      `To resume it, pass this proposal: watershed propose Resume --peering ${shellWord(`${name}=on`)}`,
+    ];
+  const bridges = withRole(view, 'bridge');
+  if (!bridges.some(isUp))
+    return [
+      `this cluster has no live bridge to ${name}`,
+      bridges.length > 0 ? adviseStart(bridges) : 'Admit a node with the role `bridge`.',
+    ];
+  return [
+    `no bridge of ${name} answers`,
+    `Check the firewalls, and ask its operators to run \`watershed node status\`. If it is permanently gone, run: watershed cluster peer ${shellWord(name)} --end`,
+  ];
+}

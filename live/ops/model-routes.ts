@@ -1,0 +1,277 @@
+/**
+ * Decides for each model whether an ordinary member's request would be routed. It sends no request, and instead calls
+ * the predicates that the core applies at each hop. A full queue does not count, because it clears by itself.
+ */
+import { findUpstreamFault } from '../../core/inference/upstreams.ts';
+import { approvedPinnedModels } from '../../core/models/approval.ts';
+import { stableVersionOf } from '../../core/models/model-state.ts';
+import { memoryOf } from '../../core/models/registry.ts';
+import { isApproved, isWithdrawn } from '../../core/models/rollout.ts';
+import { NO_LOAD } from '../../core/directory/index-node.ts';
+import { findRejection } from '../../core/requests/decide.ts';
+import { applyDecisions } from '../../core/requests/stages.ts';
+import * as outcomes from '../../core/schema/outcomes.ts';
+import { isRegionAllowed } from '../../core/schema/regions.ts';
+import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { forwardingOperation, isPermitted } from '../../core/trust/permissions.ts';
+import {
+  advisePromotion,
+  adviseStart,
+  explainPeering,
+  isUp,
+  withRole,
+  type ClusterView,
+  type MemberView,
+  type PeeringView,
+} from './cluster-view.ts';
+import { error, shellWord, warning, type Problem } from './problem.ts';
+import { MEMBER_TRUST } from './service-report.ts';
+
+interface Obstacle {
+  readonly rule: 'region' | 'trust' | 'decision' | 'revoked' | 'provider' | 'upstream' | 'index' | 'peering';
+  readonly cause: string;
+  readonly remedy: string;
+  /** True if operators may want this state, e.g. an imported model that only requests with other regions may use. */
+  readonly mayBeIntended?: boolean;
+}
+
+export interface ModelRoute {
+  readonly model: string;
+  /** `unknown`: the result depends on a live node that sent no report. */
+  readonly state: 'routed' | 'blocked' | 'unknown';
+  /** The nodes and peered clusters that would get the request. */
+  readonly via: readonly string[];
+  /** Empty unless the model is blocked. */
+  readonly obstacles: readonly Obstacle[];
+}
+
+interface Query extends ClusterView {
+  readonly model: string;
+  readonly gateway: MemberView;
+  readonly regions: string[];
+}
+
+/** One way to serve a request. `obstacles` is null if they are unknown. */
+interface Path {
+  readonly via: string;
+  readonly obstacles: readonly Obstacle[] | null;
+}
+
+const MAX_OBSTACLES = 4;
+
+/** A gateway evaluates its own members' requests. Another node returns the best result of any gateway. */
+export function routeModels(view: ClusterView): ModelRoute[] {
+  const { node, members, peerings } = view;
+  const gateways = node.gateway === null ? withRole(view, 'gateway').filter(isUp) : [members[0]!];
+  if (gateways.length === 0) return [];
+  const models = new Set([
+    ...node.config.models.map(({ name }) => name),
+    ...(node.models?.registry.channels.keys() ?? []),
+    ...members.flatMap(({ pinned, report }) => report?.configured ?? pinned),
+    ...peerings.flatMap(({ imports }) => imports),
+  ]);
+  return [...models].sort().map((model) => {
+    const paths = gateways.flatMap((gateway) =>
+      gateway.report === null
+        ? { via: '', obstacles: null }
+        : findPaths({ ...view, model, gateway, regions: gateway.report.defaultRegions }),
+    );
+    const via = [...new Set(paths.flatMap((path) => (path.obstacles?.length === 0 ? path.via : [])))];
+    if (via.length > 0) return { model, state: 'routed', via, obstacles: [] };
+    if (paths.some(({ obstacles }) => obstacles === null))
+      return { model, state: 'unknown', via, obstacles: [] };
+    const distinct = new Map(paths.flatMap(({ obstacles }) => obstacles!).map((one) => [one.cause, one]));
+    return { model, state: 'blocked', via, obstacles: [...distinct.values()].slice(0, MAX_OBSTACLES) };
+  });
+}
+
+export function* checkRoutes(view: ClusterView, routes: readonly ModelRoute[]): Generator<Problem> {
+  const gateways = withRole(view, 'gateway');
+  if (gateways.length > 0 && !gateways.some(isUp))
+    yield error('routing', 'Members are not served, because no gateway is up.', adviseStart(gateways));
+  const hasChoice = routes.some(({ state }) => state !== 'blocked');
+  for (const { model, obstacles } of routes)
+    for (const { cause, remedy, mayBeIntended = false } of obstacles)
+      if (!(mayBeIntended && hasChoice))
+        yield error('routing', `Members cannot use ${model}: ${cause}.`, remedy);
+  for (const { name, report } of view.members.slice(1))
+    for (const { model } of report?.upstreams.filter(({ state }) => state === 'degraded') ?? [])
+      yield warning(
+        'routing',
+        `The last request for ${model} failed at the upstream of ${name}.`,
+        askOwner(name),
+      );
+}
+
+function findPaths(query: Query): Path[] {
+  const { model, gateway } = query;
+  const entry = checkForwarding(gateway);
+  const indexNodes = withRole(query, 'index');
+  const remedy = indexNodes.length > 0 ? adviseStart(indexNodes) : 'Admit a node with the role `index`.';
+  const lookup: Obstacle[] = indexNodes.some(isUp)
+    ? []
+    : [{ rule: 'index', cause: 'no index node is up', remedy }];
+  // Cards do not list published models, so any compute node without a report may have one.
+  const isPublished = query.node.models?.registry.channels.has(model) === true;
+  const paths: Path[] = [
+    ...withRole(query, 'compute')
+      .filter(
+        ({ pinned, report }) => report?.configured.includes(model) ?? (isPublished || pinned.includes(model)),
+      )
+      .map((member) => ({ via: member.name, obstacles: checkProvider(query, member) })),
+    ...query.peerings
+      .filter(({ imports }) => imports.includes(model))
+      .flatMap((peering) =>
+        checkCrossings(query, peering).map((obstacles) => ({ via: peering.name, obstacles })),
+      ),
+  ];
+  if (paths.length === 0) return [{ via: '', obstacles: [explainNoProvider(query, isPublished)] }];
+  return paths.map(({ via, obstacles }) => {
+    const before = via === gateway.name ? entry : [...entry, ...lookup];
+    return { via, obstacles: before.length === 0 ? obstacles : [...before, ...(obstacles ?? [])] };
+  });
+}
+
+function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
+  const { node, model, regions } = query;
+  const { name, peer, report } = member;
+  const isPinned = member.pinned.includes(model);
+  const ban = isPinned ? findPinnedBan(query) : findVersionBan(query);
+  if (!isUp(member)) {
+    const cause = `${name}, which ${isPinned ? 'provides' : 'may provide'} it, is down`;
+    return [ban ?? { rule: 'provider', cause, remedy: adviseStart([member]) }];
+  }
+  if (report === null) return isPinned && ban !== null ? [ban] : null;
+  const { region, trust, memoryBytes: gpuMemoryBytes, isDraining: draining } = report;
+  const isOffered = report.offered.includes(model);
+  const load = { ...NO_LOAD, room: 1, draining };
+  const [candidate] = applyDecisions(node, model, [
+    { peer, region, trust, gpuMemoryBytes, isOffered, isLoaded: isOffered, load, ageUs: 0 },
+  ]);
+  const unloaded: Obstacle = { rule: 'provider', cause: `${name} has not loaded it`, remedy: askOwner(name) };
+  if (candidate === undefined) return [ban ?? unloaded];
+
+  // The core stops at the first rule that fails. Relaxing that rule reveals the next one.
+  const found: Obstacle[] = [];
+  const spec = { allowedRegions: regions, minTrust: MEMBER_TRUST };
+  const rejection = (): number => findRejection(spec, memoryOf(node, model) ?? 0, candidate);
+  if (rejection() === outcomes.REJECTED_REGION) found.push(outsideRegions(query, name, region));
+  spec.allowedRegions = [...regions, region];
+  if (rejection() === outcomes.REJECTED_TRUST) found.push(lowTrust(member, candidate.trust));
+  spec.minTrust = 0;
+  if (rejection() === outcomes.REJECTED_MODEL) found.push(ban ?? unloaded);
+  else if (rejection() === outcomes.REJECTED_MEMORY) {
+    const remedy = `Raise \`compute.memory\` in the node.yaml of ${name}, and restart it.`;
+    found.push({ rule: 'provider', cause: `${name} has too little memory for it`, remedy });
+  } else if (rejection() !== outcomes.REJECTED_NONE)
+    found.push({ ...unloaded, cause: `${name} accepts no new requests` });
+
+  const upstream = report.upstreams.find((one) => one.model === model);
+  if (upstream === undefined) return found;
+  const config = { ...node.config, upstreams: [{ ...upstream, mayReceivePods: false }] };
+  if (findUpstreamFault(config, model, spec.allowedRegions, false) !== null)
+    found.push(outsideRegions(query, `the upstream of ${name}`, upstream.region));
+  if (upstream.state === 'down') {
+    const remedy = `Start the upstream server. ${askOwner(name)}`;
+    found.push({ rule: 'upstream', cause: `the upstream of ${name} is down`, remedy });
+  }
+  return found;
+}
+
+/** Returns the obstacles on each session with a peered cluster. That cluster's own routing is not visible here. */
+function checkCrossings(query: Query, peering: PeeringView): Path['obstacles'][] {
+  const { name, state } = peering;
+  if (state !== 'up' && state !== 'unknown') {
+    const [cause, remedy] = explainPeering(query, peering);
+    return [[{ rule: 'peering', cause, remedy, mayBeIntended: state !== 'down' }]];
+  }
+  const remedy = `Ask the operators of ${name} to run \`watershed node status\` and \`watershed settings\`.`;
+  const crossings: Path['obstacles'][] = [];
+  for (const bridge of withRole(query, 'bridge').filter(isUp)) {
+    if (bridge.report === null) crossings.push(null);
+    for (const { cluster, isLive, isTrusted, region, models } of bridge.report?.sessions ?? []) {
+      if (cluster !== name || !isLive || !models.includes(query.model)) continue;
+      const found = checkForwarding(bridge);
+      if (!isRegionAllowed(query.regions, region))
+        found.push({ ...outsideRegions(query, `the bridge of ${name}`, region), mayBeIntended: true });
+      if (!isTrusted)
+        found.push({
+          rule: 'trust',
+          cause: `the bridge of ${name} has been demoted`,
+          remedy:
+            'Run `watershed trust show` in both clusters, and undo the demotion with `watershed trust attest`.',
+        });
+      crossings.push(found);
+    }
+  }
+  return crossings.length > 0
+    ? crossings
+    : [[{ rule: 'peering', cause: `${name} does not offer it now`, remedy }]];
+}
+
+/** Checks a gateway or bridge that has sent a report. */
+function checkForwarding(member: MemberView): Obstacle[] {
+  const { trust } = member.report!;
+  return isPermitted(trust, forwardingOperation(MEMBER_TRUST)) ? [] : [lowTrust(member, trust)];
+}
+
+function findPinnedBan({ node, model }: Query): Obstacle | null {
+  if (approvedPinnedModels({ ...node.config, installedModels: [model] }).length > 0) return null;
+  return unapproved(`${model}@local`, node.config.decided?.versions.has(`${model}@local`));
+}
+
+function findVersionBan({ node, now, model }: Query): Obstacle | null {
+  const host = node.models;
+  const id = host && stableVersionOf(host, model);
+  if (host === null || id === null) return null;
+  if (isWithdrawn(host, id, now))
+    return {
+      rule: 'revoked',
+      cause: 'its stable version has been revoked',
+      remedy:
+        'Release another version with `watershed model publish` or `watershed model promote`, or retire the model with `watershed model remove`.',
+    };
+  const version = `${model}@sha256:${id}`;
+  return isApproved(node, host, id) ? null : unapproved(version, node.config.decided?.versions.has(version));
+}
+
+function unapproved(version: string, isBanned = false): Obstacle {
+  return {
+    rule: 'decision',
+    cause: isBanned
+      ? 'a decision of the cluster or its council has banned it'
+      : 'it needs approval by a vote (`modelApproval`)',
+    remedy: `\`watershed settings\` names the decision. Remove the model from its nodes, or pass this proposal: watershed propose Approve --model-version ${shellWord(`${version}=on`)}`,
+  };
+}
+
+function explainNoProvider(query: Query, isPublished: boolean): Obstacle {
+  const remedy = isPublished
+    ? `Install it on a compute node: watershed model pull ${shellWord(query.model)}`
+    : `Add it to a compute node's node.yaml, import it with \`watershed cluster peer\`, or delete it from \`models\` on ${query.members[0]!.name}.`;
+  const missing: Obstacle = { rule: 'provider', cause: 'no node or peered cluster provides it', remedy };
+  // The registry never forgets a model, so a retired one must not remain a problem.
+  return { ...(findVersionBan(query) ?? missing), mayBeIntended: isPublished };
+}
+
+function outsideRegions({ gateway, regions }: Query, subject: string, region: string): Obstacle {
+  return {
+    rule: 'region',
+    cause: `${subject} is in ${region}, but \`defaultRegions\` allows only ${regions.join(', ')}`,
+    remedy: `If members' prompts may go there, set \`defaultRegions: [${[...regions, region].join(', ')}]\` under \`users\` in the node.yaml of ${gateway.name}, and send that node SIGHUP.`,
+  };
+}
+
+function lowTrust(member: MemberView, level: number): Obstacle {
+  const lapse =
+    Math.min(member.grantedLevel, member.report!.maxTrust) > level ? ' since its attestation lapsed' : '';
+  return {
+    rule: 'trust',
+    cause: `${member.name} has the trust level ${TRUST_LEVELS[level]}${lapse}, and their requests need ${TRUST_LEVELS[MEMBER_TRUST]}`,
+    remedy: advisePromotion(member, MEMBER_TRUST),
+  };
+}
+
+function askOwner(name: string): string {
+  return `Run \`watershed node status\` on ${name} for the cause.`;
+}

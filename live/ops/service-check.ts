@@ -1,0 +1,99 @@
+/** The part of the diagnosis that asks whether the cluster serves its members. It runs only on demand. */
+import type { Express } from 'express';
+import { isStarted } from '../../core/membership/members.ts';
+import {
+  NO_CAPABLE_NODE,
+  NO_ELIGIBLE_NODE,
+  OK,
+  REJECTION_CODES,
+  TRUST_TOO_LOW,
+} from '../../core/schema/outcomes.ts';
+import { because, explain } from '../../core/wording/reason.ts';
+import { sendError } from '../http/base/http-replies.ts';
+import type { RequestOutcome } from '../http/inference/gateway-user.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { checkCouncil, checkPeerings, checkPodHosts, checkValidators } from './cluster-checks.ts';
+import { SERVICE_PATH, viewCluster } from './cluster-view.ts';
+import { archiveOf, councilArchiveOf } from './decision-height.ts';
+import { checkRoutes, routeModels, type ModelRoute } from './model-routes.ts';
+import { warning, type Problem } from './problem.ts';
+import { reuseRecent } from './recent.ts';
+import { MEMBER_TRUST, reportService, type ServiceSettings } from './service-report.ts';
+
+/** Limits the work that other nodes and the member page can cause. */
+const REUSE_MS = 1_000;
+/** A peered cluster's refusal is reported for this long, unless a request succeeds. */
+const REFUSAL_MS = 15 * 60_000;
+const LASTING_REFUSALS: readonly number[] = [NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, TRUST_TOO_LOW];
+
+export interface Diagnosis {
+  readonly routes: readonly ModelRoute[];
+  readonly problems: readonly Problem[];
+}
+
+export class ServiceCheck {
+  private readonly live: LiveNode;
+  private readonly readSettings: () => ServiceSettings;
+  /** By model. A peered cluster does not disclose its nodes, so only its refusals show that it cannot serve members. */
+  private readonly refusals = new Map<string, { cluster: string; reason: string; untilMs: number }>();
+
+  constructor(live: LiveNode, readSettings: () => ServiceSettings) {
+    this.live = live;
+    this.readSettings = readSettings;
+    live.listBlockedModels = reuseRecent(REUSE_MS, async () =>
+      (await this.run()).routes.flatMap(({ model, state }) => (state === 'blocked' ? model : [])),
+    );
+  }
+
+  mount(app: Express): void {
+    const read = reuseRecent(REUSE_MS, async () => reportService(this.live, this.readSettings()));
+    app.get(SERVICE_PATH, async (_request, response) => {
+      if (isStarted(this.live.driver.node)) response.json(await read());
+      else sendError(response, 503, 'NOT_READY', 'this node is not a member now');
+    });
+  }
+
+  async run(): Promise<Diagnosis> {
+    const { live } = this;
+    if (!isStarted(live.driver.node) || live.isRefused) return { routes: [], problems: [] };
+    const view = await viewCluster(live, reportService(live, this.readSettings()));
+    const routes = routeModels(view);
+    const [cluster, council] = [archiveOf(live)?.chain, councilArchiveOf(live)?.chain];
+    const problems = [
+      ...checkRoutes(view, routes),
+      ...this.checkRefusals(routes),
+      ...checkPodHosts(view),
+      ...checkPeerings(view),
+      ...(cluster ? checkValidators(view, cluster) : []),
+      ...(council?.rules.council ? checkCouncil(view, council) : []),
+    ];
+    return { routes, problems };
+  }
+
+  onEnded({ question: { model, minTrust, regions }, code, refused }: RequestOutcome): void {
+    const { manifest } = this.live.driver.node.config;
+    if (minTrust !== MEMBER_TRUST) return;
+    if (code === OK) this.refusals.delete(model);
+    const abroad = refused?.struck.find(({ cluster }) => cluster !== manifest.cluster);
+    if (abroad === undefined || !LASTING_REFUSALS.includes(code)) return;
+    if (regions.join() !== (this.readSettings().defaultRegions ?? [manifest.region]).join()) return;
+    const reason = explain(because(REJECTION_CODES[abroad.reason]!));
+    this.refusals.set(model, { cluster: abroad.cluster, reason, untilMs: performance.now() + REFUSAL_MS });
+  }
+
+  private *checkRefusals(routes: readonly ModelRoute[]): Generator<Problem> {
+    for (const [model, { cluster, reason, untilMs }] of this.refusals) {
+      if (
+        performance.now() > untilMs ||
+        !routes.some((one) => one.model === model && one.via.includes(cluster))
+      )
+        this.refusals.delete(model);
+      else
+        yield warning(
+          'routing',
+          `The last request of a member for ${model} failed in ${cluster}: ${reason}.`,
+          `Ask the operators of ${cluster} to run \`watershed node status\`, and whether this cluster has unpaid bills.`,
+        );
+    }
+  }
+}

@@ -1,0 +1,123 @@
+/** The facts that each node tells the others for their diagnosis. They describe no user, request or single pod. */
+import { z } from 'zod';
+import { loadOf } from '../../core/inference/load.ts';
+import type { Now } from '../../core/kernel/time.ts';
+import { isSessionLive } from '../../core/peering/sessions.ts';
+import { isAlive } from '../../core/pods/base/placement.ts';
+import type { PodHost } from '../../core/pods/base/state.ts';
+import { isMajority } from '../../core/pods/metadata/lease.ts';
+import { mayForward } from '../../core/requests/bridge-choice.ts';
+import { COMMUNITY, ownTrust } from '../../core/trust/attestation.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { countReplicas, countShortfall } from '../node/pod-counts.ts';
+import { rosterOf } from '../node/roster.ts';
+import { amountSchema, textSchema } from './neighbours.ts';
+
+/** The trust level that the member page asks for. It names no regions, so the gateway's defaults apply. */
+export const MEMBER_TRUST = COMMUNITY;
+
+const names = z.array(textSchema).max(256);
+const level = z.int().min(0).max(4);
+
+export const serviceReportSchema = z.object({
+  region: textSchema,
+  trust: level,
+  maxTrust: level,
+  isDraining: z.boolean(),
+  defaultRegions: names,
+  memoryBytes: amountSchema,
+  /** The models that the node serves now, and those that its owner has configured or pulled. */
+  offered: names,
+  configured: names,
+  upstreams: z.array(z.object({ model: textSchema, region: textSchema, state: textSchema })).max(256),
+  /** A bridge's sessions with the bridges of peered clusters. */
+  sessions: z.array(
+    z.object({
+      id: textSchema,
+      cluster: textSchema,
+      region: textSchema,
+      isLive: z.boolean(),
+      isTrusted: z.boolean(),
+      models: names,
+    }),
+  ),
+  pods: z
+    .object({
+      lacking: amountSchema,
+      unserved: amountSchema,
+      unrepairable: amountSchema,
+      hasMajority: z.boolean(),
+      isQuarantined: z.boolean(),
+      isDiskFull: z.boolean(),
+    })
+    .nullable(),
+});
+export type ServiceReport = z.output<typeof serviceReportSchema>;
+
+/** The node's settings in effect that its core does not know. */
+export interface ServiceSettings {
+  readonly defaultRegions: readonly string[] | undefined;
+  /** The hub and local models in node.yaml, including those that cannot be loaded. */
+  readonly models: readonly string[];
+}
+
+export function reportService(live: LiveNode, settings: ServiceSettings): ServiceReport {
+  const { node } = live.driver;
+  const { manifest, installedModels, upstreams } = node.config;
+  const now = live.driver.readClocks();
+  const load = loadOf(node, now);
+  return {
+    region: manifest.region,
+    trust: ownTrust(node, now),
+    maxTrust: manifest.claimedTrust,
+    isDraining: load.draining,
+    defaultRegions: [...(settings.defaultRegions ?? [manifest.region])],
+    memoryBytes: manifest.compute?.gpuMemoryBytes ?? 0,
+    offered: node.compute === null ? [] : [...load.installedModels],
+    configured: [
+      ...new Set([...settings.models, ...installedModels, ...(node.models?.currents.keys() ?? [])]),
+    ],
+    upstreams: (upstreams ?? []).map(({ model, region }) => ({
+      model,
+      region,
+      state: live.upstreams.get(model)?.health.report.state ?? 'down',
+    })),
+    sessions: (node.bridge?.sessions.sessions ?? []).map((session) => ({
+      id: live.ids.idOf(session.peer),
+      cluster: session.cluster,
+      region: session.region,
+      isLive: isSessionLive(node, session, now),
+      isTrusted: mayForward(node, session, { minTrust: MEMBER_TRUST }),
+      models: [...session.models],
+    })),
+    pods: node.pods && reportPods(live, node.pods, now),
+  };
+}
+
+function reportPods(live: LiveNode, pods: PodHost, now: Now): ServiceReport['pods'] {
+  const { node } = live.driver;
+  const admitted = rosterOf(live)
+    .filter(({ types }) => types.includes('pod-host'))
+    .map(({ peer }) => ({
+      peer,
+      region: live.board?.cards.get(peer)?.region ?? '',
+      level: grantedLevelOf(live, peer),
+      seals: true,
+      isLeaving: false,
+    }));
+  const alive = pods.circle.filter((peer) => isAlive(node, peer));
+  return {
+    ...countShortfall(node, pods, admitted, now),
+    unrepairable: countReplicas(node, live.names, now).unrepairable,
+    hasMajority: alive.length > 0 && isMajority(node, pods, alive),
+    isQuarantined: pods.isQuarantined,
+    isDiskFull: live.room.isFull,
+  };
+}
+
+/** Returns the trust level that a node was last given, even if it has lapsed. */
+export function grantedLevelOf({ board, driver }: LiveNode, peer: number): number {
+  const ruled = driver.node.config.ruled?.get(peer);
+  const granted = Math.max(board?.grants.get(peer)?.trust ?? 0, ruled?.grant?.level ?? 0);
+  return Math.min(granted, ruled?.ceiling ?? granted);
+}

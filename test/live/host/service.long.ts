@@ -1,0 +1,224 @@
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { clientFetch } from '../../../live/base/http-client.ts';
+import { statusOf } from '../../../live/host/status.ts';
+import type { Problem } from '../../../live/ops/problem.ts';
+import { admit, approve, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
+import { answer, reply, ScriptedServer } from '../upstream/scripted-server.ts';
+
+const MODEL = 'town/chat';
+const as = ({ hosts, keys }: Cluster, flag = '--key'): string[] => [flag, keys[0], ...hosts[0].gateway];
+const read = ({ ports }: Host, path: string) => fetch(`http://127.0.0.1:${ports.metrics}${path}`);
+
+/** The free space of the test machine is not under test. */
+async function problemsAt({ folder }: Host): Promise<Problem[]> {
+  return (await statusOf(folder)).problems.filter(({ area }) => area !== 'disk');
+}
+
+function reports(host: Host, pattern: RegExp): Promise<Problem> {
+  return eventually(`${host.name} reports ${pattern}`, async () => {
+    const problems = await problemsAt(host);
+    return problems.find(({ message }) => pattern.test(message)) ?? expect.fail(JSON.stringify(problems));
+  });
+}
+
+async function isHealthy(host: Host): Promise<void> {
+  await eventually('no problems', async () => {
+    const problems = await problemsAt(host);
+    expect(problems, JSON.stringify(problems)).to.have.length(0);
+  });
+}
+
+async function answers(at: Cluster, isAnswered: boolean, model = MODEL): Promise<void> {
+  await eventually(`the request ${isAnswered ? 'succeeds' : 'fails'}`, async () => {
+    const { code, said } = await cli(
+      'ask',
+      'hi',
+      '--model',
+      model,
+      '--min-trust',
+      'community',
+      ...as(at, '--owner'),
+    );
+    expect(code === 0, said).to.equal(isAnswered);
+  });
+}
+
+/** Runs a command, and votes for it if it is a proposal. */
+async function run(at: Cluster, ...words: string[]): Promise<void> {
+  await must(...words, ...as(at));
+  if (words[0] === 'propose') await must('vote', words[1], 'yes', ...as(at));
+}
+
+const follow = (at: Cluster, { remedy }: Problem) => run(at, ...remedy.split(': watershed ')[1].split(' '));
+const CHARTER = [
+  'policy.endsEarly=yes',
+  'policy.timelock=0s',
+  'membership.endsEarly=yes',
+  'emergency.endsEarly=yes',
+].flatMap((rule) => ['--rule', rule]);
+
+describe('node status in a cluster that fails its members', function () {
+  this.timeout(120_000);
+  this.bail(true);
+  const hosts = new Hosts();
+  let town: Cluster, paris: Host, lyon: Host, bonn: Host, upstream: ScriptedServer;
+
+  before(async () => {
+    upstream = await ScriptedServer.start();
+    paris = await hosts.init('paris', 'gateway,index,pod-host');
+    lyon = await hosts.init('lyon', 'compute,pod-host', '--model', 'town/embed=built-in');
+    bonn = await hosts.init('bonn', 'compute', '--region', 'eu/de', '--address', 'none');
+    const entry = { model: MODEL, url: upstream.url, region: 'eu/de' };
+    appendFileSync(join(bonn.folder, 'node.yaml'), `\nupstreams: [${JSON.stringify(entry)}]\n`);
+    town = await hosts.form('town', [paris, lyon], { set: ['forget=20s'] });
+    await approve(town, 'charter', ...CHARTER);
+  });
+
+  after(() => Promise.all([hosts.close(), upstream.stop()]));
+
+  it('finds no problem if two hosts hold all the replicas that they can', async () => {
+    const file = join(hosts.root, 'note.txt');
+    writeFileSync(file, 'river');
+    await eventually('a pod', () => must('pod', 'create', 'note', '--home', 'eu/fr', ...as(town, '--owner')));
+    await eventually('a write', () => must('pod', 'write', 'note', file, ...as(town, '--owner')));
+    await isHealthy(paris);
+  });
+
+  it('names the regions and the trust level that block an outbound-only provider', async () => {
+    await admit(town, bonn, 'peer');
+    const { remedy } = await reports(paris, /town\/bonn is in eu\/de, but `defaultRegions`/);
+    await reports(bonn, /defaultRegions/);
+    await answers(town, false);
+    await follow(town, await reports(paris, /town\/bonn has the trust level peer, and/));
+    await answers(town, false);
+    const file = join(paris.folder, 'node.yaml');
+    writeFileSync(file, readFileSync(file, 'utf8').replace(/# defaultRegions.*/, remedy.split('`')[1]));
+    paris.process!.kill('SIGHUP');
+    await answers(town, true);
+    await isHealthy(paris);
+  });
+
+  it('names a promotion that has lapsed', async () => {
+    await run(town, 'trust', 'attest', 'bonn', '--level', 'community', '--expires', '2s');
+    const problem = await reports(paris, /peer since its attestation lapsed/);
+    await answers(town, false);
+    await follow(town, problem);
+    await answers(town, true);
+  });
+
+  it('names a decision that stops a model', async () => {
+    await run(town, 'propose', 'Ban', '--model-version', `${MODEL}@local=off`);
+    const problem = await reports(paris, /has banned it/);
+    await answers(town, false);
+    await follow(town, problem);
+    await answers(town, true);
+  });
+
+  it("names another node's upstream that is down", async () => {
+    const { onProbe } = upstream;
+    Object.assign(upstream, { script: reply(503, ''), onProbe: reply(503, '') });
+    await answers(town, false);
+    await reports(paris, /the upstream of town\/bonn is down/);
+    Object.assign(upstream, { script: answer('ok'), onProbe });
+    await answers(town, true);
+    await isHealthy(paris);
+  });
+
+  it('remembers a dead node that no gossip table has, and stays ready', async () => {
+    await Promise.all([paris, lyon, bonn].map((host) => host.stop('SIGKILL')));
+    for (const host of [paris, bonn]) await host.start().until(true);
+    await reports(paris, /town\/lyon at .* refuses/);
+    await reports(paris, /town\/embed: town\/lyon, which provides it, is down/);
+    await reports(paris, /Replicas of at least 1 pod are missing/);
+    await eventually('readiness', async () => (await read(paris, '/readyz')).ok);
+    await eventually('metrics', async () => {
+      expect(await (await read(paris, '/metrics')).text())
+        .to.contain('watershed_members_known 3')
+        .and.contain('watershed_problems{area="routing",severity="error"} 1')
+        .and.contain('watershed_model_routed{model="town/embed"} 0');
+    });
+  });
+
+  it('gives the dashboard the same problems, after a login', async () => {
+    const token = /#(\S+)/.exec((await must('cluster', 'dashboard', ...as(town))).out)![1];
+    const url = `${paris.url}/dashboard`;
+    expect((await clientFetch(`${url}/problems`, {})).status).to.equal(401);
+    const text = { 'content-type': 'text/plain' };
+    const login = await clientFetch(`${url}/session`, { method: 'POST', body: token, headers: text });
+    const headers = { cookie: login.headers.get('set-cookie')!.split(';')[0] };
+    await eventually('equal problems', async () => {
+      const shown = (await (await clientFetch(`${url}/problems`, { headers })).json()) as Problem[];
+      expect(shown.filter(({ area }) => area !== 'disk')).to.deep.equal(await problemsAt(paris));
+    });
+  });
+
+  it('lets commands show and name the dead node, until it is removed', async () => {
+    expect((await cli('pod', 'hosts', ...as(town))).said).to.match(/town\/lyon +does not answer/);
+    expect((await cli('pod', 'where', 'note', ...as(town, '--owner'))).said).to.contain('town/lyon');
+    expect((await must('trust', 'show', ...as(town))).said).to.contain('town/lyon');
+    await run(town, 'trust', 'attest', lyon.fingerprint, '--level', 'verified');
+    expect((await cli('appoint', lyon.fingerprint, ...as(town))).said).to.contain('cannot reach town/lyon');
+    const problem = await reports(paris, /town\/lyon at/);
+    await follow(town, problem);
+    await isHealthy(paris);
+  });
+});
+
+describe('node status in a council whose seats peer with one hub', function () {
+  this.timeout(150_000);
+  this.bail(true);
+  const hosts = new Hosts();
+  let hub: Cluster, east: Cluster, west: Cluster;
+
+  async function found(name: string, ...more: string[]): Promise<Cluster> {
+    const cluster = await hosts.form(name, [await hosts.init(name, 'gateway,index,bridge,compute', ...more)]);
+    await approve(cluster, 'charter', ...CHARTER);
+    return cluster;
+  }
+
+  before(async () => {
+    [hub, east, west] = [await found('hub'), await found('east'), await found('west')];
+    await peer(east, hub, '--import', MODEL);
+    await peer(west, hub, '--import', 'all');
+  });
+
+  after(() => hosts.close());
+
+  it('reports an import that the partner does not offer, or refuses', async () => {
+    await reports(east.hosts[0], /hub does not offer it now/);
+    await admit(hub, await hosts.init('gpu', 'compute', '--model', `${MODEL}=built-in`), 'peer');
+    await isHealthy(east.hosts[0]);
+    await eventually('a refusal', async () => {
+      await answers(east, false);
+      expect((await problemsAt(east.hosts[0]))[0].message).to.contain('failed in hub: trust too low');
+    });
+    await follow(hub, await reports(hub.hosts[0], /trust level peer/));
+    await answers(east, true);
+    await isHealthy(east.hosts[0]);
+  });
+
+  it('warns of a seat without a peering', async () => {
+    const terms = ['--scope', 'council', '--name', 'pilot', '--seat', 'east', '--seat', 'west'];
+    const { said } = await must('cluster', 'sign', '--approve', 'charter', ...terms, ...as(hub));
+    for (const at of [east, west]) await approve(at, /Signed (\S+)\./.exec(said)![1]);
+    for (const at of [hub, east, west])
+      await run(at, 'propose', 'Join', '--join', /council pilot@\w+=on/.exec(said)![0]);
+    await reports(east.hosts[0], /no peering with west in council pilot/);
+    await isHealthy(hub.hosts[0]);
+  });
+
+  it('reports the dead hub and the lost quorums, until the other seats peer', async () => {
+    await hub.hosts[0].stop('SIGKILL');
+    await reports(east.hosts[0], /The peering with hub is down/);
+    await reports(east.hosts[0], /town\/chat: no bridge of hub answers/);
+    await reports(east.hosts[0], /council pilot cannot be counted/);
+    await reports(hub.hosts[1], /reaches 0 of 1 validators/);
+    await reports(hub.hosts[1], /no gateway is up/);
+    await peer(east, west, '--import', 'all');
+    await eventually('a quorum', async () =>
+      (await problemsAt(east.hosts[0])).every(({ area }) => area !== 'governance'),
+    );
+  });
+});
