@@ -42,8 +42,11 @@ export function authorize(identity: Identity, terms: RequestTerms): string {
 let lastUntilMs = 0;
 
 /** Returns an expiry time that this process has not used before, so that identical requests do not look like replays. */
-export function nextExpiryMs(): number {
-  lastUntilMs = Math.max(Date.now() + MAX_CLOCK_ERROR_MS, lastUntilMs + 1);
+export function nextExpiryMs(nowMs = Date.now()): number {
+  const untilMs = nowMs + MAX_CLOCK_ERROR_MS;
+  // After a fast clock has been corrected, the last expiry time is too late to count on from.
+  const isSetBack = lastUntilMs > untilMs + MAX_CLOCK_ERROR_MS / 2;
+  lastUntilMs = isSetBack ? untilMs : Math.max(untilMs, lastUntilMs + 1);
   return lastUntilMs;
 }
 
@@ -54,8 +57,16 @@ export function authorizeAt(
   method: string,
   target: string,
   body = '',
+  nowMs = Date.now(),
 ): string {
-  const terms = { method, target, gateway: id, key: '', untilMs: nextExpiryMs(), bodyHash: hashBytes(body) };
+  const terms = {
+    method,
+    target,
+    gateway: id,
+    key: '',
+    untilMs: nextExpiryMs(nowMs),
+    bodyHash: hashBytes(body),
+  };
   return authorize(identity, terms);
 }
 

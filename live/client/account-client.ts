@@ -26,15 +26,15 @@ export class AccountClient {
   /** After an unknown outcome, retries keep the idempotency key and deadline, so the request is billed once (R2-7). */
   ask(
     question: Readonly<Record<string, unknown> & { deadlineMs: number }>,
-    options: Pick<Call, 'findFault' | 'signal'>,
+    options: Pick<Call, 'findFault' | 'signal' | 'waitMs'> & { readonly patienceMs?: number },
     onText: (text: string) => void,
   ): Promise<Record<string, unknown>> {
     const { deadlineMs } = question;
-    const body = { ...question, untilMs: Date.now() + deadlineMs };
+    let body: Uint8Array | undefined;
     const call: Call = {
       ...{ method: 'POST', path: '/v1/ask', key: randomUUID() },
       ...{ patienceMs: deadlineMs, waitMs: deadlineMs, isRefusalCached: true },
-      body: Buffer.from(JSON.stringify(body)),
+      bodyAt: (nowMs) => (body ??= Buffer.from(JSON.stringify({ ...question, untilMs: nowMs + deadlineMs }))),
       ...options,
     };
     return askStreamed(this.calls, call, onText);

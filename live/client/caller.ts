@@ -12,6 +12,7 @@ import { authorizeAt } from '../base/signed-request.ts';
 import { urlOf } from '../net/link.ts';
 import { explain, reasonField, type Reason, type CodedReason } from '../../core/wording/reason.ts';
 import { upgradeReason } from '../../core/wording/released.ts';
+import { adoptTime, gatewayNowMs } from './gateway-clock.ts';
 
 const CONNECT_MS = 5_000;
 /** The longest time for which a node holds an HTTP request open. */
@@ -166,7 +167,9 @@ export class Caller {
 /** Fetches a node's description. Rejects if no node responds. A guarded node lists its models only to a known `reader`. */
 export async function readCard(address: string, reader: Identity | null = null): Promise<NodeCard> {
   const path = '/v1/node';
+  const sentMs = performance.now();
   let answer = await readFrom(address, path, memberIdIn(address) === null ? null : reader);
+  adoptTime(address, answer['wallMs'], sentMs);
   const {
     manifest,
     bootNumber = 0,
@@ -191,7 +194,16 @@ export async function readFrom(
   const headers =
     reader === null
       ? {}
-      : { authorization: authorizeAt(reader, id ?? (await readCard(address)).id, 'GET', path) };
+      : {
+          authorization: authorizeAt(
+            reader,
+            id ?? (await readCard(address)).id,
+            'GET',
+            path,
+            '',
+            gatewayNowMs(address),
+          ),
+        };
   const response = await fetchFrom(address, path, { headers, signal: AbortSignal.timeout(CONNECT_MS) });
   const answer = await jsonIn(response, address);
   const { code, detail } = answer;

@@ -4,9 +4,10 @@ import { exchange, ExchangeError, type Answer, type ExchangeOptions } from '../b
 import { authorize, authorizeAt, nextExpiryMs } from '../base/signed-request.ts';
 import { hashBytes, type Identity } from '../base/identity.ts';
 import { memberIdIn } from '../base/relay-path.ts';
-import { fieldsOf } from '../base/json-shape.ts';
+import { fieldsOf, parseJson } from '../base/json-shape.ts';
 import { codeOf, explain, reasonField, type Reason, type CodedReason } from '../../core/wording/reason.ts';
 import { reasonOfJson } from '../../core/wording/released.ts';
+import { adoptTime, gatewayNowMs, hasClockJumped, MAX_CORRECTION_MS } from './gateway-clock.ts';
 
 /** A gateway refused the request, or no gateway responded. */
 export class GatewayRefused extends Error {
@@ -57,6 +58,8 @@ export interface Call {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
   readonly path: string;
   readonly body?: Uint8Array;
+  /** Replaces `body` if that depends on the gateway's time. */
+  readonly bodyAt?: (nowMs: number) => Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
   /** Headers that differ by gateway. */
   readonly headersFor?: (gateway: Gateway) => Readonly<Record<string, string>>;
@@ -97,6 +100,7 @@ const ABSENT_MS = 8_000;
 const TRANSIENT_CODES: readonly string[] = ['NOT_READY', 'OVERLOADED', 'UNKNOWN_OUTCOME', 'UNREACHABLE'];
 const NOT_A_NODE = 'NOT_A_NODE';
 const OLD_GATEWAY = 'OLD_GATEWAY';
+const WRONG_CLOCK = 'WRONG_CLOCK';
 
 export class GatewayCalls {
   private readonly identity: Identity;
@@ -106,6 +110,11 @@ export class GatewayCalls {
   constructor(identity: Identity, urls: readonly string[]) {
     this.identity = identity;
     this.urls = urls.map((url) => url.replace(/\/+$/, ''));
+  }
+
+  /** Returns the gateways' time, or the local time before any of them has responded. */
+  nowMs(): number {
+    return gatewayNowMs(...this.urls);
   }
 
   /** Resolves to the body of the first successful response, or rejects with the most informative GatewayRefused. */
@@ -182,14 +191,14 @@ export class GatewayCalls {
     const leftMs = Math.max(1, Math.floor(endMs - performance.now()));
     const waitMs = Math.min(call.waitMs ?? DEFAULT_WAIT_MS, leftMs);
     const target = `${call.path}${call.path.includes('?') ? '&' : '?'}waitMs=${Math.min(MAX_WAIT_MS, waitMs)}`;
-    const body = call.body ?? new Uint8Array();
+    const body = call.bodyAt?.(gatewayNowMs(url)) ?? call.body;
     const authorization = authorize(this.identity, {
       method: call.method,
       target,
       gateway: gateway.id,
       key: call.key ?? '',
-      untilMs: nextExpiryMs(),
-      bodyHash: hashBytes(body),
+      untilMs: nextExpiryMs(gatewayNowMs(url)),
+      bodyHash: hashBytes(body ?? ''),
     });
     const own = call.headersFor?.(gateway) ?? {};
     const headers: Record<string, string> = { ...call.headers, ...own, Authorization: authorization };
@@ -205,7 +214,7 @@ export class GatewayCalls {
       {
         method: call.method,
         headers,
-        ...(call.body === undefined ? {} : { body: call.body }),
+        ...(body === undefined ? {} : { body }),
       },
     );
     const refused = ok ? call.findRefusal?.(answer) : answer;
@@ -218,13 +227,17 @@ export class GatewayCalls {
     throw new GatewayRefused({ ...refusal, detail: refusal.message, definite: true });
   }
 
-  /** Fetches and caches the gateway's identity and region. */
+  /** Fetches and caches the gateway's identity and region, and adopts its time. */
   private async identify(url: string, withinMs: number): Promise<Gateway> {
     const met = this.known.get(url);
-    if (met !== undefined) return met;
+    if (met !== undefined && !hasClockJumped(url)) return met;
     // A gateway relays only signed requests.
     const id = memberIdIn(url);
-    const headers = id === null ? {} : { Authorization: authorizeAt(this.identity, id, 'GET', '/v1/node') };
+    const headers =
+      id === null
+        ? {}
+        : { Authorization: authorizeAt(this.identity, id, 'GET', '/v1/node', '', gatewayNowMs(url)) };
+    const sentMs = performance.now();
     const { ok, bytes: answer } = await send(
       url,
       `${url}/v1/node`,
@@ -238,14 +251,26 @@ export class GatewayCalls {
         NOT_A_NODE,
         `${url}: this server is not a Watershed node; watershed live prints the addresses of its nodes`,
       );
+    const { wallMs } = fieldsOf(parseJson(answer, url), url);
+    if (!adoptTime(url, wallMs, sentMs)) throw wrongClock(Number(wallMs));
     this.known.set(url, gateway);
     return gateway;
   }
 }
 
+function wrongClock(gatewayMs: number): GatewayRefused {
+  const [local, remote] = [Date.now(), gatewayMs].map((ms) =>
+    new Date(ms).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'long' }),
+  );
+  return GatewayRefused.definitely(
+    WRONG_CLOCK,
+    `this device's clock says ${local}, but the service's says ${remote}. They may differ by at most ${MAX_CORRECTION_MS / 60_000} minutes. Correct this device's time and time zone or, if they are right, tell your operator`,
+  );
+}
+
 /** Returns true if the refusal is specific to this gateway, so that another may succeed. */
 function isGatewaySpecific({ code, reason }: GatewayRefused): boolean {
-  return ['ELSEWHERE', NOT_A_NODE, OLD_GATEWAY].includes(code) || isRegionRefusal(reason);
+  return ['ELSEWHERE', NOT_A_NODE, OLD_GATEWAY, WRONG_CLOCK].includes(code) || isRegionRefusal(reason);
 }
 
 function isRegionRefusal(reason: CodedReason | null): boolean {

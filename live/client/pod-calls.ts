@@ -7,9 +7,10 @@ import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, toJson } from '../base/json-shape.ts';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { GatewayRefused, type Call, type Gateway, type GatewayCalls } from './gateway-calls.ts';
+import { gatewayNowMs } from './gateway-clock.ts';
 import { DetailsCipher } from './pod-details.ts';
 
-/** How long a gateway's permission to decrypt a pod lasts, by the local clock. */
+/** How long a gateway's permission to decrypt a pod lasts. */
 const DECRYPT_VALIDITY_MS = MAX_CLOCK_ERROR_MS + 60_000;
 /** A transfer fails once one of its calls has been failing for this multiple of the caller's patience. */
 const TRANSFER_PATIENCE = 3;
@@ -81,7 +82,7 @@ export class PodCalls {
     const { ids, identity } = this;
     const owner = ids.peerOf(identity.id);
     const proposal = gatewayKeyConsentHash(ids, podIdOf(ids, owner, number), ids.peerOf(gateway.id));
-    const untilWallUs = (Date.now() + DECRYPT_VALIDITY_MS) * 1_000;
+    const untilWallUs = (gatewayNowMs(gateway.url) + DECRYPT_VALIDITY_MS) * 1_000;
     const terms = { owner, proposal, authorisation: 0, untilWallUs };
     const opening: Consent = {
       ...terms,

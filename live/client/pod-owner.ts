@@ -93,6 +93,11 @@ export class PodOwner {
     return this.identity.id;
   }
 
+  /** Returns the gateways' time, or the local time before any of them has responded. */
+  nowMs(): number {
+    return this.calls.gateways.nowMs();
+  }
+
   podId(number: number, owner = this.id): string {
     return podIdOf(this.ids, this.ids.peerOf(owner), number);
   }
@@ -103,7 +108,7 @@ export class PodOwner {
     version: number,
     homeRegion: string,
     policy: DataLocationPolicy,
-    sinceWallUs = Date.now() * 1_000,
+    sinceWallUs = this.nowMs() * 1_000,
   ): PodPolicy {
     const terms = { owner: this.peer, number, version, homeRegion, policy, sinceWallUs } as PolicyTerms;
     const signature = signHash(this.identity, policyHash(this.ids, terms));
@@ -231,7 +236,7 @@ export class PodOwner {
       pods: [this.podId(number)],
       untilWallUs,
       uses: 0,
-      wallUs: timeAfterWithdrawal(log, Date.now() * 1_000),
+      wallUs: timeAfterWithdrawal(log, this.nowMs() * 1_000),
     };
     const hash = patternHash(this.ids, terms);
     return {
@@ -268,7 +273,7 @@ export class PodOwner {
   }
 
   private signWithdrawal(number: number, target: string, least = 0): Withdrawal {
-    const said = { target, wallUs: Math.max(Date.now() * 1_000, least) };
+    const said = { target, wallUs: Math.max(this.nowMs() * 1_000, least) };
     const signature = signHash(this.identity, withdrawalHash(this.ids, this.podId(number), said));
     return { ...said, signature };
   }

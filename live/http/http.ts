@@ -38,6 +38,7 @@ import { routeModels } from './models/models-http.ts';
 import { routeOwnPods, routePodHosts, routeInventory } from './pods/pod-inventory.ts';
 import { countPods } from '../node/pod-counts.ts';
 import { Authenticator } from './access/authenticator.ts';
+import { maxDeadlineMsOf } from './inference/answers.ts';
 import { routeAsk } from './inference/ask-http.ts';
 import { routeSettlements } from './economy/settlements-http.ts';
 import { routeTrust } from './cluster/trust-http.ts';
@@ -88,7 +89,7 @@ export function createHttp(
   app.get('/v1/node', (request, response) => {
     const isStranger = isGuarded(request) && callerOf(request) === undefined;
     const known = (isStranger ? describeIdentity(live) : describeNode(live)) as object;
-    const description = { ...known, hasPodChunks: true };
+    const description = { ...known, hasPodChunks: true, wallMs: Date.now() };
     response.json(isGuarded(request) ? { ...description, isGuarded: true } : description);
   });
   app.get('/metrics', async (_request, response) => {
@@ -167,6 +168,7 @@ function describeNode(live: LiveNode): unknown {
     version: { epoch: node.epoch, version: node.manifestVersion },
     trust: TRUST_LEVELS[attestedTrust(node.config, now, manifest, attestations, valid)],
     load: loadOf(node, now),
+    maxDeadlineMs: maxDeadlineMsOf(live),
     pods: countPods(node, live.names, live.driver.readClocks()),
   };
 }

@@ -235,10 +235,10 @@ class PodCommands {
       return USAGE;
     }
     const { number, policy } = this.records.find(name);
-    const untilWallUs = Date.now() * 1_000 + days * DAY_US;
     let isTold = true;
     const known = await this.owner.consentOf(number, () => (isTold = false));
     await warnOfGrant(this.owner, number, name, isTold);
+    const untilWallUs = this.owner.nowMs() * 1_000 + days * DAY_US;
     const pattern = this.owner.consentTo(number, reader, purpose, untilWallUs, known);
     console.log(formatGrant(this.owner, policy, pattern));
     return 0;

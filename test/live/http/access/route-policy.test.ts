@@ -86,6 +86,7 @@ describe('the route policy of a node made by node init', function () {
       'bootNumber',
       'manifest',
       'hasPodChunks',
+      'wallMs',
       'isGuarded',
     ]);
     expect(await fieldsFor({ signer: user })).to.include('load');
