@@ -31,7 +31,9 @@ const PARAMETERS = [
   'dimensions',
   'logprobs',
 ];
-const CONTEXT_EXCEEDED = /context[ _](length|size|window)|maximum model length/i;
+/** Without a token limit, some versions of vLLM compute one from the context, and then complain that it is negative. */
+const CONTEXT_EXCEEDED =
+  /context[ _](length|size|window)|maximum model length|max_tokens must be at least 1/i;
 /** llama.cpp reports an overlong embedding input with status 500. */
 const BATCH_EXCEEDED = /^input \(\d+ tokens\) is too large to process|^input is too large to process/;
 /** llama.cpp and Ollama use status 500 for malformed tools, schemas and options, and for messages that the model cannot read. */

@@ -65,7 +65,8 @@ function hashTerms({ subscriber }: History, records: Records, billing: Billing, 
   return digest.hex();
 }
 
-function meterUsage(
+/** Returns a month's meter at `endUs`, given the month's start. */
+export function meterUsage(
   history: History,
   records: Records,
   billing: Billing,

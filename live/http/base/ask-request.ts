@@ -17,6 +17,7 @@ const FIELDS = [
   'maxTokens',
   'stream',
   'history',
+  'temperature',
 ];
 export const MAX_TOKENS = 1_000_000;
 /** Plain text is decoded greedily, and a small model may then repeat itself without end. */
@@ -50,24 +51,26 @@ export function readQuestion(
   if (until.untilMs !== undefined && !isValidExpiry(until.untilMs, maxDeadlineMs))
     return `untilMs: expected an expiry time in milliseconds since 1970, at most ${maxDeadlineMs} ms ahead; the gateway's time is ${Date.now()}`;
   const { maxTokens = DEFAULT_MAX_TOKENS, stream: isStreamed = false } = fields;
-  if (!isCount(maxTokens, MAX_TOKENS))
-    return `maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${describeValue(maxTokens)}`;
+  if (maxTokens !== 0 && !isCount(maxTokens, MAX_TOKENS))
+    return `maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, or 0 for no limit, found ${describeValue(maxTokens)}`;
   if (typeof isStreamed !== 'boolean')
     return `stream: true or false is expected, found ${describeValue(isStreamed)}`;
-  const task = readTask(text, fields['history'] ?? []);
+  const task = readTask(text, fields['history'] ?? [], fields['temperature']);
   if (typeof task === 'string') return task;
   return { model, task, maxTokens, isStreamed, ...terms, deadlineMs: deadlineMs as number, ...until };
 }
 
 /** `history` holds the earlier turns of a conversation: a question, its answer, the next question and so on. */
-function readTask(text: string, history: unknown): Task | string {
+function readTask(text: string, history: unknown, temperature: unknown = 0): Task | string {
   if (!Array.isArray(history) || history.length % 2 !== 0 || !history.every((one) => typeof one === 'string'))
     return 'history: a list of texts is expected, in which each question is followed by its answer';
-  if (history.length === 0) return { kind: 'text', text };
+  if (typeof temperature !== 'number' || temperature < 0 || temperature > 2)
+    return `temperature: a number from 0 to 2 is expected, found ${describeValue(temperature)}`;
+  if (history.length === 0 && temperature === 0) return { kind: 'text', text };
   const messages = [...history, text].map(
     (content, i) => ({ role: i % 2 === 0 ? 'user' : 'assistant', content }) as const,
   );
-  return { kind: 'chat', messages, sampling: { temperature: 0 }, upstream: {} };
+  return { kind: 'chat', messages, sampling: { temperature }, upstream: {} };
 }
 
 export function isCount(value: unknown, most: number): value is number {

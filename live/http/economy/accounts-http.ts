@@ -29,7 +29,7 @@ import type { Bookkeeper } from './bookkeeper.ts';
 import { nameOf, sendError } from '../base/http-replies.ts';
 import type { Authenticator } from '../access/authenticator.ts';
 import { awaitCatchUp, describeGap } from './billing-gap.ts';
-import { itemise } from './itemised-bills.ts';
+import { findLines, itemise } from './itemised-bills.ts';
 
 /** With `?from=`, a response of `/v1/receipts` has at most this many receipts, unless they all belong to one month. */
 const PAGE_RECEIPTS = 20_000;
@@ -56,11 +56,14 @@ export function routeAccounts(
       answers.account(subscriber, wallUs),
     ),
   );
-  app.get('/v1/bill', (request, response) =>
-    answers.serve(authenticator, request, response, (subscriber, wallUs, month) =>
-      answers.bill(subscriber, wallUs, month),
-    ),
-  );
+  app.get('/v1/bill', (request, response) => {
+    const { at } = request.query;
+    if (at !== undefined && !(/^\d+$/.test(String(at)) && Number(at) < END_US))
+      return sendError(response, 400, 'BAD_REQUEST', "at: a receipt's wallUs is expected");
+    return answers.serve(authenticator, request, response, (subscriber, wallUs, month) =>
+      at === undefined ? answers.bill(subscriber, wallUs, month) : answers.lines(subscriber, Number(at)),
+    );
+  });
   app.get('/v1/receipts', (request, response) => {
     const { from } = request.query;
     if (from !== undefined && !/^\d{1,12}$/.test(String(from)))
@@ -224,6 +227,11 @@ class AccountAnswers {
       period[0] <= wallUs && summariseBill(historyOf(node, subscriber), records, parameters, month) !== null;
     const fields = { ...this.about(subscriber), ...this.signedAbout(records, subscriber) };
     return itemise(node, subscriber, { fields, period, months: isBilled ? [month] : [] });
+  }
+
+  lines(subscriber: Peer, atUs: number): string[] {
+    const bills = [findLines(this.live.driver.node, subscriber, atUs)];
+    return [JSON.stringify({ ...this.about(subscriber), bills })];
   }
 
   /** Returns the bills and receipts of all months, or one page of whole months that starts with month `from`. */

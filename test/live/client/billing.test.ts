@@ -117,6 +117,19 @@ describe('billing in a live cluster', function () {
     expect(said).to.contain('you have no receipt').and.to.contain('receipts --fetch');
   });
 
+  it("returns a receipt's line of the bill without the other lines", async () => {
+    const { bills } = (await read(ann, '/v1/receipts')) as Json;
+    const lines: Json[] = bills.flatMap((bill: Json) => bill['lines']);
+    expect(lines.some(({ micros }) => micros > 0) && lines.some(({ freeTokens }) => freeTokens > 0)).to.equal(
+      true,
+    );
+    for (const { wallUs } of lines) {
+      const json = (await read(ann, `/v1/bill?at=${wallUs}`)) as Json;
+      expect(json['bills'][0].lines).to.deep.equal(lines.filter((line) => line['wallUs'] === wallUs));
+    }
+    expect(await read(ann, '/v1/bill?at=noon')).to.equal('BAD_REQUEST');
+  });
+
   it('shows an account only to its subscriber and operators, and only totals to others', async () => {
     const operator = readIdentity(join(folder, 'operators', 'france', '2'));
     const mallory = openIdentity(join(folder, 'mallory'));
