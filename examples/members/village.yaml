@@ -15,10 +15,10 @@ clusters:
   village:
     region: eu/fr
     nodes:
-      library: { types: [gateway, index, pod-host], podStorage: 1GB, trust: verified }
+      library: { types: [gateway, index, pod-host], podStorage: 2GB, trust: verified }
       school:
         types: [compute, pod-host]
-        podStorage: 1GB
+        podStorage: 2GB
         gpuMemory: 8GB
         models: [smollm2/135m-instruct]
         trust: verified

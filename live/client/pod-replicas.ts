@@ -61,11 +61,15 @@ export class PodReplicas {
   async pods(cipher: DetailsCipher): Promise<KnownPod[]> {
     const latest = new Map<number, NonNullable<PodListEntry['versions']>[number]>();
     const known = new Map<number, KnownPod>();
+    const unlisted = new Set<number>();
+    let haveAllAnswered = true;
     for (let from = 0; from < Infinity;) {
       const said = await this.askHosts<PodPage>(`/v1/pods/${this.identity.id}?from=${from}`);
       const pages = said.flatMap(({ told }) => told ?? []);
       if (pages.length === 0) throw GatewayRefused.definitely('NO_POD_HOST', 'no pod host answers');
+      haveAllAnswered &&= pages.length === said.length;
       for (const told of pages.flatMap(({ pods }) => pods)) {
+        if (told.versions === undefined) unlisted.add(told.number);
         const pod = this.readListedPod(told);
         const other = pod === null ? undefined : known.get(pod.number);
         // A deletion overrides every policy, and a newer policy overrides older ones.
@@ -79,6 +83,8 @@ export class PodReplicas {
     for (const [number, pod] of known) {
       const file = pod.policy && (await cipher.decrypt(number, latest.get(number)?.details));
       if (file !== null) known.set(number, { ...pod, file });
+      else if (pod.policy !== null && !latest.has(number) && !unlisted.has(number))
+        known.set(number, { ...pod, contents: haveAllAnswered ? 'none' : 'unknown' });
     }
     return [...known.values()].sort((left, right) => left.number - right.number);
   }

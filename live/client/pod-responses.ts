@@ -109,6 +109,8 @@ export interface KnownPod {
   readonly policy: PodPolicy | null;
   /** The details of the latest version that a host reports, if it has any. */
   readonly file?: StoredFile;
+  /** Present if no host reports a version: `none` if all hosts responded, and otherwise `unknown`. */
+  readonly contents?: 'none' | 'unknown';
 }
 
 /** A pod host's report on its replica of a pod. */

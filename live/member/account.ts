@@ -2,6 +2,7 @@
 import { MAX_LABEL_BYTES } from '../../core/economy/api-keys/documents.ts';
 import { COMMUNITY } from '../../core/trust/attestation.ts';
 import { ApiKeyClient, type ListedKey } from '../client/api-keys.ts';
+import { Conversations } from './conversations.ts';
 import {
   action,
   card,
@@ -40,7 +41,8 @@ export function showAccount({ identity }: Session): HTMLElement {
     'Account',
     card(
       'Recovery file',
-      paragraph('It signs you in on another device. A fresh copy also has the names of your latest files.'),
+      paragraph('It signs you in on another device. It does not contain your chats.'),
+      loaded(describeStorage),
       action('Save recovery file', saveRecoveryFile),
     ),
     card(
@@ -54,18 +56,27 @@ export function showAccount({ identity }: Session): HTMLElement {
       copyable('Your member ID', identity.id),
       note('Others need this ID to share a file with you. It is not secret.'),
     ),
-    action('Sign out', signOut, 'danger'),
+    action('Sign out', () => signOut(identity.id), 'danger'),
   );
 }
 
-function signOut(): void {
+async function describeStorage(): Promise<HTMLElement> {
+  return note(
+    (await navigator.storage?.persisted())
+      ? 'This browser has agreed to keep your key and chats until you clear its data.'
+      : 'This browser may erase your key and chats, e.g. when space is short or, in Safari, after a week without a visit. Keep your recovery file.',
+  );
+}
+
+async function signOut(account: string): Promise<void> {
   if (
     !confirm(
-      'Sign out, and erase your key, file names and records from this browser? You can only sign in again with your recovery file.',
+      'Sign out, and erase your key, chats and receipts from this browser? You can only sign in again with your recovery file.',
     )
   )
     return;
   eraseFiles();
+  await new Conversations(account).eraseAll();
   location.reload();
 }
 

@@ -1,30 +1,81 @@
-/** The Chat tab. The conversation is kept only in memory. */
-import type { BillLine } from '../../core/economy/billing/bill.ts';
-import { monthOf } from '../../core/economy/billing/calendar.ts';
-import { tokensOf } from '../../core/economy/ledger/records.ts';
-import { fieldsOf } from '../base/json-shape.ts';
-import { formatMonth } from '../base/months.ts';
-import { formatAmount } from '../client/amount-text.ts';
-import { currencyOf, readBillingInfo, type BillingInfo } from '../client/ledger-client.ts';
-import { readReceipt } from '../client/receipts.ts';
-import { action, element, field, loaded, note, problem, screen, select, stack } from './elements.ts';
-import { dropOldReceipts, FOLDER, type Session } from './session.ts';
-import { counted, describeRegion } from './wording.ts';
+/** The Chat tab: the list of saved conversations, the choice of a model, and the form that sends a message. */
+import { readBillingInfo } from '../client/ledger-client.ts';
+import { answerTurn, keepReceipt } from './chat-answer.ts';
+import { ChatLog } from './chat-log.ts';
+import { splitReasoning } from './chat-prompt.ts';
+import { isRefused, type Conversation, type Turn } from './conversations.ts';
+import {
+  action,
+  button,
+  element,
+  field,
+  fold,
+  loaded,
+  note,
+  problem,
+  screen,
+  select,
+  stack,
+} from './elements.ts';
+import { FOLDER, type Session } from './session.ts';
+import { counted, formatDate } from './wording.ts';
 
-/** Every cluster allows a deadline of one minute. It applies until the answer begins. */
-const TERMS = { deadlineMs: 60_000, maxTokens: 1_024, minTrust: 'community', stream: true };
 const LAST_MODEL = `${FOLDER}/model`;
-/** The pauses before looking for an answer on the bill, which another gateway may keep. */
-const COST_PAUSES_MS = [0, 1_000, 3_000, 8_000];
+/** How often a streaming answer is redrawn and stored. */
+const DRAW_MS = 100;
+const SAVE_MS = 1_000;
+/** The limit of `POST /v1/ask`. */
+const MAX_TEXT_CHARACTERS = 100_000;
+const TITLE_CHARACTERS = 60;
 
 export function showChat(session: Session): HTMLElement {
-  return screen(
-    'Chat',
-    loaded((restart) => openConversation(session, restart)),
+  const log = new ChatLog(session.identity.id);
+  const restored = log.restore();
+  const saved = fold('Saved chats', async (reload) => {
+    const all = await log.store.list();
+    const close = (): void => saved.removeAttribute('open');
+    return stack(
+      all.length === 0 && note('None yet.'),
+      ...all.map((one) => showSaved(log, one, close, reload)),
+    );
+  });
+  // Saved conversations stay readable if the form cannot load.
+  const form = loaded(() => restored.then(() => createForm(session, log)));
+  const hint = note('Answers can be wrong. Chats stay in this browser until you delete them or sign out.');
+  return screen('Chat', log.view, log.warning, form, saved, hint);
+}
+
+function showSaved(
+  log: ChatLog,
+  { id, turns, savedMs }: Conversation,
+  onOpened: () => void,
+  onDeleted: () => void,
+): HTMLElement {
+  const characters = Array.from(turns[0].question);
+  const title =
+    characters.slice(0, TITLE_CHARACTERS).join('') + (characters.length > TITLE_CHARACTERS ? '…' : '');
+  const open = async (): Promise<void> => {
+    if (id !== log.conversation.id) log.open(await log.store.find(id));
+    onOpened();
+    log.view.lastElementChild?.scrollIntoView();
+  };
+  const erase = async (): Promise<void> => {
+    if (!confirm(`Delete the chat “${title}”?`)) return;
+    await log.store.delete(id);
+    if (id === log.conversation.id) log.open();
+    onDeleted();
+  };
+  const details = note(`${formatDate(savedMs * 1_000)}, ${counted(turns.length, 'message')}`);
+  return element(
+    'div',
+    { className: 'saved' },
+    action(title, open),
+    action('Delete', erase, 'danger'),
+    details,
   );
 }
 
-async function openConversation(session: Session, restart: () => void): Promise<HTMLElement> {
+async function createForm(session: Session, log: ChatLog): Promise<HTMLElement> {
   const account = await session.readAccount('/v1/account');
   if (account['subscription'] === null)
     throw new Error(
@@ -32,57 +83,90 @@ async function openConversation(session: Session, restart: () => void): Promise<
     );
   const info = readBillingInfo(account, session.ids, 'account');
   const model = await selectModel(session);
-  const history: string[] = [];
-  const log = Object.assign(stack(), { role: 'log' });
   const message = element('textarea', { required: true, rows: 3, dir: 'auto' });
   let stopper = new AbortController();
-  const stop = Object.assign(
-    action('Stop', () => stopper.abort()),
-    { hidden: true },
-  );
-  const again = Object.assign(action('New chat', restart), { hidden: true });
+  const usual = localStorage.getItem(LAST_MODEL) ?? log.conversation.turns.at(-1)?.model;
+  const isGone = usual !== undefined && !Array.from(model.options).some(({ value }) => value === usual);
+  const status = stack(isGone && note(`${usual} is not available now, so ${model.value} is selected.`));
+  const submit = element('button', { className: 'primary' }, 'Send');
+  const stop = button('Stop', () => stopper.abort());
+  const resume = button('Continue', () => void send('Continue'));
+  const again = button('New chat', () => log.open());
+  const buttons = element('div', { className: 'buttons' }, submit, stop, again);
 
-  async function send(): Promise<void> {
-    const text = message.value.trim();
-    if (text === '') throw new Error('Type a message first.');
-    const answer = element('p', { className: 'answer', dir: 'auto' });
-    const reply = element('div', { className: 'card', ariaBusy: 'true', hidden: true }, answer);
-    log.append(element('p', { className: 'question', dir: 'auto' }, text), reply);
-    [message.value, stop.hidden, again.hidden, stopper] = ['', false, true, new AbortController()];
-    stop.scrollIntoView({ block: 'nearest' });
-    const onText = (piece: string): void => {
-      const isFollowing = stop.getBoundingClientRect().top < innerHeight;
-      reply.hidden = false;
-      answer.append(piece);
-      if (isFollowing) stop.scrollIntoView({ block: 'nearest' });
-    };
-    try {
-      const question = { ...TERMS, model: model.value, text, history };
-      const outcome = await session.client.ask(question, { signal: stopper.signal }, onText);
-      const { text: whole, finishReason } = fieldsOf(outcome['answer'], 'answer');
-      if (typeof whole === 'string') {
-        answer.textContent = whole;
-        history.push(text, whole);
-        if (finishReason !== 'stop') reply.append(note('The answer was cut short.'));
-      } else reply.append(problem('This model cannot chat: it only indexes text. Choose another model.'));
-      const place = `Computed in ${describeRegion(String(outcome['region']))} by ${String(outcome['servedBy'])}.`;
-      const cost = loaded(async () => note(await keepReceipt(session, info, outcome['receipt'])));
-      reply.append(element('div', {}, note(place), cost));
-    } catch (error) {
-      const isStopped = stopper.signal.aborted;
-      reply.append(
-        isStopped
-          ? note('You stopped this answer. The part that was written may be billed.')
-          : problem(error),
-      );
-      if (!isStopped && history.length > 0)
-        reply.append(note('If the conversation has grown too long, start a new chat.'));
-      if (!isStopped) message.value ||= text;
-    }
-    [reply.hidden, reply.ariaBusy, stop.hidden, again.hidden] = [false, null, true, false];
+  function showButtons(): void {
+    const [isBusy, last] = [log.active !== null, log.conversation.turns.at(-1)];
+    [submit.hidden, stop.hidden, again.hidden] = [isBusy, !isBusy, last === undefined];
+    resume.hidden = isBusy || last === undefined || last.state === 'complete' || isRefused(last);
   }
 
-  const form = action('Send', send, 'primary', field('Your message', message));
+  /** Applies a change, and keeps the end of the answer in view unless the member has scrolled away. */
+  function follow(change: () => void): void {
+    const isFollowing = buttons.getBoundingClientRect().top < innerHeight;
+    change();
+    if (isFollowing) buttons.scrollIntoView({ block: 'nearest' });
+  }
+
+  async function send(question: string): Promise<void> {
+    const { conversation } = log;
+    const earlier = [...conversation.turns];
+    const turn: Turn = { id: crypto.randomUUID(), model: model.value, question, answer: '', state: 'open' };
+    const update = (): Promise<void> => {
+      follow(() => {
+        log.show(conversation, turn);
+        showButtons();
+      });
+      return log.save(conversation, turn);
+    };
+    conversation.turns.push(turn);
+    [log.active, stopper] = [turn, new AbortController()];
+    void update();
+    buttons.scrollIntoView({ block: 'nearest' });
+    const beganMs = performance.now();
+    let [activity, drawn] = ['Waiting for the model', ''];
+    const draw = (): void => {
+      const seconds = Math.floor((performance.now() - beganMs) / 1_000);
+      status.replaceChildren(
+        ...(splitReasoning(turn.answer).answer ? [] : [note(`${activity}… ${seconds} s`)]),
+      );
+      if (drawn !== turn.answer) follow(() => log.show(conversation, turn));
+      drawn = turn.answer;
+    };
+    follow(draw);
+    const timers = [
+      setInterval(draw, DRAW_MS),
+      setInterval(() => void log.save(conversation, turn), SAVE_MS),
+    ];
+    const receipt = await answerTurn(
+      session,
+      earlier,
+      turn,
+      stopper.signal,
+      () => (activity = 'The model is thinking'),
+    );
+    for (const timer of timers) clearInterval(timer);
+    status.replaceChildren();
+    log.active = null;
+    if (isRefused(turn)) message.value ||= question;
+    await Promise.all([
+      update(),
+      receipt !== undefined && keepReceipt(session, info, turn, receipt).then(update),
+    ]);
+    await log.refresh();
+  }
+
+  const onsubmit = (event: Event): void => {
+    event.preventDefault();
+    const text = message.value.trim();
+    if (log.active !== null) return;
+    if (text === '' || text.length > MAX_TEXT_CHARACTERS)
+      return status.replaceChildren(
+        problem(`Type a message of 1 to ${counted(MAX_TEXT_CHARACTERS, 'character')}.`),
+      );
+    message.value = '';
+    void send(text);
+  };
+  const form = element('form', { onsubmit }, field('Your message', message), buttons);
   message.onkeydown = (event) => {
     // On a touch screen, Enter is the only way to start a new line.
     if (
@@ -95,42 +179,26 @@ async function openConversation(session: Session, restart: () => void): Promise<
     event.preventDefault();
     form.requestSubmit();
   };
-  const hint = note('Answers can be wrong. The conversation disappears when you close or reload this page.');
-  return stack(field('Model', model), log, form, stop, again, hint);
+  log.onOpen = () => {
+    stopper.abort();
+    showButtons();
+  };
+  showButtons();
+  requestAnimationFrame(() => buttons.scrollIntoView({ block: 'nearest' }));
+  return stack(status, resume, form, field('Model', model));
 }
 
+/** The gateway lists only the models that a member's request could reach. */
 async function selectModel({ client }: Session): Promise<HTMLSelectElement> {
   const models = (await client.read('/openai/v1/models'))['data'] as { id: string }[];
-  if (models.length === 0) throw new Error('This service offers no model yet. Ask your operator.');
+  if (models.length === 0)
+    throw new Error(
+      'No model is available to members at the moment. Try again later, or tell your operator.',
+    );
   const choice = select(models.map(({ id }) => [id, id]));
   const last = models.find(({ id }) => id === localStorage.getItem(LAST_MODEL));
   // The list does not say which models can chat, so the name is the only hint.
   choice.value = (last ?? models.find(({ id }) => !/embed/i.test(id)) ?? models[0]!).id;
   choice.onchange = () => localStorage.setItem(LAST_MODEL, choice.value);
   return choice;
-}
-
-/** Stores an answer's receipt, and describes its cost. That depends on the month's other usage, so it is read from the bill. */
-async function keepReceipt(
-  session: Session,
-  { billing, genesis }: BillingInfo,
-  receipt: unknown,
-): Promise<string> {
-  if (receipt === undefined) return 'Cost: free.';
-  const use = readReceipt(receipt, session.ids, 'The receipt');
-  const month = monthOf(billing, use.wallUs);
-  dropOldReceipts(month);
-  session.receiptsOf(genesis, month).keep([use]);
-  const tokens = counted(tokensOf(use), 'token');
-  for (const pauseMs of COST_PAUSES_MS) {
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
-    const json = await session.readAccount(`/v1/bill?month=${formatMonth(billing, month)}`);
-    const [bill] = json['bills'] as { lines: (Omit<BillLine, 'use'> & { id: string })[] }[];
-    const line = bill?.lines.find(({ id }) => id === use.id);
-    if (line === undefined) continue;
-    if (line.meteredTokens === 0)
-      return `Cost: ${line.prepaidTokens > 0 ? 'included in your monthly fee' : 'free'} (${tokens}).`;
-    return `Cost: ${formatAmount(line.micros, currencyOf(readBillingInfo(json, session.ids, 'bill')))} (${tokens}).`;
-  }
-  throw new Error('The cost of this answer is not on your bill yet.');
 }

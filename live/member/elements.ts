@@ -4,6 +4,8 @@ import { counted, describeError } from './wording.ts';
 export type Child = Node | string | false;
 /** An action's result is shown below its button. */
 type Result = Child | void;
+/** Shows an action's progress until it has a result. */
+export type Show = (progress: HTMLElement) => void;
 
 export function element<Tag extends keyof HTMLElementTagNameMap>(
   tag: Tag,
@@ -95,47 +97,51 @@ export function loaded(
   return Object.assign(box, { reload });
 }
 
+export function button(label: string, onclick: () => void): HTMLButtonElement {
+  return element('button', { type: 'button', onclick }, label);
+}
+
 /** Creates a form with one button. It runs `act` once at a time, and shows the result or the error. */
 export function action(
   label: string,
-  act: () => Result | Promise<Result>,
+  act: (show: Show) => Result | Promise<Result>,
   className = '',
   ...fields: Child[]
 ): HTMLFormElement {
-  const button = element('button', { className }, label);
+  const submit = element('button', { className }, label);
   const outcome = Object.assign(stack(), { ariaLive: 'polite' });
   const onsubmit = (event: Event): void => {
     event.preventDefault();
     // `disabled` would drop the keyboard focus.
-    if (button.ariaDisabled === 'true') return;
+    if (submit.ariaDisabled === 'true') return;
     // Earlier results, such as “is stored”, may no longer be true after this action.
     for (const old of document.querySelectorAll('button:not([aria-disabled]) + [aria-live]'))
       old.replaceChildren();
-    button.ariaDisabled = 'true';
+    submit.ariaDisabled = 'true';
     outcome.replaceChildren(note('Please wait…'));
     void Promise.resolve()
-      .then(act)
+      .then(() => act((progress) => outcome.replaceChildren(progress)))
       .catch(problem)
       .then((result) => {
-        button.ariaDisabled = null;
+        submit.ariaDisabled = null;
         outcome.replaceChildren(result || '');
         if (result) outcome.scrollIntoView({ block: 'nearest' });
       });
   };
-  return element('form', { onsubmit }, ...fields, button, outcome);
+  return element('form', { onsubmit }, ...fields, submit, outcome);
 }
 
 /** Like `action`, but the button first opens the file chooser. */
 export function fileAction(
   label: string,
-  act: (file: File) => Promise<Result>,
+  act: (file: File, show: Show) => Promise<Result>,
   className = '',
   ...fields: Child[]
 ): HTMLElement {
   const input = element('input', { type: 'file', hidden: true, onchange: () => form.requestSubmit() });
   const form = action(
     label,
-    () => act(input.files![0]).finally(() => (input.value = '')),
+    (show) => act(input.files![0], show).finally(() => (input.value = '')),
     className,
     ...fields,
     input,
@@ -156,7 +162,7 @@ export function copyable(label: string, value: string): HTMLElement {
   return action('Copy', copy, '', field(label, box));
 }
 
-export function download(name: string, contents: Uint8Array | string): Child {
+export function download(name: string, contents: Blob | Uint8Array | string): Child {
   // With this type, the browser never renders the contents under the page's origin.
   const href = URL.createObjectURL(new Blob([contents as BlobPart], { type: 'application/octet-stream' }));
   element('a', { href, download: name }).click();

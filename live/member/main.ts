@@ -10,15 +10,18 @@ import { showCommunity } from './community.ts';
 import { element, problem, screen } from './elements.ts';
 import { showPods } from './pods.ts';
 import { FOLDER, Session, STAGE } from './session.ts';
+import { isTransferring } from './transfers.ts';
 import { showInvitation, showRecoveryStep, showSignIn } from './welcome.ts';
 
 let session: Session | undefined;
 /** The conversation continues while the member visits another tab. */
 let chat: HTMLElement | undefined;
+/** So does a transfer. Otherwise the files are listed afresh on each visit. */
+let files: HTMLElement | undefined;
 
 const TABS: Readonly<Record<string, (session: Session) => HTMLElement>> = {
   Chat: (current) => (chat ??= showChat(current)),
-  Files: showPods,
+  Files: (current) => (files ??= showPods(current)),
   Bill: showBill,
   Community: showCommunity,
   Account: showAccount,
@@ -37,6 +40,8 @@ function chooseScreen(): [content: HTMLElement, navigation?: HTMLElement] {
   const links = names.map((name) =>
     element('a', { href: `#${name.toLowerCase()}`, ariaCurrent: name === current ? 'page' : null }, name),
   );
+  // Without this permission, the browser may erase the key to make room. The Account tab shows the result.
+  if (session === undefined) void navigator.storage?.persist().catch(() => false);
   session ??= new Session(readIdentity(FOLDER));
   return [TABS[current](session), element('nav', {}, ...links)];
 }
@@ -49,6 +54,7 @@ function proceed(): void {
 }
 
 function render(): void {
+  if (files?.isConnected === true && !isTransferring()) files = undefined;
   try {
     const [content, navigation = ''] = chooseScreen();
     document.body.replaceChildren(navigation, element('main', {}, content));
@@ -60,10 +66,13 @@ function render(): void {
   const heading = document.querySelector('h1')!;
   document.title = `${heading.textContent} · Watershed`;
   heading.focus();
-  scrollTo(0, 0);
+  scrollTo(0, chat?.isConnected === true ? document.body.scrollHeight : 0);
 }
 
 addEventListener('hashchange', render);
+addEventListener('beforeunload', (event) => {
+  if (isTransferring() && localStorage.getItem(STAGE) !== null) event.preventDefault();
+});
 // Signing in or out applies to all tabs, and to pages that the Back button restores.
 addEventListener('storage', ({ key }) => (key === STAGE || key === null) && location.reload());
 addEventListener('pageshow', ({ persisted }) => persisted && location.reload());

@@ -1,9 +1,7 @@
 /** The Files tab. Each uploaded file is one pod. */
-import { withHome } from '../../core/schema/location-policy.ts';
-import { GatewayRefused, type PodDeletionState, type PodOwner } from '../client/pod-owner.ts';
+import type { KnownPod, PodDeletionState, PodOwner } from '../client/pod-owner.ts';
 import type { RecordedPod } from '../client/pod-records.ts';
 import type { StoredFile } from '../client/pod-responses.ts';
-import { MAX_CONTENT_BYTES } from '../devices/contents.ts';
 import {
   action,
   card,
@@ -19,17 +17,20 @@ import {
   problem,
   row,
   screen,
-  select,
   stack,
   type Child,
+  type Show,
 } from './elements.ts';
 import type { Session } from './session.ts';
 import { downloadVersions, sharedFileForm, showReaders, showSharing } from './sharing.ts';
-import { counted, describeRegion, formatDate } from './wording.ts';
+import { transfer } from './transfers.ts';
+import { finishUpload, MAX_NAME_BYTES, renameFile, replaceFile, uploadForm } from './uploads.ts';
+import { describeRegion, formatDate, formatSize } from './wording.ts';
 
-/** The pod size limit in whole megabytes, which leaves room for encryption. */
-const MAX_FILE_MB = Math.floor(MAX_CONTENT_BYTES / 1e6);
-const MAX_NAME_BYTES = 256;
+const NO_CONTENTS = {
+  none: 'This upload has not finished, so the file is not stored. Choose the file again to finish it.',
+  unknown: 'Either this upload has not finished, or the computers that store the file do not answer.',
+};
 
 export function showPods(session: Session): HTMLElement {
   const pods = loaded(() => listPods(session));
@@ -45,90 +46,40 @@ async function listPods(session: Session): Promise<HTMLElement> {
   const { owner, records } = session;
   const known = await owner.pods();
   const deleted = records.heed(known);
-  const files = new Map(known.map(({ number, file }) => [number, file]));
-  // A pod from another device takes its file's name, unless that name is in use.
-  for (const { name, number } of records.pods) {
-    const given = files.get(number)?.name?.normalize();
-    const isFree =
-      given !== undefined && Buffer.byteLength(given) <= MAX_NAME_BYTES && !records.living(given);
-    if (name === `pod-${number}` && isFree) records.update(number, { name: given });
+  const listed = new Map(known.map((pod) => [pod.number, pod]));
+  for (const { name, number, goneWallUs } of records.pods) {
+    // A file that another device has deleted gives up its name.
+    if (deleted.has(number) && goneWallUs === 0)
+      records.update(number, { goneWallUs: owner.nowMs() * 1_000 });
+    const given = listed.get(number)?.file?.name?.normalize() ?? name;
+    if (given !== name && Buffer.byteLength(given) <= MAX_NAME_BYTES && !records.living(given))
+      records.update(number, { name: given });
   }
-  const living = records.pods.filter(({ number, goneWallUs }) => !deleted.has(number) && goneWallUs === 0);
+  const living = records.pods.filter(({ goneWallUs }) => goneWallUs === 0);
   const showDeleted = (number: number): HTMLElement => {
     const name = records.pods.find((pod) => pod.number === number)?.name ?? `pod-${number}`;
     return fold(name, async (reload) => showCertificate(await remove(session, number), reload));
   };
   return stack(
     living.length === 0 && paragraph('You have no files here.'),
-    ...living.toReversed().map((pod) => showPod(session, pod, files.get(pod.number))),
+    ...living
+      .toReversed()
+      .map((pod) => showPod(session, pod, listed.get(pod.number) ?? { contents: 'unknown' })),
     deleted.size > 0 && card('Deleted files', ...Array.from(deleted, showDeleted)),
   );
 }
 
-async function uploadForm(session: Session, onChange: () => void): Promise<HTMLElement> {
-  const { region: home } = await session.client.calls.first(10_000);
-  const regions = home.split('/').map((_, i, parts) => parts.slice(0, parts.length - i).join('/'));
-  const place = select(
-    regions.map((one) => [one, `${one === home ? 'Only' : 'Anywhere'} in ${describeRegion(one)}`]),
-  );
-  const upload = async (file: File): Promise<Child> => {
-    checkSize(file);
-    const { owner, records } = session;
-    const crossBorderAllowed = place.value !== home;
-    const policy = {
-      allowedRegions: crossBorderAllowed ? [...withHome(home, [place.value])] : [],
-      ...{ crossBorderAllowed, requiredRegion: null, encryptionRequired: true },
-      retention: { maxDays: null, legalHold: false },
-    };
-    const { pod } = records.begin(readName(session, file.name), (number) =>
-      owner.signPolicy(number, 1, home, policy),
-    );
-    try {
-      await owner.setPolicy(pod.policy).catch((error: unknown) => {
-        if (error instanceof GatewayRefused && error.definite) records.forget(pod.number);
-        throw error;
-      });
-      return await write(owner, pod, file);
-    } finally {
-      onChange();
-    }
-  };
-  return stack(
-    fileAction('Upload a file', upload, 'primary', field('Where may a new file be stored?', place)),
-    note(
-      `Up to ${MAX_FILE_MB} MB. Each file gets its own pod (a personal data store), encrypted with a key that the service holds.`,
-    ),
-  );
-}
-
-function checkSize(file: File): void {
-  if (file.size > MAX_FILE_MB * 1e6)
-    throw new Error(`${file.name} is too large. Choose a file of at most ${MAX_FILE_MB} MB.`);
-}
-
-function readName({ records }: Session, text: string): string {
-  const name = text
-    .normalize()
-    .replace(/\p{Cc}/gu, ' ')
-    .trim();
-  if (name === '' || Buffer.byteLength(name) > MAX_NAME_BYTES) throw new Error('Give the file a short name.');
-  if (records.living(name) !== undefined)
-    throw new Error(`You already have a file named ${name}. Rename or replace it under “More”.`);
-  return name;
-}
-
-async function write(owner: PodOwner, { policy, name, vector }: RecordedPod, chosen: File): Promise<Child> {
-  const file = { name, type: chosen.type, modifiedMs: chosen.lastModified };
-  const { isFragile } = await owner.upload(policy, chosen, { context: vector, file });
-  return paragraph(
-    `${name} is stored.${isFragile ? ' Only one computer has it so far, so keep your own copy.' : ''}`,
-    'good',
-  );
-}
-
-function showPod(session: Session, pod: RecordedPod, file?: StoredFile): HTMLElement {
+/** @param result the outcome of the write that led to this card */
+function showPod(
+  session: Session,
+  recorded: RecordedPod,
+  { file, contents }: Pick<KnownPod, 'file' | 'contents'>,
+  result: Child = false,
+): HTMLElement {
   const { owner } = session;
+  const pod = { ...recorded, name: file?.name ?? recorded.name };
   const { name, number } = pod;
+  const isUnnamed = name === `pod-${number}`;
   const erase = async (): Promise<void> => {
     if (!confirm(`Delete ${name} everywhere? This cannot be undone.`)) return;
     let first: PodDeletionState | null = await remove(session, number);
@@ -139,74 +90,68 @@ function showPod(session: Session, pod: RecordedPod, file?: StoredFile): HTMLEle
     });
     box.replaceWith(card(name, certificate));
   };
-  const onRenamed = (renamed: RecordedPod): void => box.replaceWith(showPod(session, renamed, file));
-  const onReplaced = async (): Promise<void> => {
-    file = (await owner.look(number)).versions[0]?.file ?? undefined;
-    details.textContent = describeFile(name, file);
+  const onWritten = async (told: Child): Promise<Child> => {
+    // The write has succeeded, even if its details cannot be shown yet.
+    const found = told && (await owner.look(number).catch(() => undefined));
+    const stored = found && found.versions[0]?.file;
+    if (!stored) return told;
+    box.replaceWith(showPod(session, pod, { file: stored }, told));
+    return false;
   };
-  const details = note(describeFile(name, file));
-  const box = card(
-    name,
-    name === `pod-${number}` &&
-      note('This file was named on another device. You can rename it under “More”.'),
-    details,
-    action('Download', async () => downloadVersions(name, await owner.open(number))),
-    element(
-      'div',
-      {},
-      fold('Where it is', () => showPlaces(owner, number)),
-      fold('Who used it', () => showReaders(owner, number)),
-      fold('Sharing', () => showSharing(owner, pod)),
-      fold('More', () =>
-        stack(...listTools(session, pod, onRenamed, onReplaced), action('Delete', erase, 'danger')),
-      ),
-    ),
-  );
+  const finish = (chosen: File, show: Show): Promise<Child> =>
+    finishUpload(session, pod, chosen, show).then(onWritten);
+  const box: HTMLElement =
+    contents !== undefined
+      ? card(
+          isUnnamed ? 'A file from another device' : name,
+          problem(NO_CONTENTS[contents]),
+          fileAction('Finish upload', finish),
+          action('Delete', erase, 'danger'),
+        )
+      : card(
+          name,
+          isUnnamed && note('This file was stored without a name. You can name it under “More”.'),
+          file !== undefined && note(describeFile(file)),
+          result,
+          action('Download', async (show) => downloadVersions(name, await owner.open(number), show)),
+          element(
+            'div',
+            {},
+            fold('Where it is', () => showPlaces(owner, number)),
+            fold('Who used it', () => showReaders(owner, number)),
+            fold('Sharing', () => showSharing(owner, pod)),
+            fold('More', () =>
+              stack(...listTools(session, pod, onWritten), action('Delete', erase, 'danger')),
+            ),
+          ),
+        );
   return box;
 }
 
-function describeFile(shownName: string, file?: StoredFile): string {
-  if (file === undefined) return '';
-  const { name = shownName, type, sizeBytes, modifiedMs } = file;
+function describeFile({ type, sizeBytes, modifiedMs }: StoredFile): string {
   const changed = modifiedMs !== undefined && `last changed ${formatDate(modifiedMs * 1_000)}`;
-  return [name !== shownName && `Stored as ${name}`, counted(sizeBytes, 'byte'), type, changed]
-    .filter(Boolean)
-    .join(', ');
+  return [formatSize(sizeBytes), type, changed].filter(Boolean).join(', ');
 }
 
 function listTools(
   session: Session,
   pod: RecordedPod,
-  onRenamed: (pod: RecordedPod) => void,
-  onReplaced: () => Promise<void>,
+  onWritten: (told: Child) => Promise<Child>,
 ): HTMLElement[] {
-  const { owner } = session;
   const { name, number } = pod;
   const input = element('input', { value: name, required: true });
-  const rename = (): void => {
-    const changed = { name: input.value === name ? name : readName(session, input.value) };
-    session.records.update(number, changed);
-    onRenamed({ ...pod, ...changed });
-  };
-  const replace = async (file: File): Promise<Child> => {
-    checkSize(file);
-    if (!confirm(`Replace the contents of ${name} with ${file.name}?`)) return false;
-    const isEmpty = (await owner.where(number)).every(({ sizes }) => sizes.length === 0);
-    const told = await write(
-      owner,
-      { ...pod, vector: isEmpty ? [] : [...(await owner.look(number)).vector] },
-      file,
+  const rename = (show: Show): Promise<Child> => renameFile(session, pod, input.value, show).then(onWritten);
+  const exportArchive = async (show: Show): Promise<Child> => {
+    // The RDF libraries are large, so they are loaded on demand.
+    const { packPod } = await import('./pod-archive.ts');
+    return download(
+      `${name}.pod.zip`,
+      await transfer(show, (options) => packPod(session.owner, number, options)),
     );
-    // The write has succeeded, even if its details cannot be shown yet.
-    await onReplaced().catch(() => undefined);
-    return told;
   };
-  // The RDF libraries are most of the page's code, so they are loaded on demand.
-  const exportArchive = async (): Promise<Child> =>
-    download(`${name}.pod.zip`, await (await import('./pod-archive.ts')).packPod(owner, number));
   return [
     action('Rename', rename, '', field('File name', input)),
-    fileAction('Replace contents', replace),
+    fileAction('Replace contents', (file, show) => replaceFile(session, pod, file, show).then(onWritten)),
     action('Export for another service', exportArchive),
   ];
 }
@@ -215,10 +160,7 @@ async function showPlaces(owner: PodOwner, number: number): Promise<Child> {
   const places = (await owner.where(number)).flatMap(
     ({ host, isSilent, region, sizes, isOpen, isQuarantined, isDamaged }) => {
       if (isSilent) return [`${host} does not answer, and may have a copy`];
-      const size = counted(
-        sizes.reduce((sum, one) => sum + one, 0),
-        'byte',
-      );
+      const size = formatSize(sizes.reduce((sum, one) => sum + one, 0));
       const state = `${isOpen ? 'not encrypted' : 'encrypted'}${isQuarantined ? ', unavailable for now' : ''}${isDamaged ? ', damaged' : ''}`;
       return sizes.length === 0 ? [] : [`${describeRegion(region)}, on ${host}: ${size}, ${state}`];
     },

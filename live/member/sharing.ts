@@ -3,7 +3,6 @@ import { patternHash } from '../../core/consent/consent-hashes.ts';
 import { lastRevocation } from '../../core/consent/consent-log.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Pattern } from '../../core/schema/consent-documents.ts';
-import { collect } from '../base/byte-source.ts';
 import { unwrapLine } from '../base/gateway-invitation.ts';
 import { JsonError } from '../base/json-shape.ts';
 import { formatGrant, openShared, readGrant } from '../client/pod-grants.ts';
@@ -25,8 +24,10 @@ import {
   selectDays,
   stack,
   type Child,
+  type Show,
 } from './elements.ts';
 import { DAY_US, FOLDER } from './session.ts';
+import { receive, transfer } from './transfers.ts';
 import { counted, formatDate } from './wording.ts';
 
 const MAX_PURPOSE_BYTES = 128;
@@ -60,7 +61,7 @@ export function showSharing(owner: PodOwner, pod: RecordedPod): Child {
   const consents = loaded(async (reload) => {
     const { book } = await owner.say(number, {});
     const isInForce = ({ terms }: Pattern): boolean =>
-      terms.untilWallUs > Date.now() * 1_000 &&
+      terms.untilWallUs > owner.nowMs() * 1_000 &&
       [0, terms.number].includes(lastRevocation(book)) &&
       terms.wallUs > (book.all?.wallUs ?? 0) &&
       !book.withdrawals.some(({ target }) => target === patternHash(owner.ids, terms));
@@ -89,7 +90,7 @@ export function showSharing(owner: PodOwner, pod: RecordedPod): Child {
       number,
       id,
       purpose.value,
-      Date.now() * 1_000 + Number(days.value) * DAY_US,
+      owner.nowMs() * 1_000 + Number(days.value) * DAY_US,
       book,
     );
     // Hosts would otherwise learn of the consent only at its first use, and could not list it.
@@ -126,14 +127,14 @@ function showConsent(owner: PodOwner, pod: RecordedPod, pattern: Pattern, reload
 
 export function sharedFileForm(reader: PodOwner): HTMLElement {
   const code = element('textarea', { required: true, rows: 3, spellcheck: false });
-  const open = async (): Promise<Child> => {
+  const open = async (show: Show): Promise<Child> => {
     const text = unwrapLine(code.value);
     const contents = await openShared(reader, text).catch((error: unknown) => {
       throw error instanceof JsonError
         ? new Error('This sharing code is incomplete. Paste all of it.')
         : error;
     });
-    return downloadVersions(readGrant(reader, text).name ?? 'shared-file', contents);
+    return downloadVersions(readGrant(reader, text).name ?? 'shared-file', contents, show);
   };
   return action(
     'Download shared file',
@@ -145,11 +146,13 @@ export function sharedFileForm(reader: PodOwner): HTMLElement {
 }
 
 /** Downloads every version of a pod. It has several if two devices wrote to it at once. */
-export async function downloadVersions(name: string, found: OpenPod): Promise<Child> {
+export async function downloadVersions(name: string, found: OpenPod, show: Show): Promise<Child> {
   const versions = versionsWithPrefix(found, '');
   const saved: Child[] = [];
-  for (const [i, version] of versions.entries())
-    saved.push(download(i === 0 ? name : `version-${i + 1}-${name}`, await collect(version.download())));
+  for (const [i, version] of versions.entries()) {
+    const contents = await transfer(show, (options) => receive(version, options));
+    saved.push(download(i === 0 ? name : `version-${i + 1}-${name}`, contents));
+  }
   return stack(
     found.mayBeStale &&
       problem(

@@ -19,6 +19,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   UNKNOWN_MODEL: 'This model is not available. Choose another model, or ask your operator.',
   'no-node-in-regions':
     'No computer in your region offers this model. Choose another model, or ask your operator.',
+  'context-length-exceeded': 'This message is too long for the model. Shorten it, or choose another model.',
   'pod-deleted': 'This file has been deleted.',
 };
 
@@ -28,7 +29,7 @@ export function describeError(error: unknown): string {
       REFUSALS[error.reason?.code ?? ''] ?? REFUSALS[error.code] ?? `That did not work: ${error.message}.`
     );
   if (error instanceof DOMException && error.name === 'QuotaExceededError')
-    return "This browser's storage is full. To empty it, save your recovery file, sign out and sign in again.";
+    return "This browser's storage is full.";
   return error instanceof Error ? error.message : String(error);
 }
 
@@ -42,6 +43,12 @@ export function describeRegion(region: string): string {
 
 export function formatDate(wallUs: number): string {
   return new Date(wallUs / 1_000).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+}
+
+/** Rounds down, so that a file of the size shown as a limit fits. */
+export function formatSize(bytes: number): string {
+  if (bytes < 1e3) return counted(bytes, 'byte');
+  return bytes < 1e6 ? `${Math.floor(bytes / 1e3)} kB` : `${Math.floor(bytes / 1e5) / 10} MB`;
 }
 
 export function counted(count: number, noun: string): string {

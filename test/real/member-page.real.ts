@@ -1,9 +1,8 @@
-/** The member page, in Chromium at phone width against real nodes. Set SCREENSHOTS to a folder to keep a picture of each screen. */
+/** The member page, in Chromium at phone width against real nodes. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Page } from 'playwright-core';
-import { parse, stringify } from 'yaml';
 import { clientFetch } from '../../live/base/http-client.ts';
 import { readIdentity } from '../../live/base/identity.ts';
 import { startFederation } from '../../live/pilot/federation.ts';
@@ -12,48 +11,13 @@ import { readUpstreamsFile } from '../../live/upstream/config.ts';
 import { eventually, Hosts, must, type Host } from '../live/hosts.ts';
 import type { Json } from '../live/support/pilot.ts';
 import { answer, delta, events, ScriptedServer } from '../live/upstream/scripted-server.ts';
-import { expectAccessible } from '../viz/support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
+import { checkScreen, choose, configure, download, press, say, see, unfold, visit } from './member-steps.ts';
 
 const MODEL = 'smollm2/135m-instruct';
 const MARKUP = '<img src=x onerror="document.title=1"><b>Rivers</b>';
 const DIARY = Buffer.from([0, 255, 10, 13, ...Buffer.from('Dear diary')]);
 const NAME = 'my diary é.txt';
-
-const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
-const see = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor();
-const unfold = (page: Page, title: string) => page.locator('summary', { hasText: title }).click();
-const waitUntilLoaded = (page: Page) => page.getByText('Loading…').first().waitFor({ state: 'detached' });
-
-/** Opens a tab and waits for all its parts, because one that arrives during a click moves the target away. */
-async function visit(page: Page, name: string): Promise<void> {
-  await page.getByRole('link', { name }).click();
-  await page.locator('[aria-current]', { hasText: name }).waitFor();
-  await waitUntilLoaded(page);
-}
-
-async function download(page: Page, button: string): Promise<string> {
-  const [file] = await Promise.all([page.waitForEvent('download'), press(page, button)]);
-  return file.path();
-}
-
-async function choose(page: Page, button: string, name: string, buffer: Buffer): Promise<void> {
-  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), press(page, button)]);
-  await chooser.setFiles({ name, buffer, mimeType: 'application/octet-stream' });
-}
-
-async function say(page: Page, text: string): Promise<void> {
-  await page.getByLabel('Your message').fill(text);
-  await press(page, 'Send');
-}
-
-async function checkScreen(page: Page, name: string): Promise<void> {
-  await waitUntilLoaded(page);
-  await expectAccessible(page);
-  expect(await page.evaluate('document.documentElement.scrollWidth'), name).to.equal(360);
-  const folder = process.env['SCREENSHOTS'];
-  if (folder !== undefined) await page.screenshot({ path: join(folder, `${name}.png`), fullPage: true });
-}
 
 /** Reopens the list of replicas until it has both pod hosts, because a busy host may not answer in time. */
 function seeReplicas(page: Page): Promise<void> {
@@ -64,12 +28,6 @@ function seeReplicas(page: Page): Promise<void> {
       .nth(1)
       .waitFor({ timeout: 5_000 });
   });
-}
-
-function configure({ folder }: Host, change: (settings: Json) => object): void {
-  const path = join(folder, 'node.yaml');
-  const settings = parse(readFileSync(path, 'utf8'));
-  writeFileSync(path, stringify({ ...settings, ...change(settings) }));
 }
 
 describe('the member page @browser', function () {
@@ -250,6 +208,7 @@ describe('the member page @browser', function () {
 
   it('sends the earlier turns, and cancels an answer that the member stops', async () => {
     await visit(ann, 'Chat');
+    await press(ann, 'New chat');
     model.script = answer('Hello');
     await say(ann, 'Hi');
     await see(ann, 'Computed in');
@@ -307,17 +266,15 @@ describe('the member page @browser', function () {
 
   it('uploads, locates, replaces and exports a file, within 300 kB of code', async () => {
     await visit(ann, 'Files');
-    await choose(ann, 'Upload a file', 'film.mp4', Buffer.alloc(4_000_001));
-    await see(ann, 'too large');
     await choose(ann, 'Upload a file', NAME, Buffer.alloc(4_000_000));
     await see(ann, `${NAME} is stored`);
     await unfold(ann, 'More');
     await choose(ann, 'Replace contents', 'new.txt', DIARY);
-    await ann.locator('details').getByText('is stored').waitFor();
     await see(ann, `${DIARY.length} bytes, application/octet-stream, last changed`);
     await seeReplicas(ann);
     expect(readFileSync(await download(ann, 'Download'))).to.deep.equal(DIARY);
     await checkScreen(ann, 'files');
+    await unfold(ann, 'More');
     const archive = await download(ann, 'Export for another service');
     expect((await must('pod', 'show', archive, '--owner', hosts.key('other'))).said).to.contain(
       `${DIARY.length} bytes`,

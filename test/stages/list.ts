@@ -64,7 +64,7 @@ export const STAGES: readonly Stage[] = [
     patterns: [
       'determinism/engines.test.ts',
       'viz/{export,server,page/*,pair/two-runs}.test.ts',
-      'real/{ask-box,member-page,sequence}.real.ts',
+      'real/{ask-box,member-*,sequence}.real.ts',
     ],
   },
   {
@@ -95,7 +95,7 @@ export const STAGES: readonly Stage[] = [
       'cli/{help,connection/*,governance/*,simulation/scenario-commands,terminal/*}.test.ts',
       'compat/*.test.ts',
       'docs/{links,readme,run-files}.test.ts',
-      'live/client/{*-text,member-wording,pod-log,times}.test.ts',
+      'live/client/{*-text,gateway-clock,member-*,pod-log,times}.test.ts',
       'live/pilot/one-request.test.ts',
       'sim/{base,devices,engine,record,scenario,tables,world}/**/*.test.ts',
     ],

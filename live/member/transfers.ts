@@ -1,0 +1,49 @@
+/** The progress bar and the Cancel button of an upload or a download. */
+import type { OpenVersion, TransferOptions, TransferProgress } from '../client/pod-responses.ts';
+import { button, element, note, stack, type Show } from './elements.ts';
+import { formatSize } from './wording.ts';
+
+const PHASES: Readonly<Record<TransferProgress['phase'], string>> = {
+  hashing: 'Preparing',
+  sending: 'Uploading',
+  replicating: 'Storing',
+  receiving: 'Downloading',
+};
+
+let running = 0;
+
+export function isTransferring(): boolean {
+  return running > 0;
+}
+
+export async function transfer<T>(show: Show, run: (options: TransferOptions) => Promise<T>): Promise<T> {
+  const stopper = new AbortController();
+  const bar = element('progress', { ariaLabel: 'Transfer' });
+  const text = Object.assign(note('Starting…'), { ariaLive: 'off' });
+  const onProgress = ({ phase, bytes, totalBytes }: TransferProgress): void => {
+    stopper.signal.throwIfAborted();
+    // Without a value, the bar shows activity. A small file is sent in one request, so it has no other progress.
+    if (bytes === 0) bar.removeAttribute('value');
+    else bar.value = bytes / totalBytes;
+    text.textContent = `${PHASES[phase]} ${bytes === 0 ? '' : `${formatSize(bytes)} of `}${formatSize(totalBytes)}…`;
+  };
+  show(
+    stack(
+      bar,
+      text,
+      button('Cancel', () => stopper.abort(new Error('You cancelled the transfer.'))),
+    ),
+  );
+  running++;
+  try {
+    return await run({ onProgress, signal: stopper.signal });
+  } finally {
+    running--;
+  }
+}
+
+export async function receive(version: OpenVersion, options: TransferOptions): Promise<Blob> {
+  const parts: Blob[] = [];
+  for await (const piece of version.download(options)) parts.push(new Blob([piece as BlobPart]));
+  return new Blob(parts);
+}

@@ -1,0 +1,313 @@
+/** Daily use of the member page, on one node. The phone's clock is 14 minutes slow, and the laptop's 14 minutes fast. */
+import { randomBytes } from 'node:crypto';
+import { readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import type { Page } from 'playwright-core';
+import { eventually, Hosts, must, type Host } from '../live/hosts.ts';
+import { TINY_CHAT } from '../live/inference/tiny-models.ts';
+import type { Json } from '../live/support/pilot.ts';
+import { answer, delta, events, reply, ScriptedServer } from '../live/upstream/scripted-server.ts';
+import { itLong } from '../support/long.ts';
+import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
+import { checkScreen, choose, configure, download, press, say, see, unfold, visit } from './member-steps.ts';
+
+const MARKDOWN = `# Rivers
+A **meander** &amp; a \`<bend>\`: [source](https://example.org/a), [script](javascript:alert(1)), ![map](https://example.org/m.png) <b>raw</b>
+
+3. Erosion
+   - outer bank
+
+| River | Length | Countries | Mouth | Discharge |
+|---|--:|---|---|---|
+| Danube | 2,850 km | Germany, Austria | Black Sea | 6,500 |
+
+\`\`\`python
+def sinuosity(channel_length, valley_length):
+    return channel_length / valley_length  # <1.5 is nearly straight
+\`\`\``;
+/** The errors of llama-server, Ollama and two versions of vLLM. */
+const TOO_LONG = [
+  { type: 'exceed_context_size_error', message: 'the request exceeds the available context size' },
+  'the input length exceeds the context length',
+  { message: "Input length (11680) exceeds model's maximum context length (4096)." },
+  { message: 'max_tokens must be at least 1, got -7584.', param: 'max_tokens' },
+];
+const TRIMMED = 'did not see the oldest part';
+
+describe('the member page in daily use @browser', function () {
+  this.timeout(240_000);
+  let chromium: TestBrowser, hosts: Hosts, model: ScriptedServer, gate: Host, phone: Page, laptop: Page;
+  let recovery: Buffer;
+  const faults: string[] = [];
+  const requested: string[] = [];
+  const lastPrompt = (): string[] =>
+    model.requests.at(-1)!.body['messages'].map(({ content }: Json) => content);
+
+  async function open(url: string, errorMinutes: number): Promise<Page> {
+    const context = await chromium.browser.newContext({
+      viewport: { width: 375, height: 740 },
+      ignoreHTTPSErrors: true,
+    });
+    context.setDefaultTimeout(120_000);
+    context.on('dialog', (dialog) => void dialog.accept());
+    context.on('weberror', (error) => faults.push(error.error().message));
+    context.on('request', (request) =>
+      (request.url().startsWith(gate.url) ? requested : faults).push(request.url()),
+    );
+    await context.addInitScript(
+      `{ const { now } = Date; Date.now = () => now() + ${errorMinutes * 60_000}; }`,
+    );
+    const page = await context.newPage();
+    await page.goto(url);
+    return page;
+  }
+
+  async function signIn(errorMinutes: number): Promise<Page> {
+    const page = await open(`${gate.url}/member/`, errorMinutes);
+    await choose(page, 'Sign in with my recovery file', 'saved.json', recovery);
+    return page;
+  }
+
+  async function converse(text: string, page = phone): Promise<void> {
+    await say(page, text);
+    await page.locator('[role=log] > :last-child').getByText('Cost:').waitFor();
+  }
+
+  function limitContext(characters: number, error: unknown, text: string): void {
+    model.script = (...args) =>
+      (lastPrompt().join('').length > characters ? reply(400, { error }) : answer(text))(...args);
+  }
+
+  function writeFile(name: string, size: number): string {
+    writeFileSync(join(hosts.root, name), randomBytes(size));
+    return join(hosts.root, name);
+  }
+  const upload = (path: string) => phone.locator('input[type=file]').first().setInputFiles(path);
+
+  before(async function () {
+    chromium = await startBrowser(this);
+    hosts = new Hosts();
+    model = await ScriptedServer.start();
+    gate = await hosts.init('hall', 'gateway,index,compute,pod-host', '--model', `tiny/chat=${TINY_CHAT}`);
+    configure(gate, ({ users, compute }) => ({
+      users: { ...users, memberPage: true },
+      compute: { ...compute, contextLimit: 256 },
+      upstreams: [{ model: 'acme/chat', url: model.url }],
+    }));
+    const { keys } = await hosts.form('village', [gate]);
+    const asOperator = ['--key', keys[0], ...gate.gateway];
+    await eventually('a tariff', () =>
+      must('ledger', 'tariff', '--fixed', '3EUR', '--block', '1EUR', ...asOperator),
+    );
+    phone = await open((await must('ledger', 'invite', ...asOperator)).out.trim(), -14);
+    await press(phone, 'Create my account');
+    recovery = readFileSync(await download(phone, 'Save recovery file'));
+    await press(phone, 'I have saved it');
+    laptop = await signIn(14);
+  });
+  afterEach(async function () {
+    if (this.currentTest?.state === 'failed')
+      for (const page of [phone, laptop]) console.error((await page.innerText('body')).slice(-900));
+    expect(faults.splice(0)).to.deep.equal([]);
+  });
+  after(() => Promise.all([chromium?.close(), hosts?.close(), model?.stop()]));
+
+  it('formats Markdown, without HTML, images or script links', async () => {
+    model.script = answer(MARKDOWN);
+    await converse('Tell me about rivers');
+    await see(phone, /A meander & a <bend>.*\[script\]\(javascript.*<b>raw<\/b>/);
+    expect(await phone.locator('.answer a').allInnerTexts()).to.deep.equal(['source', 'Image: map']);
+    expect(await phone.locator('.answer :is(h2, strong, ol[start="3"] ul, table, pre)').count()).to.equal(5);
+    expect(await phone.locator('img, b').count()).to.equal(0);
+    await checkScreen(phone, 'markdown');
+    expect(model.requests.at(-1)!.body).not.to.have.property('max_tokens');
+    expect(requested.filter((url) => /v1\/(bill|receipts)(?!.*&at=)/.test(url))).to.deep.equal([]);
+  });
+
+  it('continues a stopped answer after a reload, and shares the chat with a second tab', async () => {
+    await press(phone, 'New chat');
+    model.script = (response) => response.write(events(delta({ content: 'One, two' })));
+    await say(phone, 'Count');
+    await see(phone, 'One, two');
+    const tab = await phone.context().newPage();
+    await tab.goto(phone.url());
+    await press(phone, 'Stop');
+    await see(tab, 'You stopped');
+    await phone.reload();
+    model.script = answer('three');
+    await press(phone, 'Continue');
+    await see(tab, 'Cost:');
+    await converse('More', tab);
+    expect(lastPrompt()).to.deep.equal(['Count', 'One, two', 'Continue', 'three', 'More']);
+    await see(phone, /^More$/);
+    await unfold(phone, 'Saved chats');
+    await see(phone, '3 messages');
+    await checkScreen(phone, 'saved-chats');
+    await phone.getByRole('button', { name: 'Delete' }).first().click();
+    await tab.getByText('One, two').waitFor({ state: 'detached' });
+    await tab.close();
+    await press(phone, 'Tell me about rivers');
+    await see(phone, 'Danube');
+  });
+
+  it('drops old turns when an upstream refuses their length, and says so', async () => {
+    for (const error of TOO_LONG) {
+      await press(phone, 'New chat');
+      limitContext(900, error, 'word '.repeat(200));
+      await converse('First');
+      expect(await phone.getByText(TRIMMED).count()).to.equal(0);
+      await converse('Second');
+      await see(phone, TRIMMED);
+    }
+    await say(phone, 'x'.repeat(901));
+    await see(phone, 'This message is too long');
+    expect(await phone.getByLabel('Your message').inputValue()).to.have.length(901);
+  });
+
+  it('drops old turns for an ONNX model', async () => {
+    await phone.getByLabel('Model').selectOption('tiny/chat');
+    await converse('Hello');
+    expect(await phone.getByText(TRIMMED).count()).to.equal(2);
+    await phone.getByLabel('Model').selectOption('acme/chat');
+  });
+
+  it('reports a full storage, keeps the key, and saves the chat once there is room', async () => {
+    const page = await open(`${gate.url}/member/`, 0);
+    const devtools = await page.context().newCDPSession(page);
+    await devtools.send('Storage.overrideQuotaForOrigin', { origin: gate.url, quotaSize: 50_000 });
+    await choose(page, 'Sign in with my recovery file', 'saved.json', recovery);
+    model.script = answer('ok');
+    await converse(randomBytes(70_000).toString('base64'), page);
+    await see(page, "This chat is not saved. This browser's storage is full");
+    await devtools.send('Storage.overrideQuotaForOrigin', { origin: gate.url });
+    await page.evaluate(
+      `for (let n = 1 << 23; n > 0; n >>= 1) try { localStorage[n] = 'x'.repeat(n) } catch {}`,
+    );
+    await converse('Again', page);
+    await see(page, 'The receipt was not saved');
+    await page.reload();
+    await see(page, /^Again$/);
+    expect(await page.locator('.question').count()).to.equal(2);
+    await page.close();
+  });
+
+  itLong('holds a conversation of 20 turns, and waits 70 s for a model that then reasons', async () => {
+    await press(phone, 'New chat');
+    limitContext(5_000, TOO_LONG[0], MARKDOWN);
+    const before = model.requests.length;
+    for (let i = 1; i <= 20; i++) await converse(`Question ${i}`);
+    expect(model.requests.length - before, 'only one refusal').to.equal(21);
+    model.script = (response, received) => {
+      const thoughts = Array.from({ length: 1_500 }, () => delta({ reasoning_content: 'hm ' }));
+      setTimeout(() => response.write(events(...thoughts)), 70_000);
+      setTimeout(() => answer('Forty-two')(response, received), 73_000);
+    };
+    await say(phone, 'Think hard');
+    await checkScreen(phone, 'waiting');
+    await see(phone, /thinking… [7-9]\d s/);
+    await see(phone, 'Forty-two');
+  });
+
+  it('refuses a file above 100 MB without creating a pod', async () => {
+    await visit(phone, 'Files');
+    const path = writeFile('film.mp4', 0);
+    truncateSync(path, 100_000_001);
+    await upload(path);
+    await see(phone, 'film.mp4 is too large. Choose a file of at most 100 MB.');
+    expect(requested.filter((url) => url.includes('/policy'))).to.deep.equal([]);
+  });
+
+  it('marks an interrupted upload on both devices, and resumes it', async () => {
+    const path = writeFile('photo.jpg', 5_500_000);
+    let chunks = 0;
+    await phone.route(/\/chunks/, (route) => ++chunks === 4 || route.continue());
+    await upload(path);
+    await see(phone, 'Uploading 3.1 MB of 5.5 MB');
+    await visit(phone, 'Chat');
+    await visit(phone, 'Files');
+    await checkScreen(phone, 'uploading');
+    await press(phone, 'Cancel');
+    await see(phone, 'You cancelled');
+    await phone.reload();
+    await visit(laptop, 'Files');
+    for (const page of [phone, laptop]) await see(page, 'the file is not stored');
+    await checkScreen(phone, 'unfinished');
+    await upload(path);
+    await see(phone, 'photo.jpg is stored');
+    expect(chunks - 4, 'chunks of the second attempt').to.be.below(6);
+    await phone.unrouteAll();
+    await upload(path);
+    await see(phone, 'You already have a file named');
+  });
+
+  it('shows a name, and a change of name, on the other device', async () => {
+    await laptop.reload();
+    await see(laptop, 'photo.jpg');
+    await unfold(laptop, 'More');
+    await laptop.getByLabel('File name').fill('Loire é.jpg');
+    await press(laptop, 'Rename');
+    await see(laptop, 'Loire é.jpg is stored');
+    await phone.reload();
+    await see(phone, '5.5 MB, image/jpeg');
+    expect(
+      readFileSync(await download(phone, 'Download')).equals(readFileSync(join(hosts.root, 'photo.jpg'))),
+    ).to.equal(true);
+    await see(phone, 'Look for Loire é.jpg');
+  });
+
+  it("dates consent and API keys by the gateway's clock", async () => {
+    for (const page of [laptop, phone]) {
+      await unfold(page, 'Sharing');
+      await page
+        .getByLabel('Their member ID')
+        .fill(JSON.parse(await (await page.request.get(`${gate.url}/v1/node`)).text()).manifest.id);
+      await page.getByLabel('Purpose').fill('printing');
+      await press(page, 'Give consent');
+      const code = await page.getByLabel('Send them this sharing code').inputValue();
+      const { terms } = JSON.parse(Buffer.from(code, 'base64url').toString()).consent;
+      for (const wallUs of [terms.wallUs, terms.untilWallUs - 30 * 86_400e6])
+        expect(wallUs / 1_000).to.be.closeTo(Date.now(), 120_000);
+      await press(page, 'Stop all sharing');
+      await see(page, 'is withdrawn');
+      await visit(page, 'Account');
+      await unfold(page, 'New API key');
+      await page.getByLabel('Name of the app').fill('editor');
+      await press(page, 'Create key');
+      await see(page, 'Copy the key now');
+    }
+    model.script = answer('ok');
+    await visit(laptop, 'Chat');
+    await converse('Hello', laptop);
+  });
+
+  itLong('uploads, downloads and exports 100 MB', async () => {
+    await visit(phone, 'Files');
+    const path = writeFile('film.mp4', 100e6);
+    await upload(path);
+    await see(phone, 'film.mp4 is stored');
+    const card = phone.locator('section', { hasText: 'film.mp4' });
+    const save = async (name: string): Promise<string> =>
+      (
+        await Promise.all([phone.waitForEvent('download'), card.getByRole('button', { name }).click()])
+      )[0].path();
+    expect(readFileSync(await save('Download')).equals(readFileSync(path))).to.equal(true);
+    await card.getByText('More').click();
+    expect(statSync(await save('Export')).size).to.be.above(100e6);
+  });
+
+  it('shows both times if the clock is 16 minutes off', async () => {
+    const page = await signIn(16);
+    await see(page, /device's clock says \d.* service's says \d/);
+    await checkScreen(page, 'clock');
+  });
+
+  it('erases the chats on signing out', async () => {
+    expect(await phone.evaluate('indexedDB.databases()')).to.have.length(1);
+    await visit(phone, 'Account');
+    await see(phone, 'This browser may erase');
+    await press(phone, 'Sign out');
+    await see(phone, 'Already a member?');
+    expect(await phone.evaluate('indexedDB.databases()')).to.deep.equal([]);
+  });
+});
