@@ -31,9 +31,9 @@ const TITLE_CHARACTERS = 60;
 export function showChat(session: Session): HTMLElement {
   const log = new ChatLog(session.identity.id);
   const restored = log.restore();
+  const close = (): void => saved.removeAttribute('open');
   const saved = fold('Saved chats', async (reload) => {
     const all = await log.store.list();
-    const close = (): void => saved.removeAttribute('open');
     return stack(
       all.length === 0 && note('None yet.'),
       ...all.map((one) => showSaved(log, one, close, reload)),
@@ -41,6 +41,8 @@ export function showChat(session: Session): HTMLElement {
   });
   // Saved conversations stay readable if the form cannot load.
   const form = loaded(() => restored.then(() => createForm(session, log)));
+  // A new message would leave the open list out of date.
+  form.addEventListener('submit', close);
   const hint = note('Answers can be wrong. Chats stay in this browser until you delete them or sign out.');
   return screen('Chat', log.view, log.warning, form, saved, hint);
 }

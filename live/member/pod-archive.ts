@@ -20,5 +20,5 @@ export async function packPod(
     nowMs: owner.nowMs(),
     usesWith,
   });
-  return collect(await packArchive(archive, owner.identity, owner.ids, options));
+  return collect(await packArchive(archive, owner.identity, owner.ids));
 }

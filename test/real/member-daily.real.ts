@@ -58,6 +58,10 @@ describe('the member page in daily use @browser', function () {
     await context.addInitScript(
       `{ const { now } = Date; Date.now = () => now() + ${errorMinutes * 60_000}; }`,
     );
+    await context.addInitScript(`if (window.StorageManager) {
+      const { persist } = StorageManager.prototype;
+      StorageManager.prototype.persist = function () { return (window.persistence = persist.call(this)); };
+    }`);
     const page = await context.newPage();
     await page.goto(url);
     return page;
@@ -275,6 +279,10 @@ describe('the member page in daily use @browser', function () {
       await page.getByLabel('Name of the app').fill('editor');
       await press(page, 'Create key');
       await see(page, 'Copy the key now');
+      await visit(page, 'Community');
+      await page.reload();
+      await see(page, '3.00 EUR a month');
+      expect(await page.getByRole('alert').count()).to.equal(0);
     }
     model.script = answer('ok');
     await visit(laptop, 'Chat');
@@ -305,6 +313,7 @@ describe('the member page in daily use @browser', function () {
   it('erases the chats on signing out', async () => {
     expect(await phone.evaluate('indexedDB.databases()')).to.have.length(1);
     await visit(phone, 'Account');
+    expect(await phone.evaluate('window.persistence'), 'asked for, and denied').to.equal(false);
     await see(phone, 'This browser may erase');
     await press(phone, 'Sign out');
     await see(phone, 'Already a member?');
