@@ -105,7 +105,9 @@ export function describeChange(change: ChangeRecord, { proposals }: Decisions): 
     return `${change.operator} holds the cluster's council seat`;
   if (what === 'recall' && !name.includes('.')) return `${name.split('@')[0]} leaves the council`;
   if (what === 'seat' || (what === 'cluster' && change.operator !== null))
-    return `${change.operator} takes council seat ${name.split('@')[0]}`;
+    return change.operator === name.split('@')[0]
+      ? `${change.operator} has a new seat holder`
+      : `${change.operator} takes council seat ${name.split('@')[0]}`;
   if (what === 'recall') return `the holder of council seat ${name.split('@')[0]} is recalled`;
   if (what === 'implementation') {
     const [protocol, program] = name.split(' ');

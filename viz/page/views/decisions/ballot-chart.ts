@@ -142,19 +142,23 @@ function describeEntry({ outcome }: EntryRecord): string {
 }
 
 /**
- * Labels are to the left of their markers, with the latest on top. Each marker turns towards its label at
+ * Labels are to the left of their markers if they fit, with the latest on top. Each marker turns towards its label at
  * half the label's height, so that it stays clear of the label above.
  */
 function drawMilestones(svg: SVGSVGElement, turns: readonly Milestone[], x: Scale, height: number): void {
   const group = select(svg).append('g').attr('class', 'turns');
   turns.forEach(({ atUs, text }, i) => {
     const base = LINE * (turns.length - i);
-    group.append('path').attr('d', `M${x(atUs) - LEADER},${base - 4}h${LEADER}V${height - BOTTOM}`);
-    group
+    const marker = group.append('path');
+    const label = group
       .append('text')
-      .attr('x', x(atUs) - LEADER - 3)
       .attr('y', base)
       .text(`${formatClock(atUs)} ${text}`);
+    const width = label.node()!.getComputedTextLength();
+    const hasRoom = x(atUs) - LEADER - 3 >= width;
+    const turn = hasRoom ? LEADER : -LEADER;
+    marker.attr('d', `M${x(atUs) - turn},${base - 4}h${turn}V${height - BOTTOM}`);
+    label.attr('x', x(atUs) - turn + (hasRoom ? -3 : 3 + width));
   });
 }
 

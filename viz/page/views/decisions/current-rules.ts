@@ -219,7 +219,7 @@ function drawTracks(tracks: readonly TrackRecord[]): HTMLElement {
       decides.map((what) => SUBJECTS[what] ?? what.replaceAll('-', ' ')).join(', '),
       `${describeTerm(ballotUs)}${endsEarly ? ' at most' : ''}`,
       formatShare(quorumPpm),
-      yesPpm > passPpm
+      yesPpm >= passPpm
         ? `${formatShare(yesPpm)} of all operators`
         : `${formatShare(passPpm)} of yes and no votes`,
       describeTerm(lastsUs),

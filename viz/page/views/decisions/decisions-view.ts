@@ -140,9 +140,10 @@ class DecisionsPage {
   private proposalsOf(name: string | undefined): ProposalHistory[] {
     const { store } = this.place;
     const [fromUs, untilUs] = store.window.range(store.startUs, store.untilUs);
+    // A live timeline covers minutes, but votes are days apart, so earlier proposals stay listed.
     return this.decisions.proposals
       .filter(({ cluster }) => cluster === name)
-      .filter(({ proposedUs, closesUs }) => proposedUs <= untilUs && closesUs >= fromUs)
+      .filter(({ proposedUs, closesUs }) => proposedUs <= untilUs && (store.isLive || closesUs >= fromUs))
       .slice(-MOST_ROWS);
   }
 
