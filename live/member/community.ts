@@ -5,6 +5,7 @@ import { trackOf } from '../../core/governance/log/chain.ts';
 import { rulesAt } from '../../core/governance/rules/rules.ts';
 import { describeChange } from '../client/change-text.ts';
 import { asCouncilLog, DecisionLog } from '../client/decision-log.ts';
+import { requiresApproval } from '../client/model-approvals.ts';
 import { describeTariff } from '../client/tariff-text.ts';
 import type { VoucherTerms } from '../client/vouchers.ts';
 import { card, element, list, loaded, note, paragraph, problem, screen, stack } from './elements.ts';
@@ -98,6 +99,7 @@ function listDecisions(log: DecisionLog): (HTMLElement | false)[] {
 
 function showProposal(log: DecisionLog, { title, author, changes }: Proposal, status: string): HTMLElement {
   const lines = changes.flatMap((change) => {
+    if (requiresApproval(change)) return ['only models that are approved by vote may run'];
     const proposed = CHANGES[change.what] === 'tariff' ? log.tariffs.get(change.name) : undefined;
     return proposed === undefined ? [describeChange(change, log)] : describeTariff(proposed.tariff);
   });

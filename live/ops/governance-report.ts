@@ -152,6 +152,6 @@ function* checkSeat(live: LiveNode): Generator<GovernanceWarning> {
     yield {
       code: 'seat-missing',
       message: `The holder of the cluster's seat in ${chain.charter.scope} is not one of its operators.`,
-      remedy: 'Appoint another holder: watershed propose Seat --seat OPERATOR',
+      remedy: `${operators.length === 1 ? "If the only operator's key is lost, found a new cluster before the admissions expire. Otherwise appoint" : 'Appoint'} another holder: watershed propose Seat --seat OPERATOR`,
     };
 }
