@@ -79,7 +79,7 @@ export function putDocument(
   ledger.nextPassUs = Math.min(ledger.nextPassUs, step.now.monoUs);
 }
 
-function reversedNamesOf(ledger: Ledger): Set<string> {
+export function reversedNamesOf(ledger: Ledger): Set<string> {
   return (ledger.reversedNames ??= new Set(
     [...ledger.documents.values()].flatMap(({ reversal }) => reversal?.entry ?? []),
   ));

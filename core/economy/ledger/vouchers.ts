@@ -13,8 +13,9 @@ import { kindOf } from '../../schema/kinds.ts';
 import { genesisHash } from '../../trust/genesis.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 import { reasonShape } from '../../wording/reason-shape.ts';
-import { isOperator, subscriptionOf } from './accounts.ts';
+import { isOperator, recordsOf, subscriptionOf } from './accounts.ts';
 import { redemptionShape, type LedgerDocument, type Subscription, type Voucher } from './documents.ts';
+import { hasMemo } from './memos.ts';
 import { nameOf } from './names.ts';
 import { ledgerOf, MAX_WAITING, putDocument, type Ledger, type LedgerStep } from './state.ts';
 
@@ -85,10 +86,13 @@ export function checkVoucher(node: Node, wallUs: number, voucher: Voucher, subsc
   const isRival = (one: Subscription): boolean =>
     one.subscriber === subscriber || one.redemption!.voucher.nonce === voucher.nonce;
   if (pending.length >= MAX_WAITING || pending.some(isRival)) return PENDING;
+  if (hasMemo(node, 'withdrawal', voucher.nonce)) return because('voucher-withdrawn');
   if (wallUs >= voucher.untilWallUs) return because('voucher-expired');
   if (!isOperator(node, operator)) return because('voucher-signer');
   if (voucher.epoch !== node.epoch) return because('voucher-predates-data');
   if (hasAccount) return because('has-account');
+  // A voucher names no key, so it must not undo an operator's decision about this one.
+  if (recordsOf(node).subscriptions.has(subscriber)) return because('account-closed');
   const size = (ledger?.documents.size ?? 0) + pending.length;
   return size >= config.parameters.maxLedger ? because('ledger-full') : null;
 }
@@ -112,6 +116,7 @@ export function storeRedemption(step: LedgerStep, n: number, signature: string):
   const { pure, self } = step.node;
   const subscription = { ...redeeming.get(n)!, signatures: [{ operator: self, signature }] };
   redeeming.delete(n);
+  if (hasMemo(step.node, 'withdrawal', subscription.redemption!.voucher.nonce)) return;
   redeeming.set(
     step.keep(nameOf(pure, 'subscription', subscription), documentOf(subscription)),
     subscription,

@@ -5,10 +5,11 @@ import { ARREARS, LIFELINE, NO_ACCOUNT, PAID, type Priority } from '../../schema
 import { recordsOf, subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { balanceAfter } from '../billing/bill.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';
+import { minorUnitOf } from '../billing/currencies.ts';
 import type { Subscription } from '../ledger/documents.ts';
 import { subscriptionAt } from '../ledger/records.ts';
 import { findTariff } from '../ledger/tariffs.ts';
-import { summariseBills } from './charges.ts';
+import { summariseBills, summariseBillsAsOf } from './charges.ts';
 import { countDailyRequests } from './daily-requests.ts';
 import type { History } from './history.ts';
 import { gatewaysOf, keepersOf, readHistory, type Usage } from './state.ts';
@@ -50,7 +51,9 @@ export function accountStatusOf(node: Node, subscriber: Peer, wallUs: number): A
   const [records, history] = [recordsOf(node), historyOf(node, subscriber)];
   const day = dayOf(parameters, wallUs);
   const used = history.requestsOn(parameters, day);
-  const usage = node.features['usage'] as Usage | null;
+  // The scheduler's flag is refreshed only by requests, so it may be months old.
+  const due = summariseBillsAsOf(history, records, parameters, wallUs - parameters.arrearsNoticeUs);
+  const coin = minorUnitOf(records.tariffs.at(-1)?.tariff.currency ?? '');
   const lifelines = findTariff(records.tariffs, wallUs)?.lifelineRequests ?? 0;
   return {
     subscription: subscriptionAt(records, subscriber, wallUs),
@@ -60,7 +63,7 @@ export function accountStatusOf(node: Node, subscriber: Peer, wallUs: number): A
       subscriber,
       wallUs,
     ),
-    isInArrears: usage?.accounts.get(subscriber)?.isInArrears === true,
+    isInArrears: (balanceAfter(due, records, subscriber, wallUs) ?? 0) <= -coin,
     lifelinesLeft: Math.max(0, lifelines - used),
     nextDayWallUs: startOfDay(parameters, day + 1),
   };

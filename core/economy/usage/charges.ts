@@ -6,7 +6,7 @@
  * inputs, so a late record or a changed ledger recomputes that month.
  */
 import { Digest } from '../../kernel/digest.ts';
-import { billedMonthsOf, findFirstTariff, type BillSummary } from '../billing/bill.ts';
+import { billedMonthsOf, findFirstTariff, hasArisen, type BillSummary } from '../billing/bill.ts';
 import { dayOf, startOfDay, startOfMonth, type Billing } from '../billing/calendar.ts';
 import { addTokens, createMeter, totalOf, type Meter } from '../billing/meter.ts';
 import { addCost, isExact } from '../ledger/amounts.ts';
@@ -26,6 +26,17 @@ export function summariseBills(
   const months = billedMonthsOf(records, billing, history.subscriber, untilWallUs);
   const bills = months.map((month) => summariseBill(history, records, billing, month, usedBeforeUs));
   return bills.every((bill) => bill !== null) ? bills : null;
+}
+
+/** Returns the bills as they stood at `wallUs`, without later usage or fees. Null on overflow. */
+export function summariseBillsAsOf(
+  history: History,
+  records: Records,
+  billing: Billing,
+  wallUs: number,
+): BillSummary[] | null {
+  const all = summariseBills(history, records, billing, wallUs, wallUs + 1);
+  return all?.filter((bill) => hasArisen(records, billing, bill, wallUs)) ?? null;
 }
 
 /** Returns one month's bill of a subscriber who has had a subscription. Null on overflow. */

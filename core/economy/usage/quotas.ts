@@ -8,12 +8,12 @@ import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../schema/priority.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';
 import { recordsOf, subscriptionOf, tariffAt } from '../ledger/accounts.ts';
-import { balanceAfter, hasArisen } from '../billing/bill.ts';
+import { balanceAfter } from '../billing/bill.ts';
 import { minorUnitOf } from '../billing/currencies.ts';
 import { nameOfRequest, nameOfStream } from '../ledger/names.ts';
 import { because } from '../../wording/reason.ts';
 import { accountOf, findUse, isKeeper, readHistory, usageOf, type Account, type UsageStep } from './state.ts';
-import { summariseBills } from './charges.ts';
+import { summariseBillsAsOf } from './charges.ts';
 import { countDailyRequests } from './daily-requests.ts';
 import { requestsOf } from './totals.ts';
 
@@ -86,8 +86,7 @@ export function isInArrears(step: UsageStep, subscriber: Peer, account: Account)
   const records = recordsOf(node);
   const coin = minorUnitOf(records.tariffs.at(-1)?.tariff.currency ?? '');
   account.isInArrears = readHistory(node, subscriber, flag, (history) => {
-    const all = summariseBills(history, records, parameters, untilWallUs, untilWallUs + 1);
-    const bills = all?.filter((bill) => hasArisen(records, parameters, bill, untilWallUs)) ?? null;
+    const bills = summariseBillsAsOf(history, records, parameters, untilWallUs);
     return (balanceAfter(bills, records, subscriber, now.wallUs) ?? 0) <= -coin;
   });
   return account.isInArrears;

@@ -17,6 +17,7 @@ export const BILLING = {
   'voucher-pending': 'the gateway has not stored the account yet; try again with the same key',
   'voucher-used': 'this invitation has already been used; ask an operator for a new one',
   'voucher-expired': 'this invitation has expired; ask an operator for a new one',
+  'voucher-withdrawn': 'this invitation has been withdrawn; ask an operator for a new one',
   'voucher-damaged': 'this invitation is incomplete or damaged; copy the whole link',
   'voucher-other-gateway': 'this invitation is for another gateway; ask an operator for the right address',
   'voucher-signer':
@@ -25,6 +26,8 @@ export const BILLING = {
     "this invitation is older than the gateway's data, which is new or restored; ask an operator for a new one",
   'voucher-unaccepted': "the new account's key has not signed the voucher",
   'has-account': 'this key already has an account, so the invitation was not used',
+  'account-closed':
+    "this key's account is closed, and only an operator can open it; the invitation was not used",
   'lifeline-too-small': (lifelineRequests: number) =>
     `a tariff must include at least ${lifelineRequests} free requests a day`,
   'tariff-block-order': 'each block must end later than the one before, and cost no less',

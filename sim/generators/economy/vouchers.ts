@@ -9,7 +9,7 @@ import { randomStream } from '../base/random-streams.ts';
 
 /**
  * Invites a member at a gateway that may crash during the redemption, fail to store it, or lose it to a restore. Half
- * of the seeds do this in a cluster that bills, and an eighth elsewhere.
+ * of the seeds do this in a cluster that bills, and an eighth elsewhere. Half of those add vouchers that must be refused.
  */
 export function drawVouchers(
   { clusters, nodes }: ResolvedScenario,
@@ -35,5 +35,7 @@ export function drawVouchers(
     ],
     [{ kind: 'restore', ...during(-500, 2_500) }],
   ];
-  return { orders: [{ kind: 'inviteMember', atUs, nodes: named }], faults: faults[draw(3)] };
+  const chosen = faults[draw(3)];
+  const kinds = (['inviteMember', 'refuseMember'] as const).slice(0, 1 + draw(1));
+  return { orders: kinds.map((kind) => ({ kind, atUs, nodes: named })), faults: chosen };
 }

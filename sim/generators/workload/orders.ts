@@ -272,6 +272,7 @@ const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   // audits.ts and vouchers.ts generate these orders.
   verify: () => null,
   inviteMember: () => null,
+  refuseMember: () => null,
   // testers.ts generates this order.
   inviteTester: () => null,
   // maintenance.ts generates these two orders.

@@ -1,13 +1,21 @@
-import type { Voucher } from '../../../core/economy/ledger/documents.ts';
+import { LEDGER_SUBMIT } from '../../../core/economy/ledger.ts';
+import type { LedgerDocument, Voucher } from '../../../core/economy/ledger/documents.ts';
+import { memoTerms } from '../../../core/economy/ledger/memos.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { REDEEM } from '../../../core/economy/ledger/vouchers.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { SECOND_US } from '../../../core/kernel/time.ts';
+import { HOUR_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { hadNodeFault } from '../../invariants/support/exemptions.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { signMoney } from './signed-money.ts';
+
+/** A withdrawal or closure precedes the first attempt. In a race, the withdrawal follows it at once. */
+type Obstacle = '' | 'withdrawal' | 'closure' | 'race';
+/** Each order signs one voucher per obstacle. */
+export const OBSTACLES = { inviteMember: [''], refuseMember: ['withdrawal', 'closure', 'race'] } as const;
 
 const KEYS = 3;
 const LIFETIME_US = 15 * SECOND_US;
@@ -20,30 +28,55 @@ export class Invitees {
   private readonly gateway: Machine;
   private readonly nonce: string;
   private readonly keys: readonly Peer[];
+  private readonly obstacle: Obstacle;
   private voucher: Voucher | null = null;
   private attempts = 0;
 
-  constructor(world: World, gateway: Machine, nonce: string) {
+  constructor(world: World, gateway: Machine, nonce: string, obstacle: Obstacle) {
     this.world = world;
     this.gateway = gateway;
     this.nonce = nonce;
+    this.obstacle = obstacle;
     this.keys = Array.from({ length: KEYS }, (_, i) => world.addPeer(`invitee ${nonce}.${i + 1}`));
   }
 
   /** Two keys try the named gateway at once, and the third tries any gateway. The keys take turns. */
   attempt(): void {
-    const { world, gateway, keys } = this;
+    const { world, gateway, keys, obstacle } = this;
     const { identities, operators, client } = world;
     // A gateway whose disk silently loses a redemption cannot know that the voucher is spent.
     if (hadNodeFault(world, gateway.spec.name, ['lostWrite', 'bitRot', 'tornWrite'])) return;
     const voucher = (this.voucher ??= this.sign());
     const turn = this.attempts++;
+    if (turn === 0 && (obstacle === 'withdrawal' || obstacle === 'closure')) return this.obstruct(voucher);
     const any = client.gatewayOf(voucher.operator, gateway.cluster, turn);
     for (const [i, machine] of [gateway, gateway, any].entries()) {
       const subscriber = keys[(turn + i) % KEYS];
       const acceptance = identities.mint(subscriber, nameOf(identities, 'voucher', voucher));
       operators.order(machine, REDEEM, { subscriber, redemption: { voucher, acceptance } }, null);
     }
+    if (turn === 0 && obstacle === 'race') this.obstruct(voucher);
+  }
+
+  private obstruct({ genesis, operator, nonce }: Voucher): void {
+    const { identities, operators } = this.world;
+    const blank = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
+    const memo = { genesis, ...memoTerms('withdrawal', nonce, WALL_EPOCH_US) };
+    // The closure is older than any account that a key opens before it arrives, so it never ends that account.
+    const closure = {
+      genesis,
+      fromWallUs: WALL_EPOCH_US - HOUR_US - 1,
+      untilWallUs: WALL_EPOCH_US - HOUR_US,
+      prepaidTokens: 0,
+    };
+    const documents: LedgerDocument[] =
+      this.obstacle === 'closure'
+        ? this.keys.map((subscriber) => ({
+            ...blank,
+            subscription: signMoney(identities, 'subscription', { ...closure, subscriber }, [operator]),
+          }))
+        : [{ ...blank, reversal: signMoney(identities, 'reversal', memo, [operator]) }];
+    operators.order(this.gateway, LEDGER_SUBMIT, { documents }, null);
   }
 
   private sign(): Voucher {

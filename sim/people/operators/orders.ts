@@ -11,7 +11,7 @@ import { KeyOwners } from '../economy/key-owners.ts';
 import type { Actor } from '../population.ts';
 import type { World } from '../../world/world.ts';
 import { TEST_US, testersOf } from './testers.ts';
-import { Invitees, REDEEMING_US } from '../economy/invitees.ts';
+import { Invitees, OBSTACLES, REDEEMING_US } from '../economy/invitees.ts';
 import { demote, verify } from './rulings.ts';
 import { supplyDocuments } from './supplied-documents.ts';
 import { VouchSubmitter } from './vouchers.ts';
@@ -58,8 +58,12 @@ export class Orders implements Actor {
       });
     this.tasks = [...orders.flatMap((order) => this.tasksOf(order)), ...submitted];
     this.invitees = this.tasks.map(({ order, cluster }, slot) =>
-      order.kind === 'inviteMember'
-        ? this.among(order.nodes, cluster).map((one) => new Invitees(world, one, `${slot}.${one.index}`))
+      order.kind === 'inviteMember' || order.kind === 'refuseMember'
+        ? this.among(order.nodes, cluster).flatMap((one) =>
+            OBSTACLES[order.kind as keyof typeof OBSTACLES].map(
+              (obstacle) => new Invitees(world, one, `${slot}.${one.index}${obstacle}`, obstacle),
+            ),
+          )
         : [],
     );
   }
@@ -118,6 +122,7 @@ export class Orders implements Actor {
         for (const machine of this.among(order.nodes, cluster)) verify(world, machine, order);
         return;
       case 'inviteMember':
+      case 'refuseMember':
         for (const invitees of this.invitees[slot]) invitees.attempt();
         if (world.nowUs < order.atUs + REDEEMING_US) this.schedule(slot, world.nowUs + BUSY_US);
         return;

@@ -56,6 +56,9 @@ const orderFields = {
   inviteMember: nodesField(
     'An operator signs a voucher for each of these gateways, which several new keys then try to redeem.',
   ).optional(),
+  refuseMember: nodesField(
+    'Like `inviteMember`, but the operator also withdraws the voucher or closes the accounts of the keys.',
+  ).optional(),
   peer: mapField('Creates a peering between two clusters, or replaces its terms.', {
     between: pairField('Two sides.'),
     exports: z

@@ -70,6 +70,19 @@ function resolveOrder({ place, value }: Item<WrittenOrder>, stage: OrderContext)
   return effects.map((effect) => ({ ...effect, atUs: value.at }) as ResolvedOrder);
 }
 
+function toGateways(
+  words: readonly string[],
+  place: SourcePath,
+  stage: OrderContext,
+  kind: 'inviteMember' | 'refuseMember',
+): Effect[] {
+  const nodes = resolveNodeNames(words, place, stage);
+  for (const { name, types } of [...stage.nodes.values()].flatMap((own) => own ?? []))
+    if (nodes.includes(name) && !types.includes('gateway'))
+      stage.problems.add(place, `${name} is not a gateway`, 'only gateways');
+  return [{ kind, nodes }];
+}
+
 const toNodes = (
   words: readonly string[],
   place: SourcePath,
@@ -116,13 +129,8 @@ const RESOLVE: Resolve = {
     },
   ],
   inviteTester: toNodes,
-  inviteMember: (words, place, stage) => {
-    const nodes = resolveNodeNames(words, place, stage);
-    for (const { name, types } of [...stage.nodes.values()].flatMap((own) => own ?? []))
-      if (nodes.includes(name) && !types.includes('gateway'))
-        stage.problems.add(place, `${name} is not a gateway`, 'only gateways');
-    return [{ kind: 'inviteMember', nodes }];
-  },
+  inviteMember: toGateways,
+  refuseMember: toGateways,
   verify: ({ nodes, auditor, uptime = 999_000, for: forUs }, place, stage) => {
     const terms = { nodes: resolveNodeNames(nodes, place.at('nodes'), stage), uptimePpm: uptime, forUs };
     const signers = auditor === undefined ? [null] : resolveNodeNames(auditor, place.at('auditor'), stage);

@@ -5,7 +5,14 @@ import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts
 /** A timed command from an operator, publisher or pod owner. Pods are named by number, starting at `p1`. */
 export type ResolvedOrder =
   | ({
-      readonly kind: 'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester' | 'inviteMember';
+      readonly kind:
+        | 'join'
+        | 'leave'
+        | 'drain'
+        | 'supplyDocuments'
+        | 'inviteTester'
+        | 'inviteMember'
+        | 'refuseMember';
       readonly nodes: readonly string[];
     } & Timed)
   /** Operators release pod hosts from quarantine and confirm their clocks. */

@@ -28,7 +28,14 @@ export function writeOrder(order: ResolvedOrder, told: OrderTargets): Record<str
 }
 
 const toNodes: Write<
-  'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester' | 'inviteMember' | 'releasePods'
+  | 'join'
+  | 'leave'
+  | 'drain'
+  | 'supplyDocuments'
+  | 'inviteTester'
+  | 'inviteMember'
+  | 'refuseMember'
+  | 'releasePods'
 > = ({ nodes }, told) => writeNodes(nodes, told);
 const onModel: Write<'pull' | 'remove' | 'check' | 'update'> = ({ nodes, model }, told) => ({
   nodes: writeNodes(nodes, told),
@@ -49,6 +56,7 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
   }),
   inviteTester: toNodes,
   inviteMember: toNodes,
+  refuseMember: toNodes,
   verify: ({ nodes, auditor, uptimePpm, forUs }, told) => ({
     nodes: writeNodes(nodes, told),
     ...(auditor === null ? {} : { auditor }),

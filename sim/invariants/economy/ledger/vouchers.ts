@@ -16,11 +16,13 @@ const [REDEEM, REDEEMED] = [kindOf('REQUEST', 15), kindOf('ANNOUNCE', 14)];
 export class VoucherCheck extends Guarantee {
   readonly name = 'voucher-single-use';
   readonly promise =
-    'a voucher opens at most one account, only at its gateway and before it expires, and a confirmed account is on disk and is confirmed again on a retry';
+    'a voucher opens at most one account, only at its gateway and before it expires or is withdrawn, and never a closed one; a confirmed account is on disk and is confirmed again on a retry';
   readonly watches = { handled: [REDEEM], sent: [REDEEMED], ticks: true } as const;
   /** The request that is being handled. Its reply is sent in the same step. */
   private request: Redeem | null = null;
   private readonly confirmed = new Set<Peer>();
+  /** The keys that asked while their gateway had stored neither a withdrawal nor their closure. */
+  private readonly eligible = new Set<Peer>();
   /** The nonces for which a node has tried to write an account. */
   private readonly begun = new Set<string>();
   private readonly holders = new Map<Peer, Voucher>();
@@ -51,6 +53,15 @@ export class VoucherCheck extends Guarantee {
       indexOfWrittenLedger(machine)?.bySubscriber.get(ownPeerOf(world, machine, subscriber)) ?? [];
     if (fault === '' && !entries.some((entry) => machine.platter.records.has(`ledger/${entry}`)))
       this.violate(world, `${name} confirms an account that is not on its disk`);
+    const isBarred = [...(writtenBy(machine)?.ledger ?? [])].some(
+      ([entry, { reversal, subscription }]) =>
+        (reversal?.entry === `withdrawal ${nonce}` ||
+          (entries.includes(entry) && !subscription?.redemption)) &&
+        machine.platter.records.has(`ledger/${entry}`),
+    );
+    if (!isBarred) this.eligible.add(subscriber);
+    if (fault === '' && !this.eligible.has(subscriber))
+      this.violate(world, `${name} redeems a withdrawn voucher, or reopens a closed account`);
     if (fault === '') this.confirmed.add(subscriber);
     else if (this.confirmed.has(subscriber) || (codeOf(fault) === 'voucher-used' && !this.begun.has(nonce)))
       this.violate(world, `${name} wrongly refuses a voucher: ${explain(fault)}`);
@@ -66,8 +77,9 @@ export class VoucherCheck extends Guarantee {
     for (const [subscriber, { nonce, untilWallUs }] of this.holders)
       for (const name of index?.bySubscriber.get(ownPeerOf(world, machine, subscriber)) ?? []) {
         const { subscription } = writtenBy(machine)!.ledger.get(name)!;
+        if (!subscription?.redemption) continue;
         this.begun.add(nonce);
-        if (subscription === null || !machine.platter.records.has(`ledger/${name}`)) continue;
+        if (!machine.platter.records.has(`ledger/${name}`)) continue;
         const { fromWallUs } = subscription;
         this.checked++;
         const first = this.accounts.get(nonce) ?? { subscriber, fromWallUs };

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { recordsOf } from '../../../../core/economy/ledger/accounts.ts';
 import type { Subscription, Voucher } from '../../../../core/economy/ledger/documents.ts';
+import { memoTerms } from '../../../../core/economy/ledger/memos.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import { REDEEM, REDEEMED, type Redeemed } from '../../../../core/economy/ledger/vouchers.ts';
 import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
@@ -85,6 +86,33 @@ describe('a voucher', () => {
     redeem(rig, sign(rig), ANN);
     const voucher = sign(rig);
     expect([ANN, BEN].map((key) => redeem(rig, voucher, key))).to.deep.equal(['has-account', 'open']);
+  });
+
+  it('is refused after a withdrawal at another node and a restart, and only operators see the memo', () => {
+    const rig = open();
+    const [voucher, treasury] = [sign(rig), new Treasury(rig, 'n2')];
+    const reversal = { ...memoTerms('withdrawal', voucher.nonce, 1), genesis: '', signatures: [] };
+    expect(treasury.bring([treasury.sign({ reversal }, 1)])).to.deep.equal(['']);
+    rig.advance(2 * SECOND_US);
+    restart(rig, 'n1');
+    expect(redeem(rig, voucher, ANN)).to.equal('voucher-withdrawn');
+    expect([treasury.page(''), treasury.page('', ANN)].map((one) => one.documents.length)).to.deep.equal([
+      1, 0,
+    ]);
+  });
+
+  it('does not reopen a closed account, and stays unused', () => {
+    const rig = open();
+    redeem(rig, sign(rig), ANN);
+    rig.advance(SECOND_US);
+    const treasury = new Treasury(rig);
+    const subscription = subscriptionOf(rig.peer(ANN), {
+      fromWallUs: treasury.wallUs - 1,
+      untilWallUs: treasury.wallUs,
+    });
+    treasury.bring([treasury.sign({ subscription }, 1)]);
+    const voucher = sign(rig);
+    expect([ANN, BEN].map((key) => redeem(rig, voucher, key))).to.deep.equal(['account-closed', 'open']);
   });
 
   it('lets a faulty gateway neither change its terms nor open a second account', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { minorUnitOf } from '../../../../core/economy/billing/currencies.ts';
-import { findKeepers } from '../../../../core/economy/usage/account-status.ts';
+import { accountStatusOf, findKeepers } from '../../../../core/economy/usage/account-status.ts';
 import { USES_ACK } from '../../../../core/economy/usage/replication.ts';
 import { HOUR_US } from '../../../../core/kernel/time.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
@@ -193,6 +193,18 @@ describe('the priority of a request', () => {
     expect(treasury.bring([treasury.sign({ payment }, 1)])).to.deep.equal(['']);
     rig.wallOffsetUs += DAY_US;
     expect(use(21)).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
+  });
+
+  it('is shown as overdue without any request, until the moment of payment', () => {
+    const rig = startMetered();
+    const treasury = new Treasury(rig, 'front');
+    const isOverdue = (days: number): boolean =>
+      accountStatusOf(rig.node('front'), rig.peer('ann'), treasury.wallUs + days * DAY_US).isInArrears;
+    expect([0, 35].map(isOverdue)).to.deep.equal([false, true]);
+    treasury.bring([
+      treasury.sign({ payment: paymentOf(rig.peer('ann'), 1e9, { wallUs: treasury.wallUs }) }, 1),
+    ]);
+    expect(isOverdue(35)).to.equal(false);
   });
 
   it('R2-5: gives an account that opens late in a month the whole notice period', () => {
