@@ -39,7 +39,7 @@ import {
 import { checkOutput, describeFileFault, readInput, readJsonInput, writeOutput } from '../terminal/files.ts';
 import { ADDRESS_PATTERN } from '../connection/targets.ts';
 import { gatewaysAt, identityFor } from '../connection/owner.ts';
-import { warnIfIncomplete } from './incomplete.ts';
+import { AGAIN, warnIfIncomplete } from './incomplete.ts';
 import { createKey, listKeys, revokeKey } from './keys.ts';
 import { describePrices } from './prices.ts';
 import { DEFAULT_OWNER, UsageError, USAGE } from '../terminal/usage.ts';
@@ -51,8 +51,6 @@ interface AccountOptions {
 
 const TIMEOUT_MS = 10_000;
 const REFUSED = 1;
-/** EX_TEMPFAIL in sysexits.h. */
-const AGAIN = 75;
 
 const VERBS = {
   createKey,

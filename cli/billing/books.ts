@@ -20,6 +20,7 @@ import { ClusterClient, readerIdentityOf, type ClusterOptions } from '../connect
 import { formatTime } from '../governance/format.ts';
 import { alignColumns, COLUMNS, printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
+import { labelOf, namesOf } from './account-names.ts';
 import { warnIfIncomplete } from './incomplete.ts';
 import { describePrices } from './prices.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -68,8 +69,9 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   if (csv !== undefined) {
     const [journal = '', accounts = ''] = files;
     const texts = textsOf(ledger, records!, transfers, ids);
-    writeOutput(journal, toCsv(journalOf(ledger, books!, texts), excel), force);
-    writeOutput(accounts, toCsv(accountsOf(ledger, books!), excel), force);
+    const names = new Map([...namesOf(ledger, ids)].map(([peer, name]) => [OF_SUBSCRIBER + ids.idOf(peer), name]));
+    writeOutput(journal, toCsv(withNames(journalOf(ledger, books!, texts), names), excel), force);
+    writeOutput(accounts, toCsv(withNames(accountsOf(ledger, books!), names), excel), force);
     printLine(
       `${counted(books!.transactions.length, 'transaction')} written to ${journal}, and account balances to ${accounts}`,
     );
@@ -154,11 +156,12 @@ function describeBooks(ledger: LedgerReport, books: Books, records: Records, ids
     printLine('\nThere are no accounts yet. To open one: watershed ledger subscribe ID');
     return;
   }
+  const names = namesOf(ledger, ids);
   const people = [...records.subscriptions.keys()].map((subscriber) => {
     const id = ids.idOf(subscriber);
     const { debit, credit } = sums.get(`${OF_SUBSCRIBER}${id}`) ?? { debit: 0, credit: 0 };
     return [
-      id.slice(0, 8),
+      labelOf({ ids, names }, subscriber),
       formatAmount(credit, ''),
       formatAmount(debit, ''),
       formatAmount(credit - debit, ''),
@@ -167,6 +170,7 @@ function describeBooks(ledger: LedgerReport, books: Books, records: Records, ids
   printLine();
   for (const line of alignColumns([['Subscriber', 'paid', 'charged', 'balance'], ...people], COLUMNS))
     printLine(line);
+  printLine('For overdue and closed accounts: watershed ledger accounts');
 }
 
 function textsOf(
@@ -198,6 +202,12 @@ function textsOf(
 
 type Rows = readonly (readonly (string | number)[])[];
 
+/** Appends a column with the name of each row's account. */
+function withNames(rows: Rows, names: ReadonlyMap<unknown, string>): Rows {
+  const column = rows[0].indexOf('account');
+  return rows.map((row, i) => [...row, i === 0 ? 'name' : (names.get(row[column]) ?? '')]);
+}
+
 function journalOf(ledger: LedgerReport, { transactions }: Books, textOf: (about: string) => string): Rows {
   const currency = currencyOf(ledger);
   const rows = transactions.flatMap(({ wallUs, about, entries }: Transaction, i) =>
@@ -218,7 +228,7 @@ function accountsOf(ledger: LedgerReport, books: Books): Rows {
 }
 
 /** Converts to a number for spreadsheets, which keep 15 significant digits. */
-function amountOf(micros: number): number {
+export function amountOf(micros: number): number {
   return Number(decimalOf(micros));
 }
 
@@ -228,7 +238,7 @@ function dateOf(wallUs: number): string {
 }
 
 /** Adds a byte order mark, so that spreadsheets detect UTF-8. */
-function toCsv(rows: Rows, isExcel: boolean): Buffer {
+export function toCsv(rows: Rows, isExcel: boolean): Buffer {
   return Buffer.from(BYTE_ORDER_MARK + csvOf(rows, isExcel));
 }
 

@@ -14,6 +14,7 @@ import type { AccountVerb } from './account.ts';
 const UNDO = 'To correct a mistake, use `watershed ledger reverse`.';
 const OUT_HELP = 'collect further signatures only in this file, not through `cluster sign`';
 const REFERENCE_HELP = 'reference on the bank statement';
+const ACCOUNT_HELP = "account's name, or at least the first four characters of its id";
 const DATE_HELP = 'date of the payment (default: now)';
 
 export function addBillingCommands(program: CliCommand): void {
@@ -167,7 +168,7 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--levy <share>', 'share of income for other regions')
     .option(
       '--from <date>',
-      'start date, e.g. 2027-02-01, in UTC unless it names a zone (default: the first month after the notice period)',
+      'start date, e.g. 2027-02-01, in UTC unless it names a zone (default: the first month after any vote and the notice period)',
     )
     .option('--out <file>', OUT_HELP)
     .option('--force', FORCE_HELP)
@@ -177,7 +178,7 @@ function addLedgerCommands(program: CliCommand): void {
     )
     .action(operatorAction(async () => (await import('./ledger.ts')).enterTariff));
   add('subscribe', "Open, change or close a user's account", UNDO)
-    .argument('<id>', "id that the user's `pod key` prints")
+    .argument('<id>', "id that the user's `pod key` prints, or the name of an account")
     .option('--prepaid <tokens>', 'tokens included in the monthly fee (default: unchanged, or 20000)')
     .option('--from <date>', 'start date (default: now)')
     .option('--until <date>', 'end date (default: none)')
@@ -195,8 +196,45 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--url <url>', 'address at which browsers reach the gateway (default: from its settings)')
     .examples('ledger invite Ann', 'ledger invite --expires 2d --url https://ai.example.org')
     .action(operatorAction(async () => (await import('./invite.ts')).inviteMember));
+  add('invitations', 'List invitation links')
+    .option('--json', 'print JSON')
+    .examples('ledger invitations')
+    .action(operatorAction(async () => (await import('./invitations.ts')).listInvitations));
+  add('withdraw', 'Withdraw an unused invitation link')
+    .argument('<invitation>', "invited person's name, the invitation's id, or the link")
+    .examples('ledger withdraw Ann')
+    .action(operatorAction(async () => (await import('./invitations.ts')).withdrawInvitation));
+  add('accounts', 'List accounts with name, state and balance', 'A negative balance is a debt.')
+    .option('--as-of <date>', 'report as of the end of this day in UTC, or as of this time (default: now)')
+    .option('--csv <file>', 'write the list as CSV')
+    .option('--excel', 'with --csv: use semicolons and decimal commas')
+    .option('--json', 'print JSON')
+    .option('--force', FORCE_HELP)
+    .examples('ledger accounts', 'ledger accounts --as-of 2026-12-31 --csv accounts.csv')
+    .action(operatorAction(async () => (await import('./ledger-accounts.ts')).listAccounts));
+  add('name', 'Name or rename an account', 'Only operators see the name. It stays in the ledger permanently.')
+    .argument('<account>', ACCOUNT_HELP)
+    .argument('<name>', 'new name, ideally as the bank writes it')
+    .examples('ledger name Ann "Ann Lee"')
+    .action(operatorAction(async () => (await import('./ledger-accounts.ts')).nameAccount));
+  add('import', 'Import payments from a CSV file', 'Without --enter, this only shows a preview. Rows that were imported before are not entered again.')
+    .argument('<file>', 'CSV file from a bank or a spreadsheet')
+    .option('--enter', 'enter the new payments')
+    .option('--assign <line=account>', 'credit a row to this account (repeatable)', repeatable)
+    .option('--accept <lines>', 'enter these flagged rows anyway, e.g. 4,7-9', repeatable)
+    .option('--skip <lines>', 'leave these rows out', repeatable)
+    .option('--date-column <name>', 'column with the booking date')
+    .option('--amount-column <name>', 'column with the amount received')
+    .option('--name-column <name>', "column with the payer's name")
+    .option('--text-column <name>', 'column to search for names and ids')
+    .option('--direction-column <name>', 'column that marks outgoing rows, e.g. with D')
+    .option('--currency-column <name>', 'column with the currency')
+    .addOption(new Option('--dates <order>', 'how to read 01/02/2027').choices(['day-first', 'month-first']))
+    .addOption(new Option('--decimal <mark>', 'decimal mark').choices(['point', 'comma']))
+    .examples('ledger import bank.csv', 'ledger import bank.csv --assign 7=Ann --skip 9 --enter')
+    .action(operatorAction(async () => (await import('./ledger-import.ts')).importPayments));
   add('pay', 'Record a payment from a user', UNDO)
-    .argument('<id>', "user's id, or at least its first four characters")
+    .argument('<id>', ACCOUNT_HELP)
     .argument('<amount>', 'e.g. 10EUR')
     .option('--reference <text>', REFERENCE_HELP)
     .option('--on <date>', DATE_HELP)
@@ -205,7 +243,7 @@ function addLedgerCommands(program: CliCommand): void {
   add('spend', 'Record an expense', UNDO)
     .argument('<amount>', 'e.g. 40EUR')
     .argument('<purpose>', 'operations, infrastructure, jobs, levy or rebate')
-    .option('--to <payee>', "payee's name, or the user's id for a rebate (required)")
+    .option('--to <payee>', "payee's name, or the account's name or id for a rebate (required)")
     .renamedOption('--import', new Option('--external', 'the money leaves the region'))
     .option('--reference <text>', REFERENCE_HELP)
     .option('--on <date>', DATE_HELP)

@@ -1,6 +1,5 @@
 /** `watershed ledger invite`: signs a voucher, and prints the link that redeems it. */
 import { randomBytes } from 'node:crypto';
-import { MAX_INVITEE_BYTES } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { HOUR_US, SECOND_US } from '../../core/kernel/time.ts';
 import { readCount } from '../../formats/numbers.ts';
@@ -9,12 +8,14 @@ import { signHash } from '../../live/base/identity.ts';
 import { CallFailed, callSigned, fetchFrom, type Caller } from '../../live/client/caller.ts';
 import { MAX_TOKENS } from '../../live/client/tariff-text.ts';
 import { formatTime } from '../../live/client/times.ts';
-import { formatInvitationLink } from '../../live/client/vouchers.ts';
+import { describeFirstFees, formatInvitationLink } from '../../live/client/vouchers.ts';
 import type { VoucherGateway } from '../../live/http/economy/vouchers-http.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { counted, escapeControls, printError } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { checkName, filterByName, labelOf } from './account-names.ts';
+import { invitationId, recordInvitation } from './invitations.ts';
 import { withLedger } from './ledger-entry.ts';
 
 const MAX_LIFETIME_US = 90 * 24 * HOUR_US;
@@ -29,15 +30,16 @@ interface InviteOptions extends ClusterOptions {
 /** Prints only the link to stdout, so that scripts can capture it. */
 export function inviteMember(name: string | undefined, options: InviteOptions): Promise<number> {
   const invitee = name ?? '';
-  if (Buffer.byteLength(invitee) > MAX_INVITEE_BYTES)
-    throw new UsageError(`the name is too long; use at most ${MAX_INVITEE_BYTES} bytes`);
+  checkName(invitee);
   const lastsUs = parseDuration(options.expires);
   if (lastsUs === null || lastsUs < SECOND_US || lastsUs > MAX_LIFETIME_US)
     throw new UsageError(`--expires ${options.expires}: expected a duration from 1s to 90d, e.g. 7d`);
   const prepaidTokens =
     options.prepaid === undefined ? PREPAID_TOKENS : readCount(options.prepaid, 0, MAX_TOKENS);
   const publicOrigin = options.url === undefined ? undefined : readOrigin(options.url);
-  return withLedger(options, async ({ caller, ids, ledger, treasurer, gatewayUrl }) => {
+  return withLedger(options, async (session) => {
+ const { caller, ids, names, ledger, treasurer } = session;
+ const [gatewayUrl] = session.gatewayUrls;
     const gateway = await readGateway(gatewayUrl, caller);
     const origin = publicOrigin ?? gateway.address?.replace(/^watershed-gateway:.*@/, 'https://');
     if (origin === undefined)
@@ -51,10 +53,16 @@ export function inviteMember(name: string | undefined, options: InviteOptions): 
       ...{ invitee, untilWallUs: wallUs + lastsUs, prepaidTokens },
     };
     const signature = signHash(caller.identity, nameOf(ids, 'voucher', terms));
+    await recordInvitation(session, terms);
     console.log(formatInvitationLink(escapeControls(origin), { ...terms, signature }, ids));
     printError(
       `This link opens one account at ${escapeControls(gateway.name)}, with ${counted(prepaidTokens, 'prepaid token')} a month. Anyone who has the link can use it until ${formatTime(terms.untilWallUs, wallUs)}, so send it privately.`,
     );
+    const fees = describeFirstFees(ledger);
+    if (fees !== null) printError(fees);
+    printError(`To withdraw it: watershed ledger withdraw ${invitationId(terms)}`);
+    for (const peer of filterByName([...names.keys()], invitee, (one) => names.get(one)!))
+      printError(`warning: the account ${labelOf(session, peer)} has this name already; to reopen an account, use watershed ledger subscribe`);
     if (gateway.address === null) return;
     if (publicOrigin === undefined && origin !== gateway.address)
       printError(

@@ -20,6 +20,7 @@ import { Operator } from '../../live/client/operator.ts';
 import { currencyOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { entryOf, Treasurer } from '../../live/client/treasurer.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
+import { namesOf, type NamedAccounts } from './account-names.ts';
 import { warnIfIncomplete } from './incomplete.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
@@ -33,38 +34,44 @@ import { signerOf } from '../../live/cluster/live-board.ts';
 
 const POST_MS = 15_000;
 
-export interface Session {
+export interface Session extends NamedAccounts {
   readonly log: DecisionLog;
   readonly ids: LiveIds;
   readonly caller: Caller;
   readonly ledger: LedgerReport;
   readonly parameters: Parameters;
   readonly treasurer: Treasurer;
-  /** The chosen node if it is a gateway, and otherwise the cluster's first gateway. */
-  readonly gatewayUrl: string;
+  /** The cluster's gateways, starting with the chosen node if it is one. */
+  readonly gatewayUrls: readonly string[];
 }
 
+/** `act` may return an exit code. With `asOfUs`, the ledger has each account's charges up to that time. */
 export async function withLedger(
   where: ClusterOptions,
-  act: (session: Session) => Promise<void>,
+  act: (session: Session) => Promise<number | void>,
+  asOfUs?: number,
 ): Promise<number> {
   const at = new ClusterClient(where);
   const ids = new LiveIds([]);
   const { url, log, told } = await at.read(ids);
   const identity = readIdentity(keyFolder(where, log.genesis.cluster));
-  const ledger = await readLedger(at.nodesOf('gateway'), identity, ids);
+  const gatewayUrls = at.nodesOf('gateway');
+  const ledger = await readLedger(gatewayUrls, identity, ids, asOfUs);
   warnIfIncomplete(ledger, 'The ledger');
   const caller = await Caller.open(url, identity, ids);
   const treasurer = new Treasurer(caller, log, ledger.genesis);
   try {
     // Read the getter first, so that "not an operator's key" is reported before any other error.
     void treasurer.operator;
-    const gatewayUrl = at.nodesOf('gateway')[0]!;
-    await act({ log, ids, caller, ledger, treasurer, gatewayUrl, parameters: told['inForce'] as Parameters });
-    return 0;
+    const [names, parameters] = [namesOf(ledger, ids), told['inForce'] as Parameters];
+    return (await act({ log, ids, names, caller, ledger, treasurer, gatewayUrls, parameters })) ?? 0;
   } finally {
     caller.close();
   }
+}
+
+export function requireMemos({ ledger }: Session): void {
+  if (ledger.memos === null) throw new CallFailed('this command needs a gateway of release 0.4.0 or later; upgrade one');
 }
 
 export interface OutOptions {
@@ -217,7 +224,8 @@ function inAmounts(session: Session, reason: Reason): string {
 async function proposeTariff({ caller, log }: Session, document: LedgerDocument): Promise<void> {
   const name = nameOfDocument(caller.ids, document);
   const change = { what: numberOfChange('tariff'), name, value: 1, subject: null, teller: null };
-  const title = `Tariff from ${new Date(document.tariff!.fromWallUs / 1_000).toISOString().slice(0, 10)}`;
+  const title = `Tariff from ${new Date(document.tariff!.fromWallUs / 1_000).toISOString().slice(0, 10)} or later`;
   const proposed = await new Operator(caller, log).propose(title, [change]);
+  printLine('If the vote is extended or counted late, the notice period may delay the start.');
   printLine(`Operators must now vote on it: watershed vote ${log.shortNameOf(proposed.name)} yes`);
 }

@@ -1,5 +1,6 @@
 /** Describes ledger documents to the operators who sign them. */
 import { PURPOSES, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
 import { isAccountClosure } from '../../core/economy/ledger/records.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
@@ -8,10 +9,12 @@ import { describeTariff } from '../../live/client/tariff-text.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { currencyOf, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { counted, escapeControls } from '../terminal/lines.ts';
+import { labelOf } from './account-names.ts';
 
 interface Reader {
   readonly ledger: Pick<LedgerReport, 'documents' | 'tariffs' | 'wallUs'>;
   readonly ids: Ids;
+  readonly names?: ReadonlyMap<Peer, string>;
 }
 
 /** The short form of an entry's name, which `ledger reverse` accepts. */
@@ -28,19 +31,22 @@ export function describeDocument(session: Reader, document: LedgerDocument): str
     const lines = entry === undefined ? [] : describeDocument(session, entry);
     return [`Reversal of entry ${entryId(reversal.entry)}${reason}:`, ...lines.map((line) => `  ${line}`)];
   }
-  const whom = (peer: Peer): string => ids.idOf(peer).slice(0, 8);
+  const whom = (peer: Peer): string => labelOf(session, peer);
   const when = (wallUs: number): string => formatTime(wallUs, ledger.wallUs);
-  if (tariff !== null)
-    return [`Tariff from ${when(tariff.fromWallUs)}:`, ...describeTariff(tariff).map((one) => `  ${one}`)];
+  if (tariff !== null) {
+    // A late vote delays the start.
+    const { fromWallUs } = ledger.tariffs.find(({ name }) => name === nameOf(ids, 'tariff', tariff)) ?? tariff;
+    return [`Tariff from ${when(fromWallUs)}:`, ...describeTariff(tariff).map((one) => `  ${one}`)];
+  }
   if (subscription !== null) {
     const { subscriber, fromWallUs, untilWallUs, prepaidTokens } = subscription;
     if (isAccountClosure(subscription))
       return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
     const invitee = subscription.redemption?.voucher.invitee;
-    const invited = invitee ? ` (invited as ${escapeControls(invitee)})` : '';
+    const holder = invitee ? `${labelOf({ ids }, subscriber)} (invited as ${escapeControls(invitee)})` : whom(subscriber);
     const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
     return [
-      `${whom(subscriber)}${invited} has an account from ${when(fromWallUs)}${until}, with ${counted(prepaidTokens, 'token')} a month.`,
+      `${holder} has an account from ${when(fromWallUs)}${until}, with ${counted(prepaidTokens, 'token')} a month.`,
     ];
   }
   const { micros, reference, wallUs } = (payment ?? spending)!;

@@ -5,7 +5,7 @@ import { PURPOSES, type Subscription, type Tariff } from '../../core/economy/led
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { isAccountClosure, subscriptionAt } from '../../core/economy/ledger/records.ts';
 import { numberOfChange } from '../../core/governance/documents/changes.ts';
-import type { Peer } from '../../core/kernel/peers.ts';
+import { mayDecide } from '../../core/governance/documents/tracks.ts';
 import { MINUTE_US, NEVER_US } from '../../core/kernel/time.ts';
 import { fieldsOf } from '../../live/base/json-shape.ts';
 import { readAmount } from '../../live/client/amount-text.ts';
@@ -27,12 +27,14 @@ import { entryOf } from '../../live/client/treasurer.ts';
 import { readCount } from '../../formats/numbers.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
+import { findSubscriber } from './account-names.ts';
+import { formatDay, isImported, isNear } from './import-plan.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';
 import { signAndSubmit, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
-import { counted, printLine } from '../terminal/lines.ts';
+import { counted, printError, printLine } from '../terminal/lines.ts';
 import { readInput, readJsonInput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 
@@ -54,16 +56,26 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
     const typedUs = from === undefined ? null : readTerm(wanted, 'from', () => readDate(from, log.wallUs));
     if (isTariffKnown(session, wanted, typedUs)) return;
     const noticeUs = ledger.tariffs.length === 0 ? 0 : parameters.tariffNoticeUs;
-    const earliestUs = log.wallUs + noticeUs;
-    const nextMonth = (): number => startOfMonth(parameters, monthOf(parameters, earliestUs) + 1);
-    const fromWallUs = typedUs ?? (noticeUs === 0 ? log.wallUs : nextMonth());
+    // The notice period starts only when the decision takes effect.
+    const track = log.archive?.chain.rules.tracks.find((one) => mayDecide(one, numberOfChange('tariff')));
+    const voteUs = track === undefined ? 0 : track.discussionUs + track.ballotUs + track.timelockUs;
+    const earliestUs = log.wallUs + voteUs + noticeUs;
+    const extendedUs = earliestUs + (track?.swingUs ? track.extensionUs : 0);
+    const nextMonthUs = startOfMonth(parameters, monthOf(parameters, extendedUs) + 1);
+    const fromWallUs = typedUs ?? (noticeUs === 0 ? earliestUs : nextMonthUs);
+    const delays = [
+      ...(voteUs > 0 ? [`the vote takes ${describeDuration(voteUs)}`] : []),
+      ...(noticeUs > 0 ? [`subscribers get ${describeDuration(noticeUs)} of notice`] : []),
+    ];
     // Suggest a time at least a minute ahead, so that it is still valid when the user has typed it.
     const suggestedUs = (Math.ceil(earliestUs / MINUTE_US) + 1) * MINUTE_US;
-    if (noticeUs > 0 && fromWallUs < earliestUs)
+    if (delays.length > 0 && fromWallUs < earliestUs)
       throw new UsageError(
-        `from ${from}: subscribers get ${describeDuration(noticeUs)} of notice, so use --from '${formatTime(suggestedUs, log.wallUs)}' or later`,
+        `from ${from}: ${delays.join(', and then ')}, so use --from '${formatTime(suggestedUs, log.wallUs)}' or later`,
       );
     await signAndSubmit(session, treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs }), options);
+    if (last !== undefined && fromWallUs !== startOfMonth(parameters, monthOf(parameters, fromWallUs)))
+      printLine('The tariff starts within a month, so open accounts pay the old monthly fee for that month.');
   });
 }
 
@@ -185,6 +197,11 @@ export function enterPayment(
       nameOf(session.ids, 'payment', one),
     );
     await signAndSubmit(session, treasurer.draft('payment', terms));
+    const imported = ledger.records!.payments.findLast(
+      (one) => one.subscriber === terms.subscriber && one.micros === terms.micros && isImported(one) && isNear(terms.wallUs, one.wallUs),
+    );
+    if (imported !== undefined)
+      printError(`warning: the same amount was imported for ${formatDay(imported.wallUs)}; if that is this payment, undo this entry`);
   });
 }
 
@@ -262,19 +279,4 @@ function readPositive(amount: string, ledger: LedgerReport): number {
   const micros = readAmount(amount, currency);
   if (micros === 0) throw new UsageError(`${amount}: the amount must be greater than zero`);
   return micros;
-}
-
-/** Finds an account holder by id prefix. With `isNew`, also accepts a full id that has no account. Throws UsageError. */
-function findSubscriber({ ledger, caller }: Session, word: string, isNew = false): Peer {
-  const { ids } = caller;
-  const known = [...(ledger.records?.subscriptions.keys() ?? [])];
-  const found = known.filter((one) => ids.idOf(one).startsWith(word.toLowerCase()));
-  if (found.length === 1 && word.length >= 4) return found[0]!;
-  if (isNew && /^[0-9a-f]{64}$/.test(word)) return ids.peerOf(word);
-  const hint = isNew
-    ? 'expected a user id of 64 hexadecimal digits, as printed by watershed pod key'
-    : 'no account has this id; watershed ledger lists the accounts';
-  throw new UsageError(
-    `${word}: ${found.length > 1 ? 'several ids start with this prefix; type more of the id' : hint}`,
-  );
 }

@@ -1,4 +1,5 @@
 /** Describes a proposed tariff to voters, who would otherwise see only its hash. */
+import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { describeDuration } from '../../live/client/change-text.ts';
 import { describeTariff } from '../../live/client/tariff-text.ts';
@@ -7,9 +8,10 @@ import { escapeControls } from '../terminal/lines.ts';
 
 /** Lists the terms of a proposed tariff, each marked `new` or `same`, and the `old` terms that they replace. */
 export function describeProposedTariff(
-  { tariffs, wallUs }: Pick<DecisionLog, 'tariffs' | 'wallUs'>,
+  log: DecisionLog,
   name: string,
 ): string[] {
+  const { tariffs, wallUs } = log;
   const proposed = tariffs.get(name)?.tariff;
   if (proposed === undefined)
     return ['this node does not have the proposed prices; ask another node with --node'];
@@ -23,9 +25,19 @@ export function describeProposedTariff(
     .at(-1)?.tariff;
   const [terms, oldTerms] = [describeTariff(proposed), before === undefined ? [] : describeTariff(before)];
   const notice = noticeUs === 0 ? 'the decision' : `${describeDuration(noticeUs)} after the decision`;
+  const adoptedUs = tariffs.get(name)!.fromWallUs;
+  const start = formatTime(adoptedUs ?? Math.max(fromWallUs, expectDecision(log, name) + noticeUs), wallUs);
   return [
-    `from ${formatTime(fromWallUs, wallUs)}, but no earlier than ${notice}:`,
+    adoptedUs === null ? `from ${start}, but no earlier than ${notice}:` : `from ${start}:`,
     ...terms.map((line) => `  ${oldTerms.includes(line) ? 'same' : 'new'}: ${escapeControls(line)}`),
     ...oldTerms.filter((line) => !terms.includes(line)).map((line) => `  old: ${escapeControls(line)}`),
   ];
+}
+
+/** Returns when the open vote on a tariff would take effect, or 0 if there is none. */
+function expectDecision({ proposals, archive, wallUs }: DecisionLog, tariff: string): number {
+  const open = proposals.find(([, { changes }]) => changes.some(({ name }) => name === tariff));
+  const track = open && trackOf(archive!.chain, open[1]);
+  if (!open || !track) return 0;
+  return Math.max(wallUs, scheduleOf(archive!.chain, ...open, track).closesWallUs) + track.timelockUs;
 }

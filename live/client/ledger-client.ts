@@ -5,8 +5,11 @@ import {
   ledgerDocumentShape,
   tariffShape,
   type LedgerDocument,
+  type Reversal,
   type Tariff,
 } from '../../core/economy/ledger/documents.ts';
+import type { MemoTopic } from '../../core/economy/ledger/memos.ts';
+import { compareTexts } from '../../core/kernel/texts.ts';
 import { collectRecords, nameOfDocument, type Records } from '../../core/economy/ledger/records.ts';
 import type { TariffInForce } from '../../core/economy/ledger/tariffs.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
@@ -61,6 +64,15 @@ export function currencyOf({ tariffs }: Pick<BillingInfo, 'tariffs'>): string {
   return tariffs.at(-1)?.tariff.currency ?? '';
 }
 
+/** The sum of an account's charges up to some time, and the part that was then older than the notice for arrears. */
+export interface Charges {
+  readonly id: string;
+  readonly micros: number;
+  readonly dueMicros: number;
+}
+
+type Memo = Pick<Reversal, 'entry' | 'reason' | 'wallUs'>;
+
 export interface LedgerReport extends BillingInfo {
   /** The raw JSON that `readBillingInfo` parses. */
   readonly prices: object;
@@ -70,15 +82,27 @@ export interface LedgerReport extends BillingInfo {
   /** All documents by name, including reversed entries and proposed tariffs. Empty unless an operator asks. */
   readonly documents: ReadonlyMap<string, LedgerDocument>;
   readonly bills: readonly Transaction[];
+  /** Oldest first. Null unless an operator asks a gateway of release 0.4.0 or later. */
+  readonly memos: readonly Memo[] | null;
+  /** By account id. Empty unless an operator asks with `asOfUs`. */
+  readonly charges: ReadonlyMap<string, Charges>;
   /** Gateways that did not respond. */
   readonly silent: readonly string[];
+}
+
+export function memosOf({ memos }: Pick<LedgerReport, 'memos'>, topic: MemoTopic): { subject: string; text: string; wallUs: number }[] {
+  return (memos ?? [])
+    .filter(({ entry }) => entry.startsWith(`${topic} `))
+    .map(({ entry, reason, wallUs }) => ({ subject: entry.slice(topic.length + 1), text: reason, wallUs }));
 }
 
 async function readOne(
   urls: readonly string[],
   identity: Identity,
+  asOfUs?: number,
 ): Promise<[Record<string, unknown>, url: string]> {
-  const call = { method: 'GET', path: '/v1/ledger', patienceMs: WAIT_MS } as const;
+  const path = asOfUs === undefined ? '/v1/ledger' : `/v1/ledger?asOfUs=${asOfUs}`;
+  const call = { method: 'GET', path, patienceMs: WAIT_MS } as const;
   const { answer, url } = await new GatewayCalls(identity, urls).askAny(call);
   return [fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer'), url];
 }
@@ -88,8 +112,9 @@ export async function readLedger(
   urls: readonly string[],
   identity: Identity,
   ids: LiveIds,
+  asOfUs?: number,
 ): Promise<LedgerReport> {
-  const [first, firstUrl] = await readOne(urls, identity).catch((error: unknown) => {
+  const [first, firstUrl] = await readOne(urls, identity, asOfUs).catch((error: unknown) => {
     throw error instanceof GatewayRefused ? new CallFailed(error.message) : error;
   });
   const money = readBillingInfo(first, ids, 'answer');
@@ -98,7 +123,7 @@ export async function readLedger(
   const prices = { format, node, wallMs, cluster, genesis, billing, tariffs };
   const told = { ...money, prices, balances };
   if (!Array.isArray(first['documents']))
-    return { ...told, records: null, documents: new Map(), bills: [], silent: [] };
+    return { ...told, records: null, documents: new Map(), bills: [], memos: null, charges: new Map(), silent: [] };
   const others = (first['gateways'] as { name: string; url: string }[]).filter(
     ({ name, url }) => name !== money.node && url !== '',
   );
@@ -106,7 +131,7 @@ export async function readLedger(
   const answers = await Promise.all(
     others.map(async (gateway) => {
       try {
-        const [answer] = await readOne([resolveUrl(firstUrl, gateway.url)], identity);
+        const [answer] = await readOne([resolveUrl(firstUrl, gateway.url)], identity, asOfUs);
         return [answer];
       } catch (error) {
         if (!(error instanceof GatewayRefused)) throw error;
@@ -115,7 +140,18 @@ export async function readLedger(
       }
     }),
   );
-  return { ...told, ...mergeLedgers([first, ...answers.flat()], ids), silent };
+  const all = [first, ...answers.flat()];
+  // As for bills, the larger of two gateways' sums is used.
+  const sums = all.flatMap((one) => (one['charges'] ?? []) as Charges[]).sort((left, right) => left.micros - right.micros);
+  const charges = new Map(sums.map((one) => [one.id, one]));
+  return { ...told, ...mergeLedgers(all, ids), memos: mergeMemos(all), charges, silent };
+}
+
+function mergeMemos(answers: readonly Record<string, unknown>[]): Memo[] | null {
+  const lists = answers.map(({ memos }) => memos).filter((memos): memos is Memo[] => Array.isArray(memos));
+  if (lists.length === 0) return null;
+  const distinct = new Map(lists.flat().map((memo) => [JSON.stringify(memo), memo]));
+  return [...distinct.values()].sort((left, right) => left.wallUs - right.wallUs || compareTexts(left.reason, right.reason));
 }
 
 /** Merges what one or more gateways tell an operator. */

@@ -2,6 +2,7 @@
 import { takesOneSignature } from '../../core/economy/ledger/validation.ts';
 import { LEDGER_SUBMIT, LEDGER_SUBMITTED, type LedgerSubmitted } from '../../core/economy/ledger.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { memoTerms } from '../../core/economy/ledger/memos.ts';
 import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { countSigners } from '../../core/trust/signatures.ts';
@@ -51,6 +52,10 @@ export class Treasurer {
     return { ...document, [sort]: { ...signed, signatures: [...others, { operator, signature }] } };
   }
 
+  signMemo(...terms: Parameters<typeof memoTerms>): LedgerDocument {
+    return this.sign(this.draft('reversal', memoTerms(...terms)));
+  }
+
   /** Returns the number of missing signatures. Incoming payments and tariffs that go to a vote need only one. */
   lacking(document: LedgerDocument): number {
     const { authority, archive } = this.log;
@@ -61,15 +66,15 @@ export class Treasurer {
     return Math.max(0, (isEntry ? 1 : authority.threshold) - signers);
   }
 
-  /** Submits a document. Rejects with the node's reason if it is invalid. A duplicate is not an error. */
-  async bring(document: LedgerDocument): Promise<void> {
+  /** Submits documents. Rejects with the node's reason if one is invalid. A duplicate is not an error. */
+  async bring(...documents: LedgerDocument[]): Promise<void> {
     const { faults } = await this.caller.ask<LedgerSubmitted>(
       LEDGER_SUBMIT,
-      { documents: [document] },
+      { documents },
       LEDGER_SUBMITTED,
     );
-    const [fault = ''] = faults;
-    if (fault !== '') throw rejection(`${this.caller.card.name} rejected the document`, fault);
+    const fault = faults.find((one) => one !== '');
+    if (fault !== undefined) throw rejection(`${this.caller.card.name} rejected the document`, fault);
   }
 }
 

@@ -1,4 +1,5 @@
 /** Invitation links. The voucher is in the URL fragment, which browsers send to no server. */
+import { monthOf, startOfMonth, type Billing } from '../../core/economy/billing/calendar.ts';
 import { tariffShape, voucherShape, type Tariff, type Voucher } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { decodeDocument, DocumentEncoder } from '../../core/kernel/document-codec.ts';
@@ -7,6 +8,8 @@ import { because } from '../../core/wording/reason.ts';
 import { unwrapLine } from '../base/gateway-invitation.ts';
 import { LiveIds, signHash, type Identity } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
+import { formatAmount } from './amount-text.ts';
+import { formatTime } from './times.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 
 const PATIENCE_MS = 20_000;
@@ -14,6 +17,12 @@ const PATIENCE_MS = 20_000;
 export function formatInvitationLink(origin: string, voucher: Voucher, ids: Ids): string {
   const bytes = new DocumentEncoder(ids).document(voucherShape, voucher);
   return `${origin}/member/#voucher=${Buffer.from(bytes).toString('base64url')}`;
+}
+
+/** `voucher` is null if the link is damaged. */
+export function readInvitationLink(link: string, ids: Ids): { token: string; voucher: Voucher | null } {
+  const [, token = ''] = /(?:^|[#=])((?:[\w-]{4})+(?:[\w-]{2,3})?)[.,)]?$/.exec(unwrapLine(link)) ?? [];
+  return { token, voucher: decodeDocument(Buffer.from(token, 'base64url'), voucherShape, ids) };
 }
 
 /**
@@ -32,7 +41,21 @@ export function redeemVoucher(
 export interface VoucherTerms<T = Tariff> {
   readonly prepaidTokens: number;
   readonly wallUs: number;
+  readonly billing: Billing;
   readonly tariffs: readonly { readonly tariff: T; readonly fromWallUs: number }[];
+}
+
+/** States the first two monthly fees of an account that opens at `wallUs`. Returns null if both are zero. */
+export function describeFirstFees({ tariffs, wallUs, billing }: Omit<VoucherTerms, 'prepaidTokens'>, formatDate = (atUs: number): string => formatTime(atUs, 0)): string | null {
+  if (tariffs.length === 0) return null;
+  const firstUs = Math.max(wallUs, tariffs[0].fromWallUs);
+  const fees = [firstUs, startOfMonth(billing, monthOf(billing, firstUs) + 1)].map((atUs) => ({
+    ...tariffs.findLast(({ fromWallUs }) => fromWallUs <= atUs)!.tariff,
+    when: atUs === wallUs ? 'at once' : `on ${formatDate(atUs)}`,
+  }));
+  if (fees.every(({ fixedMicros }) => fixedMicros === 0)) return null;
+  const [first, second] = fees.map(({ fixedMicros, currency, when }) => `${formatAmount(fixedMicros, currency)} ${when}`);
+  return `The monthly fee is charged in full, even for part of a month. Joining now costs ${first}, and the next fee is ${second}.`;
 }
 
 /** Reads a voucher's terms without spending it. Rejects with GatewayRefused if this key could not redeem it. */
@@ -52,9 +75,8 @@ async function postVoucher<T>(
   link: string,
   isAccepted: boolean,
 ): Promise<T> {
-  const [, token = ''] = /(?:^|[#=])((?:[\w-]{4})+(?:[\w-]{2,3})?)[.,)]?$/.exec(unwrapLine(link)) ?? [];
   const ids = new LiveIds([]);
-  const voucher = decodeDocument(Buffer.from(token, 'base64url'), voucherShape, ids);
+  const { token, voucher } = readInvitationLink(link, ids);
   if (voucher === null) throw GatewayRefused.definitely('VOUCHER_INVALID', because('voucher-damaged'));
   const acceptance = isAccepted ? signHash(identity, nameOf(ids, 'voucher', voucher)) : '';
   const answer = await new GatewayCalls(identity, [gatewayUrl]).ask({

@@ -11,6 +11,7 @@ import {
   subscriptionShape,
   tariffShape,
 } from '../../../core/economy/ledger/documents.ts';
+import { isMemo } from '../../../core/economy/ledger/memos.ts';
 import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import type { Records } from '../../../core/economy/ledger/records.ts';
 import { findKeepers, accountStatusOf, historyOf } from '../../../core/economy/usage/account-status.ts';
@@ -48,8 +49,14 @@ export function routeAccounts(
       : undefined;
     if (visit === null) return;
     const mayReadAll = visit !== undefined && isOperator(live.driver.node, visit.person);
+    const { asOfUs } = request.query;
+    if (asOfUs !== undefined && !/^\d{1,16}$/.test(String(asOfUs)))
+      return sendError(response, 400, 'BAD_REQUEST', 'asOfUs: microseconds since 1970 are expected');
     await awaitCatchUp(live);
-    response.json(await describeLedger(live, bookkeeper, mayReadAll));
+    const gap = describeGap(live)?.message;
+    const charges = mayReadAll && asOfUs !== undefined ? await bookkeeper.sumCharges(Number(asOfUs)) : undefined;
+    const ledger = await describeLedger(live, bookkeeper, mayReadAll);
+    response.json(mayReadAll ? { ...ledger, incomplete: ledger['incomplete'] ?? gap, memos: answers.memos(), charges } : ledger);
   });
   app.get('/v1/account', (request, response) =>
     answers.serve(authenticator, request, response, (subscriber, wallUs) =>
@@ -161,6 +168,13 @@ class AccountAnswers {
       list.push(Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null)));
     }
     return told;
+  }
+
+  memos(): object[] {
+    const ledger = this.live.driver.node.features['ledger'] as Ledger | null;
+    return [...(ledger?.documents.values() ?? [])].flatMap(({ reversal: one }) =>
+      one && isMemo(one) ? { entry: one.entry, reason: one.reason, wallUs: one.wallUs } : [],
+    );
   }
 
   /** Serves an account request if the caller is authorised and this gateway stores the account. */

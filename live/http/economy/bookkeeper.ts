@@ -8,7 +8,7 @@ import {
   type Transaction,
 } from '../../../core/economy/billing/bookkeeping.ts';
 import { findKeepers, historyOf } from '../../../core/economy/usage/account-status.ts';
-import { summariseBills } from '../../../core/economy/usage/charges.ts';
+import { summariseBills, summariseBillsAsOf } from '../../../core/economy/usage/charges.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { describeGap } from './billing-gap.ts';
 
@@ -49,6 +49,24 @@ export class Bookkeeper {
       this.last = this.fold();
     }
     return this.last;
+  }
+
+  /** Sums each stored account's charges up to a time or now, and those that were then due. Omits sums that overflow. */
+  async sumCharges(asOfUs: number): Promise<{ id: string; micros: number; dueMicros: number }[]> {
+    const { node } = this.live.driver;
+    const { parameters } = node.config;
+    const [records, wallUs] = [recordsOf(node), Math.min(asOfUs, Date.now() * 1_000)];
+    const charges = [];
+    for (const subscriber of records.subscriptions.keys()) {
+      if (!findKeepers(node, subscriber).includes(node.self)) continue;
+      const [micros, dueMicros] = [wallUs, wallUs - parameters.arrearsNoticeUs].map((atUs) => {
+        const bills = summariseBillsAsOf(historyOf(node, subscriber), records, parameters, atUs);
+        return bills?.reduce((sum, bill) => sum + bill.micros, 0) ?? NaN;
+      });
+      if (Number.isSafeInteger(micros)) charges.push({ id: this.live.ids.idOf(subscriber), micros, dueMicros });
+      await nextTurn();
+    }
+    return charges;
   }
 
   private async fold(): Promise<LedgerSummary> {

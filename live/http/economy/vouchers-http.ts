@@ -25,6 +25,7 @@ import type { GatewayUser } from '../inference/gateway-user.ts';
 import { sendError, sendRefused } from '../base/http-replies.ts';
 import { requestIdOfKey } from '../base/idempotency-keys.ts';
 import { userPortOf } from '../access/user-listener.ts';
+import { awaitCatchUp } from './billing-gap.ts';
 
 const WAIT_MS = 5_000;
 const POLL_MS = 50;
@@ -32,6 +33,8 @@ const bodyShape = record({ voucher: text(1_024), subscriber: peer, acceptance: t
 const ERRORS: Readonly<Record<string, readonly [status: number, code: string]>> = {
   'voucher-used': [409, 'VOUCHER_USED'],
   'voucher-expired': [410, 'VOUCHER_EXPIRED'],
+  'voucher-withdrawn': [410, 'VOUCHER_WITHDRAWN'],
+  'account-closed': [409, 'ACCOUNT_CLOSED'],
   'has-account': [409, 'HAS_ACCOUNT'],
   'ledger-full': [507, 'LEDGER_FULL'],
 };
@@ -45,6 +48,8 @@ export interface VoucherGateway {
   readonly address: string | null;
   /** The members that cannot store accounts from vouchers. */
   readonly legacyMembers: readonly string[];
+  /** Missing in release 0.3.0, which stores a withdrawal but still redeems the voucher. */
+  readonly honoursWithdrawals?: true;
 }
 
 export function routeVouchers(
@@ -66,6 +71,7 @@ export function routeVouchers(
       wallMs: Date.now(),
       address: userPortOf(request)?.invitation ?? null,
       legacyMembers: listLegacyMembers(live),
+      honoursWithdrawals: true,
     } satisfies VoucherGateway);
   });
 
@@ -81,6 +87,8 @@ export function routeVouchers(
         {},
       );
     };
+    // A gateway that has just returned may not have heard of a withdrawal yet.
+    await awaitCatchUp(live);
     try {
       // Anybody can call this route, so no id enters the node's bounded table until the voucher is known to be usable.
       const scratch = new LiveIds([]);
@@ -112,7 +120,8 @@ function termsOf({ driver, ids }: LiveNode, { prepaidTokens }: Voucher): object 
     tariff: toJson(tariffShape, tariff, (signer) => ids.idOf(signer)),
     fromWallUs,
   }));
-  return { prepaidTokens, wallUs: Date.now() * 1_000, tariffs };
+  const { billingDayUs, billingMonthUs } = driver.node.config.parameters;
+  return { prepaidTokens, wallUs: Date.now() * 1_000, billing: { billingDayUs, billingMonthUs }, tariffs };
 }
 
 /** Repeats the request until the account is on disk, the voucher is refused, or the time is up. */
