@@ -13,7 +13,15 @@ export interface NamedAccounts {
 }
 
 const TITLES = /^(mr|mrs|ms|miss|dr|prof|herr|frau|mme|mlle|monsieur|madame|dhr|hr|mw|mevr)$/;
-const LETTERS: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ı: 'i' };
+const LETTERS: Readonly<Record<string, string>> = {
+  ß: 'ss',
+  æ: 'ae',
+  œ: 'oe',
+  ø: 'o',
+  ł: 'l',
+  đ: 'd',
+  ı: 'i',
+};
 const DIGRAPHS: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' };
 
 export function namesOf(ledger: LedgerReport, ids: Ids): Map<Peer, string> {
@@ -27,7 +35,10 @@ export function namesOf(ledger: LedgerReport, ids: Ids): Map<Peer, string> {
 }
 
 /** Returns an account's short id, followed by its name if it has one. */
-export function labelOf({ ids, names }: Pick<NamedAccounts, 'ids'> & Partial<NamedAccounts>, peer: Peer): string {
+export function labelOf(
+  { ids, names }: Pick<NamedAccounts, 'ids'> & Partial<NamedAccounts>,
+  peer: Peer,
+): string {
   const name = names?.get(peer);
   return ids.idOf(peer).slice(0, 8) + (name ? ` (${escapeControls(name)})` : '');
 }
@@ -54,7 +65,9 @@ export function keyOf(words: readonly string[]): string {
 export function filterByName<T>(items: readonly T[], name: string, nameOf: (item: T) => string): T[] {
   const keys = spellingsOf(name).map(keyOf).filter(Boolean);
   const exact = items.filter((one) => name !== '' && isSameText(nameOf(one), name));
-  return exact.length > 0 ? exact : items.filter((one) => spellingsOf(nameOf(one)).some((words) => keys.includes(keyOf(words))));
+  return exact.length > 0
+    ? exact
+    : items.filter((one) => spellingsOf(nameOf(one)).some((words) => keys.includes(keyOf(words))));
 }
 
 /** Finds an account by name or id prefix. With `isNew`, also accepts a full id that has no account. Throws UsageError. */
@@ -66,7 +79,9 @@ export function findSubscriber(accounts: NamedAccounts, word: string, isNew = fa
   if (found.length === 1) return found[0];
   if (isNew && /^[0-9a-f]{64}$/.test(word)) return ids.peerOf(word);
   if (found.length > 1)
-    throw new UsageError(`${word}: several accounts match, so give an id: ${found.map((one) => labelOf(accounts, one)).join(', ')}`);
+    throw new UsageError(
+      `${word}: several accounts match, so give an id: ${found.map((one) => labelOf(accounts, one)).join(', ')}`,
+    );
   throw new UsageError(
     isNew
       ? `${word}: expected a user id of 64 hexadecimal digits, as printed by watershed pod key, or an account's name`

@@ -3,17 +3,27 @@ import { splitAmount } from '../../formats/amounts.ts';
 import { isMissing, isNumber, numberColumn } from '../../sim/scenario/data/csv-numbers.ts';
 import { matchColumns, readCsv, requireColumn, unitOf, type CsvTable } from '../../sim/scenario/data/csv.ts';
 import { DataError, listed, quoted } from '../../sim/scenario/data/data-error.ts';
-import { DAY_US, orderOf, parseTimestamp, wallUs, type DateOrder, type Timestamp } from '../../sim/scenario/data/timestamps.ts';
+import {
+  DAY_US,
+  orderOf,
+  parseTimestamp,
+  wallUs,
+  type DateOrder,
+  type Timestamp,
+} from '../../sim/scenario/data/timestamps.ts';
 
 /** Column names in English, German, French and Dutch, in order of preference. */
 const HEADERS = {
   date: 'booking date,buchungstag,buchungsdatum,buchung,date de comptabilisation,date comptable,boekingsdatum,boekdatum,date,datum,posting date,completed date,transaction date,payment date,paid on,date opération,date d’opération,date de l’opération,dateop,transactiedatum,value date,valutadatum,wertstellung,date de valeur',
-  amount: 'credit,credit amount,paid in,money in,deposit,deposits,haben,gutschrift,eingang,crédit,crédit euros,bij,amount,betrag,umsatz,umsatz in eur,montant,bedrag,transactiebedrag,paid',
+  amount:
+    'credit,credit amount,paid in,money in,deposit,deposits,haben,gutschrift,eingang,crédit,crédit euros,bij,amount,betrag,umsatz,umsatz in eur,montant,bedrag,transactiebedrag,paid',
   name: 'payer,payer name,member,counterparty,counterparty name,partner name,sender,zahlungspflichtiger,begünstigter/zahlungspflichtiger,beguenstigter/zahlungspflichtiger,auftraggeber,auftraggeber/empfänger,begünstigter/auftraggeber,name zahlungsbeteiligter,mitglied,émetteur,tiers,naam tegenpartij,naam/omschrijving,name,nom,naam,from,payee,last name,surname,nachname,achternaam',
   firstName: 'first name,vorname,prénom,voornaam',
   text: 'reference,payment reference,description,transaction description,details,memo,text,note,purpose,id,account,verwendungszweck,buchungstext,libellé,libellé opération,label,référence,motif,communication,omschrijving,omschrijving-1,mededeling,mededelingen',
-  debit: 'debit,debit amount,paid out,money out,withdrawal,withdrawals,soll,belastung,ausgang,débit,débit euros,af',
-  direction: 'af bij,bij af,debit/credit,credit/debit,credit debit indicator,d/c,c/d,dr/cr,cr/dr,soll/haben,soll/haben-kennzeichen,s/h,sens,direction,type,transaction type,umsatztyp',
+  debit:
+    'debit,debit amount,paid out,money out,withdrawal,withdrawals,soll,belastung,ausgang,débit,débit euros,af',
+  direction:
+    'af bij,bij af,debit/credit,credit/debit,credit debit indicator,d/c,c/d,dr/cr,cr/dr,soll/haben,soll/haben-kennzeichen,s/h,sens,direction,type,transaction type,umsatztyp',
   currency: 'currency,ccy,währung,waehrung,devise,munt,muntsoort,valuta',
   status: 'status,state,info,statut',
 };
@@ -56,7 +66,12 @@ export interface Statement {
 }
 
 /** Throws DataError if the columns or the notation of the file are unclear. */
-export function readStatement(csv: string, currency: string, nowUs: number, options: StatementOptions = {}): Statement {
+export function readStatement(
+  csv: string,
+  currency: string,
+  nowUs: number,
+  options: StatementOptions = {},
+): Statement {
   const headerNames = (Object.keys(HEADERS) as Field[]).flatMap((field) => headersOf(field, options));
   const table = readCsv(csv, { headerNames, maxRows: MAX_ROWS });
   const at = findColumns(table, options);
@@ -68,11 +83,18 @@ export function readStatement(csv: string, currency: string, nowUs: number, opti
     const cellsOf = (field: Field): string[] => at[field].map((column) => cells[column]);
     const ignore = (reason: string): OtherRow => ({ line, state: 'ignored', reason });
     const flag = (reason: string): OtherRow => ({ line, state: 'flagged', reason });
-    const [[date], [amount], stamp, { micros, named }] = [cellsOf('date'), cellsOf('amount'), stamps[i], amounts[i]];
+    const [[date], [amount], stamp, { micros, named }] = [
+      cellsOf('date'),
+      cellsOf('amount'),
+      stamps[i],
+      amounts[i],
+    ];
     const payer = [...cellsOf('firstName'), ...cellsOf('name')].join(' ').trim();
-    if ((payer === '' || stamp === null ? cells : [payer]).some((cell) => BALANCE.test(cell))) return ignore('balance');
+    if ((payer === '' || stamp === null ? cells : [payer]).some((cell) => BALANCE.test(cell)))
+      return ignore('balance');
     const isDebit = !(micros > 0) && cellsOf('debit').some((cell) => /[1-9]/.test(cell));
-    if (micros < 0 || isDebit || cellsOf('direction').some((cell) => OUTGOING.test(cell))) return ignore('outgoing');
+    if (micros < 0 || isDebit || cellsOf('direction').some((cell) => OUTGOING.test(cell)))
+      return ignore('outgoing');
     if (cellsOf('status').some((cell) => UNBOOKED.test(cell))) return ignore('not booked');
     if (micros === 0 || (isMissing(amount) && stamp === null)) return ignore('no amount');
     if (Number.isNaN(micros)) return flag(`${quoted(amount)} is not an amount; correct the cell`);
@@ -81,9 +103,13 @@ export function readStatement(csv: string, currency: string, nowUs: number, opti
       return flag(`the amount is in ${stated}; enter its value in ${currency} with ledger pay`);
     if (stamp === null) return flag(`${quoted(date)} is not a date; write it like 2027-01-31`);
     if (stamp.needsOrder && order === undefined && stamp.date![1] !== stamp.date![2])
-      throw new DataError(line, `${quoted(date)} could have the day or the month first; add --dates day-first or --dates month-first`);
+      throw new DataError(
+        line,
+        `${quoted(date)} could have the day or the month first; add --dates day-first or --dates month-first`,
+      );
     const dayUs = wallUs({ ...stamp, us: 0 }, order, date, line);
-    if (dayUs < 0 || dayUs > nowUs + DAY_US) return flag(`${quoted(date)} is ${dayUs < 0 ? 'before 1970' : 'in the future'}`);
+    if (dayUs < 0 || dayUs > nowUs + DAY_US)
+      return flag(`${quoted(date)} is ${dayUs < 0 ? 'before 1970' : 'in the future'}`);
     return { line, wallUs: dayUs, micros, payer, text: cellsOf('text').join(' ').trim() };
   });
   const footer = table.footer.map(({ line }): OtherRow => ({ line, state: 'ignored', reason: 'footer' }));
@@ -106,12 +132,24 @@ function findColumns(table: CsvTable, options: StatementOptions): Record<Field, 
     const found = matchColumns(table, names);
     const isSingle = field === 'date' || field === 'amount' || (field === 'name' && found.length > 0);
     return isSingle || options[`${field}Column`] !== undefined
-      ? [requireColumn(table, found.length > 0 ? names : [options[`${field}Column`] ?? field], `name it with --${field}-column`)]
+      ? [
+          requireColumn(
+            table,
+            found.length > 0 ? names : [options[`${field}Column`] ?? field],
+            `name it with --${field}-column`,
+          ),
+        ]
       : found;
   };
-  const at = Object.fromEntries(Object.keys(HEADERS).map((field) => [field, find(field as Field)])) as Record<Field, number[]>;
+  const at = Object.fromEntries(Object.keys(HEADERS).map((field) => [field, find(field as Field)])) as Record<
+    Field,
+    number[]
+  >;
   if (at.name.length + at.firstName.length + at.text.length === 0)
-    throw new DataError(table.headerLine, `no column among ${listed(table.columns)} is known to name the payer; add --name-column or --text-column`);
+    throw new DataError(
+      table.headerLine,
+      `no column among ${listed(table.columns)} is known to name the payer; add --name-column or --text-column`,
+    );
   return at;
 }
 
@@ -131,10 +169,16 @@ function parseDay(cell: string): Timestamp | null {
 }
 
 /** Returns each row's amount, or NaN, and the currency in its cell. `-5`, `5-`, `(5)`, `5 DR` and `5 S` are negative. */
-function readAmounts(table: CsvTable, column: number, { decimal }: StatementOptions): { micros: number; named: string }[] {
+function readAmounts(
+  table: CsvTable,
+  column: number,
+  { decimal }: StatementOptions,
+): { micros: number; named: string }[] {
   const parts = table.rows.map(({ cells }) => {
     const cell = cells[column].normalize('NFKC').replace(/^'|[.,][-–]+(?=\D*$)/g, '');
-    const { number, currency } = splitAmount(cell.replace(/(?<!\d.*)[-−–+(]|[-−–+)](?!.*\d)|(?<=[\d ])(CR|DR|[SHCD])$/gi, ''));
+    const { number, currency } = splitAmount(
+      cell.replace(/(?<!\d.*)[-−–+(]|[-−–+)](?!.*\d)|(?<=[\d ])(CR|DR|[SHCD])$/gi, ''),
+    );
     const sign = /[-−–(]|[\d ](DR|[SD])$/i.test(cell) ? -1 : 1;
     return { number: isNumber(number) ? number : '', sign, named: currencyNamed(currency) || currency };
   });

@@ -69,7 +69,9 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   if (csv !== undefined) {
     const [journal = '', accounts = ''] = files;
     const texts = textsOf(ledger, records!, transfers, ids);
-    const names = new Map([...namesOf(ledger, ids)].map(([peer, name]) => [OF_SUBSCRIBER + ids.idOf(peer), name]));
+    const names = new Map(
+      [...namesOf(ledger, ids)].map(([peer, name]) => [OF_SUBSCRIBER + ids.idOf(peer), name]),
+    );
     writeOutput(journal, toCsv(withNames(journalOf(ledger, books!, texts), names), excel), force);
     writeOutput(accounts, toCsv(withNames(accountsOf(ledger, books!), names), excel), force);
     printLine(

@@ -217,7 +217,11 @@ function addLedgerCommands(program: CliCommand): void {
     .argument('<name>', 'new name, ideally as the bank writes it')
     .examples('ledger name Ann "Ann Lee"')
     .action(operatorAction(async () => (await import('./ledger-accounts.ts')).nameAccount));
-  add('import', 'Import payments from a CSV file', 'Without --enter, this only shows a preview. Rows that were imported before are not entered again.')
+  add(
+    'import',
+    'Import payments from a CSV file',
+    'Without --enter, this only shows a preview. Rows that were imported before are not entered again.',
+  )
     .argument('<file>', 'CSV file from a bank or a spreadsheet')
     .option('--enter', 'enter the new payments')
     .option('--assign <line=account>', 'credit a row to this account (repeatable)', repeatable)

@@ -62,15 +62,21 @@ export function planImport(books: Books, payments: readonly BankPayment[], choic
     return { ...row, ...found, state: 'flagged', reason: '', terms: null };
   });
   const keyOf = (one: Terms): string => `${one.subscriber} ${one.wallUs} ${one.micros} ${one.reference}`;
-  const stored = new Map([...documents].flatMap(([name, { payment }]) => (payment ? [[keyOf(payment), name]] : [])));
+  const stored = new Map(
+    [...documents].flatMap(([name, { payment }]) => (payment ? [[keyOf(payment), name]] : [])),
+  );
   const counts = new Map<string, number>();
   const groupOf = (row: PlannedRow): string => `${row.candidates[0]} ${row.wallUs} ${row.micros}`;
   const numberOf = (row: PlannedRow): number => (counts.get(groupOf(row)) ?? 0) + 1;
   const termsOf = (row: PlannedRow): Terms => ({
-    subscriber: row.candidates[0], wallUs: row.wallUs, micros: row.micros, reference: `${REFERENCE} ${numberOf(row)}`,
+    subscriber: row.candidates[0],
+    wallUs: row.wallUs,
+    micros: row.micros,
+    reference: `${REFERENCE} ${numberOf(row)}`,
   });
   // The rows that are entered most readily claim the stored payments first, so a repeated command enters nothing.
-  const rankOf = ({ line, isCertain }: PlannedRow): number => (accepted.has(line) ? 0 : isCertain ? 1 : assigned.has(line) ? 2 : 3);
+  const rankOf = ({ line, isCertain }: PlannedRow): number =>
+    accepted.has(line) ? 0 : isCertain ? 1 : assigned.has(line) ? 2 : 3;
   const ranked = rows.toSorted((left, right) => rankOf(left) - rankOf(right));
   const claimed = new Set<string>();
   for (const row of ranked) {
@@ -82,8 +88,12 @@ export function planImport(books: Books, payments: readonly BankPayment[], choic
   }
   const findDuplicate = createDuplicateFinder(books, claimed);
   for (const row of ranked.filter(({ state }) => state === 'flagged')) {
-    const doubts = [row.isCertain || assigned.has(row.line) ? '' : describeCandidates(books, row), findDuplicate(row)];
-    row.reason = accepted.has(row.line) && row.candidates.length === 1 ? '' : doubts.filter(Boolean).join('; ');
+    const doubts = [
+      row.isCertain || assigned.has(row.line) ? '' : describeCandidates(books, row),
+      findDuplicate(row),
+    ];
+    row.reason =
+      accepted.has(row.line) && row.candidates.length === 1 ? '' : doubts.filter(Boolean).join('; ');
     if (row.reason !== '') continue;
     [row.state, row.terms] = ['new', termsOf(row)];
     counts.set(groupOf(row), numberOf(row));
@@ -122,6 +132,8 @@ function createDuplicateFinder(books: Books, claimed: ReadonlySet<string>): (row
       .find(([, one]) => isNear(one.wallUs, wallUs));
     if (typed) return `may repeat the manual entry ${entryId(typed[0])} of ${formatDay(typed[1].wallUs)}`;
     const other = (isCertain ? movable : imported).get(`${wallUs} ${micros}`)?.[0];
-    return other ? `may repeat ${entryId(other[0])}, imported for ${labelOf(books, other[1].subscriber)}` : '';
+    return other
+      ? `may repeat ${entryId(other[0])}, imported for ${labelOf(books, other[1].subscriber)}`
+      : '';
   };
 }

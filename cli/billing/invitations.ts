@@ -44,7 +44,8 @@ function invitationsOf(ledger: LedgerReport, ids: Ids): Map<string, Invitation> 
   }
   for (const { subscription } of ledger.documents.values()) {
     const voucher = subscription?.redemption?.voucher;
-    if (voucher) all.set(voucher.nonce, { ...voucher, state: 'used', account: ids.idOf(subscription.subscriber) });
+    if (voucher)
+      all.set(voucher.nonce, { ...voucher, state: 'used', account: ids.idOf(subscription.subscriber) });
   }
   return all;
 }
@@ -55,15 +56,24 @@ export function listInvitations(options: ClusterOptions & { readonly json?: bool
     const all = [...invitationsOf(session.ledger, session.ids).values()];
     if (options.json === true) {
       const invitations = all.map((one) => ({
-        id: invitationId(one), name: one.invitee, state: one.state, expires: new Date(one.untilWallUs / 1_000), account: one.account,
+        id: invitationId(one),
+        name: one.invitee,
+        state: one.state,
+        expires: new Date(one.untilWallUs / 1_000),
+        account: one.account,
       }));
       return console.log(JSON.stringify({ invitations }, null, 1));
     }
-    if (all.length === 0) return printLine('There are no invitations. To make one: watershed ledger invite NAME');
+    if (all.length === 0)
+      return printLine('There are no invitations. To make one: watershed ledger invite NAME');
     const rows = all.map((one) => [
-      escapeControls(one.invitee) || '-', invitationId(one), one.state, one.account?.slice(0, 8) ?? formatTime(one.untilWallUs, 0),
+      escapeControls(one.invitee) || '-',
+      invitationId(one),
+      one.state,
+      one.account?.slice(0, 8) ?? formatTime(one.untilWallUs, 0),
     ]);
-    for (const line of alignColumns([['Name', 'id', 'state', 'account or expiry'], ...rows], COLUMNS)) printLine(line);
+    for (const line of alignColumns([['Name', 'id', 'state', 'account or expiry'], ...rows], COLUMNS))
+      printLine(line);
   });
 }
 
@@ -80,12 +90,16 @@ export function withdrawInvitation(word: string, options: ClusterOptions): Promi
     const memo = treasurer.signMemo('withdrawal', terms.nonce, terms.untilWallUs);
     await treasurer.bring(memo);
     // Only the voucher's own gateway can redeem it, so that gateway must confirm.
-    const cards = await Promise.all(gatewayUrls.map((url) => readCard(url, caller.identity).catch(() => null)));
+    const cards = await Promise.all(
+      gatewayUrls.map((url) => readCard(url, caller.identity).catch(() => null)),
+    );
     const url = gatewayUrls.find((_, i) => cards[i]?.id === ids.idOf(terms.gateway));
     const own = url === undefined ? null : await Caller.open(url, caller.identity, ids);
     if (own === null || (await own.read('/v1/vouchers'))['honoursWithdrawals'] !== true) {
       const cause = own === null ? 'does not answer' : 'needs an upgrade';
-      printError(`${label} may still work, because its gateway ${cause}. The withdrawal is recorded; repeat this command later to confirm it.`);
+      printError(
+        `${label} may still work, because its gateway ${cause}. The withdrawal is recorded; repeat this command later to confirm it.`,
+      );
       return AGAIN;
     }
     await new Treasurer(own, session.log, ledger.genesis).bring(memo);
@@ -112,6 +126,7 @@ function findInvitation({ ids, ledger }: Session, all: readonly Invitation[], wo
   const found = all.filter((one) => named.has(one) || invitationId(one) === word.toLowerCase());
   const unused = found.filter(({ state }) => state === 'unused');
   if (found.length === 1 || unused.length === 1) return unused[0] ?? found[0];
-  const cause = found.length === 0 ? 'no invitation has this id or name' : 'several invitations match, so give an id';
+  const cause =
+    found.length === 0 ? 'no invitation has this id or name' : 'several invitations match, so give an id';
   throw new UsageError(`${word}: ${cause}; watershed ledger invitations lists them`);
 }

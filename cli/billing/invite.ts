@@ -38,8 +38,8 @@ export function inviteMember(name: string | undefined, options: InviteOptions): 
     options.prepaid === undefined ? PREPAID_TOKENS : readCount(options.prepaid, 0, MAX_TOKENS);
   const publicOrigin = options.url === undefined ? undefined : readOrigin(options.url);
   return withLedger(options, async (session) => {
- const { caller, ids, names, ledger, treasurer } = session;
- const [gatewayUrl] = session.gatewayUrls;
+    const { caller, ids, names, ledger, treasurer } = session;
+    const [gatewayUrl] = session.gatewayUrls;
     const gateway = await readGateway(gatewayUrl, caller);
     const origin = publicOrigin ?? gateway.address?.replace(/^watershed-gateway:.*@/, 'https://');
     if (origin === undefined)
@@ -62,7 +62,9 @@ export function inviteMember(name: string | undefined, options: InviteOptions): 
     if (fees !== null) printError(fees);
     printError(`To withdraw it: watershed ledger withdraw ${invitationId(terms)}`);
     for (const peer of filterByName([...names.keys()], invitee, (one) => names.get(one)!))
-      printError(`warning: the account ${labelOf(session, peer)} has this name already; to reopen an account, use watershed ledger subscribe`);
+      printError(
+        `warning: the account ${labelOf(session, peer)} has this name already; to reopen an account, use watershed ledger subscribe`,
+      );
     if (gateway.address === null) return;
     if (publicOrigin === undefined && origin !== gateway.address)
       printError(

@@ -38,7 +38,8 @@ export function listAccounts(options: AccountsOptions): Promise<number> {
   if (csv !== undefined) checkOutput(csv, force);
   const startUs = asOf === undefined ? 0 : readDate(asOf);
   // A date without a time means the end of that day.
-  const endUs = asOf === undefined ? Number.MAX_SAFE_INTEGER : startUs + (asOf.includes(':') ? 0 : DAY_US - 1);
+  const endUs =
+    asOf === undefined ? Number.MAX_SAFE_INTEGER : startUs + (asOf.includes(':') ? 0 : DAY_US - 1);
   const list = async (session: Session): Promise<number> => {
     const { ledger } = session;
     requireMemos(session);
@@ -51,7 +52,9 @@ export function listAccounts(options: AccountsOptions): Promise<number> {
     const gap =
       ledger.silent.length > 0
         ? `${ledger.silent.join(', ')} did not answer`
-        : unknown > 0 ? `no gateway reported the charges of ${counted(unknown, 'account')}; check that all are upgraded` : null;
+        : unknown > 0
+          ? `no gateway reported the charges of ${counted(unknown, 'account')}; check that all are upgraded`
+          : null;
     if (gap !== null) printError(`The balances may be incomplete: ${escapeControls(gap)}.`);
     const incomplete = gap ?? ledger.incomplete;
     if (csv !== undefined) {
@@ -60,10 +63,17 @@ export function listAccounts(options: AccountsOptions): Promise<number> {
         ...[balanceMicros, overdueMicros].map((micros) => (micros === null ? '' : amountOf(micros))),
         currency,
       ]);
-      writeOutput(csv, toCsv([['id', 'name', 'state', 'balance', 'overdue', 'currency'], ...rows], excel), force);
+      writeOutput(
+        csv,
+        toCsv([['id', 'name', 'state', 'balance', 'overdue', 'currency'], ...rows], excel),
+        force,
+      );
     }
     const subject = `${counted(accounts.length, 'account')} of ${escapeControls(ledger.cluster)} as of ${formatTime(wallUs, 0)}`;
-    if (json) console.log(JSON.stringify({ asOf: new Date(wallUs / 1_000), currency, incomplete, accounts }, null, 1));
+    if (json)
+      console.log(
+        JSON.stringify({ asOf: new Date(wallUs / 1_000), currency, incomplete, accounts }, null, 1),
+      );
     else if (csv !== undefined) printLine(`${subject} written to ${csv}`);
     else printAccounts(subject + (currency && `, in ${currency}`), accounts);
     return incomplete === null ? 0 : AGAIN;
@@ -103,8 +113,17 @@ function printAccounts(title: string, accounts: readonly AccountRow[]): void {
       const sum = some.reduce((total, one) => total + (one[key] ?? NaN), 0);
       return Number.isNaN(sum) ? 'unknown' : formatAmount(sum, '');
     });
-  const rows = accounts.map((one) => [escapeControls(one.name) || '-', one.id.slice(0, 8), one.state, ...sumsOf([one])]);
-  const table = [['Name', 'id', 'state', 'balance', 'overdue'], ...rows, ['Total', '', '', ...sumsOf(accounts)]];
+  const rows = accounts.map((one) => [
+    escapeControls(one.name) || '-',
+    one.id.slice(0, 8),
+    one.state,
+    ...sumsOf([one]),
+  ]);
+  const table = [
+    ['Name', 'id', 'state', 'balance', 'overdue'],
+    ...rows,
+    ['Total', '', '', ...sumsOf(accounts)],
+  ];
   for (const line of alignColumns(table, COLUMNS)) printLine(line);
 }
 
@@ -116,7 +135,10 @@ export function nameAccount(who: string, name: string, options: ClusterOptions):
     const peer = findSubscriber(session, who);
     // The latest name wins, also if the previous one was dated by a faster clock.
     const wallUs = Math.max(ledger.wallUs, (memosOf(ledger, 'name').at(-1)?.wallUs ?? 0) + 1);
-    if (names.get(peer) !== name) await treasurer.bring(treasurer.signMemo('name', ids.idOf(peer), wallUs, name));
-    printLine(`${labelOf(session, peer)} ${name === '' ? 'has no name now' : `is now named ${escapeControls(name)}`}.`);
+    if (names.get(peer) !== name)
+      await treasurer.bring(treasurer.signMemo('name', ids.idOf(peer), wallUs, name));
+    printLine(
+      `${labelOf(session, peer)} ${name === '' ? 'has no name now' : `is now named ${escapeControls(name)}`}.`,
+    );
   });
 }

@@ -71,7 +71,8 @@ export async function withLedger(
 }
 
 export function requireMemos({ ledger }: Session): void {
-  if (ledger.memos === null) throw new CallFailed('this command needs a gateway of release 0.4.0 or later; upgrade one');
+  if (ledger.memos === null)
+    throw new CallFailed('this command needs a gateway of release 0.4.0 or later; upgrade one');
 }
 
 export interface OutOptions {

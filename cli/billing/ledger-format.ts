@@ -2,7 +2,7 @@
 import { PURPOSES, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { isAccountClosure } from '../../core/economy/ledger/records.ts';
-import type { Ids, Peer } from '../../core/kernel/peers.ts';
+import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import { describeTariff } from '../../live/client/tariff-text.ts';
@@ -13,7 +13,7 @@ import { labelOf } from './account-names.ts';
 
 interface Reader {
   readonly ledger: Pick<LedgerReport, 'documents' | 'tariffs' | 'wallUs'>;
-  readonly ids: Ids;
+  readonly ids: Pure;
   readonly names?: ReadonlyMap<Peer, string>;
 }
 
@@ -35,7 +35,8 @@ export function describeDocument(session: Reader, document: LedgerDocument): str
   const when = (wallUs: number): string => formatTime(wallUs, ledger.wallUs);
   if (tariff !== null) {
     // A late vote delays the start.
-    const { fromWallUs } = ledger.tariffs.find(({ name }) => name === nameOf(ids, 'tariff', tariff)) ?? tariff;
+    const { fromWallUs } =
+      ledger.tariffs.find(({ name }) => name === nameOf(ids, 'tariff', tariff)) ?? tariff;
     return [`Tariff from ${when(fromWallUs)}:`, ...describeTariff(tariff).map((one) => `  ${one}`)];
   }
   if (subscription !== null) {
@@ -43,7 +44,9 @@ export function describeDocument(session: Reader, document: LedgerDocument): str
     if (isAccountClosure(subscription))
       return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
     const invitee = subscription.redemption?.voucher.invitee;
-    const holder = invitee ? `${labelOf({ ids }, subscriber)} (invited as ${escapeControls(invitee)})` : whom(subscriber);
+    const holder = invitee
+      ? `${labelOf({ ids }, subscriber)} (invited as ${escapeControls(invitee)})`
+      : whom(subscriber);
     const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
     return [
       `${holder} has an account from ${when(fromWallUs)}${until}, with ${counted(prepaidTokens, 'token')} a month.`,

@@ -198,10 +198,16 @@ export function enterPayment(
     );
     await signAndSubmit(session, treasurer.draft('payment', terms));
     const imported = ledger.records!.payments.findLast(
-      (one) => one.subscriber === terms.subscriber && one.micros === terms.micros && isImported(one) && isNear(terms.wallUs, one.wallUs),
+      (one) =>
+        one.subscriber === terms.subscriber &&
+        one.micros === terms.micros &&
+        isImported(one) &&
+        isNear(terms.wallUs, one.wallUs),
     );
     if (imported !== undefined)
-      printError(`warning: the same amount was imported for ${formatDay(imported.wallUs)}; if that is this payment, undo this entry`);
+      printError(
+        `warning: the same amount was imported for ${formatDay(imported.wallUs)}; if that is this payment, undo this entry`,
+      );
   });
 }
 

@@ -7,10 +7,7 @@ import { formatTime } from '../../live/client/times.ts';
 import { escapeControls } from '../terminal/lines.ts';
 
 /** Lists the terms of a proposed tariff, each marked `new` or `same`, and the `old` terms that they replace. */
-export function describeProposedTariff(
-  log: DecisionLog,
-  name: string,
-): string[] {
+export function describeProposedTariff(log: DecisionLog, name: string): string[] {
   const { tariffs, wallUs } = log;
   const proposed = tariffs.get(name)?.tariff;
   if (proposed === undefined)

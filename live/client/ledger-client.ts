@@ -90,7 +90,10 @@ export interface LedgerReport extends BillingInfo {
   readonly silent: readonly string[];
 }
 
-export function memosOf({ memos }: Pick<LedgerReport, 'memos'>, topic: MemoTopic): { subject: string; text: string; wallUs: number }[] {
+export function memosOf(
+  { memos }: Pick<LedgerReport, 'memos'>,
+  topic: MemoTopic,
+): { subject: string; text: string; wallUs: number }[] {
   return (memos ?? [])
     .filter(({ entry }) => entry.startsWith(`${topic} `))
     .map(({ entry, reason, wallUs }) => ({ subject: entry.slice(topic.length + 1), text: reason, wallUs }));
@@ -123,7 +126,15 @@ export async function readLedger(
   const prices = { format, node, wallMs, cluster, genesis, billing, tariffs };
   const told = { ...money, prices, balances };
   if (!Array.isArray(first['documents']))
-    return { ...told, records: null, documents: new Map(), bills: [], memos: null, charges: new Map(), silent: [] };
+    return {
+      ...told,
+      records: null,
+      documents: new Map(),
+      bills: [],
+      memos: null,
+      charges: new Map(),
+      silent: [],
+    };
   const others = (first['gateways'] as { name: string; url: string }[]).filter(
     ({ name, url }) => name !== money.node && url !== '',
   );
@@ -142,7 +153,9 @@ export async function readLedger(
   );
   const all = [first, ...answers.flat()];
   // As for bills, the larger of two gateways' sums is used.
-  const sums = all.flatMap((one) => (one['charges'] ?? []) as Charges[]).sort((left, right) => left.micros - right.micros);
+  const sums = all
+    .flatMap((one) => (one['charges'] ?? []) as Charges[])
+    .sort((left, right) => left.micros - right.micros);
   const charges = new Map(sums.map((one) => [one.id, one]));
   return { ...told, ...mergeLedgers(all, ids), memos: mergeMemos(all), charges, silent };
 }
@@ -151,7 +164,9 @@ function mergeMemos(answers: readonly Record<string, unknown>[]): Memo[] | null 
   const lists = answers.map(({ memos }) => memos).filter((memos): memos is Memo[] => Array.isArray(memos));
   if (lists.length === 0) return null;
   const distinct = new Map(lists.flat().map((memo) => [JSON.stringify(memo), memo]));
-  return [...distinct.values()].sort((left, right) => left.wallUs - right.wallUs || compareTexts(left.reason, right.reason));
+  return [...distinct.values()].sort(
+    (left, right) => left.wallUs - right.wallUs || compareTexts(left.reason, right.reason),
+  );
 }
 
 /** Merges what one or more gateways tell an operator. */

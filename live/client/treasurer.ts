@@ -68,11 +68,7 @@ export class Treasurer {
 
   /** Submits documents. Rejects with the node's reason if one is invalid. A duplicate is not an error. */
   async bring(...documents: LedgerDocument[]): Promise<void> {
-    const { faults } = await this.caller.ask<LedgerSubmitted>(
-      LEDGER_SUBMIT,
-      { documents },
-      LEDGER_SUBMITTED,
-    );
+    const { faults } = await this.caller.ask<LedgerSubmitted>(LEDGER_SUBMIT, { documents }, LEDGER_SUBMITTED);
     const fault = faults.find((one) => one !== '');
     if (fault !== undefined) throw rejection(`${this.caller.card.name} rejected the document`, fault);
   }

@@ -46,7 +46,10 @@ export interface VoucherTerms<T = Tariff> {
 }
 
 /** States the first two monthly fees of an account that opens at `wallUs`. Returns null if both are zero. */
-export function describeFirstFees({ tariffs, wallUs, billing }: Omit<VoucherTerms, 'prepaidTokens'>, formatDate = (atUs: number): string => formatTime(atUs, 0)): string | null {
+export function describeFirstFees(
+  { tariffs, wallUs, billing }: Omit<VoucherTerms, 'prepaidTokens'>,
+  formatDate = (atUs: number): string => formatTime(atUs, 0),
+): string | null {
   if (tariffs.length === 0) return null;
   const firstUs = Math.max(wallUs, tariffs[0].fromWallUs);
   const fees = [firstUs, startOfMonth(billing, monthOf(billing, firstUs) + 1)].map((atUs) => ({
@@ -54,7 +57,9 @@ export function describeFirstFees({ tariffs, wallUs, billing }: Omit<VoucherTerm
     when: atUs === wallUs ? 'at once' : `on ${formatDate(atUs)}`,
   }));
   if (fees.every(({ fixedMicros }) => fixedMicros === 0)) return null;
-  const [first, second] = fees.map(({ fixedMicros, currency, when }) => `${formatAmount(fixedMicros, currency)} ${when}`);
+  const [first, second] = fees.map(
+    ({ fixedMicros, currency, when }) => `${formatAmount(fixedMicros, currency)} ${when}`,
+  );
   return `The monthly fee is charged in full, even for part of a month. Joining now costs ${first}, and the next fee is ${second}.`;
 }
 

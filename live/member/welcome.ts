@@ -2,7 +2,7 @@
 import { ephemeralIdentity, hasIdentity, openIdentity, readIdentity } from '../base/identity.ts';
 import { GatewayRefused } from '../client/gateway-calls.ts';
 import { formatRecoveryFile, readRecoveryFile, restoreAccount } from '../client/recovery-file.ts';
-import { readVoucherTerms, redeemVoucher } from '../client/vouchers.ts';
+import { describeFirstFees, readVoucherTerms, redeemVoucher } from '../client/vouchers.ts';
 import { listPrices } from './community.ts';
 import {
   action,
@@ -17,7 +17,7 @@ import {
   type Child,
 } from './elements.ts';
 import { eraseFiles, FOLDER, Session, STAGE } from './session.ts';
-import { counted } from './wording.ts';
+import { counted, formatDate } from './wording.ts';
 
 /** More than the largest recovery file, so that a video chosen by mistake is not read whole. */
 const MAX_RECOVERY_BYTES = 8_000_000;
@@ -26,7 +26,7 @@ export function showInvitation(voucher: string, isSignedIn: boolean, proceed: ()
   const join = async (): Promise<void> => {
     // The key is stored first, so that a second click can finish the job if the response is lost.
     await redeemVoucher(openIdentity(FOLDER), location.origin, voucher);
-    if (!isSignedIn) localStorage.setItem(STAGE, 'joined');
+    localStorage.setItem(STAGE, 'joined');
     proceed();
   };
   if (isSignedIn)
@@ -34,16 +34,19 @@ export function showInvitation(voucher: string, isSignedIn: boolean, proceed: ()
       'You are already signed in',
       paragraph('If this invitation is for someone else, they should open it in their own browser.'),
       action('Go to my account', proceed, 'primary'),
-      action('Renew my account with this invitation', join),
+      note('If your account is closed, ask your operator to reopen it.'),
     );
   const load = async (): Promise<HTMLElement> => {
     const identity = hasIdentity(FOLDER) ? readIdentity(FOLDER) : ephemeralIdentity();
-    const { tariffs, wallUs, prepaidTokens } = await readVoucherTerms(identity, location.origin, voucher);
+    const terms = await readVoucherTerms(identity, location.origin, voucher);
+    const { tariffs, wallUs, prepaidTokens } = terms;
+    const fees = describeFirstFees(terms, formatDate);
     return stack(
       paragraph(
         `You are invited to the community AI service at ${location.hostname}. You can chat, store files, and see where your data goes and what it costs.`,
       ),
       ...listPrices(tariffs, wallUs),
+      fees !== null && paragraph(fees),
       tariffs.length > 0 &&
         prepaidTokens > 0 &&
         paragraph(`Your monthly fee includes ${counted(prepaidTokens, 'token')}.`),

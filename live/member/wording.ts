@@ -6,6 +6,8 @@ const REFUSALS: Readonly<Record<string, string>> = {
   VOUCHER_USED:
     'This invitation has already been used. If you used it, sign in with your recovery file. Otherwise, ask for a new invitation.',
   VOUCHER_EXPIRED: 'This invitation has expired. Ask the person who invited you for a new one.',
+  VOUCHER_WITHDRAWN: 'This invitation has been withdrawn. Ask the person who invited you for a new one.',
+  ACCOUNT_CLOSED: 'Your account is closed. Ask your operator to reopen it.',
   VOUCHER_INVALID:
     'This invitation is not valid here. Check that you opened the whole link, or ask for a new one.',
   HAS_ACCOUNT: 'You already have an account, so the invitation was not used.',

@@ -54,9 +54,14 @@ export function routeAccounts(
       return sendError(response, 400, 'BAD_REQUEST', 'asOfUs: microseconds since 1970 are expected');
     await awaitCatchUp(live);
     const gap = describeGap(live)?.message;
-    const charges = mayReadAll && asOfUs !== undefined ? await bookkeeper.sumCharges(Number(asOfUs)) : undefined;
+    const charges =
+      mayReadAll && asOfUs !== undefined ? await bookkeeper.sumCharges(Number(asOfUs)) : undefined;
     const ledger = await describeLedger(live, bookkeeper, mayReadAll);
-    response.json(mayReadAll ? { ...ledger, incomplete: ledger['incomplete'] ?? gap, memos: answers.memos(), charges } : ledger);
+    response.json(
+      mayReadAll
+        ? { ...ledger, incomplete: ledger['incomplete'] ?? gap, memos: answers.memos(), charges }
+        : ledger,
+    );
   });
   app.get('/v1/account', (request, response) =>
     answers.serve(authenticator, request, response, (subscriber, wallUs) =>

@@ -63,7 +63,8 @@ export class Bookkeeper {
         const bills = summariseBillsAsOf(historyOf(node, subscriber), records, parameters, atUs);
         return bills?.reduce((sum, bill) => sum + bill.micros, 0) ?? NaN;
       });
-      if (Number.isSafeInteger(micros)) charges.push({ id: this.live.ids.idOf(subscriber), micros, dueMicros });
+      if (Number.isSafeInteger(micros))
+        charges.push({ id: this.live.ids.idOf(subscriber), micros, dueMicros });
       await nextTurn();
     }
     return charges;
