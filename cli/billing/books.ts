@@ -28,6 +28,7 @@ import { UsageError } from '../terminal/usage.ts';
 export interface BooksOptions extends ClusterOptions {
   readonly csv?: string;
   readonly excel?: boolean;
+  readonly names?: boolean;
   readonly export?: string;
   readonly force?: boolean;
 }
@@ -35,6 +36,7 @@ export interface BooksOptions extends ClusterOptions {
 export async function showBooks(options: BooksOptions): Promise<number> {
   const { csv, export: priceFile, force, excel = false } = options;
   if (excel && csv === undefined) throw new UsageError('--excel requires --csv FILE');
+  if (options.names === true && csv === undefined) throw new UsageError('--names requires --csv FILE');
   const files = csv === undefined ? [] : [csv, accountsFileOf(csv)];
   for (const file of [...files, priceFile ?? []].flat()) checkOutput(file, force);
   const ids = new LiveIds([]);
@@ -72,8 +74,10 @@ export async function showBooks(options: BooksOptions): Promise<number> {
     const names = new Map(
       [...namesOf(ledger, ids)].map(([peer, name]) => [OF_SUBSCRIBER + ids.idOf(peer), name]),
     );
-    writeOutput(journal, toCsv(withNames(journalOf(ledger, books!, texts), names), excel), force);
-    writeOutput(accounts, toCsv(withNames(accountsOf(ledger, books!), names), excel), force);
+    const format = (rows: Rows): Buffer =>
+      toCsv(options.names === true ? withNames(rows, names) : rows, excel);
+    writeOutput(journal, format(journalOf(ledger, books!, texts)), force);
+    writeOutput(accounts, format(accountsOf(ledger, books!)), force);
     printLine(
       `${counted(books!.transactions.length, 'transaction')} written to ${journal}, and account balances to ${accounts}`,
     );

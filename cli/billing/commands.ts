@@ -139,6 +139,7 @@ function addLedgerCommands(program: CliCommand): void {
   )
     .option('--csv <file>', 'write the journal as CSV, and the balances to <file>-accounts.csv')
     .option('--excel', 'with --csv: use semicolons and decimal commas')
+    .option('--names', "with --csv: add a column with the accounts' names")
     .option('--export <file>', 'write the tariffs to a file for `bill --tariff`')
     .option('--force', 'overwrite existing output files')
     .examples('ledger', 'ledger tariff --fixed 3.50EUR', 'ledger --csv books.csv')

@@ -56,6 +56,8 @@ describe('the treasurer', function () {
       JSON.parse(await type(`ledger accounts --json --as-of ${day}`)).accounts;
     expect(await asOf('2020-01-19')).to.deep.equal([]);
     expect((await asOf('2020-01-20'))[0]).to.include({ id: ann.id, balanceMicros: 10e6 });
+    await type('ledger --csv ~/books.csv --names');
+    expect(readFileSync(join(folder, 'books-accounts.csv'), 'utf8')).to.contain(',EUR,Ann Lee\n');
     await type('ledger accounts --csv ~/list.csv --excel');
     expect(readFileSync(join(folder, 'list.csv'), 'utf8')).to.contain(';Ann Lee;open;6,5;0;EUR');
   });
