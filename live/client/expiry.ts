@@ -100,7 +100,10 @@ export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry
     return {
       what: `the unconfirmed decision ${height}${body} (${title})`,
       untilMs: Math.floor(untilWallUs / 1_000),
-      remedy: vote === undefined ? remedy : `vote on its confirmation with \`watershed vote ${vote[0].slice(0, 8)} yes${scope}\``,
+      remedy:
+        vote === undefined
+          ? remedy
+          : `vote on its confirmation with \`watershed vote ${vote[0].slice(0, 8)} yes${scope}\``,
       isOptional: true,
       warnDays: Math.ceil((untilWallUs - fromWallUs) / 1_000 / DAY_MS),
     };

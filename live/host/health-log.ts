@@ -52,7 +52,10 @@ export class HealthLog {
     this.warnedMs = performance.now();
     for (const expiry of expiriesOfNode(this.live).filter(isDue)) {
       const days = daysLeft(expiry);
-      this.log.warn({ days }, `${expiry.what} ${days < 0 ? 'has expired' : `expires in ${days} days`}; ${expiry.remedy}`);
+      this.log.warn(
+        { days },
+        `${expiry.what} ${days < 0 ? 'has expired' : `expires in ${days} days`}; ${expiry.remedy}`,
+      );
     }
   }
 
