@@ -59,6 +59,10 @@ export class Release {
     return this.commit === null ? ROOT : buildCommit(this.commit);
   }
 
+  get program(): string {
+    return join(this.root, 'cli/watershed.js');
+  }
+
   /** Loads the release's `watershed/live`. */
   library(): Promise<typeof LiveLibrary> {
     return import(pathToFileURL(join(this.root, 'dist/live/index.js')).href);
@@ -92,7 +96,7 @@ export class Release {
 
   private argumentsOf(line: string): string[] {
     const words = line.match(/"[^"]*"|\S+/g)!.map((word) => word.replaceAll('"', ''));
-    return [join(this.root, 'cli/watershed.js'), ...words];
+    return [this.program, ...words];
   }
 }
 

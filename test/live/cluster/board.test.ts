@@ -20,6 +20,8 @@ import {
 } from '../../../core/board/shapes.ts';
 import { nodeNamesOf } from '../../../core/board/supply.ts';
 import { liveBoard, signerOf, wallUs } from '../../../live/cluster/live-board.ts';
+import { RenewalAgenda } from '../../../live/cluster/renewal.ts';
+import type { Ruling } from '../../../core/rulings/ruling.ts';
 import { inEnglish } from '../../support/reasons.ts';
 
 const CHOICES = { trust: 3, runBy: '' };
@@ -305,6 +307,66 @@ describe('a cluster’s board', () => {
       }),
       { seed: 49, numRuns: 30 },
     );
+  });
+
+  describe('with rulings on a node that was admitted as community', () => {
+    let town: Town;
+    let rulings: Ruling[];
+    const agenda = (): RenewalAgenda =>
+      new RenewalAgenda(
+        town.board,
+        { genesis: town.founding, archive: null },
+        365 * DAY_US,
+        new Map([[peerOf(town.bridge), rulings]]),
+      );
+    const renewedLevel = (): number => agenda().draftRenewal().admissions[0]!.trust;
+    function attest(key: Identity, level: number): void {
+      const parties = { genesis: town.board.genesis, subject: peerOf(town.bridge), issuer: peerOf(key) };
+      const dates = { wallUs: wallUs(), untilWallUs: wallUs() + 100 * DAY_US };
+      rulings.push({ ...parties, ...dates, level, ceiling: level, runBy: '', signature: '' });
+      pass(1);
+    }
+    beforeEach(() => ([town, rulings] = [new Town(), []]));
+
+    it('renews a promotion from half its lifetime, and also after it has lapsed', () => {
+      attest(town.keys[0], 4);
+      expect(agenda().list(CHOICES)).to.deep.equal([]);
+      pass(50);
+      expect(
+        agenda()
+          .list(CHOICES)
+          .map(({ code }) => code),
+      ).to.deep.equal(['renewal']);
+      pass(60);
+      town.sign(agenda().list(CHOICES)[0]!.terms);
+      expect([town.board.members[0]!.grant.trust, agenda().renewalReason]).to.deep.equal([4, null]);
+    });
+
+    it('drafts a renewal again after a demotion between its signatures', () => {
+      town.sign(agenda().draftRenewal(), [town.keys[0]]);
+      attest(town.keys[2], 2);
+      const listed = agenda().list(CHOICES, true);
+      expect(listed.map(({ signers, terms }) => [signers, terms.admissions[0]!.trust])).to.deep.equal([
+        [[], 2],
+      ]);
+    });
+
+    it('renews the demotion by a removed operator, but not its promotion', () => {
+      attest(town.keys[0], 4);
+      town.removeFirstOperator();
+      expect(renewedLevel()).to.equal(3);
+      attest(town.keys[0], 1);
+      expect(renewedLevel()).to.equal(1);
+    });
+
+    it('drops a promotion that only removed operators have renewed', () => {
+      attest(town.keys[0], 4);
+      town.sign(agenda().draftRenewal());
+      town.removeFirstOperator();
+      expect(renewedLevel()).to.equal(4);
+      town.authority = { ...town.founding, operators: [peerOf(town.keys[2])], threshold: 1 };
+      expect(renewedLevel()).to.equal(3);
+    });
   });
 
   describe('with a partner', () => {
