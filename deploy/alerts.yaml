@@ -70,7 +70,7 @@ groups:
         labels: { severity: warning }
         annotations: &expiry
           summary: 'On {{ $labels.instance }}, the {{ $labels.document }} has {{ $value | printf "%.0f" }} days left.'
-          remedy: Operators renew documents with `watershed cluster sign`. The node's owner replaces a certificate.
+          remedy: Run `watershed node status`, which names the remedy for each deadline.
 
       - alert: WatershedExpiresThisWeek
         expr: (watershed_expiry_timestamp_seconds - time()) / 86400 < 7

@@ -115,4 +115,4 @@ tests:
           - exp_labels: { severity: warning, instance: bad, document: admission }
             exp_annotations:
               summary: On bad, the admission has 20 days left.
-              remedy: Operators renew documents with `watershed cluster sign`. The node's owner replaces a certificate.
+              remedy: Run `watershed node status`, which names the remedy for each deadline.
