@@ -113,7 +113,9 @@ export async function renewTrust(options: GrantOptions & { from?: string }): Pro
   });
   if (wanted.length === 0) printLine('No node has an attested level to renew.');
   else await rule(context, view, wanted, options.expires);
-  const missed = view.nodes.filter((node) => node.types.length > 0 && node.listed === null);
+  const missed = view.nodes.filter(
+    (node) => node.types.length > 0 && node.listed === null && node.attestations.length === 0,
+  );
   if (missed.length > 0)
     warn(
       `the attestations of ${missed.map(({ name }) => name).join(', ')} are unknown, because no index node lists them now; run this again when those nodes are up`,

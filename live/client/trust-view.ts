@@ -132,7 +132,10 @@ export class TrustView {
     );
   }
 
-  private merge({ id, name, types }: NodeTrustReport, reports: readonly NodeTrustReport[]): NodeTrust {
+  private merge(
+    { id, name, types, admittedWith = [] }: NodeTrustReport,
+    reports: readonly NodeTrustReport[],
+  ): NodeTrust {
     const { ids } = this;
     const [subject, cluster] = [ids.peerOf(id), genesisHash(ids, this.genesis)];
     const listings = reports.flatMap(({ listed }) => listed ?? []);
@@ -146,6 +149,7 @@ export class TrustView {
     );
     const attestations = listings
       .flatMap((listed) => listed.attestations)
+      .concat(listings.length === 0 ? admittedWith : [])
       .map((json) => fromJson(attestationShape, json, ids, 'attestation'))
       .filter(
         (one) => one.subject === subject && ids.verify(one.issuer, hashAttestation(ids, one), one.signature),

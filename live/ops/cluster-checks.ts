@@ -106,16 +106,11 @@ export function* checkCouncil(view: ClusterView, { electorate, charter }: Chain)
   const own = node.config.genesis.cluster;
   const open = peerings.filter(({ state }) => state === 'up' || state === 'unknown');
   const sessions = members.flatMap(({ report }) => report?.sessions ?? []);
-  const unpeered = electorate.filter(
-    ({ place }) =>
-      place !== own && !peerings.some(({ name, state }) => name === place && state !== 'expired'),
-  );
   const mayBeReached = (seat: Seat): boolean => {
     if (seat.place === own) return members.some((one) => one.peer === seat.teller && isUp(one));
-    // Other seats forward the council's documents.
+    // Without a peering in force, other seats may forward the council's documents.
     if (
-      unpeered.includes(seat) ||
-      peerings.some(({ name, state }) => name === seat.place && state === 'suspended')
+      !peerings.some(({ name, state }) => name === seat.place && state !== 'expired' && state !== 'suspended')
     )
       return open.some(({ name }) => electorate.some(({ place }) => place === name));
     const direct = sessions.filter(({ id }) => id === node.pure.idOf(seat.teller));
@@ -132,11 +127,5 @@ export function* checkCouncil(view: ClusterView, { electorate, charter }: Chain)
       'governance',
       `Votes in ${charter.scope} cannot be counted here: that needs ${quorum} of ${electorate.length} seats, and this cluster does not reach the validators of ${namesOf(missing)}.`,
       'Have those validators started, and restore or add the peerings with their clusters. `watershed decisions --scope council` names the nodes.',
-    );
-  if (unpeered.length > 0)
-    yield warning(
-      'governance',
-      `This cluster has no peering with ${namesOf(unpeered)} in ${charter.scope}, so their votes arrive only while another cluster forwards them.`,
-      'Ask each for the line that `watershed cluster peer --invite` prints, and run `watershed cluster peer LINE --import all`. Both sides then run `watershed cluster sign`.',
     );
 }

@@ -247,7 +247,7 @@ function unapproved(version: string, isBanned = false): Obstacle {
 
 function explainNoProvider(query: Query, isPublished: boolean): Obstacle {
   const remedy = isPublished
-    ? `Install it on a compute node: watershed model pull ${shellWord(query.model)}`
+    ? `On a compute node whose folder is DIR, run: watershed model pull ${shellWord(query.model)} --node DIR`
     : `Add it to a compute node's node.yaml, import it with \`watershed cluster peer\`, or delete it from \`models\` on ${query.members[0]!.name}.`;
   const missing: Obstacle = { rule: 'provider', cause: 'no node or peered cluster provides it', remedy };
   // The registry never forgets a model, so a retired one must not remain a problem.
@@ -267,7 +267,7 @@ function lowTrust(member: MemberView, level: number): Obstacle {
     Math.min(member.grantedLevel, member.report!.maxTrust) > level ? ' since its attestation lapsed' : '';
   return {
     rule: 'trust',
-    cause: `${member.name} has the trust level ${TRUST_LEVELS[level]}${lapse}, and their requests need ${TRUST_LEVELS[MEMBER_TRUST]}`,
+    cause: `${member.name} has the trust level ${TRUST_LEVELS[level]}${lapse}, and members need ${TRUST_LEVELS[MEMBER_TRUST]}`,
     remedy: advisePromotion(member, MEMBER_TRUST),
   };
 }

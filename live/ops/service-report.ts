@@ -1,4 +1,4 @@
-/** The facts that each node tells the others for their diagnosis. They describe no user, request or single pod. */
+/** The facts that each node sends the others for their diagnosis. They describe no user, request or single pod. */
 import { z } from 'zod';
 import { loadOf } from '../../core/inference/load.ts';
 import type { Now } from '../../core/kernel/time.ts';
@@ -109,7 +109,7 @@ function reportPods(live: LiveNode, pods: PodHost, now: Now): ServiceReport['pod
   return {
     ...countShortfall(node, pods, admitted, now),
     unrepairable: countReplicas(node, live.names, now).unrepairable,
-    hasMajority: alive.length > 0 && isMajority(node, pods, alive),
+    hasMajority: pods.circle.length === 0 || isMajority(node, pods, alive),
     isQuarantined: pods.isQuarantined,
     isDiskFull: live.room.isFull,
   };

@@ -87,6 +87,15 @@ describe('the prompt box @browser', function () {
       await askUntil(federation.gatewayUrls[0], question, ({ status }) => status === 200, 40_000);
     });
 
+    it('lists a model outside the default regions for API clients, but not for the member page', async () => {
+      const list = async (headers = {}) =>
+        (await fetch(`${federation.gatewayUrls[0]}/openai/v1/models`, { headers })).text();
+      expect(await list()).to.contain('"far"');
+      await eventually('the shorter list', async () =>
+        (await list({ 'Sec-Fetch-Site': 'same-origin' })).includes('"data":[]'),
+      );
+    });
+
     it('streams an answer with markup as text, and shows its route', async () => {
       let finish = (): void => undefined;
       model.script = (response, received) => {
@@ -206,6 +215,24 @@ describe('the prompt box @browser', function () {
       expect(await send(page)).to.contain('RATE_LIMIT_EXCEEDED');
       await must('key', 'revoke', 'box', ...asUser());
       expect(await send(page)).to.contain('revoked');
+    });
+
+    it('shows the problems of node status above the box, and says when they are unknown', async () => {
+      await must(
+        'trust',
+        'attest',
+        'gate',
+        '--level',
+        'peer',
+        '--key',
+        hosts.key('france-1'),
+        ...gate.gateway,
+      );
+      const panel = page.getByRole('region', { name: 'Problems' });
+      await panel.getByText('watershed trust attest france/gate --level community').waitFor();
+      await expectAccessible(page);
+      await gate.stop('SIGKILL');
+      await panel.getByText('state is unknown').waitFor();
     });
   });
 });

@@ -21,6 +21,8 @@ export interface NodeTrustReport {
   readonly types: readonly string[];
   /** The signed rulings on the node, including those of former attestors. */
   readonly rulings: readonly unknown[];
+  /** The signed attestations of the node's admission, which are known even while it is down. Absent before 0.4.0. */
+  readonly admittedWith?: readonly unknown[];
   /** The node's directory entry. Null unless the responder is an index node that has one. */
   readonly listed: {
     readonly level: number;
@@ -102,6 +104,9 @@ function describeNode(live: LiveNode, peer: Peer, types: readonly string[]): Nod
     name: live.names.get(id) ?? id.slice(0, 12),
     types,
     rulings: rulings.map((ruling) => toJson(rulingShape, ruling, (one) => live.ids.idOf(one))),
+    admittedWith: (live.board?.grants.get(peer)?.attestations ?? []).map((one) =>
+      toJson(attestationShape, one, (key) => live.ids.idOf(key)),
+    ),
     listed: describeListing(live, peer),
   };
 }

@@ -6,6 +6,7 @@ import { statusOf } from '../../../live/host/status.ts';
 import type { Problem } from '../../../live/ops/problem.ts';
 import { admit, approve, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
 import { answer, reply, ScriptedServer } from '../upstream/scripted-server.ts';
+import { writeModel } from '../support/model-cluster.ts';
 
 const MODEL = 'town/chat';
 const as = ({ hosts, keys }: Cluster, flag = '--key'): string[] => [flag, keys[0], ...hosts[0].gateway];
@@ -157,11 +158,13 @@ describe('node status in a cluster that fails its members', function () {
   it('lets commands show and name the dead node, until it is removed', async () => {
     expect((await cli('pod', 'hosts', ...as(town))).said).to.match(/town\/lyon +does not answer/);
     expect((await cli('pod', 'where', 'note', ...as(town, '--owner'))).said).to.contain('town/lyon');
-    expect((await must('trust', 'show', ...as(town))).said).to.contain('town/lyon');
+    expect((await must('trust', 'show', ...as(town))).out).to.match(/town\/lyon .*operator 1/);
     await run(town, 'trust', 'attest', lyon.fingerprint, '--level', 'verified');
     expect((await cli('appoint', lyon.fingerprint, ...as(town))).said).to.contain('cannot reach town/lyon');
     const problem = await reports(paris, /town\/lyon at/);
     await follow(town, problem);
+    const { remedy } = await reports(paris, /unconfirmed decision/);
+    await run(town, 'propose', 'Confirm', '--confirm', /--confirm (\d+)/.exec(remedy)![1]);
     await isHealthy(paris);
   });
 });
@@ -179,7 +182,7 @@ describe('node status in a council whose seats peer with one hub', function () {
   }
 
   before(async () => {
-    [hub, east, west] = [await found('hub'), await found('east'), await found('west')];
+    [hub, east, west] = [await found('hub', '--roles', 'pod-host'), await found('east'), await found('west')];
     await peer(east, hub, '--import', MODEL);
     await peer(west, hub, '--import', 'all');
   });
@@ -188,7 +191,7 @@ describe('node status in a council whose seats peer with one hub', function () {
 
   it('reports an import that the partner does not offer, or refuses', async () => {
     await reports(east.hosts[0], /hub does not offer it now/);
-    await admit(hub, await hosts.init('gpu', 'compute', '--model', `${MODEL}=built-in`), 'peer');
+    await admit(hub, await hosts.init('gpu', 'compute,pod-host', '--model', `${MODEL}=built-in`), 'peer');
     await isHealthy(east.hosts[0]);
     await eventually('a refusal', async () => {
       await answers(east, false);
@@ -205,20 +208,43 @@ describe('node status in a council whose seats peer with one hub', function () {
     for (const at of [east, west]) await approve(at, /Signed (\S+)\./.exec(said)![1]);
     for (const at of [hub, east, west])
       await run(at, 'propose', 'Join', '--join', /council pilot@\w+=on/.exec(said)![0]);
-    await reports(east.hosts[0], /no peering with west in council pilot/);
+    await reports(east.hosts[0], /no peering with west/);
     await isHealthy(hub.hosts[0]);
   });
 
   it('reports the dead hub and the lost quorums, until the other seats peer', async () => {
-    await hub.hosts[0].stop('SIGKILL');
+    await admit(hub, await hosts.init('store', 'pod-host'));
+    await eventually('gpu knows all hosts', async () =>
+      (await statusOf(hub.hosts[1].folder)).members.every(({ state }) => state === 'alive'),
+    );
+    await isHealthy(hub.hosts[1]);
+    for (const i of [0, 2]) await hub.hosts[i].stop('SIGKILL');
+    await reports(hub.hosts[1], /The pod hosts have no majority/);
+    await reports(hub.hosts[1], /no live pod host has the trust level verified/);
     await reports(east.hosts[0], /The peering with hub is down/);
     await reports(east.hosts[0], /town\/chat: no bridge of hub answers/);
     await reports(east.hosts[0], /council pilot cannot be counted/);
     await reports(hub.hosts[1], /reaches 0 of 1 validators/);
     await reports(hub.hosts[1], /no gateway is up/);
-    await peer(east, west, '--import', 'all');
+    await peer(east, west, '--export', 'none');
     await eventually('a quorum', async () =>
       (await problemsAt(east.hosts[0])).every(({ area }) => area !== 'governance'),
     );
+  });
+
+  it('follows a published model from its first pull to its revocation', async () => {
+    const [file, model, [host]] = [join(hosts.root, 'model.onnx'), 'west/embed-v1', west.hosts];
+    writeModel(file, 1e6);
+    await run(west, 'model', 'publish', file, '--name', model);
+    const problem = await reports(host, /embed-v1: no node or peered cluster provides it/);
+    await follow(west, { ...problem, remedy: problem.remedy.replaceAll('DIR', host.folder) });
+    await answers(west, true, model);
+    await run(west, 'propose', 'Review', '--set', 'modelApproval=1');
+    await answers(west, false, model);
+    await follow(west, await reports(host, /embed-v1: it needs approval/));
+    await answers(west, true, model);
+    await run(west, 'model', 'revoke', model, '1', '--after', '0');
+    await reports(host, /embed-v1: its stable version has been revoked/);
+    await answers(west, false, model);
   });
 });

@@ -8,6 +8,7 @@ import { stopVerdictOf } from '../../../live/host/stop-verdict.ts';
 import { podHealthOf } from '../../../live/node/pod-health.ts';
 import { podCluster, PodOwner, signPolicy } from '../../support/pods.ts';
 import { Rig, SECOND_US } from '../../support/rig.ts';
+import { countShortfall } from '../../../live/node/pod-counts.ts';
 
 const NUMBERS = [1, 2, 3];
 const carriesPods = ({ kind }: Envelope): boolean => kind === kinds.POD_CHUNK;
@@ -78,6 +79,24 @@ describe('the status of a pod host', () => {
     const status = statusAt(start(1).rig, 'host-1');
     expect(status).to.deep.include({ isSafe: false, problems: [] });
     expect(status.reasons).to.contain('no other host that may hold 3 pods');
+  });
+
+  it('counts a replica as missing only if an admitted host could hold it', () => {
+    const { rig } = start(2);
+    const station = rig.station('host-1');
+    const { node } = station;
+    const other = { peer: rig.station('host-2').node.self, level: 4, seals: true, isLeaving: false };
+    const lacking = (...regions: string[]): number =>
+      countShortfall(
+        node,
+        node.pods!,
+        regions.map((region) => ({ ...other, region })),
+        rig.nowOf(station),
+      ).lacking;
+    expect(lacking('eu/fr')).to.equal(0);
+    rig.crash('host-2');
+    rig.advance(40 * SECOND_US);
+    expect([lacking('eu/fr'), lacking('asia/jp'), lacking()]).to.deep.equal([3, 0, 0]);
   });
 
   for (const loss of ['missed writes', 'lost its disk'])
