@@ -93,7 +93,14 @@ describe('the member page in daily use @browser', function () {
     chromium = await startBrowser(this);
     hosts = new Hosts();
     model = await ScriptedServer.start();
-    gate = await hosts.init('hall', 'gateway,index,compute,pod-host', '--model', `tiny/chat=${TINY_CHAT}`);
+    gate = await hosts.init(
+      'hall',
+      'gateway,index,compute,pod-host',
+      '--model',
+      `tiny/chat=${TINY_CHAT}`,
+      '--model',
+      'a/embed=built-in',
+    );
     configure(gate, ({ users, compute }) => ({
       users: { ...users, memberPage: true },
       compute: { ...compute, contextLimit: 256 },
@@ -174,6 +181,15 @@ describe('the member page in daily use @browser', function () {
     await converse('Hello');
     expect(await phone.getByText(TRIMMED).count()).to.equal(2);
     await phone.getByLabel('Model').selectOption('acme/chat');
+  });
+
+  it('explains that an embedding model cannot chat, and that the usual model is unavailable', async () => {
+    await laptop.getByLabel('Model').selectOption('a/embed');
+    await say(laptop, 'Hello');
+    await see(laptop, 'choose a language model');
+    await laptop.evaluate("localStorage['member/model'] = 'old/chat'");
+    await laptop.reload();
+    await see(laptop, 'old/chat is not available now, so acme/chat is selected');
   });
 
   it('reports a full storage, keeps the key, and saves the chat once there is room', async () => {

@@ -170,8 +170,9 @@ describe('the member page @browser', function () {
       response.write(events(delta({ content: MARKUP })));
       finish = () => void answer(' erode', ' their banks.')(response, received);
     };
-    expect(await ann.locator('option').first().textContent()).to.equal('acme/embed');
-    expect(await ann.getByLabel('Model').inputValue()).to.equal(MODEL);
+    expect(await ann.locator('option').allTextContents(), 'no node provides acme/embed').to.deep.equal([
+      MODEL,
+    ]);
     await say(ann, 'Why do rivers meander?');
     await see(ann, MARKUP);
     finish();
