@@ -145,6 +145,7 @@ describe('the member page @browser', function () {
     ann = await open((link = await invite('Ann')));
     await see(ann, 'You are invited');
     await see(ann, '3.50 EUR a month');
+    await see(ann, 'Joining now costs 3.50 EUR at once');
     await checkScreen(ann, 'invitation');
     expect(await ann.evaluate('localStorage.length')).to.equal(0);
     recovery = await createAccount(ann);
