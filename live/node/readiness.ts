@@ -5,7 +5,6 @@ import { isStarted } from '../../core/membership/members.ts';
 import { READY, type Node } from '../../core/node/node-state.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import type { LiveNode } from './live-node.ts';
-import { rosterOf } from './roster.ts';
 
 const BOOT_PHASES = ['down', 'loading', 'storing', 'signing', 'ready'] as const;
 /** Maximum number of addresses to list in `reason`. */
@@ -25,11 +24,9 @@ export interface Readiness {
 
 export function readinessOf(live: LiveNode): Readiness {
   const { node } = live.driver;
-  const lost = [...findUnreached(node)].filter(([peer]) => !live.departed.has(peer));
-  // An admitted node may never have started, so it is counted, but does not make this node isolated.
-  const down = isStarted(node) ? rosterOf(live).filter(({ state }) => state === 'dead') : [];
-  const addresses = new Map([...down.map(({ peer, address }) => [peer, address] as const), ...lost]);
-  const unreached = [...addresses].map(([peer, address]) => address || nameOf(live, peer));
+  const unreached = [...findUnreached(node)]
+    .filter(([peer]) => !live.departed.has(peer))
+    .map(([peer, address]) => address || nameOf(live, peer));
   const alive = node.membership?.table.liveCount ?? 1;
   const members = { alive, known: alive + unreached.length };
   const notReady = (phase: Readiness['phase'], reason: string): Readiness => {
@@ -40,7 +37,7 @@ export function readinessOf(live: LiveNode): Readiness {
   if (!isStarted(node))
     return notReady('outside', 'the node is not a member: it is not admitted, has expired or has left');
   if (live.isRefused) return notReady('refused', "the other members refuse this node's key");
-  if (alive === 1 && lost.length > 0) return notReady('isolated', describeReach({ members, unreached }));
+  if (alive === 1 && unreached.length > 0) return notReady('isolated', describeReach({ members, unreached }));
   return { isReady: true, phase: 'ready', reason: null, members, unreached };
 }
 

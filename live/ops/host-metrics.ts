@@ -12,6 +12,7 @@ import { probe } from './peer-calls.ts';
 import { AREAS } from './problem.ts';
 import type { Diagnosis } from './service-check.ts';
 import { median } from '../../core/kernel/quantile.ts';
+import { rosterOf } from '../node/roster.ts';
 
 const CLOCK_PERIOD_MS = 60_000;
 const CLOCK_PEERS = 5;
@@ -100,7 +101,7 @@ export function addHostMetrics(
     () => [[(live.config.unavailableModels ?? 0) + upstreamsUp().filter(([value]) => value === 0).length]],
   );
   gauge('watershed_members_known', 'Admitted nodes that have not left, including this one', [], () => [
-    [readinessOf(live).members.known],
+    [Math.max(rosterOf(live).length, readinessOf(live).members.known)],
   ]);
   gauge('watershed_members_reachable', 'Members that this node considers alive, including itself', [], () => [
     [readinessOf(live).members.alive],
