@@ -220,7 +220,7 @@ function drawTracks(tracks: readonly TrackRecord[]): HTMLElement {
       `${describeTerm(ballotUs)}${endsEarly ? ' at most' : ''}`,
       formatShare(quorumPpm),
       yesPpm >= passPpm
-        ? `${formatShare(yesPpm)} of all operators`
+        ? `${formatShare(yesPpm)} of all ${decides.includes('release') ? 'reviewers' : 'operators'}`
         : `${formatShare(passPpm)} of yes and no votes`,
       describeTerm(lastsUs),
     ]),
