@@ -13,6 +13,7 @@ import type { RouteCheck } from './pilot/call-routes.ts';
 import { contains, isTls, readStreams } from './pilot/capture.ts';
 import { Guide } from './pilot/guide.ts';
 import { Machines, ROOT, type Job } from './pilot/machines.ts';
+import { Member } from './pilot/member.ts';
 
 const HOSTS = { paris: 'Host A', lyon: 'Host B', berlin: 'Host C', gpu: 'Host C' };
 type NodeName = keyof typeof HOSTS;
@@ -48,7 +49,10 @@ describe("the operator's guide", function () {
 
   /** The control for a refusal: Berlin does serve the model to a request that accepts its level. */
   const askAtLevel = (level: string) =>
-    machines.run('Uma', `watershed ask hello --model europe/embed --region eu --min-trust ${level}`);
+    machines.run(
+      'Uma',
+      `watershed ask hello --model europe/chat --region eu --max-tokens 5 --min-trust ${level}`,
+    );
 
   const logged = (name: NodeName, text: string) =>
     eventually(`${name} logs ${text}`, () => nodes.get(name)!.said.includes(text));
@@ -140,6 +144,28 @@ describe("the operator's guide", function () {
     expect((await machines.run('Cy', 'watershed cluster sign')).out).to.contain('Nothing needs to be signed');
   });
 
+  let link: string;
+  it('reports that members cannot reach a model until its node is promoted', async () => {
+    cpSync(join(ROOT, 'test/tiny-models/tiny-chat'), machines.path('Ann', 'chat-model'), { recursive: true });
+    await steps('model publish', 'model pull');
+    const [promote, status] = [take('trust attest berlin'), take('node status')];
+    await until(status, /trust\s+attest\s+berlin/, 2);
+    await promote();
+    await until(status, /No problems/);
+    link = await printed('ledger invite');
+    await steps('renewal', 'renewal');
+  });
+
+  it("answers a member's first chat @browser", async function () {
+    const vic = await Member.open(this, machines);
+    try {
+      await vic.join(link);
+      expect(await eventually('the chat', () => vic.chat('europe/chat'))).to.contain('europe/berlin');
+    } finally {
+      await vic.close();
+    }
+  });
+
   it('peers with a second cluster', async () => {
     cpSync(join(ROOT, 'test/tiny-models/tiny-chat'), machines.path('Host C', 'chat-model'), {
       recursive: true,
@@ -187,19 +213,10 @@ describe("the operator's guide", function () {
     expect(Number(served), "lab's charge").to.be.closeTo((items[0]! * 0.002) / 1_000, 1e-9);
   });
 
-  it('sends personal requests to a node only after its promotion', async () => {
-    cpSync(join(ROOT, 'test/tiny-models/tiny-embed'), machines.path('Ann', 'embedding-model'), {
-      recursive: true,
-    });
-    await steps('model publish', 'model pull');
-    const promote = take('trust attest berlin');
+  it('answers on the command line', async () => {
     ask = take('ask');
     secrets['question'] = ask.quoted;
-    await eventually('a public request', () => askAtLevel('peer'));
-    expect((await ask(1)).said).to.contain('TRUST_TOO_LOW: the nodes with this model are below');
-    await promote();
-    await until(ask, /\[-?\d/);
-    await logged('paris', '"server":"europe/berlin"');
+    await until(ask, /computed in europe/);
   });
 
   it('keeps a pod in its region', async () => {
@@ -255,7 +272,7 @@ describe("the operator's guide", function () {
   });
 
   it('sends no personal request to a demoted node', async () => {
-    await until(ask, /\[-?\d/);
+    await until(ask, /computed in europe/);
     await step('trust revoke berlin');
     expect((await step('trust show')).said).to.match(/berlin +experimental/);
     const served = () => nodes.get('paris')!.said.split('"server":"europe/berlin"').length;
@@ -284,7 +301,9 @@ describe("the operator's guide", function () {
     await checkRoutes(false);
     await steps('propose', 'vote', 'vote');
     await until(take('decisions'), /passed +Remove Cy/);
-    await steps('renewal', 'renewal', '--confirm', 'vote', 'vote');
+    await steps('renewal', 'renewal');
+    await step('--confirm', { NUMBER: '1' });
+    await steps('vote', 'vote');
     await steps('--remove-node', 'vote', 'vote');
     await until(take('decisions'), /passed +Remove berlin/);
     expect(guide.remaining).to.deep.equal([]);

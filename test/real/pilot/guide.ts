@@ -23,6 +23,15 @@ export class Guide {
   }
 }
 
+/** Returns the text under a heading, on one line, and the commands of its code blocks. */
+export function sectionOf(heading: string): { text: string; steps: Step[] } {
+  const text = TEXT.split(/^##+ /m).find((part) => part.startsWith(`${heading}\n`));
+  expect(text, `the section "${heading}"`).to.be.a('string');
+  return { text: text!.replace(/\s+/g, ' '), steps: readSteps(text!) };
+}
+
+export const RUNBOOKS = [...TEXT.matchAll(/^### (.+)/gm)].map(([, heading]) => heading!);
+
 function readSteps(text: string): Step[] {
   return [...text.matchAll(/^```sh\n([^]*?)\n```$/gm)].flatMap(([, block]) =>
     block!

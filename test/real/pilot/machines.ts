@@ -18,7 +18,7 @@ export class Job {
   said = '';
   readonly ended: Promise<number>;
   private isRunning = true;
-  private readonly child: ChildProcess;
+  readonly child: ChildProcess;
 
   constructor(child: ChildProcess) {
     this.child = child;
@@ -37,6 +37,8 @@ export class Job {
 
 export class Machines {
   readonly network = openNetwork();
+  /** Variables that every machine has. */
+  readonly environment: Record<string, string> = {};
   private readonly root = mkdtempSync(join(tmpdir(), 'pilot-'));
   private readonly exported = new Map<string, Record<string, string>>();
   private readonly jobs: Job[] = [];
@@ -58,7 +60,13 @@ export class Machines {
   spawn(machine: string, words: string[], variables: Record<string, string> = {}): Job {
     const [program, ...rest] = this.network.at(PLACES[machine] ?? 0, words);
     const PATH = [join(this.root, 'bin'), dirname(process.execPath), process.env['PATH']].join(':');
-    const env = { PATH, HOME: this.path(machine), ...this.exported.get(machine), ...variables };
+    const env = {
+      PATH,
+      HOME: this.path(machine),
+      ...this.environment,
+      ...this.exported.get(machine),
+      ...variables,
+    };
     const options = { cwd: env.HOME, env, detached: true };
     this.jobs.push(new Job(spawn(program!, rest, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })));
     return this.jobs.at(-1)!;

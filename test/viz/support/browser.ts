@@ -15,12 +15,13 @@ const NAMES = ['chromium-headless-shell', 'chromium', 'chromium-browser'];
  *
  * If none is installed, the calling test or suite is skipped, and its title must contain `@browser`.
  * A browser that is installed but does not start is always a failure.
+ * `wrap` may return a program that starts the browser at the given path.
  */
-export async function startBrowser(test: Mocha.Context): Promise<TestBrowser> {
+export async function startBrowser(test: Mocha.Context, wrap = (path: string) => path): Promise<TestBrowser> {
   const path = process.env['WATERSHED_BROWSER'] ?? findOnPath(NAMES);
   try {
     const browser = await chromium.launch({
-      ...(path === undefined ? { channel: 'chrome' } : { executablePath: path }),
+      ...(path === undefined ? { channel: 'chrome' } : { executablePath: wrap(path) }),
       args: ['--disable-gpu', '--disable-quic'],
     });
     return { browser, close: () => browser.close() };
