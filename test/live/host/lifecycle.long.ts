@@ -145,7 +145,11 @@ describe('nodes that run from their own folders', function () {
     await logs(paris.start(), reason);
     expect((await health()).status).to.equal(503);
     const found = await status(paris);
-    expect(found).to.deep.include({ code: 2, state: 'isolated', areas: ['membership', 'reachability'] });
+    expect(found).to.deep.include({
+      code: 2,
+      state: 'isolated',
+      areas: ['membership', 'routing', 'reachability'],
+    });
     expect(found.problems[0]!.message).to.contain(reason);
   });
 
@@ -175,7 +179,7 @@ describe('nodes that run from their own folders', function () {
     await must('node', 'leave', lyon.folder);
     for (const host of [lyon, paris]) await host.stop();
     await paris.start().until(true);
-    expect(await status(paris)).to.deep.include({ state: 'ready', areas: [], members: [] });
+    expect(await status(paris)).to.deep.include({ state: 'ready', areas: ['routing'], members: [] });
     expect((await health()).status).to.equal(200);
   });
 
