@@ -46,6 +46,13 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
       'Members cannot store files: no live pod host has the trust level verified.',
       start ?? promote!,
     );
+  const quarantined = told.filter(({ isQuarantined }) => isQuarantined);
+  if (quarantined.length > 0 && start !== null)
+    yield error(
+      'replicas',
+      `Members cannot use their files on ${listNames(quarantined)}: the quarantine there waits for ${listNames(down)}.`,
+      `${start} If that is impossible, see \`watershed pod release --help\`.`,
+    );
   // Several hosts count the same pod, so their counts cannot be added.
   const most = (count: 'lacking' | 'unserved'): number => Math.max(0, ...told.map((host) => host[count]));
   if (most('unserved') > 0)
@@ -63,7 +70,7 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
   // The diagnosis describes this node's own disk and replicas in more detail.
   for (const host of told.filter(({ peer }) => peer !== view.node.self)) {
     const remedy = `Run \`watershed node status\` on ${host.name}.`;
-    if (host.isQuarantined)
+    if (host.isQuarantined && start === null)
       yield warning(
         'replicas',
         `The replicas on ${host.name} are in quarantine.`,

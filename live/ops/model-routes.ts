@@ -31,8 +31,8 @@ interface Obstacle {
   readonly rule: 'region' | 'trust' | 'decision' | 'revoked' | 'provider' | 'upstream' | 'index' | 'peering';
   readonly cause: string;
   readonly remedy: string;
-  /** True if operators may want this state, e.g. an imported model that only requests with other regions may use. */
-  readonly mayBeIntended?: boolean;
+  /** True if the operators chose this state, e.g. by retiring the model. It is a problem only if no other model works. */
+  readonly isIntended?: boolean;
 }
 
 export interface ModelRoute {
@@ -58,6 +58,7 @@ interface Path {
 }
 
 const MAX_OBSTACLES = 4;
+const REPUBLISH = 'If the nodes that stored its files are lost, repeat `watershed model publish`.';
 
 /** A gateway evaluates its own members' requests. Another node returns the best result of any gateway. */
 export function routeModels(view: ClusterView): ModelRoute[] {
@@ -91,8 +92,8 @@ export function* checkRoutes(view: ClusterView, routes: readonly ModelRoute[]): 
     yield error('routing', 'Members are not served, because no gateway is up.', adviseStart(gateways));
   const hasChoice = routes.some(({ state }) => state !== 'blocked');
   for (const { model, obstacles } of routes)
-    for (const { cause, remedy, mayBeIntended = false } of obstacles)
-      if (!(mayBeIntended && hasChoice))
+    for (const { cause, remedy, isIntended = false } of obstacles)
+      if (!(isIntended && hasChoice))
         yield error('routing', `Members cannot use ${model}: ${cause}.`, remedy);
   for (const { name, report } of view.members.slice(1))
     for (const { model } of report?.upstreams.filter(({ state }) => state === 'degraded') ?? [])
@@ -148,7 +149,14 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
   const [candidate] = applyDecisions(node, model, [
     { peer, region, trust, gpuMemoryBytes, isOffered, isLoaded: isOffered, load, ageUs: 0 },
   ]);
-  const unloaded: Obstacle = { rule: 'provider', cause: `${name} has not loaded it`, remedy: askOwner(name) };
+  const isPulled = !isPinned && node.models?.registry.channels.has(model) === true;
+  const unloaded: Obstacle = {
+    rule: 'provider',
+    cause: `${name} has not loaded it`,
+    remedy: isPulled
+      ? `Run \`watershed model pull\` on ${name}, which shows the progress or the failure. ${REPUBLISH}`
+      : askOwner(name),
+  };
   if (candidate === undefined) return [ban ?? unloaded];
 
   // The core stops at the first rule that fails. Relaxing that rule reveals the next one.
@@ -164,7 +172,7 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
     const remedy = `Raise \`compute.memory\` in the node.yaml of ${name}, and restart it.`;
     found.push({ rule: 'provider', cause: `${name} has too little memory for it`, remedy });
   } else if (rejection() !== outcomes.REJECTED_NONE)
-    found.push({ ...unloaded, cause: `${name} accepts no new requests` });
+    found.push({ rule: 'provider', cause: `${name} accepts no new requests`, remedy: askOwner(name) });
 
   const upstream = report.upstreams.find((one) => one.model === model);
   if (upstream === undefined) return found;
@@ -183,7 +191,7 @@ function checkCrossings(query: Query, peering: PeeringView): Path['obstacles'][]
   const { name, state } = peering;
   if (state !== 'up' && state !== 'unknown') {
     const [cause, remedy] = explainPeering(query, peering);
-    return [[{ rule: 'peering', cause, remedy, mayBeIntended: state !== 'down' }]];
+    return [[{ rule: 'peering', cause, remedy, isIntended: state === 'suspended' }]];
   }
   const remedy = `Ask the operators of ${name} to run \`watershed node status\` and \`watershed settings\`.`;
   const crossings: Path['obstacles'][] = [];
@@ -193,7 +201,10 @@ function checkCrossings(query: Query, peering: PeeringView): Path['obstacles'][]
       if (cluster !== name || !isLive || !models.includes(query.model)) continue;
       const found = checkForwarding(bridge);
       if (!isRegionAllowed(query.regions, region))
-        found.push({ ...outsideRegions(query, `the bridge of ${name}`, region), mayBeIntended: true });
+        found.push({
+          ...outsideRegions(query, `the bridge of ${name}`, region),
+          isIntended: query.gateway.report!.hasChosenRegions,
+        });
       if (!isTrusted)
         found.push({
           rule: 'trust',
@@ -247,11 +258,12 @@ function unapproved(version: string, isBanned = false): Obstacle {
 
 function explainNoProvider(query: Query, isPublished: boolean): Obstacle {
   const remedy = isPublished
-    ? `On a compute node whose folder is DIR, run: watershed model pull ${shellWord(query.model)} --node DIR`
+    ? `${REPUBLISH} To retire it, use \`watershed model revoke\`. To serve it from the compute node in DIR, run: watershed model pull ${shellWord(query.model)} --node DIR`
     : `Add it to a compute node's node.yaml, import it with \`watershed cluster peer\`, or delete it from \`models\` on ${query.members[0]!.name}.`;
   const missing: Obstacle = { rule: 'provider', cause: 'no node or peered cluster provides it', remedy };
   // The registry never forgets a model, so a retired one must not remain a problem.
-  return { ...(findVersionBan(query) ?? missing), mayBeIntended: isPublished };
+  const ban = findVersionBan(query);
+  return ban === null ? missing : { ...ban, isIntended: true };
 }
 
 function outsideRegions({ gateway, regions }: Query, subject: string, region: string): Obstacle {

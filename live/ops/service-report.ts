@@ -25,6 +25,8 @@ export const serviceReportSchema = z.object({
   maxTrust: level,
   isDraining: z.boolean(),
   defaultRegions: names,
+  /** False if `defaultRegions` is only the node's own region by default. */
+  hasChosenRegions: z.boolean(),
   memoryBytes: amountSchema,
   /** The models that the node serves now, and those that its owner has configured or pulled. */
   offered: names,
@@ -72,6 +74,7 @@ export function reportService(live: LiveNode, settings: ServiceSettings): Servic
     maxTrust: manifest.claimedTrust,
     isDraining: load.draining,
     defaultRegions: [...(settings.defaultRegions ?? [manifest.region])],
+    hasChosenRegions: settings.defaultRegions !== undefined,
     memoryBytes: manifest.compute?.gpuMemoryBytes ?? 0,
     offered: node.compute === null ? [] : [...load.installedModels],
     configured: [

@@ -314,8 +314,12 @@ describe("a cooperative's first 400 days @browser", function () {
 
     await addNode('Host C', 'bonn', '--region eu/de --address 192.0.2.3 --roles index,compute,pod-host');
     await year.run('Cy', 'watershed appoint bonn');
-    expect(await year.expectOutage(chat, /europe\/chat/)).to.contain('model pull');
-    await year.run('Host C', 'watershed model pull europe/chat --node ./bonn');
+    const advice = await year.expectOutage(chat, /europe\/chat: no node/);
+    await year.run(
+      'Ann',
+      `${commandIn(advice, 'model publish')} ./chat-model --name europe/chat --regions eu`,
+    );
+    await year.run('Host C', commandIn(advice, 'model pull').replace('DIR', './bonn'));
     await year.skip(8);
     await passed('Confirm the removal of berlin');
     await year.liveUntil(340);

@@ -239,6 +239,14 @@ describe('node status in a council whose seats peer with one hub', function () {
     const problem = await reports(host, /embed-v1: no node or peered cluster provides it/);
     await follow(west, { ...problem, remedy: problem.remedy.replaceAll('DIR', host.folder) });
     await answers(west, true, model);
+    // A model that works must not hide one that nobody provides.
+    await run(west, 'model', 'publish', file, '--name', 'west/spare-v1');
+    await reports(host, /spare-v1: no node or peered cluster provides it/);
+    await run(west, 'model', 'revoke', 'west/spare-v1', '1', '--after', '0');
+    await eventually(
+      'the retirement',
+      async () => !JSON.stringify(await problemsAt(host)).includes('spare-v1'),
+    );
     await run(west, 'propose', 'Review', '--set', 'modelApproval=1');
     await answers(west, false, model);
     await follow(west, await reports(host, /embed-v1: it needs approval/));
