@@ -87,16 +87,20 @@ export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry
   const [body, scope] = charter.council === null ? ['', ''] : [` of ${charter.scope}`, ' --scope council'];
   const byHeight = new Map([...temporary, ...lapsed].map((one) => [one.height, one]));
   return [...byHeight.values()].map(({ decision, height, fromWallUs, untilWallUs }) => {
-    const { title, track: decidedOn } = decisions[height - 1]!.entry.proposal!;
+    const { title, changes, track: decidedOn } = decisions[height - 1]!.entry.proposal!;
     const vote = [...archive.open].find(
       ([, { proposal }]) =>
         proposal?.changes.some(({ what, name }) => CHANGES[what] === 'confirm' && name === decision) &&
         Math.max(wallUs, proposal.wallUs + voteUs) < untilWallUs,
     );
+    // Proposals are validated against the operators as of the log's last vote.
+    const needsOtherVote =
+      chain.wallUs < untilWallUs && changes.some(({ what }) => CHANGES[what] === 'remove-operator');
+    const first = needsOtherVote ? 'complete any other vote after its expiry, then ' : '';
     const remedy =
       wallUs + voteUs < untilWallUs
         ? `to make it permanent, start a vote before ${dayOf((untilWallUs - voteUs) / 1_000)} with \`watershed propose "Confirm ${height}" --confirm ${height}${scope}\``
-        : `a new vote to confirm it would end too late. If it is still needed, repeat it with \`watershed propose --track ${decidedOn}${scope}\`, and confirm the new decision`;
+        : `a new vote to confirm it would end too late. If it is still needed, ${first}repeat it with \`watershed propose --track ${decidedOn}${scope}\`, and confirm the new decision`;
     return {
       what: `the unconfirmed decision ${height}${body} (${title})`,
       untilMs: Math.floor(untilWallUs / 1_000),
