@@ -5,10 +5,13 @@ import { isStarted } from '../../core/membership/members.ts';
 import { READY, type Node } from '../../core/node/node-state.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import type { LiveNode } from './live-node.ts';
+import { rosterOf } from './roster.ts';
 
 const BOOT_PHASES = ['down', 'loading', 'storing', 'signing', 'ready'] as const;
 /** Maximum number of addresses to list in `reason`. */
 const MAX_LISTED = 4;
+/** After its start, one of two nodes waits this long for the other. */
+const PARTNER_WAIT_US = 30_000_000;
 
 export interface Readiness {
   readonly isReady: boolean;
@@ -37,8 +40,16 @@ export function readinessOf(live: LiveNode): Readiness {
   if (!isStarted(node))
     return notReady('outside', 'the node is not a member: it is not admitted, has expired or has left');
   if (live.isRefused) return notReady('refused', "the other members refuse this node's key");
-  if (alive === 1 && unreached.length > 0) return notReady('isolated', describeReach({ members, unreached }));
+  if (alive === 1 && unreached.length > 0 && !isSurvivorOfTwo(live))
+    return notReady('isolated', describeReach({ members, unreached }));
   return { isReady: true, phase: 'ready', reason: null, members, unreached };
+}
+
+/** Losing every other member suggests a fault of this node, unless there is only one other. */
+function isSurvivorOfTwo(live: LiveNode): boolean {
+  const { driver } = live;
+  const hasMet = (driver.node.membership?.table.count ?? 0) > 1;
+  return rosterOf(live).length === 2 && (hasMet || driver.readClocks().monoUs > PARTNER_WAIT_US);
 }
 
 /** Returns e.g. `1 of 3 known members; not reached at https://b.example:7400, https://c.example:7400`. */

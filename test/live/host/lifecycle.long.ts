@@ -138,7 +138,7 @@ describe('nodes that run from their own folders', function () {
     expect((await exited).map(([code]) => code)).to.deep.equal([0, 0]);
   });
 
-  it('are not ready while they reach no known member, and say where they tried', async () => {
+  it('are not ready at first if they reach no known member, and say where they tried', async () => {
     const reason = `1 of 2 known members; not reached at https://127.0.0.1:${lyon.ports.peers}`;
     expect((await status(paris)).members[0]!.probe).to.include({ failure: 'refused' });
     expect(paris.log, 'while it waited for the admitted node to start').not.to.contain(reason);
@@ -153,9 +153,14 @@ describe('nodes that run from their own folders', function () {
     expect(found.problems[0]!.message).to.contain(reason);
   });
 
-  it('become ready when the member returns, and report a difference between the clocks', async () => {
-    lyon.start();
+  it('become ready without their only other member, and still report it', async () => {
     await eventually('paris is ready', async () => (await health()).status === 200);
+    expect(await status(paris)).to.deep.include({ state: 'ready', areas: ['routing', 'reachability'] });
+  });
+
+  it('notice when the member returns, and report a difference between the clocks', async () => {
+    lyon.start();
+    await eventually('paris reaches lyon', async () => (await status(paris)).members[0]!.state === 'alive');
     expect(statusAhead(12_000)).to.match(/warning: The clock of \S+ is 1\d s behind this machine's\. .*NTP/);
   });
 
