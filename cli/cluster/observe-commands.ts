@@ -42,7 +42,6 @@ export function addObserveCommands(cluster: CliCommand): void {
   )
     .argument('<proposal>', 'title or id prefix, as `decisions` shows it')
     .option('--seeds <range>', 'seeds to run, e.g. 1..20', '1..10')
-    .option('--extrapolate', 'compute monthly bills even from less than 12 hours of requests')
     .option('--jobs <n>', JOBS_HELP, positiveNumber)
     .option('--out <dir>', 'output folder (default: runs/proposal-<id>-<time>)')
     .option('--force', FORCE_HELP)

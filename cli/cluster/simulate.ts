@@ -33,7 +33,7 @@ const MIN_BILLED_US = 12 * HOUR_US;
 
 export async function simulateProposal(
   word: string,
-  options: ObserveOptions & StudyOptions & { readonly extrapolate?: boolean },
+  options: ObserveOptions & StudyOptions,
 ): Promise<number> {
   const url = await findNodeUrl(options);
   const client = new ClusterClient(options);
@@ -54,8 +54,10 @@ export async function simulateProposal(
     return REFUSED;
   }
   const billing = billingOf(await readLedger(client.nodesOf('gateway'), operator, log.ids));
-  const unbilled = options.extrapolate === true ? null : findShortSample(survey);
-  const current = { ...survey, ...(unbilled === null && billing) };
+  const shortSample = findShortSample(survey);
+  // Two tariffs can still be compared under a load that says little about the month.
+  const showsBills = shortSample === null || changes.some(({ what }) => CHANGES[what] === 'tariff');
+  const current = { ...survey, ...billing };
   const configured = { ...DEFAULT_PARAMETERS, ...(told['configured'] as Partial<Parameters>) };
   let proposed: WhatIf = current;
   const warnings: string[] = [];
@@ -68,10 +70,7 @@ export async function simulateProposal(
     if (changes.some(requiresApproval) && isApprovalInUse(survey, change)) continue;
     const isExempt = log.isCouncil && changes.includes(change) && isOverridden(logs.at(-1)!, change);
     const bound = [...otherMembersOf(log), ...(isExempt ? [] : [survey.cluster])];
-    const result =
-      CHANGES[change.what] === 'tariff' && unbilled !== null
-        ? unbilled
-        : applyChange(proposed, change, { ...context, bound });
+    const result = applyChange(proposed, change, { ...context, bound });
     const text = escapeControls(describeChange(change, log));
     if (typeof result === 'string') {
       warnings.push(`Not modelled: ${text} (${result}).`);
@@ -97,7 +96,7 @@ export async function simulateProposal(
   for (const file of files) checkOutput(file, options.force);
   for (const [i, file] of files.entries())
     writeOutput(file, Buffer.from(exportScenario(variants[i]!, file, now)), options.force);
-  const show = `answered, %,latency p${proposed.tariff === undefined ? '' : ',monthly bill'}`;
+  const show = `answered, %,latency p${proposed.tariff === undefined || !showsBills ? '' : ',monthly bill'}`;
   return compareScenarios(files, {
     ...options,
     out,
@@ -106,8 +105,11 @@ export async function simulateProposal(
       names: NAMES.map((name) => `the ${name} setup`),
       warnings: [
         ...listStoppedModels(proposed),
+        ...(proposed.tariff !== undefined && shortSample !== null
+          ? [`The bills in this study are no forecast, because ${shortSample}.`]
+          : []),
         ...warnings,
-        ...listAssumptions(proposed, billing.tariff === undefined ? null : unbilled),
+        ...listAssumptions(proposed),
       ],
       command: ['compare', ...files, '--seeds', options.seeds!, '--metrics', show],
     },
@@ -153,7 +155,7 @@ function isApprovalInUse({ members, partners }: WhatIf, { what, name, value }: C
 function findShortSample({ demands }: WhatIf): string | null {
   const spanUs = Math.min(...demands.map(({ count, meanGapUs }) => count * meanGapUs));
   if (spanUs >= MIN_BILLED_US) return null;
-  return `a gateway's requests cover only ${describeSpan(spanUs)}, and a monthly bill needs ${describeSpan(MIN_BILLED_US)}; if this load lasts day and night, add --extrapolate`;
+  return `a gateway's requests cover only ${describeSpan(spanUs)}, and a monthly bill needs ${describeSpan(MIN_BILLED_US)}`;
 }
 
 function describeSpan(us: number): string {
@@ -172,17 +174,14 @@ function listStoppedModels({ withdrawn = [], demands }: WhatIf): string[] {
   });
 }
 
-function listAssumptions(
-  { cluster, demands, members, tariff, accounts, withdrawn }: WhatIf,
-  unbilled: string | null,
-): string[] {
+function listAssumptions({ cluster, demands, members, tariff, accounts, withdrawn }: WhatIf): string[] {
   const requests = counted(sumOf(demands.map(({ count }) => count)), 'request');
   const spanUs = Math.max(...demands.map(({ count, meanGapUs }) => count * meanGapUs));
   const silent = members.filter(({ source }) => source !== 'self').map(({ name }) => escapeControls(name));
   return [
     `The load repeats the last ${requests} of this cluster's users, which arrived within ${describeSpan(spanUs)}.`,
     tariff === undefined
-      ? `There are no bills, because ${unbilled ?? 'the cluster has no tariff'}.`
+      ? 'There are no bills, because the cluster has no tariff.'
       : `The monthly bill assumes this load day and night, shared equally by ${counted(accounts!.count, 'account')}, and leaves out storage. Demand does not respond to prices.`,
     ...(withdrawn?.some((one) => one.cluster !== cluster)
       ? ["The council's other members are assumed to withdraw the model, but each can override the decision."]

@@ -143,7 +143,7 @@ describe('a council of three one-node clusters', function () {
     await decideWithout(france, 'With the new key');
   });
 
-  it('names the models that a proposal stops, and computes no bill from seconds of load', async () => {
+  it('names the models that a proposal stops, and shows no bill from seconds of load', async () => {
     const changes = ['--set', 'modelApproval=1', '--model-version', `${CHAT}@local=on`];
     expect(await run(spain, 'propose', 'Review <b>all</b>', ...changes, ...COUNCIL)).to.contain(
       `including ${SUMMARY}.`,
@@ -179,11 +179,11 @@ describe('a council of three one-node clusters', function () {
     ]);
     expect(stdout.replace(/\s+/g, ' '))
       .to.contain(`spain would stop serving ${SUMMARY}, which 10 of the last 20 requests`)
-      .and.contain("no bills, because a gateway's requests cover only")
+      .and.contain("no forecast, because a gateway's requests cover only")
+      .and.not.contain('monthly bill, EUR')
       .and.not.contain(CHAT);
     const { differences } = JSON.parse(readFileSync(join(out, 'study.json'), 'utf8')).variants[1];
     expect(differences['answered, %'].mean).to.be.closeTo(-50, 5);
-    expect(differences).not.to.have.property('monthly bill, EUR');
   });
 
   it('shows its proposals on the member page and the dashboard @browser', async function () {

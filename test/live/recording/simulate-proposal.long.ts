@@ -81,12 +81,7 @@ describe('simulating a proposal on separate hosts', function () {
     const out = join(hosts.root, 'study');
     // Studies start threads, which need the built command.
     const words = ['cluster', 'simulate', 'Go alone', '--seeds', '1..3', '--jobs', '1', '--out', out];
-    const { stdout } = await promisify(execFile)(process.execPath, [
-      COMMAND,
-      ...words,
-      '--extrapolate',
-      ...operator,
-    ]);
+    const { stdout } = await promisify(execFile)(process.execPath, [COMMAND, ...words, ...operator]);
     const said = stdout.replace(/\s+/g, ' ');
     expect(said).to.contain('Modelled: the peering with germany is suspended');
     expect(said).to.contain(`Not modelled: the model ${NEAR} is not exported`);
