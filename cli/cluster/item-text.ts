@@ -35,7 +35,7 @@ const TITLES: Readonly<Record<AgendaItem['kind'], string>> = {
   other: 'Unusual batch: read every line',
 };
 
-export function dateOf(wallUs: number): string {
+function dateOf(wallUs: number): string {
   const date = new Date(wallUs / 1_000);
   return `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }

@@ -65,7 +65,7 @@ export function currencyOf({ tariffs }: Pick<BillingInfo, 'tariffs'>): string {
 }
 
 /** The sum of an account's charges up to some time, and the part that was then older than the notice for arrears. */
-export interface Charges {
+interface Charges {
   readonly id: string;
   readonly micros: number;
   readonly dueMicros: number;

@@ -16,6 +16,7 @@ import {
   type GovernanceWarning,
 } from '../client/governance-warnings.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { peeredClustersOf } from '../node/peered-clusters.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
 import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 import { isOfCouncil } from '../../core/governance/rules/scopes.ts';
@@ -106,14 +107,6 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
         'Check the peerings, the signatures in `watershed cluster sign`, and the charter hash in `watershed settings`.',
     });
   return [...warnings, ...checkSeat(live), ...checkRedundancy(live)];
-}
-
-/** Returns the clusters with which a signed peering is in force, whether or not they are reachable. */
-export function peeredClustersOf({ driver }: LiveNode): string[] {
-  const { peerings, genesis } = driver.node.config;
-  return peerings
-    .filter(({ peering, revocation }) => revocation === null && peering.untilWallUs > Date.now() * 1_000)
-    .map(({ peering: { left, right } }) => (left.cluster === genesis.cluster ? right : left).cluster);
 }
 
 /** Finds the reasons why the council could not decide after the loss of one other cluster. */

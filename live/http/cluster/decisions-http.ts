@@ -13,7 +13,7 @@ import { toJson } from '../../base/json-shape.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { documentJson } from '../../../core/governance/log/exported-log.ts';
 import { findJoinedCouncil } from '../../../core/governance/councils/following.ts';
-import { peeredClustersOf } from '../../ops/governance-report.ts';
+import { peeredClustersOf } from '../../node/peered-clusters.ts';
 
 /** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
 interface DecisionsResponse {

@@ -2,8 +2,8 @@
  * Preloaded into every process of a pilot whose time a test controls. The JSON file PILOT_CLOCK gives the clocks' offset
  * before and after a real instant, so that all processes jump together. `errorsMs` makes single machines' wall clocks wrong.
  */
-const { readFileSync } = require('node:fs');
-const { ServerResponse } = require('node:http');
+const { readFileSync } = process.getBuiltinModule('node:fs');
+const { ServerResponse } = process.getBuiltinModule('node:http');
 
 const read = () => JSON.parse(readFileSync(process.env.PILOT_CLOCK, 'utf8'));
 let clock = read();

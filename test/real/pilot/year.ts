@@ -26,8 +26,6 @@ export class Year {
   readonly nodes = new Map<string, { machine: string; job: Job }>();
   readonly followed = new Set<string>();
   readonly renewalDays: number[] = [];
-  /** The warnings that are correct although nothing has failed. */
-  readonly accepted: RegExp[] = [];
   vic!: Member;
   day = 0;
   private section = { text: '', steps: [] as Step[] };
@@ -119,8 +117,7 @@ export class Year {
   async problemsOf(name: string): Promise<Problem[]> {
     const job = this.machines.start(this.nodes.get(name)!.machine, `watershed node status ./${name} --json`);
     await job.ended;
-    const { problems } = JSON.parse(job.out) as { problems: Problem[] };
-    return problems.filter(({ message }) => !this.accepted.some((pattern) => pattern.test(message)));
+    return (JSON.parse(job.out) as { problems: Problem[] }).problems;
   }
 
   /** Waits for a problem that names the cause, and returns its remedy. */
