@@ -3,6 +3,7 @@ import { minorUnitOf } from '../../../core/economy/billing/currencies.ts';
 import { nameOfRequest, nameOfStream } from '../../../core/economy/ledger/names.ts';
 import { findTariff, type TariffInForce } from '../../../core/economy/ledger/tariffs.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
+import { READY } from '../../../core/node/node-state.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { EXPONENTIAL_PPM } from '../../engine/exponential.ts';
@@ -160,7 +161,8 @@ export class Payers {
     for (let i = 0; i < client.countGateways(cluster); i++) {
       const { isUp, node } = client.gatewayOf(person, cluster, i);
       const tariffs = tariffsOf(node);
-      if (isUp && tariffs.length > 0) return (this.tariffs[cluster] = tariffs);
+      // A booting gateway answers nobody, and has not applied the decisions on its tariffs yet.
+      if (isUp && node.phase === READY && tariffs.length > 0) return (this.tariffs[cluster] = tariffs);
     }
     return this.tariffs[cluster];
   }
