@@ -41,7 +41,7 @@ function describeBilling({ gap, isReplicated }: NonNullable<NodeStatus['billing'
 function describeRoute({ state, via, obstacles }: NodeStatus['routes'][number]): string {
   if (state === 'routed') return `routed to ${listNames(via.map((name) => ({ name })))}`;
   if (state === 'blocked') return `blocked, because ${obstacles[0]!.cause}`;
-  return 'not checked, because a node sent no report or runs an earlier release';
+  return 'not checked, because a node did not reply or runs an earlier release';
 }
 
 function print(found: NodeStatus): void {
@@ -112,6 +112,7 @@ function printPods(pods: NonNullable<NodeStatus['pods']>): void {
   const [missing, faulty, locked, late] = [short, damaged, keyless, behind].map(formatNumber);
   const pass = scrubbed === 0 ? 'not begun' : `${Math.floor(100 * (scrubbed ?? 0))} % of the latest pass`;
   console.log(`\nPods:\n  ${counted(held, 'replica')} (${formatBytes(bytes)}), ${missing} under-replicated`);
+  if (short > 0) console.log('    This is a problem only if another admitted host may hold them.');
   console.log(`  ${faulty} damaged, ${locked} without a key, ${late} to catch up on`);
   console.log(`  Scrubbing: ${scrubbed === null ? 'off' : pass}`);
   if (damageFound > 0)

@@ -50,7 +50,7 @@ function* podReasons({ pods }: NodeReport): Generator<StopReason> {
     };
   if (awaited.length > 0)
     yield {
-      message: `Without this node, the pod hosts have no majority, because it does not reach ${awaited.join(', ')}.`,
+      message: `Without this node, the pod hosts would have no majority, because it does not reach ${awaited.join(', ')}.`,
       remedy: 'Bring back the missing pod hosts first, or have the operators remove them.',
     };
   if (confined > 0)

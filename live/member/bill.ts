@@ -4,7 +4,7 @@ import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { monthOf, startOfMonth, type Billing } from '../../core/economy/billing/calendar.ts';
 import { useShape } from '../../core/economy/ledger/documents.ts';
 import { tokensOf } from '../../core/economy/ledger/records.ts';
-import { toJson } from '../base/json-shape.ts';
+import { fieldsOf, toJson } from '../base/json-shape.ts';
 import { formatMonth } from '../base/months.ts';
 import { formatAmount } from '../client/amount-text.ts';
 import {
@@ -66,6 +66,7 @@ async function loadAccount(session: Session): Promise<HTMLElement> {
   const bill = loaded(() => loadBill(session, billing, Number(month.value)));
   month.onchange = bill.reload;
   const { balanceMicros: balance, lifelinesLeft, isInArrears, subscription } = json;
+  const included = subscription === null ? 0 : Number(fieldsOf(subscription, 'account')['prepaidTokens']);
   return stack(
     field('Month', month),
     bill,
@@ -75,8 +76,11 @@ async function loadAccount(session: Session): Promise<HTMLElement> {
         row(balance < 0 ? 'You owe' : 'Your credit', formatPayable(Math.abs(balance), currencyOf(info))),
       info.incomplete !== null && describeIncomplete('balance', info.incomplete),
       subscription !== null && row('Free answers left today', String(lifelinesLeft)),
+      included > 0 && row('Included each month', counted(included, 'token')),
       isInArrears === true && problem('A payment is overdue, so others go first when the service is busy.'),
-      note('Your operator can tell you how to pay.'),
+      note(
+        `Your operator can tell you how to pay. Give ${session.identity.id.slice(0, 8)} as the payment's reference.`,
+      ),
     ),
   );
 }
@@ -130,6 +134,7 @@ async function loadBill(session: Session, billing: Billing, month: number): Prom
 
 function listCharges({ lines, fixedMicros, micros }: Bill, currency: string): HTMLElement[] {
   const answers = lines.filter(({ use }) => !isStorageUse(use));
+  const included = lines.reduce((sum, { prepaidTokens }) => sum + prepaidTokens, 0);
   const charge = (label: string, some: readonly BillLine[]): HTMLElement[] =>
     some.length === 0
       ? []
@@ -144,6 +149,7 @@ function listCharges({ lines, fixedMicros, micros }: Bill, currency: string): HT
         ];
   return [
     row('Monthly fee', formatAmount(fixedMicros, currency)),
+    ...(included > 0 ? [note(`The fee has covered ${counted(included, 'token')}.`)] : []),
     ...charge(counted(answers.length, 'answer'), answers),
     ...charge(
       'File storage',

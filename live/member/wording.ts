@@ -22,6 +22,9 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'no-node-in-regions':
     'No computer in your region offers this model. Choose another model, or ask your operator.',
   'context-length-exceeded': 'This message is too long for the model. Shorten it, or choose another model.',
+  'no-reachable-node':
+    'The computer that runs this model does not answer. Try again later, or tell your operator.',
+  'stream-broke': 'The answer was interrupted, and the part that was written may be billed. Try again later.',
   'pod-deleted': 'This file has been deleted.',
 };
 

@@ -188,6 +188,7 @@ describe('the member page @browser', function () {
   it('verifies the bill, and detects an overcharge and an altered receipt', async () => {
     await seeOnBill(ann, /Verified.* 1 signed receipt/);
     expect(await ann.textContent('.total')).to.equal('Total3.50 EUR');
+    await see(ann, /Give [0-9a-f]{8} as the payment's reference/);
     await unfold(ann, 'Every item');
     await checkScreen(ann, 'bill');
     const month = new Date(Date.UTC(1970, Number(billMonth))).toISOString().slice(0, 7);
