@@ -34,7 +34,7 @@ export const STAGES: readonly Stage[] = [
       'core/**/consensus.long.ts',
       'docs/{*-guide,extend,governance,studies}.long.ts',
       'fuzz/{coverage,guarantees,malformed-input,marks,membership,scenarios}.long.ts',
-      'live/**/{agent-pods,full-disk,model-sync,restore,service,small-council,stalled}.long.ts',
+      'live/**/{agent-pods,full-disk,model-sync,restore,stalled}.long.ts',
       'live/conform/conform.long.ts',
       'live/models/{distribution,heterogeneous-rollout,interrupted-download}.long.ts',
       'live/pilot/{lost-pod-hosts,outages,restart,trust}.long.ts',
