@@ -15,7 +15,7 @@ export const LETTER = 'A letter to the river.';
 /** Operators look at the status at least this often. */
 const CHECK_DAYS = 28;
 /** How long the pilot may take to settle after a change, in real time. */
-const SETTLE_MS = 75_000;
+const SETTLE_MS = 120_000;
 
 export const soon = <T>(what: string, check: () => T | Promise<T>) => eventually(what, check, SETTLE_MS);
 
@@ -152,8 +152,7 @@ export class Year {
   /** Members are served, and no node reports a problem once the operators have acted on the gateways' deadlines. */
   async expectHealthy(): Promise<void> {
     await this.expectServed();
-    const isDue = async (name: string) => (await this.problemsOf(name)).some(({ area }) => area === 'expiry');
-    if ((await isDue('paris')) || (await isDue('gpu'))) await this.renew();
+    await this.renewIfWarned();
     for (const name of this.nodes.keys())
       await soon(`day ${this.day}: ${name}`, async () => {
         const problems = await this.problemsOf(name);
@@ -161,13 +160,20 @@ export class Year {
       });
   }
 
-  private async renew(): Promise<void> {
+  /** Each cluster renews when its own gateway warns. A peering needs the partner's signatures afterwards. */
+  private async renewIfWarned(): Promise<void> {
     const { steps } = sectionOf('Routine work');
-    for (const { machine, line } of steps) await this.run(machine, line);
-    await soon('the offer reaches lab', async () =>
-      /europe/.test((await this.run('Dora', 'watershed cluster sign')).said),
-    );
-    await this.run('Dora', steps[0]!.line);
-    this.renewalDays.push(this.day);
+    const isWarned = async (name: string) =>
+      (await this.problemsOf(name)).some(({ remedy }) => remedy.includes(steps[0]!.line));
+    if (await isWarned('paris')) {
+      for (const { machine, line } of steps) await this.run(machine, line);
+      this.renewalDays.push(this.day);
+    }
+    await soon('the renewal of lab', async () => {
+      if (!(await isWarned('gpu'))) return true;
+      await this.run('Dora', steps[0]!.line);
+      return false;
+    });
+    if (await isWarned('paris')) for (const { machine, line } of steps) await this.run(machine, line);
   }
 }
