@@ -149,7 +149,7 @@ describe("the operator's guide", function () {
     cpSync(join(ROOT, 'test/tiny-models/tiny-chat'), machines.path('Ann', 'chat-model'), { recursive: true });
     await steps('model publish', 'model pull');
     const [promote, status] = [take('trust attest berlin'), take('node status')];
-    await until(status, /trust\s+attest\s+berlin/, 2);
+    await until(status, /trust attest europe\/berlin/, 2);
     await promote();
     await until(status, /No problems/);
     link = await printed('ledger invite');

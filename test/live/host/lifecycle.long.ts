@@ -215,7 +215,7 @@ describe('nodes that run from their own folders', function () {
     await paris.start().until(true);
     await logs(paris, 'the admission expires in 16');
     expect(statusAhead(200 * DAY_MS)).to.match(
-      /warning: The admission expires on \S+, in 16\d days\. Also due: .* The operators run `watershed cluster sign --approve renewal`/,
+      /warning: The trust attestation expires on \S+, in 16\d days\. Also due: the admission .* The operators run `watershed cluster sign --approve renewal`/,
     );
     expect(documents()).to.equal(before);
   });

@@ -27,7 +27,7 @@ for (const target of check.targets) {
       const { status, text } = await call(nameOf(rule), {});
       if (rule.path.startsWith('/member')) {
         expect(status).to.equal(404);
-        expect(text).to.match(/member page is off|not a gateway/);
+        expect(text).to.match(/member page (is off|has no such file)|not a gateway/);
       } else if (rule.checks === undefined) expect(status, nameOf(rule)).to.equal(200);
       else expect(status, nameOf(rule)).to.be.within(400, 499);
     }
