@@ -288,8 +288,8 @@ const GAP_REMEDIES = {
 
 function* checkBilling({ report }: Facts): Generator<Problem> {
   const gap = report?.billing?.gap;
-  // Gateways of earlier releases are expected during a rolling upgrade.
-  if (gap && gap.cause !== 'old-release')
+  // Gateways of earlier releases are expected during a rolling upgrade, and a departure is a problem of its own.
+  if (gap && gap.cause !== 'old-release' && gap.cause !== 'left')
     yield warning('billing', `Bills may be incomplete: ${gap.message}.`, GAP_REMEDIES[gap.cause]);
 }
 

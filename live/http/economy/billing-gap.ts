@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CATCH_UP } from '../../../core/economy/usage/catch-up.ts';
 import { billingStatusOf } from '../../../core/economy/usage/completeness.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
+import { hasLeft } from '../../../core/membership/affiliation.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { nameOf } from '../base/http-replies.ts';
 
@@ -12,7 +13,7 @@ const POLL_MS = 50;
 
 export interface DescribedGap {
   /** Only `catching-up` ends without an operator's help. */
-  readonly cause: 'catching-up' | 'unreachable' | 'old-release';
+  readonly cause: 'catching-up' | 'unreachable' | 'old-release' | 'left';
   readonly message: string;
 }
 
@@ -22,6 +23,8 @@ export function describeGap(live: LiveNode): DescribedGap | null {
   if (gap === null) return null;
   const { unreachable, unconfirmed } = gap;
   const own = `gateway ${live.config.name}`;
+  if (hasLeft(live.driver.node))
+    return { cause: 'left', message: `${own} has left the cluster, so only other gateways have new records` };
   const namesOf = (peers: readonly Peer[]): string => peers.map((peer) => nameOf(live, peer)).join(', ');
   if (unreachable.length > 0)
     return {

@@ -13,6 +13,8 @@ import {
 } from '../../../../core/economy/usage/queries.ts';
 import { USES_PUSH } from '../../../../core/economy/usage/replication.ts';
 import { writeDocument } from '../../../../core/kernel/document-codec.ts';
+import { hasLeft } from '../../../../core/membership/affiliation.ts';
+import { LEAVE } from '../../../../core/schema/kinds.ts';
 import { archiveWrites } from '../../../../sim/devices/archive.ts';
 import { usesAt } from '../../../../sim/invariants/economy/support/accounts.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../../../support/rig.ts';
@@ -173,6 +175,19 @@ describe('a gateway that may be behind', () => {
     const [lost] = [...rig.station('front').disk.keys()].filter((key) => key.startsWith('ledger/'));
     restart(rig, 'front', new RegExp(lost));
     expectCatchUp(rig, 'front', 3, () => recordsOf(rig.node('front')).subscriptions.size === 2);
+  });
+
+  it('R2-12: marks its bills after it has left, because it no longer learns of other gateways', () => {
+    const [rig, gateways] = start();
+    const leaver = gateways.find((name) => name !== 'front')!;
+    rig.deliver(envelopeOf(LEAVE, rig.peer('operator 1 of france'), rig.peer(leaver), {}));
+    rig.advance(10 * SECOND_US);
+    restart(rig, leaver);
+    ask(rig, 'front');
+    rig.advance(30 * SECOND_US);
+    expect(hasLeft(rig.node(leaver))).to.equal(true);
+    expect(readPage(rig, leaver)).to.deep.include({ uses: [], isIncomplete: true });
+    expect(markedIn(rig)).to.deep.equal([leaver]);
   });
 
   it('marks the pages of an account that it does not keep', () => {
