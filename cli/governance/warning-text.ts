@@ -3,7 +3,7 @@ import { escapeControls, wrapLongLines } from '../terminal/lines.ts';
 
 /** Returns the advice, and the command with which it ends, if any. */
 export function splitRemedy(remedy: string): string[] {
-  return remedy.split(/ (?=watershed )/);
+  return remedy.split(/(?<=:) (?=watershed )/);
 }
 
 /** Formats a warning and its remedy. A final command is not wrapped, so that it can be pasted into a shell. */

@@ -4,6 +4,7 @@ import { daysLeft } from '../../live/host/expiry.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
 import { statusOf, type NodeStatus } from '../../live/host/status.ts';
 import { formatBytes } from '../federation/models/progress.ts';
+import { splitRemedy } from '../governance/warning-text.ts';
 import { counted, escapeControls, formatNumber, printError, printLine, wrap } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { printGovernance } from './governance-status.ts';
@@ -94,7 +95,7 @@ function print(found: NodeStatus): void {
     // An error in node.yaml has an excerpt, whose columns must stay aligned.
     if (area === 'settings' && message.includes('\n')) console.log(`${severity}: ${message}`);
     else printLine(`${severity}: ${escapeControls(message)}`);
-    const [advice = '', ...command] = escapeControls(remedy).split(/(?<=:) (?=watershed )/);
+    const [advice = '', ...command] = splitRemedy(escapeControls(remedy));
     for (const line of wrap(advice, 78)) console.log(`  ${line}`);
     // A wrapped command could not be pasted into a shell.
     if (command.length > 0) console.log(`    ${command.join(' ')}`);

@@ -26,7 +26,8 @@ import {
 } from '../client/expiry.ts';
 import { offersSameTerms, RenewalAgenda } from './renewal.ts';
 
-export const RENEW = 'the operators run `watershed cluster sign --approve renewal`';
+export const RENEW_COMMAND = 'watershed cluster sign --approve renewal';
+export const RENEW = `the operators run \`${RENEW_COMMAND}\``;
 const MAX_NAMED = 4;
 /** Stands for the names of the nodes in an entry's `what`, until similar entries are merged. */
 const NODES = '{nodes}';

@@ -8,7 +8,7 @@ import { stopVerdictOf } from './stop-verdict.ts';
 import { formatEndpoint, type Endpoint } from '../folder/settings-schema.ts';
 import type { NodeSettings } from '../folder/settings.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
-import { RENEW_COMMAND } from '../ops/cluster-view.ts';
+import { RENEW_COMMAND } from '../cluster/deadlines.ts';
 import { isAdvice } from '../ops/governance-report.ts';
 import { error, podsText, shellWord, warning, type Problem } from '../ops/problem.ts';
 

@@ -5,6 +5,7 @@ import type { Node } from '../../core/node/node-state.ts';
 import { sideOf } from '../../core/peering/peering.ts';
 import type { NodeType } from '../../core/schema/manifest.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { RENEW_COMMAND } from '../cluster/deadlines.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { rosterOf, type RosterEntry } from '../node/roster.ts';
 import { parseReply, PeerCalls } from './peer-calls.ts';
@@ -12,7 +13,6 @@ import { listNames, shellWord } from './problem.ts';
 import { grantedLevelOf, serviceReportSchema, type ServiceReport } from './service-report.ts';
 
 export const SERVICE_PATH = '/v1/reports/service';
-export const RENEW_COMMAND = 'watershed cluster sign --approve renewal';
 const REPLY_MS = 3_000;
 const MAX_ASKED = 64;
 
