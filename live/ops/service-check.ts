@@ -7,13 +7,14 @@ import {
   OK,
   REJECTION_CODES,
   TRUST_TOO_LOW,
+  UNKNOWN_MODEL,
 } from '../../core/schema/outcomes.ts';
 import { because, explain } from '../../core/wording/reason.ts';
 import { sendError } from '../http/base/http-replies.ts';
 import type { RequestOutcome } from '../http/inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { checkCouncil, checkPeerings, checkPodHosts, checkValidators } from './cluster-checks.ts';
-import { SERVICE_PATH, viewCluster } from './cluster-view.ts';
+import { SERVICE_PATH, viewCluster, type ClusterView } from './cluster-view.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
 import { checkRoutes, routeModels, type ModelRoute } from './model-routes.ts';
 import { warning, type Problem } from './problem.ts';
@@ -31,11 +32,20 @@ export interface Diagnosis {
   readonly problems: readonly Problem[];
 }
 
+interface Refusal {
+  readonly cluster: string;
+  /** Null if the cluster has stopped offering the model. */
+  readonly reason: string | null;
+  readonly untilMs: number;
+}
+
 export class ServiceCheck {
   private readonly live: LiveNode;
   private readonly readSettings: () => ServiceSettings;
   /** By model. A peered cluster does not disclose its nodes, so only its refusals show that it cannot serve members. */
-  private readonly refusals = new Map<string, { cluster: string; reason: string; untilMs: number }>();
+  private readonly refusals = new Map<string, Refusal>();
+  /** The cluster that last served each model. A peering that imports all models has no other record of a dropped one. */
+  private readonly providers = new Map<string, string>();
 
   constructor(live: LiveNode, readSettings: () => ServiceSettings) {
     this.live = live;
@@ -61,7 +71,7 @@ export class ServiceCheck {
     const [cluster, council] = [archiveOf(live)?.chain, councilArchiveOf(live)?.chain];
     const problems = [
       ...checkRoutes(view, routes),
-      ...this.checkRefusals(routes),
+      ...this.checkRefusals(view, routes),
       ...checkPodHosts(view),
       ...checkPeerings(view),
       ...(cluster ? checkValidators(view, cluster) : []),
@@ -70,29 +80,35 @@ export class ServiceCheck {
     return { routes, problems };
   }
 
-  onEnded({ question: { model, minTrust, regions }, code, refused }: RequestOutcome): void {
+  onEnded({ question: { model, minTrust, regions }, code, answer, refused }: RequestOutcome): void {
     const { manifest } = this.live.driver.node.config;
+    const untilMs = performance.now() + REFUSAL_MS;
+    if (answer !== null) this.providers.set(model, answer.cluster);
+    const provider = this.providers.get(model);
+    if (code === UNKNOWN_MODEL && provider !== undefined)
+      this.refusals.set(model, { cluster: provider, reason: null, untilMs });
     if (minTrust !== MEMBER_TRUST) return;
     if (code === OK) this.refusals.delete(model);
     const abroad = refused?.struck.find(({ cluster }) => cluster !== manifest.cluster);
     if (abroad === undefined || !LASTING_REFUSALS.includes(code)) return;
     if (regions.join() !== (this.readSettings().defaultRegions ?? [manifest.region]).join()) return;
     const reason = explain(because(REJECTION_CODES[abroad.reason]!));
-    this.refusals.set(model, { cluster: abroad.cluster, reason, untilMs: performance.now() + REFUSAL_MS });
+    this.refusals.set(model, { cluster: abroad.cluster, reason, untilMs });
   }
 
-  private *checkRefusals(routes: readonly ModelRoute[]): Generator<Problem> {
+  private *checkRefusals({ peerings }: ClusterView, routes: readonly ModelRoute[]): Generator<Problem> {
     for (const [model, { cluster, reason, untilMs }] of this.refusals) {
-      if (
-        performance.now() > untilMs ||
-        !routes.some((one) => one.model === model && one.via.includes(cluster))
-      )
-        this.refusals.delete(model);
+      const route = routes.find((one) => one.model === model);
+      const stillApplies =
+        reason === null
+          ? route === undefined && peerings.some(({ name }) => name === cluster)
+          : route?.via.includes(cluster) === true;
+      if (performance.now() > untilMs || !stillApplies) this.refusals.delete(model);
       else
         yield warning(
           'routing',
-          `The last request of a member for ${model} failed in ${cluster}: ${reason}.`,
-          `Ask the operators of ${cluster} to run \`watershed node status\`, and whether this cluster has unpaid bills.`,
+          `The last request of a member for ${model} failed in ${cluster}: ${reason ?? 'that cluster no longer offers it'}.`,
+          `Ask the operators of ${cluster} to run \`watershed node status\`, and whether ${reason === null ? 'they have retired the model' : 'this cluster has unpaid bills'}.`,
         );
     }
   }

@@ -202,6 +202,21 @@ describe('node status in a council whose seats peer with one hub', function () {
     await isHealthy(east.hosts[0]);
   });
 
+  it('names a model that a partner has dropped, if members still ask for it under `--import all`', async () => {
+    await answers(west, true);
+    await hub.hosts[1].stop('SIGKILL');
+    await eventually('the model is no longer offered', async () => {
+      expect((await statusOf(west.hosts[0].folder)).routes).to.have.length(0);
+    });
+    await answers(west, false, 'town/misspelt');
+    await isHealthy(west.hosts[0]);
+    await answers(west, false);
+    await reports(west.hosts[0], /town\/chat failed in hub: that cluster no longer offers it/);
+    await hub.hosts[1].start().until(true);
+    await answers(west, true);
+    await isHealthy(west.hosts[0]);
+  });
+
   it('warns of a seat without a peering', async () => {
     const terms = ['--scope', 'council', '--name', 'pilot', '--seat', 'east', '--seat', 'west'];
     const { said } = await must('cluster', 'sign', '--approve', 'charter', ...terms, ...as(hub));
