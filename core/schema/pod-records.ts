@@ -259,6 +259,8 @@ const podFoundFields = record({
   listed: trailingField(list(listedVersionShape, MAX_VERSIONS)),
   /** True if the host could not establish that the reply has every acknowledged write (R6.1-8). */
   mayBeStale: trailingField(flag),
+  /** If the mark's only cause is that stray replicas have further writes: those writes, which the owner's gateway collects. */
+  strayWrites: trailingField(list(dotShape, MAX_VERSIONS)),
 });
 export const podFoundBody: Shape<PodFound> = podFoundFields;
 /** A gateway's request for a pod key to encrypt a write. It is checked like a write, and needs the owner's consent. */
@@ -368,7 +370,7 @@ export type PodRead = WithOptional<Of<typeof podReadFields>, 'isResultEncrypted'
 export type PodDelete = Readonly<Of<typeof podDeleteBody>>;
 export type PodRule = Readonly<Of<typeof podPolicyBody>>;
 export type PodWritten = WithOptional<Of<typeof podWrittenFields>, 'hasDetails'>;
-export type PodFound = WithOptional<Of<typeof podFoundFields>, 'listed' | 'mayBeStale'>;
+export type PodFound = WithOptional<Of<typeof podFoundFields>, 'listed' | 'mayBeStale' | 'strayWrites'>;
 export type PodDeleted = Readonly<Of<typeof podDeletedBody>>;
 export type PodRuled = Readonly<Of<typeof podRuledBody>>;
 export type PodCopied = WithOptional<Of<typeof podCopyFields>, 'listing' | 'wantsVerified'>;

@@ -200,3 +200,11 @@ function isSameWrite(one: Version, other: Version): boolean {
     ? sizeOf(one) === sizeOf(other)
     : contentIdOf(one) === contentIdOf(other);
 }
+
+/** Returns the writes that these versions neither include nor supersede. */
+export function unknownTo(versions: readonly Version[], writes: readonly Dot[]): Dot[] {
+  const isSame = (one: Dot, other: Dot): boolean => one.n === other.n && isSeen([one], other);
+  return writes.filter(
+    (write) => !versions.some(({ dot, context }) => isSame(dot, write) || isSeen(context, write)),
+  );
+}

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import * as kinds from '../../core/schema/kinds.ts';
 import type { PodWritten } from '../../core/schema/pod-records.ts';
 import { foundIn, look, startHosts } from '../support/large-pods.ts';
-import { holdersOf, PodOwner, signConsent } from '../support/pods.ts';
+import { holdersOf, PodOwner, signConsent, signPolicy } from '../support/pods.ts';
 import { SECOND_US } from '../support/rig.ts';
 
 /** Writes twice. The first host that a read reaches misses the second write, and is then reachable again. */
@@ -54,6 +54,20 @@ describe('§6.1 Reads from a replica that is behind', () => {
       drops(envelope) ||
       (envelope.kind === kinds.POD_READ && ![primary, rig.peer('front')].includes(envelope.to));
     expect(seenIn(look(ann, { waitUs: 10 * SECOND_US }))).to.deep.equal(['old', 'marked']);
+  });
+
+  it('R6.1-8: the owner gets a plaintext write that cannot be replicated because the policy now requires encryption', () => {
+    const { rig, ann, others } = stage(3);
+    for (const host of others) rig.crash(host);
+    rig.advance(60 * SECOND_US);
+    const strict = signPolicy(rig.cast, ann.peer, 1, 2, { encryptionRequired: true });
+    const seen = foundIn(look(ann)).copy.versions.map(({ dot }) => dot);
+    ann.write(strict, 'encrypted', seen, 10 * SECOND_US);
+    for (const host of others) rig.boot(host);
+    rig.advance(30 * SECOND_US);
+    rig.drops = () => false;
+    rig.advance(30 * SECOND_US);
+    expect(seenIn(look(ann))).to.have.members(['encrypted', 'new']);
   });
 
   it('R6.1-8: the reply is not marked while one host without a replica is down', () => {

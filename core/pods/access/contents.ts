@@ -5,6 +5,7 @@ import { CHUNK_BYTES, chunksOf, isChunked, isSeen, sizeOf, type Version } from '
 import { because } from '../../wording/reason.ts';
 import { withoutDetails } from '../base/checksums.ts';
 import { fault, type Fault } from '../base/errors.ts';
+import type { Freshness } from '../base/request-state.ts';
 import { hasDamagedChunk } from '../base/staging.ts';
 import type { PodEntry } from '../base/state.ts';
 
@@ -67,14 +68,14 @@ export function packReply(
   entry: PodEntry,
   read: PodRead,
   found: PodFound,
-  { isOwner, mayBeStale }: { readonly isOwner: boolean; readonly mayBeStale: boolean },
+  { isOwner, mayBeStale, strayWrites }: Freshness & { readonly isOwner: boolean },
 ): PodFound {
   const copy = isOwner && read.options ? found.copy : withoutDetails(found.copy);
-  if (!read.options) return { ...found, copy, listed: null, mayBeStale: null };
+  if (!read.options) return { ...found, copy, listed: null, mayBeStale: null, strayWrites: null };
   if (read.options.chunk !== null) {
     const versions = [findChunk(entry.copy!.versions, read)!];
     const bare = { versions, recent: [], receipts: [], taken: [], spent: [] };
-    return { ...found, copy: bare, listed: null, mayBeStale: null };
+    return { ...found, copy: bare, listed: null, mayBeStale: null, strayWrites: null };
   }
   // A damaged version is listed, so that the reader can get its chunks from other hosts, and the owner can overwrite it.
   const versions = carriedOf(copy.versions.filter((version) => !hasDamagedChunk(entry, version)));
@@ -83,6 +84,7 @@ export function packReply(
     ...found,
     copy: { ...copy, versions },
     listed: listed.length === 0 ? null : listed,
-    mayBeStale: mayBeStale ? true : null,
+    mayBeStale: mayBeStale || strayWrites.length > 0 ? true : null,
+    strayWrites: isOwner && !mayBeStale && strayWrites.length > 0 ? strayWrites : null,
   };
 }

@@ -56,6 +56,7 @@ import {
   KEY_FOR_HOST,
   KEY_IMPORT,
   WAITING,
+  type Freshness,
   type KeyRequest,
 } from '../base/request-state.ts';
 import {
@@ -174,6 +175,7 @@ export function onPodKey(step: Step, pods: PodHost, envelope: Envelope): void {
     wrapped: [],
     read: null,
     mayBeStale: false,
+    strayWrites: [],
   };
   if (entry.keys.length > 0) {
     askWrap(step, pods, ask);
@@ -220,7 +222,7 @@ export function sendPodContents(
   entry: PodEntry,
   address: ReplyAddress,
   read: PodRead,
-  mayBeStale: boolean,
+  { mayBeStale, strayWrites }: Freshness,
   wrapped: KeyRequest['wrapped'] = [],
 ): void {
   const { node, now } = step;
@@ -230,7 +232,7 @@ export function sendPodContents(
     ? { policy: entry.law.policy!, copy, keys: [], leftUs: 0 }
     : readReplyFor(node, pods, now, entry, read, address);
   const isPartial = !isOwner && omitsVersion(entry.copy!, node.self, address);
-  const found = packReply(entry, read, whole, { isOwner, mayBeStale: mayBeStale || isPartial });
+  const found = packReply(entry, read, whole, { isOwner, mayBeStale: mayBeStale || isPartial, strayWrites });
   const needed = keysOf(found.copy);
   const next = needed.find((keyId) => !wrapped.some((key) => key.keyId === keyId));
   if (next === undefined) {
@@ -256,6 +258,7 @@ export function sendPodContents(
       wrapped,
       read: read as KeyRequest['read'],
       mayBeStale,
+      strayWrites,
     });
     return;
   }
@@ -298,6 +301,7 @@ export function pushKeys(
         wrapped: [],
         read: null,
         mayBeStale: false,
+        strayWrites: [],
       });
     }
   }
@@ -341,6 +345,7 @@ export function onPodKeyCopy(step: Step, pods: PodHost, envelope: Envelope): voi
     wrapped: [],
     read: null,
     mayBeStale: false,
+    strayWrites: [],
   });
 }
 
@@ -417,7 +422,7 @@ export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope): voi
 function continueRead(step: Step, pods: PodHost, entry: PodEntry, ask: KeyRequest): void {
   const read = ask.read as PodRead;
   const problem = findUseFault(step.node, pods, step.now, read, ask, entry, true);
-  if (problem === null) sendPodContents(step, pods, entry, ask, read, ask.mayBeStale, ask.wrapped);
+  if (problem === null) sendPodContents(step, pods, entry, ask, read, ask, ask.wrapped);
   else {
     const refused = { code: problem.code, retryAfterUs: 500_000, detail: problem.detail, struck: [] };
     replyTo(step, ask, REFUSED, refused);

@@ -16,6 +16,14 @@ import { MAX_KNOWN_HOSTS, podReadBody, wrappedKeyShape } from '../../schema/pod-
 import { podId } from '../../schema/pod-terms.ts';
 import { dotShape, MAX_VERSIONS, versionShape } from '../../schema/pod-version.ts';
 
+/** What a host has learnt from the other hosts before a read. */
+const freshnessFields = {
+  mayBeStale: flag,
+  /** The writes that this host lacks, and that cannot be replicated to it. */
+  strayWrites: list(dotShape, MAX_VERSIONS),
+};
+export type Freshness = Pick<Operation, keyof typeof freshnessFields>;
+
 export const WRITING = 0;
 export const SETTING_POLICY = 1;
 export const DELETING = 2;
@@ -45,7 +53,7 @@ export const operationShape = record({
   read: optional(shared(podReadBody)),
   silent: list(peer, MAX_KNOWN_HOSTS),
   reported: list(dotShape, MAX_VERSIONS),
-  mayBeStale: flag,
+  ...freshnessFields,
   /** For a chunk, the number of chunks that its upload has. */
   uploaded: integer,
   /** The other hosts that have confirmed. */
@@ -88,6 +96,6 @@ export const keyRequestShape = record({
   wrapped: list(wrappedKeyShape, MAX_POD_KEYS),
   /** For KEY_FOR_READ, the read request. */
   read: optional(shared(podReadBody)),
-  mayBeStale: flag,
+  ...freshnessFields,
 });
 export type KeyRequest = Of<typeof keyRequestShape>;

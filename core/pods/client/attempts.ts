@@ -42,7 +42,7 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
   request.stage = AT_HOST;
   request.asking = 0;
 
-  // Only stray replicas (plaintext under a policy that requires encryption) were found, so return those.
+  // No further host can add to the replies that are waiting to be merged (see strays.ts).
   if (next === undefined && client.found.byKey.has(request.key)) {
     request.opened = [];
     decryptNext(step, client, request);

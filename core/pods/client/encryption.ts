@@ -72,5 +72,5 @@ export function requestDecrypt(
 
 export function withPlaintext(found: PodFound, opened: readonly Ref[]): PodFound {
   const versions = found.copy.versions.map((version, i) => ({ ...version, content: opened[i] }));
-  return { ...found, copy: { ...found.copy, versions }, keys: [] };
+  return { ...found, copy: { ...found.copy, versions }, keys: [], strayWrites: null };
 }

@@ -45,14 +45,13 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
   }
   if (kind === kinds.POD_FOUND) {
     const read = client.bodies.byKey.get(request.key) as PodRead;
-    const stray = client.found.byKey.get(request.key) as PodFound | undefined;
+    const earlier = client.found.byKey.get(request.key) as PodFound | undefined;
     const found = markedReply(step.node, from, read, body as PodFound);
     request.opened = [];
-    client.found.byKey.set(
-      request.key,
-      stray === undefined ? found : mergeReadReplies(step.node, read, stray, found),
-    );
-    if (origin !== read.owner || !isStray(found)) decryptNext(step, client, request);
+    const merged = earlier === undefined ? found : mergeReadReplies(step.node, read, earlier, found);
+    client.found.byKey.set(request.key, merged);
+    const wantsMore = isStray(found) || (merged.strayWrites?.length ?? 0) > 0;
+    if (origin !== read.owner || !wantsMore) decryptNext(step, client, request);
     else if (request.asked === from || request.asked === NOBODY) askNext(step, client, request);
     return true;
   }

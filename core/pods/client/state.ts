@@ -48,7 +48,7 @@ export const podClientShape = record({
   pending: own(() => new RequestTable(pendingRequestShape)),
   /** Request bodies, by request key. */
   bodies: own(() => new Bodies()),
-  /** Results being decrypted, and stray replicas waiting to be merged with the next host's reply. */
+  /** Results being decrypted, and replies waiting to be merged with the next host's reply. */
   found: own(() => new Bodies()),
   /** The public key that hosts use to wrap pod keys for this gateway. '' until KEYS reports it. */
   agreement: agreementKey,

@@ -33,6 +33,7 @@ export function createOperation(
     silent: [],
     reported: [],
     mayBeStale: false,
+    strayWrites: [],
     uploaded: 0,
     heard: [],
     lawVersion: 0,

@@ -117,7 +117,7 @@ function finishUse(step: Step, pods: PodHost, operation: Operation, entry: PodEn
   if (problem !== null) refuseOperation(step, pods, operation, problem);
   else {
     pods.works.delete(operation);
-    sendPodContents(step, pods, entry, addressOf(operation), read, operation.mayBeStale);
+    sendPodContents(step, pods, entry, addressOf(operation), read, operation);
   }
 }
 

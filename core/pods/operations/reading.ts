@@ -15,7 +15,7 @@ import { NOT_READY } from '../../schema/outcomes.ts';
 import type { PodVersions } from '../../schema/pod-chunks.ts';
 import { podIdOf } from '../../schema/pod-documents.ts';
 import type { PodRead } from '../../schema/pod-records.ts';
-import { currentVersionsOf, isSeen, MAX_VERSIONS, type Dot } from '../../schema/pod-version.ts';
+import { currentVersionsOf, MAX_VERSIONS, unknownTo } from '../../schema/pod-version.ts';
 import { because } from '../../wording/reason.ts';
 import { awaitsEncryption, hasCiphertext } from '../access/exports.ts';
 import { findDecryptFault, sendPodContents } from '../access/keys.ts';
@@ -102,14 +102,6 @@ function versionsOf(pods: PodHost, entry: PodEntry | undefined, pod: string, key
   };
 }
 
-/** Returns the writes that a replica neither has nor supersedes. */
-function unknownTo({ copy }: PodEntry, writes: readonly Dot[]): Dot[] {
-  const isSame = (one: Dot, other: Dot): boolean => one.n === other.n && isSeen([one], other);
-  return writes.filter(
-    (write) => !copy?.versions.some(({ dot, context }) => isSame(dot, write) || isSeen(context, write)),
-  );
-}
-
 export function onVersionsWanted(step: Step, pods: PodHost, envelope: Envelope): void {
   const { pod, key } = envelope.body as PodVersions;
   const entry = pods.entries.get(pod);
@@ -124,9 +116,14 @@ export function onVersions(step: Step, pods: PodHost, { from, originBoot, body }
   const operation = pods.works.entries().find((one) => one.key === key && one.what === POLLING);
   if (operation?.silent.includes(from) !== true || originBoot !== node.bootCount) return;
   const entry = pods.entries.get(operation.pod)!;
-  const unknown = unknownTo(entry, writes);
+  const unknown = unknownTo(entry.copy?.versions ?? [], writes);
   operation.silent = operation.silent.filter((host) => host !== from);
   if (!isStuck) operation.reported = [...operation.reported, ...unknown].slice(0, MAX_VERSIONS);
+  else if (
+    entry.law.policy?.terms.policy.encryptionRequired &&
+    operation.strayWrites.length + unknown.length <= MAX_VERSIONS
+  )
+    operation.strayWrites = [...operation.strayWrites, ...unknown];
   else if (unknown.length > 0) operation.mayBeStale = true;
   const awaited = operation.silent.filter((host) => canReport(node, pods, host));
   if (awaited.length === 0) return endPoll(step, pods, operation);
@@ -148,7 +145,7 @@ function hasHeardEnough(node: Node, pods: PodHost, now: Now, { pod, silent }: Op
 export function endPoll(step: Step, pods: PodHost, operation: Operation): void {
   const { node, now } = step;
   const entry = pods.entries.get(operation.pod)!;
-  const isBehind = mark('read-behind', unknownTo(entry, operation.reported).length > 0);
+  const isBehind = mark('read-behind', unknownTo(entry.copy?.versions ?? [], operation.reported).length > 0);
   // The gateway merges a replica that awaits encryption with the next host's.
   if (isBehind && mayWait(node, pods, now, operation) && !awaitsEncryption(entry))
     return refuseOperation(step, pods, operation, fault(NOT_READY, because('replica-behind')));
@@ -177,7 +174,7 @@ function serveRead(step: Step, pods: PodHost, entry: PodEntry, operation: Operat
 
   if (verdict === null) {
     pods.works.delete(operation);
-    return sendPodContents(step, pods, entry, addressOf(operation), read, operation.mayBeStale);
+    return sendPodContents(step, pods, entry, addressOf(operation), read, operation);
   }
   if (!isKnown) {
     // Record the receipt before a non-owner gets any data.
