@@ -144,13 +144,20 @@ export class Agenda {
   }
 
   /**
-   * The documents in effect that date from before the latest change of operators. A renewal signs them again, because
+   * The documents in effect that the present operators have not signed in their term. A renewal signs them again, because
    * a node or a partner that has missed one of them no longer accepts its signatures.
    */
   get inherited(): Pick<BatchTerms, 'admissions' | 'peerings' | 'revocations'> {
     const { ids, authority, complete, members } = this.board;
     const sinceWallUs = presentSinceWallUs(authority);
-    const current = complete.map(({ terms }) => terms).filter(({ fromWallUs }) => fromWallUs >= sinceWallUs);
+    // A node that had not yet heard of the change may have accepted a later signature of a former operator.
+    const isCurrent = (fromWallUs: number, signatures: readonly { readonly operator: Peer }[]): boolean =>
+      fromWallUs >= sinceWallUs &&
+      signatures.filter(({ operator }) => authority.operators.includes(operator)).length >=
+        authority.threshold;
+    const current = complete
+      .filter(({ terms, endorsements }) => isCurrent(terms.fromWallUs, endorsements))
+      .map(({ terms }) => terms);
     const offered = current.flatMap(({ peerings }) => peerings.map((one) => peeringHash(ids, one)));
     const relations = relationsOf(this.board);
     const offers = relations.flatMap(({ ownOffers, peering }) =>
@@ -162,7 +169,7 @@ export class Agenda {
     return {
       admissions: members
         .map(({ grant }) => grant)
-        .filter(({ certificate }) => certificate.fromWallUs < sinceWallUs),
+        .filter(({ certificate }) => !isCurrent(certificate.fromWallUs, certificate.signatures)),
       peerings: [...new Map(offers.map((one) => [peeringHash(ids, one), one]))].flatMap(([hash, one]) =>
         offered.includes(hash) ? [] : [one],
       ),
