@@ -2,7 +2,7 @@
 import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { SECOND_US, type Now } from '../../kernel/time.ts';
-import { hasLeft } from '../../membership/affiliation.ts';
+import { certificateOf, hasLeft } from '../../membership/affiliation.ts';
 import { LEFT } from '../../membership/member.ts';
 import { hasDeparted, membersOf, memberStateOf } from '../../membership/members.ts';
 import { knownContactsOf } from '../../membership/push-pull.ts';
@@ -16,7 +16,7 @@ const STARTING_US = 5 * SECOND_US;
 /** A new record may wait this long for its acknowledgements before it counts as not replicated. */
 const IN_FLIGHT_US = 3 * SECOND_US;
 
-/** Why a gateway's bills may be incomplete. If both lists are empty, it has left or has yet to compare its ledger. */
+/** Why a gateway's bills may be incomplete. If both lists are empty, it is no member or has yet to compare its ledger. */
 export interface BillingGap {
   /** The gateways that are down or cut off. */
   readonly unreachable: readonly Peer[];
@@ -42,8 +42,8 @@ export function billingStatusOf(node: Node, now: Now): BillingStatus | null {
 
 /** Returns null if this gateway has all records of the accounts that it keeps, except those younger than MAX_LAG_US. */
 export function findBillingGap(node: Node, now: Now): BillingGap | null {
-  // A gateway that has left receives no records, and does not learn of gateways that join.
-  if (hasLeft(node)) return { unreachable: [], unconfirmed: [] };
+  // A gateway outside the cluster receives no records, and does not learn of gateways that join.
+  if (hasLeft(node) || certificateOf(node) === null) return { unreachable: [], unconfirmed: [] };
   const live = gatewaysOf({ node });
   const others = otherGatewaysOf(node);
   const links = stateOf(node)?.links;

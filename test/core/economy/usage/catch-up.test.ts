@@ -190,6 +190,12 @@ describe('a gateway that may be behind', () => {
     expect(markedIn(rig)).to.deep.equal([leaver]);
   });
 
+  it('R2-12: marks its bills before it has joined the cluster', () => {
+    const rig = new Rig([...FEDERATION, { ...FEDERATION[0], name: 'newcomer', isAdmitted: false }]).start();
+    rig.advance(30 * SECOND_US);
+    expect(readPage(rig, 'newcomer').isIncomplete).to.equal(true);
+  });
+
   it('marks the pages of an account that it does not keep', () => {
     const [rig, [, , third]] = start();
     expect(readPage(rig, third).isIncomplete).to.equal(true);
