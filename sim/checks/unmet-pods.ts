@@ -1,3 +1,4 @@
+import { NO_CONSENT_LOG } from '../../core/pods/metadata/metadata.ts';
 import { SECOND_US, type Now } from '../../core/kernel/time.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { readClock, WALL_EPOCH_US } from '../base/clocks.ts';
@@ -256,9 +257,12 @@ export function divergentMetadata(world: World, machines: readonly Machine[]): s
         !host.platter.hasRotten &&
         host.node.pods!.entries.size < host.node.config.parameters.maxPods,
     );
-    return compareHosts(hosts, pod, policiesOn, (known, own) =>
-      own === null ? 'the metadata' : findLostFromPolicies(known, own, latestWallUs),
-    );
+    return compareHosts(hosts, pod, policiesOn, (known, own) => {
+      // A restored host may have only a pod's key, and an empty record for it.
+      const empty = { ...known, policy: null, deletion: null, book: NO_CONSENT_LOG };
+      const lost = findLostFromPolicies(known, own ?? empty, latestWallUs);
+      return lost && own === null ? 'the metadata' : lost;
+    });
   });
 }
 

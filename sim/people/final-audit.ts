@@ -23,6 +23,7 @@ const SETTLE_US = 15 * SECOND_US;
 const APART_US = 20_000;
 /** Bounds of the interval between a task's attempts, which grows with the time since the first. */
 const [MIN_GAP_US, MAX_GAP_US] = [4 * SECOND_US, 20 * SECOND_US];
+const QUEUE_POLL_US = 250_000;
 /** Requests are numbered from 1, so a reply with this number cannot be mistaken for the reply to one. */
 const NO_REQUEST = 0;
 
@@ -61,6 +62,8 @@ export class FinalAudit implements Actor {
   readonly pods: PodTask[] = [];
   readonly bills: BillTask[] = [];
   private tasks: readonly (ModelTask | PodTask | BillTask)[] = [];
+  /** The reads that wait for room at their gateways, oldest first. */
+  private readonly queue = new Set<PodTask>();
   private readonly world: World;
   private readonly receipts = new Map<Peer, Set<string>>();
 
@@ -85,10 +88,24 @@ export class FinalAudit implements Actor {
       this.tasks = [...this.models, ...this.pods, ...this.bills];
       const apartUs = Math.min(APART_US, Math.ceil(MIN_GAP_US / this.tasks.length));
       for (let i = 1; i <= this.tasks.length; i++) this.plan(nowUs + i * apartUs, i);
+    } else if (this.mustWait(this.tasks[slot - 1])) {
+      if (nowUs < this.untilUs) this.plan(nowUs + QUEUE_POLL_US, slot);
     } else if (this.attempt(this.tasks[slot - 1])) {
       const gapUs = Math.min(Math.max(MIN_GAP_US, Math.floor((nowUs - this.fromUs) / 2)), MAX_GAP_US);
       if (nowUs + gapUs < this.untilUs) this.plan(nowUs + gapUs, slot);
     }
+  }
+
+  /** Reads take turns at a full gateway. Those of lost pods last until their deadline, and would crowd out the others. */
+  private mustWait(task: ModelTask | PodTask | BillTask): boolean {
+    if (!('pod' in task) || isOpen(task)) return false;
+    const isHere = ({ gateway }: Task): boolean => gateway === task.gateway;
+    const ahead = [...this.queue.add(task)].filter(isHere).indexOf(task);
+    const open = this.pods.filter((one) => isHere(one) && isOpen(one)).length;
+    const room = Math.max(1, task.gateway.node.config.parameters.maxPodRequests);
+    if (ahead + open >= room && !this.isRead(task)) return true;
+    this.queue.delete(task);
+    return false;
   }
 
   /** Starts the task, unless an attempt is still open. Returns false if it has already succeeded. */
@@ -99,7 +116,7 @@ export class FinalAudit implements Actor {
       this.fetchPage(task, null);
       return true;
     }
-    if (task.last !== null && task.last.code < 0) return true;
+    if (isOpen(task)) return true;
     if ('pod' in task ? this.isRead(task) : task.last?.code === OK) return false;
     if ('pod' in task) task.last = podOwners.read(task.pod, task.offset);
     else task.last = users.probe(task.user, task.ask, task.offset);
@@ -173,6 +190,10 @@ export class FinalAudit implements Actor {
       for (const route of routesOf(user, this.world.people(user).clusterOf(user)))
         this.bills.push({ ...route, user, missing: new Set(ids), isKeeper: null, isMarked: false });
   }
+}
+
+function isOpen({ last }: ModelTask | PodTask): boolean {
+  return last !== null && last.code < 0;
 }
 
 /** Returns what a cluster's users ask for, and a test request for each other model that is installed within their reach. */

@@ -48,7 +48,13 @@ export class DecisionAgreementCheck extends Guarantee {
     this.checked++;
     // Faults from before the preceding entry was decided cannot excuse this fork.
     const sinceUs = Math.max(0, (this.seenUs.get(before) ?? 0) - SECOND_US);
-    if (first.entry === entry || exceedsFaultBound(world, scope, sinceUs)) return;
+    if (first.entry === entry) return;
+    // Operators may have moved their validators since the founding.
+    const voters = world.writtenDecisions.votersOn(machine, scope, height);
+    const validators = world.machines
+      .filter(({ peer }) => voters.some(({ teller }) => teller === world.identities.idOf(peer)))
+      .map(({ spec }) => spec.name);
+    if (exceedsFaultBound(world, scope, sinceUs, height === 0 ? undefined : validators)) return;
     this.violate(
       world,
       `${node} and ${first.by} hold different decisions at height ${height} of ${scope.name}`,

@@ -120,10 +120,15 @@ export function findInForce(
 
 /**
  * Returns true if validator faults since `sinceUs` exceed what consensus tolerates (R8.2-5). Byzantine validators and
- * lost disks both count. Up to three validators tolerate one lost disk and no Byzantine node.
+ * lost disks both count. Up to three validators tolerate one lost disk and no Byzantine node. `tellers` names the
+ * validators, by default the founding ones.
  */
-export function exceedsFaultBound(world: World, scope: Scope, sinceUs: number): boolean {
-  const { tellers } = scope.governance;
+export function exceedsFaultBound(
+  world: World,
+  scope: Scope,
+  sinceUs: number,
+  tellers: readonly string[] = scope.governance.tellers,
+): boolean {
   // Removing operators lowers the number of faults that the others tolerate.
   const size = Math.min(
     tellers.length,

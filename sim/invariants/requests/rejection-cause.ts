@@ -187,6 +187,8 @@ export class RejectionCauseCheck extends InternalCheck {
         one.load.serviceUs > 0 &&
         (inFlight.get(one.peer) ?? 0) + one.load.running + one.load.queued === 0 &&
         2 * one.load.serviceUs + (targets.get(one.peer)?.rttUs ?? 0) < withinUs &&
+        // A node that has not answered its last calls may still be working on them, whatever its older report shows.
+        (targets.get(one.peer)?.failures ?? 0) === 0 &&
         (targets.get(one.peer)?.ejections ?? 0) === 0,
     );
     if (free !== undefined)

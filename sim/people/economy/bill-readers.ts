@@ -5,6 +5,7 @@ import { USES_PAGE, USES_QUERY, type UsesPage, type UsesQuery } from '../../../c
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
+import { isMemberOnDisk } from '../../invariants/support/written-membership.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
@@ -18,7 +19,7 @@ export interface BillReading {
   readonly user: Peer;
   readonly gateway: Machine;
   readonly askedUs: number;
-  /** The receipts that the subscriber held at `askedUs` and the gateway has not listed, with the times of their arrival. */
+  /** The receipts that the subscriber and the cluster held at `askedUs` and the gateway has not listed, with the times of their arrival. */
   readonly missing: Map<string, number>;
   /** True if any page was marked as possibly incomplete. */
   isMarked: boolean;
@@ -54,9 +55,11 @@ export class BillReaders implements Actor {
     if (this.receipts.size === 0) return;
     const [user, held] = [...this.receipts][this.turn++ % this.receipts.size];
     const cluster = this.world.people(user).clusterOf(user);
+    // A node that rejoins later may bring records back, but no gateway can list those now.
+    const stored = [...held].filter(([id]) => isStoredIn(this.world, cluster, id));
     for (let offset = 0; offset < client.countGateways(cluster); offset++) {
       const gateway = client.gatewayOf(user, cluster, offset);
-      this.fetchPage({ user, gateway, askedUs: nowUs, missing: new Map(held), isMarked: false }, null);
+      this.fetchPage({ user, gateway, askedUs: nowUs, missing: new Map(stored), isMarked: false }, null);
     }
   }
 
@@ -89,4 +92,17 @@ export class BillReaders implements Actor {
     this.open.set(this.nextN, reading);
     this.world.client.sendTo(gateway, user, USES_QUERY, this.nextN++, query);
   }
+}
+
+/** Returns true if an honest member has the usage record. `uses-kept` judges whether the loss of every copy was acceptable. */
+export function isStoredIn(world: World, cluster: number, id: string): boolean {
+  const key = `usage/${id}`;
+  return world.machines.some(
+    (one) =>
+      one.cluster === cluster &&
+      one.adversary === null &&
+      one.platter.records.has(key) &&
+      !one.platter.isRotten(key) &&
+      isMemberOnDisk(world, one),
+  );
 }

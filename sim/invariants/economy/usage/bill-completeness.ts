@@ -1,7 +1,6 @@
-import type { BillReading } from '../../../people/economy/bill-readers.ts';
+import { isStoredIn, type BillReading } from '../../../people/economy/bill-readers.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { isMemberOnDisk } from '../../support/written-membership.ts';
 
 /** The documented 20 seconds, and an allowance for clock drift. */
 const WELL_BEFORE_US = 25_000_000;
@@ -20,18 +19,8 @@ export class BillCompletenessCheck extends Guarantee {
 
   private check(world: World, { user, gateway, askedUs, missing }: BillReading): void {
     this.checked++;
-    // `uses-kept` judges whether the loss of every copy was acceptable.
-    const isStored = (key: string): boolean =>
-      world.machines.some(
-        (one) =>
-          one.cluster === gateway.cluster &&
-          one.adversary === null &&
-          one.platter.records.has(key) &&
-          !one.platter.isRotten(key) &&
-          isMemberOnDisk(world, one),
-      );
     const omitted = [...missing].filter(
-      ([id, atUs]) => atUs < askedUs - WELL_BEFORE_US && isStored(`usage/${id}`),
+      ([id, atUs]) => atUs < askedUs - WELL_BEFORE_US && isStoredIn(world, gateway.cluster, id),
     );
     if (omitted.length === 0) return;
     const who = world.identities.names[user];

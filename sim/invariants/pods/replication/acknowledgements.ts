@@ -14,6 +14,7 @@ import type {
   PodWrite,
   PodWritten,
 } from '../../../../core/schema/pod-records.ts';
+import type { VerifyKeys } from '../../../../core/schema/pod-chunks.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
@@ -72,6 +73,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
       kinds.POD_RULE,
       kinds.STORED,
       kinds.KEYS_DESTROYED,
+      kinds.KEYS_VERIFIED,
     ],
     sent: [
       kinds.POD_OFFER,
@@ -83,6 +85,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
       kinds.POD_CONSENTED,
       kinds.STORE,
       kinds.DESTROY_KEYS,
+      kinds.VERIFY_KEYS,
     ],
     ticks: true,
   } as const;
@@ -95,12 +98,14 @@ export class PodAcknowledgementsCheck extends Guarantee {
   /** Versions by write request. Each host that accepts a write creates its own version. */
   private readonly versions = new Map<string, Version[]>();
   /** The pod of each unanswered request to a device, by request number. `before` is the replica that a write replaces. */
-  private readonly pending = new PerBoot(() => new Map<number, { pod: string; before?: PodCopy | null }>());
+  private readonly pending = new PerBoot(
+    () => new Map<number, { pod: string; before?: PodCopy | null; keys?: readonly number[] }>(),
+  );
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, to, body } = envelope;
     if (world.machines[to]?.spec.types.includes('pod-host') !== true) return;
-    if (kind === kinds.STORED || kind === kinds.KEYS_DESTROYED) {
+    if (kind === kinds.STORED || kind === kinds.KEYS_DESTROYED || kind === kinds.KEYS_VERIFIED) {
       this.pending.of(world.machines[to]).delete(envelope.n);
       return;
     }
@@ -141,6 +146,9 @@ export class PodAcknowledgementsCheck extends Guarantee {
     switch (kind) {
       case kinds.DESTROY_KEYS:
         this.pending.of(machine).set(envelope.n, { pod: (body as { pod: string }).pod });
+        return;
+      case kinds.VERIFY_KEYS:
+        this.pending.of(machine).set(envelope.n, body as VerifyKeys);
         return;
       case kinds.POD_OFFER:
         this.noteOffer(machine, body as object, (body as PodOffer).pod);
@@ -210,10 +218,12 @@ export class PodAcknowledgementsCheck extends Guarantee {
     if (pod === undefined) return;
     const { name } = machine.spec;
     this.checked++;
-    const isDestroying = [...this.pending.of(machine).values()].some(
-      (one) => one.pod === id && one.before === undefined,
-    );
-    if (!isDestroying && keys.some((keyId) => machine.platter.keys.get(keyId) !== id))
+    // Verification erases damaged keys too, and the host learns of that only from the result.
+    const mayBeErased = (keyId: number): boolean =>
+      [...this.pending.of(machine).values()].some(
+        (one) => one.pod === id && one.before === undefined && (one.keys?.includes(keyId) ?? true),
+      );
+    if (keys.some((keyId) => machine.platter.keys.get(keyId) !== id && !mayBeErased(keyId)))
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges a key that is not on its disk`);
     if (keeping !== KEPT || told === undefined || told.copy === null) return;
     const copy = copyOn(machine, id);
