@@ -191,18 +191,22 @@ describe('documentation examples', function () {
   });
 
   itLong('are programs that run', () => {
-    const programs = written('ts').filter(({ text }) => text.includes(" from 'watershed'"));
+    const properties = written('js').filter(({ page }) => page === 'docs/guides/property-tests.md');
+    const programs = [...written('ts'), ...properties].filter(({ text }) =>
+      text.includes(" from 'watershed'"),
+    );
     expect(programs).to.have.length.greaterThan(1);
     programs.forEach(({ text }, i) => {
       // Two fault schedules are enough to show that the program runs.
-      writeFileSync(join(folder, `program-${i}.js`), text.replace(/runs: \d+/, 'runs: 2'));
+      writeFileSync(join(folder, `program-${i}.js`), text.replace(/(runs|numRuns): \d+/, '$1: 2'));
     });
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
     expect(existsSync(join(ROOT, 'dist/index.js')), 'run `npm run build` first').to.equal(true);
     const mocha = join(ROOT, 'node_modules/mocha/bin/mocha.js');
     const words = [mocha, '--no-config', '--timeout', '30000', 'program-*.js'];
     const { status, stdout, stderr } = spawnSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
-    expect(status, stdout + stderr).to.equal(0);
-    expect(stdout).to.match(/total: \d+[^]*1 passing/);
+    // The guide presents its first property as one that fails.
+    expect(status, stdout + stderr).to.equal(1);
+    expect(stdout).to.match(/total: \d+[^]*1 passing[^]*1 failing\s+1\) answers every request[^]* ended in /);
   });
 });

@@ -7,7 +7,7 @@ export async function runCommandLine(line: string, folder: string): Promise<{ co
   );
   const { log, error } = console;
   let said = '';
-  console.log = console.error = (told: string) => void (said += `${told.trim()} `);
+  console.log = console.error = (told = '') => void (said += `${told.trim()} `);
   try {
     await program.parseAsync(['node', 'watershed', ...words]);
     return { code: Number(process.exitCode ?? 0), said };
