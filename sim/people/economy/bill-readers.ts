@@ -5,7 +5,7 @@ import { USES_PAGE, USES_QUERY, type UsesPage, type UsesQuery } from '../../../c
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
-import { isMemberOnDisk } from '../../invariants/support/written-membership.ts';
+import { isStoredIn } from '../../invariants/economy/support/stored-uses.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
@@ -92,17 +92,4 @@ export class BillReaders implements Actor {
     this.open.set(this.nextN, reading);
     this.world.client.sendTo(gateway, user, USES_QUERY, this.nextN++, query);
   }
-}
-
-/** Returns true if an honest member has the usage record. `uses-kept` judges whether the loss of every copy was acceptable. */
-export function isStoredIn(world: World, cluster: number, id: string): boolean {
-  const key = `usage/${id}`;
-  return world.machines.some(
-    (one) =>
-      one.cluster === cluster &&
-      one.adversary === null &&
-      one.platter.records.has(key) &&
-      !one.platter.isRotten(key) &&
-      isMemberOnDisk(world, one),
-  );
 }

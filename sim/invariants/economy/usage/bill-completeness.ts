@@ -1,6 +1,7 @@
-import { isStoredIn, type BillReading } from '../../../people/economy/bill-readers.ts';
+import type { BillReading } from '../../../people/economy/bill-readers.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
+import { isStoredIn } from '../support/stored-uses.ts';
 
 /** The documented 20 seconds, and an allowance for clock drift. */
 const WELL_BEFORE_US = 25_000_000;
