@@ -109,6 +109,7 @@ describe('documentation examples', function () {
   before(() => {
     mkdirSync(join(folder, 'node_modules'));
     symlinkSync(ROOT, join(folder, 'node_modules/watershed'));
+    symlinkSync(join(ROOT, 'node_modules/fast-check'), join(folder, 'node_modules/fast-check'));
     for (const name of ['scenarios', 'examples']) symlinkSync(join(ROOT, name), join(folder, name));
     for (const { text } of scenarios)
       writeFileSync(join(folder, `${/^scenario: (.*)/.exec(text)![1]}.yaml`), text);
@@ -207,6 +208,8 @@ describe('documentation examples', function () {
     const { status, stdout, stderr } = spawnSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
     // The guide presents its first property as one that fails.
     expect(status, stdout + stderr).to.equal(1);
-    expect(stdout).to.match(/total: \d+[^]*1 passing[^]*1 failing\s+1\) answers every request[^]* ended in /);
+    expect(stdout, stdout + stderr).to.match(
+      /total: \d+[^]*1 passing[^]*1 failing\s+1\) answers every request[^]* ended in /,
+    );
   });
 });
