@@ -4,12 +4,14 @@ const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 /** The first Ctrl-C stops the run cleanly, and the second exits. SIGINT is re-raised on exit, to stop shell loops. */
 export class Interrupt {
-  private firstMs: number | null = null;
+  private isFirstPressOver = false;
   private signal: NodeJS.Signals | null = null;
   private readonly hear = (signal: NodeJS.Signals): void => {
-    this.firstMs ??= performance.now();
+    // Saving results can block the event loop. The immediate lets a duplicate that was waiting meanwhile be handled first.
+    if (this.signal === null)
+      setTimeout(() => setImmediate(() => (this.isFirstPressOver = true)), ONE_PRESS_MS).unref();
     this.signal ??= signal;
-    if (performance.now() - this.firstMs > ONE_PRESS_MS) {
+    if (this.isFirstPressOver) {
       this.end();
       process.kill(process.pid, signal);
     }
@@ -20,7 +22,7 @@ export class Interrupt {
   }
 
   get isAsked(): boolean {
-    return this.firstMs !== null;
+    return this.signal !== null;
   }
 
   end(): void {
