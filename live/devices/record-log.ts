@@ -31,7 +31,7 @@ import { checkLogHeader, LOG_HEADER, RECORDS_FILE, STORED_FORMAT, UnknownFormat 
 
 const HEADER = `${LOG_HEADER}${STORED_FORMAT}`;
 /** Headers of older formats whose lines need no conversion. */
-const OLDER_HEADERS = [1, 2, 3, 4].map((format) => `${LOG_HEADER}${format}`);
+const OLDER_HEADERS = [1, 2, 3, 4, 5].map((format) => `${LOG_HEADER}${format}`);
 /** A damaged log is preserved under its own name, this suffix and a hash of its bytes. */
 const DAMAGED = '.damaged-';
 /** Length of the SHA-256 prefix that starts each line. */

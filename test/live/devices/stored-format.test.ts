@@ -79,7 +79,7 @@ describe('the stored format of a live node', () => {
           expect(readDocument(ids, disk!, document), `a document of ${feature}`).not.to.equal(null);
         }
         log.append(write('new'));
-        const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 5\n');
+        const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 6\n');
         expect(read().slice(0, upgraded.length)).to.equal(upgraded);
         expect(new RecordLog(path, ids).records).to.deep.equal(log.records);
         expect(listDamagedLogs(folder)).to.deep.equal([]);
@@ -90,7 +90,7 @@ describe('the stored format of a live node', () => {
       writeFileSync(file, '{"format":1,"bootCount":7,"bootNumber":9000}');
       expect(recordBoot(folder, 0)).to.deep.equal({ count: 8, number: 9_001 });
       const fields = JSON.parse(read(file));
-      expect(fields).to.include({ format: 5, version: VERSION, boots: 8 });
+      expect(fields).to.include({ format: 6, version: VERSION, boots: 8 });
       // 0.1.0 requires an integer here before it opens the log, and prints any other value.
       expect(fields.bootCount).to.be.a('string').that.includes('needs Watershed 0.2.0 or later');
       expect(recordBoot(folder, 0).count).to.equal(9);
@@ -99,9 +99,9 @@ describe('the stored format of a live node', () => {
 
   describe('of a later release', () => {
     for (const [name, text, advice] of [
-      ['records.log', 'watershed records 6\nanything\n', 'the later release'],
+      ['records.log', 'watershed records 7\nanything\n', 'the later release'],
       ['records.log', 'watershed records 12 compressed', 'the later release'],
-      ['boot-count.json', '{"format":6,"version":"0.5.0","boots":1}', 'Watershed 0.5.0 or later'],
+      ['boot-count.json', '{"format":7,"version":"0.6.0","boots":1}', 'Watershed 0.6.0 or later'],
     ] as const)
       it(`is refused by node and launcher, and no file changes: ${JSON.stringify(text)}`, async () => {
         const own = join(folder, 'nodes', 'france.gateway');
@@ -115,7 +115,7 @@ describe('the stored format of a live node', () => {
           (federation) => federation.stop(),
           (error) => error.message,
         );
-        expect(refusal).to.include(join(own, name)).and.include('reads only formats 1 to 5');
+        expect(refusal).to.include(join(own, name)).and.include('reads only formats 1 to 6');
         expect(snapshot()).to.deep.equal(before);
       });
 
