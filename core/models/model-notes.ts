@@ -2,7 +2,14 @@ import type { Peer } from '../kernel/peers.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Step } from './node.ts';
 import { noteDecision } from '../base/send.ts';
-import { entryOf, type ActiveVersion, type ModelHost, type ModelTally, type Pull } from './model-state.ts';
+import {
+  entryOf,
+  type ActiveVersion,
+  type ModelHost,
+  type ModelTally,
+  type Pull,
+  type WaitCause,
+} from './model-state.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /** Explanatory notes about models for the observer. Nothing here affects the node's behaviour. */
@@ -126,4 +133,9 @@ export function noteCopyDeleted(step: Step, host: ModelHost, name: string, id: s
 
 export function noteRefused(step: Step, name: string, by: Peer, why: Reason): void {
   noteDecision(step, kinds.NOTE_MODEL_REFUSED, name, by, why);
+}
+
+export function noteWait(step: Step, host: ModelHost, name: string, id: string, cause: WaitCause): void {
+  const why = because('about-version', nameVersion(host, id), because(cause));
+  noteDecision(step, kinds.NOTE_MODEL_WAITS, name, step.node.self, why);
 }

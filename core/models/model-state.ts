@@ -54,6 +54,17 @@ export type LocalCopy = Of<typeof heldShape>;
 
 export const MAX_POLLED = 64;
 
+/** The reasons for which a node does not run a model's latest release yet. */
+export const WAIT_CAUSES = [
+  'release-awaits-approval',
+  'release-awaits-trial',
+  'release-awaits-canary',
+  'release-awaits-space',
+  'release-awaits-source',
+  'release-awaits-download',
+] as const;
+export type WaitCause = (typeof WAIT_CAUSES)[number];
+
 const currentShape = record({
   /** The running version, or '' if there is none. */
   id: versionId,
@@ -75,6 +86,8 @@ const currentShape = record({
   ahead: list(peer, MAX_POLLED),
   /** The last version that was reported as too large for the accelerator. */
   unfit: versionId,
+  /** The last release that was reported as waiting, with its index in WAIT_CAUSES. */
+  wait: optional(record({ id: versionId, cause: upTo(WAIT_CAUSES.length - 1) })),
 });
 export type ActiveVersion = Of<typeof currentShape>;
 

@@ -1,7 +1,10 @@
 import type { Node, Step } from './node.ts';
 import { deleteLocalCopy, heldBytes } from './local-copies.ts';
-import { entryOf, keysInOrder, type LocalCopy, type ModelHost, type Pull } from './model-state.ts';
+import { hasRunningJob, isLoaded } from './loading.ts';
+import { nameVersion, noteCopyDeleted } from './model-notes.ts';
+import { entryOf, keysInOrder, LOADING, type LocalCopy, type ModelHost, type Pull } from './model-state.ts';
 import { startPull, stopPull } from './pull.ts';
+import { because } from '../wording/reason.ts';
 
 /**
  * Chooses which one of the `due` versions to download. A download that finds no source gives way to the next, and one
@@ -34,37 +37,89 @@ export function isPullStalled({ holders, wanted, tries, restUntilUs }: Pull, unt
 export function lacksDiskSpace(node: Node, host: ModelHost, id: string): boolean {
   const entry = entryOf(host, id);
   if (entry === null || host.held.has(id) || host.pull !== null || host.removal !== null) return false;
-  // A previous version is deleted only once another one runs, so it frees no space for a first installation.
-  if ([...host.currents.values()].some((one) => one.isTrial || (one.previous !== '' && one.id !== '')))
-    return false;
-  if (host.passing.size > 0 || [...host.held.keys()].some((other) => isObsolete(host, other))) return false;
-  return heldBytes(host) + entry.sizeBytes > node.config.modelDiskBytes;
+  if (host.passing.size > 0 || [...host.currents.values()].some(({ isTrial }) => isTrial)) return false;
+  if ([...host.held.keys()].some((other) => isObsolete(host, other))) return false;
+  return !fitsOnDisk(node, host, id, fallbackCopies(host, id));
 }
 
-/** Deletes obsolete versions until this one fits on the disk. Returns false if it still does not fit. */
+/** Returns true if a version fits on the disk once the local copies in `deleted` are gone. */
+export function fitsOnDisk(
+  node: Node,
+  host: ModelHost,
+  id: string,
+  deleted: readonly string[] = [],
+): boolean {
+  let bytes = heldBytes(host) + (host.held.has(id) ? 0 : entryOf(host, id)!.sizeBytes);
+  for (const other of deleted) bytes -= entryOf(host, other)!.sizeBytes;
+  return bytes <= node.config.modelDiskBytes;
+}
+
+/** Deletes obsolete versions, and then fallback copies, until this one fits on the disk. Returns false if it does not fit. */
 function makeRoom(step: Step, host: ModelHost, id: string, due: readonly string[]): boolean {
-  const neededBytes = host.held.has(id) ? 0 : entryOf(host, id)!.sizeBytes;
-  const isRoom = (): boolean => heldBytes(host) + neededBytes <= step.node.config.modelDiskBytes;
+  const { node } = step;
   for (const other of keysInOrder(host.held)) {
-    if (isRoom()) return true;
+    if (fitsOnDisk(node, host, id)) return true;
     if (!due.includes(other) && isObsolete(host, other)) deleteLocalCopy(step, host, other);
   }
-  return isRoom();
+  const spare = fallbackCopies(host, id).filter(
+    (other) => !due.includes(other) && !isServing(node, host, other),
+  );
+  if (!fitsOnDisk(node, host, id, spare)) return false;
+  for (const other of spare) {
+    if (fitsOnDisk(node, host, id)) break;
+    const { name } = entryOf(host, other)!;
+    noteCopyDeleted(
+      step,
+      host,
+      name,
+      other,
+      because('space-needed', nameVersion(host, id), entryOf(host, id)!.name),
+    );
+    deleteLocalCopy(step, host, other);
+    const current = host.currents.get(name)!;
+    if (current.previous === other) current.previous = '';
+  }
+  return true;
+}
+
+/**
+ * Returns the copies that this node keeps only as a fallback, and gives up to make room for the version `wanted`: the
+ * version that a model ran before, and a release that this node skipped. A trial keeps its fallback. The node runs
+ * another version of each of these models, so no region loses its last copy (R7.2-1).
+ */
+function fallbackCopies(host: ModelHost, wanted: string): string[] {
+  return keysInOrder(host.held).filter((id) => {
+    const { name } = entryOf(host, id)!;
+    const current = host.currents.get(name);
+    if (current === undefined || current.id === '' || current.id === id || current.isTrial) return false;
+    const pointer = host.registry.channels.get(name);
+    const isSkipped = pointer?.id === wanted && pointer.previous === id;
+    return id !== wanted && (current.previous === id || isSkipped) && !isReserved(host, id);
+  });
+}
+
+/** Returns true if an earlier version has jobs, or stands in for a successor that is loading or has failed to load. */
+function isServing(node: Node, host: ModelHost, id: string): boolean {
+  const successor = host.currents.get(entryOf(host, id)!.name)!.id;
+  const isLoading = host.loads.some((load) => load.id === successor && load.state === LOADING);
+  return hasRunningJob(node, id) || (isLoaded(host, id) && (isLoading || host.setbacks.has(successor)));
+}
+
+/** Returns true if a relay, an upload, a removal or another node depends on this copy. */
+function isReserved({ passing, kept, stocking, removal }: ModelHost, id: string): boolean {
+  return passing.has(id) || kept.has(id) || removal?.id === id || stocking.some((one) => one.id === id);
 }
 
 /** Returns true if a local copy is of a superseded version and is not needed for anything. */
-function isObsolete(
-  { registry, held, currents, passing, kept, stocking, removal }: ModelHost,
-  id: string,
-): boolean {
+function isObsolete(host: ModelHost, id: string): boolean {
+  const { registry, held, currents } = host;
   const entry = registry.entries.get(id);
   const pointer = entry && registry.channels.get(entry.name);
   const pointed = pointer && registry.entries.get(pointer.id);
   if (entry === undefined || pointed === undefined || entry === pointed) return false;
   // Keep an uploaded version that is newer than the stable one, because it will probably be released next.
   if (entry.version >= pointed.version && !isInterruptedPull(held.get(id)!)) return false;
-  if (pointer!.previous === id || passing.has(id) || kept.has(id) || removal?.id === id) return false;
-  if (stocking.some((one) => one.id === id)) return false;
+  if (pointer!.previous === id || isReserved(host, id)) return false;
   return [...currents.values()].every((current) => current.id !== id && current.previous !== id);
 }
 

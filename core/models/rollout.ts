@@ -25,6 +25,7 @@ import {
   noteTrialPassed,
   noteRefused,
   noteVersionSwitch,
+  noteWait,
 } from './model-notes.ts';
 import { currentKey, modelRecordOf, verdictKey } from '../schema/model-record.ts';
 import {
@@ -33,12 +34,14 @@ import {
   keysInOrder,
   LOADING,
   stableVersionOf,
+  WAIT_CAUSES,
   type ActiveVersion,
   type ModelHost,
   type ModelTally,
+  type WaitCause,
 } from './model-state.ts';
 import { storeModels } from './model-store.ts';
-import { choosePull, isPullStalled } from './next-pull.ts';
+import { choosePull, fitsOnDisk, isPullStalled } from './next-pull.ts';
 import { mergeVerdict, spreadVerdict } from './registry.ts';
 import { dueRelays } from './relay.ts';
 import { mayServeVersion } from './approval.ts';
@@ -67,6 +70,7 @@ export function createActiveVersion(): ActiveVersion {
     waitUntilUs: 0,
     ahead: [],
     unfit: '',
+    wait: null,
   };
 }
 
@@ -78,6 +82,7 @@ export function onRolloutAlarm(step: Step, host: ModelHost): void {
     for (const id of advanceRollout(step, host, name, host.currents.get(name)!)) due.add(id);
   for (const id of dueRelays(step, host)) if (mayStoreCopy(node, host, id, now)) due.add(id);
   choosePull(step, host, [...due], ROLLOUT_CHECK_US);
+  for (const name of keysInOrder(host.currents)) reportWait(step, host, name, due);
   const isIdle = host.currents.size === 0 && host.passing.size === 0;
   host.nextLookUs = isIdle ? NEVER_US : now.monoUs + ROLLOUT_CHECK_US;
   sweepLoads(step, host);
@@ -118,6 +123,12 @@ function advanceRollout(
     switchTo(step, host, name, target, !isFree);
     return NONE;
   }
+  if (blocksUpgrade(step, host, current, target)) {
+    // The node keeps its turn as the canary.
+    const { pollFor } = current;
+    rollBack(step, host, name, current, because('load-failed'));
+    current.pollFor = pollFor;
+  }
   const { id } = pointer;
   if (current.id !== '' || id === target || !isUsable(node, host, id, now)) return [target];
   // If nothing runs here and no holder of the previous version can be found, use the new one.
@@ -128,6 +139,54 @@ function advanceRollout(
 }
 
 const NONE: readonly string[] = [];
+
+/** Returns true if the current version fails to load, the previous one serves in its place, and the disk holds no third. */
+function blocksUpgrade(
+  { node, now }: Step,
+  host: ModelHost,
+  { id, previous }: ActiveVersion,
+  target: string,
+): boolean {
+  if (!host.setbacks.has(id) || !isLoaded(host, previous) || !hasCompleteCopy(host, previous)) return false;
+  return (
+    isUsable(node, host, previous, now) &&
+    !fitsOnDisk(node, host, target) &&
+    fitsOnDisk(node, host, target, [id])
+  );
+}
+
+/** Reports why the latest release does not run here yet, whenever the cause changes. */
+function reportWait(step: Step, host: ModelHost, name: string, due: ReadonlySet<string>): void {
+  const current = host.currents.get(name)!;
+  const id = stableVersionOf(host, name);
+  if (id === null || id === current.id || !current.isWanted) {
+    current.wait = null;
+    return;
+  }
+  const found = findWaitCause(step, host, current, id, due.has(id));
+  if (found === null) return;
+  const cause = WAIT_CAUSES.indexOf(found);
+  if (current.wait?.id === id && current.wait.cause === cause) return;
+  current.wait = { id, cause };
+  noteWait(step, host, name, id, found);
+}
+
+function findWaitCause(
+  { node, now }: Step,
+  host: ModelHost,
+  current: ActiveVersion,
+  id: string,
+  isDue: boolean,
+): WaitCause | null {
+  if (!isApproved(node, host, id)) return 'release-awaits-approval';
+  if (!isUsable(node, host, id, now)) return null;
+  if (current.isTrial) return 'release-awaits-trial';
+  if (!isDue) return current.pollFor === id && current.isOvertaken ? 'release-awaits-canary' : null;
+  const { pull } = host;
+  if (pull === null) return 'release-awaits-space';
+  if (pull.tries > 1 && pull.holders.length === 0) return pull.id === id ? 'release-awaits-source' : null;
+  return pull.id === id ? null : 'release-awaits-download';
+}
 
 /** Reports once that the stable version is too large for this node. */
 function noteUnfit(step: Step, host: ModelHost, name: string, current: ActiveVersion): void {

@@ -50,6 +50,7 @@ export const NOTES = [
   'pod-override',
   'pod-damaged',
   'pod-repaired',
+  'model-waits',
 ] as const;
 export const NOTE_OPENED = 0;
 export const NOTE_ASKED = 1;
@@ -143,6 +144,8 @@ export const NOTE_POD_OVERRIDE = 44;
 /** The node found a damaged chunk or key of a pod on its disk, or its replica is intact again (R6.1-9). */
 export const NOTE_POD_DAMAGED = 45;
 export const NOTE_POD_REPAIRED = 46;
+/** The node does not run the latest release of `model` yet, for the reason in `why`. */
+export const NOTE_MODEL_WAITS = 47;
 
 /** The reasons why a pod host does or does not hold a replica of a pod. */
 const PLACEMENT_CODES = [

@@ -99,6 +99,7 @@ export class Facts {
 function sortOf(note: number): Fact['sort'] | null {
   if (note >= kinds.NOTE_POD_PLACED && note <= kinds.NOTE_POD_DELETED) return 'pod';
   if (note >= kinds.NOTE_MODEL_RUNS && note <= kinds.NOTE_MODEL_REFUSED) return 'model';
+  if (note === kinds.NOTE_MODEL_WAITS) return 'model';
   if (note === kinds.NOTE_DECIDED || note === kinds.NOTE_CONTESTED) return 'decision';
   if (note === kinds.NOTE_SETTING || note === kinds.NOTE_DIVERGED) return 'setting';
   return OF_NODES.includes(note) ? 'node' : null;

@@ -42,6 +42,8 @@ function describeStep({ what, why, reason, about, others }: Fact): string {
     }
     case 'model-gone':
       return `Deleted ${why}.`;
+    case 'model-waits':
+      return `Waiting to install ${why}.`;
     default:
       return `Deployment refused: ${why}.`;
   }

@@ -1,10 +1,14 @@
 import type { ModelHost } from '../../../core/models/model-state.ts';
 import type { Machine } from '../../world/machine.ts';
+import { isInUseAt, isLoadedAt } from './expected-versions.ts';
 
 /** Returns true if a version fits on the node's disk once superseded, unused versions are evicted. */
-export function hasRoomFor({ node }: Machine, id: string): boolean {
+export function hasRoomFor(machine: Machine, id: string): boolean {
+  const { node } = machine;
   const models = node.models!;
-  const staying = [...models.held.keys()].filter((other) => other !== id && !isObsolete(models, other));
+  const staying = [...models.held.keys()].filter(
+    (other) => other !== id && !isObsolete(models, other) && !isFallback(machine, other, id),
+  );
   return bytesOf(models, [id, ...staying]) <= node.config.modelDiskBytes;
 }
 
@@ -24,4 +28,15 @@ function isObsolete({ registry, held, currents, passing, kept, removal }: ModelH
   const current = currents.get(name);
   const isNeeded = [pointer!.id, pointer!.previous, current?.id, current?.previous, removal?.id].includes(id);
   return !isNeeded && !passing.has(id) && !kept.has(id);
+}
+
+/** Returns true if a copy must give way to the release `wanted`, because an accepted version of its model is serving. */
+function isFallback(machine: Machine, id: string, wanted: string): boolean {
+  const { registry, currents, passing, kept, removal } = machine.node.models!;
+  const { name } = registry.entries.get(id)!;
+  const current = currents.get(name);
+  const pointer = registry.channels.get(name);
+  if (current === undefined || current.isTrial || current.id === id || pointer?.id !== wanted) return false;
+  if (passing.has(id) || kept.has(id) || removal?.id === id || isInUseAt(machine, id)) return false;
+  return isLoadedAt(machine, current.id) && (id === current.previous || id === pointer.previous);
 }

@@ -4,6 +4,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { previousOf } from '../../../core/schema/model-documents.ts';
 import { ORDER_CHECK, ORDER_PULL, ORDER_REMOVE, ORDER_UPDATE } from '../../../core/schema/model-bodies.ts';
 import { hasCompleteCopy } from '../../../core/models/local-copies.ts';
+import { isLoaded } from '../../../core/models/loading.ts';
 import { LOADED } from '../../../core/models/model-state.ts';
 import { FAILURE_INVALID, FAILURE_TIMED_OUT } from '../../../core/schema/infer-failures.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
@@ -410,6 +411,92 @@ describe('rolling out a version', () => {
     sendModelNews(rig, 'c2', { entries: releases.map(({ entry }) => entry), channels });
     rig.advance(60 * SECOND_US);
     expect(versionAt(rig, 'c2')).to.equal(3);
+  });
+
+  describe('on a disk with room for two versions', () => {
+    /** c2 runs version 1, and c1 only stores all three. `publish` points the channel at a version. */
+    function startSmall(changes: Partial<NodeSpec> = {}) {
+      const rig = createCluster(2, (name) =>
+        name === 'c1' ? { wants: [] } : { modelDiskBytes: 20_000, ...changes },
+      );
+      const releases = [1, 2, 3].map((version) => release(rig, version));
+      for (const one of releases) putOnDisk(rig, 'c1', one, false);
+      putOnDisk(rig, 'c2', releases[0], true);
+      if (changes.wants) putOnDisk(rig, 'c2', release(rig, 9, 1, { name: 'other' }), true);
+      rig.start();
+      const publish = (version: number, seconds: number): void => {
+        const channels = [pointChannelTo(rig, releases[version - 1], version, releases[version - 2].id)];
+        sendModelNews(rig, 'c2', { entries: releases.map(({ entry }) => entry), channels });
+        rig.advance(seconds * SECOND_US);
+      };
+      const host = rig.node('c2').models!;
+      const { id } = releases[1];
+      const proveSecond = () =>
+        host.registry.verdicts.set(id, { id, judge: rig.peer('c1'), isGood: true, signature: '' });
+      return { rig, host, secondId: id, publish, proveSecond };
+    }
+
+    it('installs a version that was released during the trial of another', () => {
+      const { rig, host, publish } = startSmall();
+      publish(2, 15);
+      expect(host.currents.get('m')!.isTrial).to.equal(true);
+      publish(3, 90);
+      expect(versionAt(rig, 'c2')).to.equal(3);
+    });
+
+    it('installs a version that was released during the download of another', () => {
+      const { rig, host, secondId, publish } = startSmall();
+      rig.drops = ({ kind }) => kind === kinds.CHUNK;
+      publish(2, 8);
+      expect(host.held.get(secondId)!.isWhole).to.equal(false);
+      rig.drops = () => false;
+      publish(3, 60);
+      expect(versionAt(rig, 'c2')).to.equal(3);
+    });
+
+    it('installs a version while another model keeps the running one out of memory', () => {
+      const changes = { modelDiskBytes: 21_000, gpuMemoryBytes: 10e9, wants: ['m', 'other'] };
+      const { rig, host, secondId, publish, proveSecond } = startSmall(changes);
+      proveSecond();
+      // A long job holds the other model in memory during the upgrade.
+      const body = rig.want({
+        model: 'other',
+        notAfterWallUs: rig.nowUs + rig.wallOffsetUs + 50 * SECOND_US,
+      });
+      rig.deliver(
+        Object.assign(rig.ask('ann', 'front', 1), {
+          kind: kinds.RUN,
+          to: rig.peer('c2'),
+          from: rig.peer('front'),
+          body,
+        }),
+      );
+      rig.wire.length = 0;
+      rig.advance(SECOND_US);
+      publish(2, 8);
+      rig.infer('c2', '');
+      expect(versionAt(rig, 'c2')).to.equal(2);
+      expect(host.held.size).to.equal(3);
+      expect(isLoaded(host, secondId)).to.equal(false);
+      publish(3, 60);
+      expect(versionAt(rig, 'c2')).to.equal(3);
+    });
+
+    it('installs a version in place of one that passed its trial elsewhere, but fails to load here', () => {
+      const { rig, secondId, publish, proveSecond } = startSmall({ gpuMemoryBytes: 24e9 });
+      rig.advance(5 * SECOND_US);
+      rig.loaded = { error: 'unsupported operator', isUnread: false };
+      proveSecond();
+      publish(2, 20);
+      expect(versionAt(rig, 'c2')).to.equal(2);
+      rig.drops = ({ kind }) => kind === kinds.CHUNK;
+      publish(3, 8);
+      rig.drops = () => false;
+      rig.loaded = { error: '', isUnread: false };
+      expect(rig.node('c2').models!.held.has(secondId)).to.equal(false);
+      rig.advance(60 * SECOND_US);
+      expect(versionAt(rig, 'c2')).to.equal(3);
+    });
   });
 
   it('deletes a partly fetched later version to make room after the publisher reverts', () => {
