@@ -9,6 +9,7 @@ import { governance } from '../governance/governance.ts';
 import { rulings } from '../rulings/rulings.ts';
 import { settings } from '../settings/settings.ts';
 import type { Feature } from './feature.ts';
+import { voiding } from '../voiding/voiding.ts';
 
 export const FEATURES: readonly Feature[] = [
   // One feature per line. If two change the same configuration value, the later one wins.
@@ -22,4 +23,5 @@ export const FEATURES: readonly Feature[] = [
   storage,
   catchUp,
   apiKeys,
+  voiding,
 ];

@@ -128,6 +128,8 @@ export interface NodeConfig {
   readonly keyHosts?: readonly Peer[];
   /** The admitted gateways on the cluster's board, whether or not they run. */
   readonly gateways?: readonly Peer[];
+  /** Consents and API keys that are dated up to this time are void. Absent until a node of the cluster is salvaged. */
+  readonly voidedWallUs?: number;
   /** Set by governance, never by the operator. Absent until the first decision. */
   readonly decided?: Decided;
   /** The effect of trust rulings on each node. Absent until the first ruling. */

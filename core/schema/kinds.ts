@@ -164,6 +164,8 @@ export const VERIFY = kindOf('DEVICE', 32);
 export const VERIFIED = kindOf('DEVICE', 33);
 export const VERIFY_KEYS = kindOf('DEVICE', 34);
 export const KEYS_VERIFIED = kindOf('DEVICE', 35);
+export const VERIFY_RECORDS = kindOf('DEVICE', 36);
+export const RECORDS_VERIFIED = kindOf('DEVICE', 37);
 
 /** The pod requests that users send through a gateway. */
 export const POD_REQUESTS: readonly number[] = [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT];

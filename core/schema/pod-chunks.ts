@@ -66,6 +66,12 @@ export type Verified = Readonly<Of<typeof verifiedBody>>;
 /** Asks the KEYS device to read these keys from its disk. The reply lists those that it has lost. */
 export const verifyKeysBody = record({ pod: podId, keys: list(integer, MAX_POD_KEYS) });
 export type VerifyKeys = Readonly<Of<typeof verifyKeysBody>>;
+/** Asks the disk to read back the records that it needs to serve a pod after a restart, or all records if `pod` is ''. */
+export const verifyRecordsBody = record({ pod: podId });
+export type VerifyRecords = Readonly<Of<typeof verifyRecordsBody>>;
+/** `isIntact` is true if the records that were stored before the request are intact, or have been rewritten from memory. */
+export const recordsVerifiedBody = record({ isIntact: flag });
+export type RecordsVerified = Readonly<Of<typeof recordsVerifiedBody>>;
 
 export const MAX_INVENTORY_PAGE = 256;
 /** Requests the checksums of the replicas that changed after this position. */

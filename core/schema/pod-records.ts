@@ -105,7 +105,13 @@ export const knownHostsRecordShape = record({
 });
 /** On disk while a host is in quarantine or has an unconfirmed clock jump, whose length is `unconfirmedUs` (R6.2-2). */
 export const absenceRecordShape = record({ isQuarantined: flag, unconfirmedUs: integer });
-export const podRecordShape = record({ pod: podId, copy: podCopyShape });
+const podRecordFields = record({
+  pod: podId,
+  copy: podCopyShape,
+  /** A second copy of the policy, with which a salvage makes the replica readable if its metadata record is lost. */
+  policy: addedField(podPolicyShape),
+});
+export const podRecordShape: Shape<WithOptional<Of<typeof podRecordFields>, 'policy'>> = podRecordFields;
 
 export const KNOWN_HOSTS_KEY = 'pods';
 export const ABSENCE_KEY = 'pods-absence';
