@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { itLong } from '../support/long.ts';
 import { ROOT } from './release.ts';
 
 export const VERSIONS = {
@@ -11,9 +12,15 @@ export const VERSIONS = {
   '23499b29': '0.1.0',
   aedcc328: '0.2.0',
   b23ea472: '0.3.0',
+  a8d93e5a: '0.4.0',
 } as const;
 export type Commit = keyof typeof VERSIONS;
 export const COMMITS = Object.keys(VERSIONS) as Commit[];
+
+/** Returns `it` for the latest release, and `itLong` for older ones, whose slow repetitions CI omits. */
+export function itLongUnlessLatest(commit: Commit): typeof itLong {
+  return commit === COMMITS.at(-1) ? it : itLong;
+}
 
 export function samplePath(commit: Commit, name: string): string {
   return join(ROOT, 'test/compat/samples', commit, name);

@@ -15,6 +15,7 @@ import {
   type Shell,
 } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
+import { describeLong } from '../support/long.ts';
 
 const EMBED = 'watershed/hashed-ngrams-v1';
 const ALL_ROLES = '--roles gateway,index,bridge,compute,pod-host --pod-storage 100MB';
@@ -185,12 +186,12 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     });
     after(() => pilot.close());
 
-    for (const [client, gateway, host] of [
-      [RELEASE_0_2, CURRENT, RELEASE_0_2],
-      [RELEASE_0_2, RELEASE_0_2, CURRENT],
-      [CURRENT, RELEASE_0_2, CURRENT],
-    ])
-      describe(`client ${client.version}, gateway ${gateway.version}, host ${host.version}`, () =>
+    for (const [client, gateway, host, define] of [
+      [RELEASE_0_2, CURRENT, RELEASE_0_2, describe],
+      [RELEASE_0_2, RELEASE_0_2, CURRENT, describeLong],
+      [CURRENT, RELEASE_0_2, CURRENT, describe],
+    ] as const)
+      define(`client ${client.version}, gateway ${gateway.version}, host ${host.version}`, () =>
         itServesUsers(client, gateway, 2, async () => {
           const node = gateway === RELEASE_0_2 ? paris : berlin;
           trustCertificates(pilot.certificateOf(node), node.url);
@@ -202,7 +203,8 @@ describe(`release ${RELEASE_0_2.version}`, function () {
             url: node.url,
             region,
           };
-        }));
+        }),
+      );
 
     it('computes /responses, and refuses new fields instead of ignoring them', async () => {
       trustCertificates(pilot.certificateOf(berlin), berlin.url);
@@ -285,7 +287,7 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     });
   });
 
-  describe('as a client of the current watershed live', () => {
+  describeLong('as a client of the current watershed live', () => {
     let live: Daemon;
     let shell: Shell;
 
@@ -348,7 +350,7 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     });
   });
 
-  describe('as a client of one current node that has all roles', () => {
+  describeLong('as a client of one current node that has all roles', () => {
     let node: PilotNode;
 
     before(async () => {

@@ -8,8 +8,9 @@ import { openIdentity } from '../../live/base/identity.ts';
 import { redeemVoucher } from '../../live/client/vouchers.ts';
 import type { Client } from '../../live/index.ts';
 import { IN_THE_EU, Pilot, type PilotNode } from '../compat/pilot.ts';
-import { CURRENT, RELEASE_0_2, RELEASE_0_3 } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_2, RELEASE_0_3, RELEASE_0_4, type Release } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
+import { describeLong } from '../support/long.ts';
 
 const refusalOf = (call: Promise<unknown>): Promise<Error> =>
   call.then(
@@ -51,7 +52,7 @@ class Load {
       const [number, terms] = [firstPod + n, { ...IN_THE_EU, encryptionRequired: n % 4 === 3 }];
       const { pods } = await connect();
       const [policy, bytes] = [pods.signPolicy(number, 1, 'eu/fr', terms), Buffer.from(`page ${number}`)];
-      // Clients of earlier releases cannot store a file's name.
+      // Clients up to 0.3.0 cannot store a file's name.
       if (pods.upload === undefined) await pods.write(policy, bytes);
       else if ((await pods.upload(policy, bytes, { file: { name: `${number}.txt` } })).hasDetails)
         this.named.add(number);
@@ -84,9 +85,15 @@ class Load {
   }
 }
 
-for (const previous of [RELEASE_0_2, RELEASE_0_3])
-  describe(`a three-node pilot of ${previous.version} under load`, function () {
+for (const [previous, define] of [
+  [RELEASE_0_2, describeLong],
+  [RELEASE_0_3, describeLong],
+  [RELEASE_0_4, describe],
+] as const)
+  define(`a three-node pilot of ${previous.version} under load`, function () {
     this.timeout(600_000).bail(true);
+    /** Since 0.4.0, hosts store large files and verify their replicas. */
+    const hasChunks = previous === RELEASE_0_4;
     let pilot: Pilot;
     const nodes: PilotNode[] = [];
     const loads: Load[] = [];
@@ -96,6 +103,22 @@ for (const previous of [RELEASE_0_2, RELEASE_0_3])
     async function writeLarge(): Promise<void> {
       const { pods } = await pilot.connect(CURRENT, ...nodes);
       await pods.upload(pods.signPolicy(LARGE_POD, 1, 'eu/fr', IN_THE_EU, 1), LARGE);
+    }
+
+    /** Writes a large encrypted file with one release's client, and reads it with the other's. */
+    async function expectLargeFile(number: number, writer: Release, reader: Release): Promise<void> {
+      const { pods } = await pilot.connect(writer, ...nodes);
+      await pods.upload(
+        pods.signPolicy(number, 1, 'eu/fr', { ...IN_THE_EU, encryptionRequired: true }),
+        LARGE,
+      );
+      await eventually('the replicas of a large file', async () => {
+        expect((await pods.where(number)).filter(({ sizes }) => sizes.length > 0)).to.have.length(
+          nodes.length,
+        );
+      });
+      const { versions } = await (await pilot.connect(reader, ...nodes.toReversed())).pods.read(number);
+      expect(versions.map(({ bytes }) => LARGE.equals(bytes))).to.deep.equal([true]);
     }
 
     /** Writes until each host has been the primary of a plain and an encrypted pod, and checks every host's files. */
@@ -179,6 +202,14 @@ for (const previous of [RELEASE_0_2, RELEASE_0_3])
       });
 
       if (name === 'berlin') continue;
+      if (hasChunks) {
+        it(`replicates small and large pods in both directions after ${name}`, async () => {
+          await expectReplication(800_000 + 1_000 * i);
+          if (i === 0) await expectLargeFile(LARGE_POD, previous, CURRENT);
+          else await expectLargeFile(LARGE_POD + 1, CURRENT, previous);
+        });
+        continue;
+      }
       it(`replicates small pods in both directions after ${name}, and explains why it refuses a large one`, async () => {
         await expectReplication(800_000 + 1_000 * i);
         expect((await refusalOf(writeLarge())).message).to.contain('once all pod hosts are upgraded');
@@ -209,16 +240,17 @@ for (const previous of [RELEASE_0_2, RELEASE_0_3])
       expect(loads.at(-1)!.named).not.to.have.length(0);
     });
 
-    it('stores a large pod afterwards, and tells a client of the previous release why it cannot read it', async () => {
-      await writeLarge();
-      const { versions } = await (await pilot.connect(CURRENT, ...nodes)).pods.read(LARGE_POD);
-      expect(versions.map(({ bytes }) => LARGE.equals(bytes))).to.deep.equal([true]);
-      const { pods } = await pilot.connect(previous, ...nodes);
-      for (const call of [() => pods.read(LARGE_POD), () => pods.look(LARGE_POD)])
-        expect((await refusalOf(call())).message).to.match(/5000000 bytes.*too large.*release 0\.3\.0/);
-      const [[number, text]] = loads.at(-1)!.written;
-      expect(Buffer.from((await pods.read(number)).versions[0].bytes).toString()).to.equal(text);
-    });
+    if (!hasChunks)
+      it('stores a large pod afterwards, and tells a client of the previous release why it cannot read it', async () => {
+        await writeLarge();
+        const { versions } = await (await pilot.connect(CURRENT, ...nodes)).pods.read(LARGE_POD);
+        expect(versions.map(({ bytes }) => LARGE.equals(bytes))).to.deep.equal([true]);
+        const { pods } = await pilot.connect(previous, ...nodes);
+        for (const call of [() => pods.read(LARGE_POD), () => pods.look(LARGE_POD)])
+          expect((await refusalOf(call())).message).to.match(/5000000 bytes.*too large.*release 0\.3\.0/);
+        const [[number, text]] = loads.at(-1)!.written;
+        expect(Buffer.from((await pods.read(number)).versions[0].bytes).toString()).to.equal(text);
+      });
 
     it('opens an account from a voucher afterwards, which a client of the previous release can use', async () => {
       const { out: link } = await CURRENT.must('ledger invite Ann', pilot.at(nodes[2]));
@@ -262,5 +294,44 @@ for (const previous of [RELEASE_0_2, RELEASE_0_3])
       console.log(
         `    ${writes} writes (${failedWrites} more failed), ${receipts.length} answers (${failures.length} more failed)`,
       );
+    });
+  });
+
+for (const previous of [RELEASE_0_2, RELEASE_0_3])
+  describe(`an idle two-node pilot of ${previous.version}`, function () {
+    this.timeout(300_000);
+    let pilot: Pilot;
+    before(() => (pilot = new Pilot()));
+    after(() => pilot.close());
+
+    it('replicates an encrypted pod before, during and after the upgrade', async () => {
+      const options = '--region eu/fr --roles gateway,index,pod-host --pod-storage 100MB';
+      const nodes = [
+        await pilot.init(previous, 'paris', options),
+        await pilot.init(previous, 'lyon', options),
+      ];
+      await pilot.found(nodes[0], 'europe');
+      await pilot.admit(nodes[1], nodes[0]);
+      await pilot.openAccount(previous, nodes[0]);
+      const { pods } = await pilot.connect(previous, nodes[0]);
+      const policy = pods.signPolicy(1, 1, 'eu/fr', { ...IN_THE_EU, encryptionRequired: true });
+      const texts: string[] = [];
+      async function addVersion(text: string): Promise<void> {
+        texts.push(text);
+        await eventually('a write', () => pods.write(policy, Buffer.from(text), [], text));
+        await eventually('both replicas', async () => {
+          const hashes = (await pods.where(1)).map((replica) => replica.hashes);
+          expect(hashes).to.deep.equal([hashes[0], hashes[0]]);
+          const { versions } = await pods.read(1);
+          expect(versions.map(({ bytes }) => Buffer.from(bytes).toString())).to.have.members(texts);
+        });
+      }
+      await addVersion('before');
+      for (const node of nodes) {
+        expect(await node.daemon!.stop()).to.equal(0);
+        node.release = CURRENT;
+        await pilot.start(node);
+        await addVersion(`after-${node.name}`);
+      }
     });
   });

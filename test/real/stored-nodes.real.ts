@@ -13,6 +13,7 @@ import {
   COMMITS,
   expectKept,
   hasSample,
+  itLongUnlessLatest,
   listFields,
   readOffered,
   readRoutes,
@@ -27,9 +28,10 @@ const [GATEWAY, METRICS] = ['https://127.0.0.1:27441', 'http://127.0.0.1:27491']
 const DIARY = 'And what I wrote later.\n';
 const QUESTION = { model: 'village/tiny-v1', text: 'Where does the water go?', regions: ['eu'] };
 const BOOKS = {
-  '23499b29': { bill: '3.506058', cash: /cash 10\.00/ },
-  aedcc328: { bill: '3.572', cash: /cash 1,000\.00/ },
-  b23ea472: { bill: '3.572', cash: /cash 1,000\.00/ },
+  '23499b29': { month: '2026-12', bill: '3.506058', cash: /cash 10\.00/ },
+  aedcc328: { month: '2026-12', bill: '3.572', cash: /cash 1,000\.00/ },
+  b23ea472: { month: '2026-12', bill: '3.572', cash: /cash 1,000\.00/ },
+  a8d93e5a: { month: '2027-01', bill: '3.572', cash: /cash 1,000\.00/ },
 };
 /** The pilot's attestations and API keys last a year. From this day on, the test renews them as an operator would. */
 const isRenewalDue = Date.now() > Date.parse('2027-12-29');
@@ -37,6 +39,7 @@ const isRenewalDue = Date.now() > Date.parse('2027-12-29');
 for (const commit of COMMITS)
   describe(`the stored nodes of release ${commit}`, function () {
     this.timeout(180_000);
+    const itSlow = itLongUnlessLatest(commit);
     const isPilot = hasSample(commit, 'kept/pilot.tar.gz');
     const env: Record<string, string> = isPilot
       ? {
@@ -99,13 +102,13 @@ for (const commit of COMMITS)
       expect(await said('receipts')).to.contain('has recorded 23 answers');
       expect(await said('ledger')).to.match(BOOKS[commit].cash);
       for (const source of ['', '--receipts receipts.json --tariff tariff.json'])
-        expect(await said(`bill 2026-12 ${source}`))
+        expect(await said(`bill ${BOOKS[commit].month} ${source}`))
           .to.contain(BOOKS[commit].bill)
           .and.contain('bill matches');
       await must('decisions --verify decisions.json');
     });
 
-    it('serve their published model', async () => {
+    itSlow('serve their published model', async () => {
       expect(await said(`ask "${QUESTION.text}" --model ${QUESTION.model} --region eu`)).to.match(
         /0\.63737\d*, ?-0\.02451/,
       );
@@ -136,7 +139,7 @@ for (const commit of COMMITS)
       return;
     }
 
-    it("serve the release's program", () => {
+    itSlow("serve the release's program", () => {
       expect(execFileSync(process.execPath, ['client.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
     });
 
@@ -161,7 +164,7 @@ for (const commit of COMMITS)
         expectKept(readOffered(commit, `json/${name}.txt`), listFields(JSON.parse(text)));
     });
 
-    it('include a backup, from which a lost node is restored', async () => {
+    itSlow('include a backup, from which a lost node is restored', async () => {
       await daemons[1].stop('SIGKILL');
       renameSync(join(cwd, 'lyon'), join(cwd, 'lost'));
       await must('node restore lyon.backup lyon --passphrase-file passphrase.txt');
@@ -178,56 +181,139 @@ for (const commit of COMMITS)
     });
   });
 
-describe('the stored council of release b23ea472', function () {
-  this.timeout(180_000);
-  const CLUSTERS = {
-    spain: { WATERSHED_GATEWAY: 'https://127.0.0.1:27444', WATERSHED_KEY: 'operator-4' },
-    italy: { WATERSHED_GATEWAY: 'https://127.0.0.1:27445', WATERSHED_KEY: 'operator-5' },
-  };
-  const NAMES = ['spain', 'italy'] as const;
-  let daemons: Daemon[] = [];
-  let cwd: string;
+for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/council.tar.gz')))
+  describe(`the stored council of release ${commit}`, function () {
+    const itSlow = itLongUnlessLatest(commit);
+    this.timeout(180_000);
+    const CLUSTERS = {
+      spain: { WATERSHED_GATEWAY: 'https://127.0.0.1:27444', WATERSHED_KEY: 'operator-4' },
+      italy: { WATERSHED_GATEWAY: 'https://127.0.0.1:27445', WATERSHED_KEY: 'operator-5' },
+    };
+    const NAMES = ['spain', 'italy'] as const;
+    let daemons: Daemon[] = [];
+    let cwd: string;
 
-  async function said(name: keyof typeof CLUSTERS, line: string): Promise<string> {
-    const env = { ...CLUSTERS[name], WATERSHED_CA: `${name}/users-cert.pem` };
-    return (await eventually(line, () => CURRENT.must(line, { cwd, env }))).said;
+    async function said(name: keyof typeof CLUSTERS, line: string): Promise<string> {
+      const env = { ...CLUSTERS[name], WATERSHED_CA: `${name}/users-cert.pem` };
+      return (await eventually(line, () => CURRENT.must(line, { cwd, env }))).said;
+    }
+
+    before(async () => {
+      cwd = unpack(commit);
+      execFileSync(process.execPath, ['in-place.mjs', ...NAMES], { cwd });
+      daemons = NAMES.map((name) => CURRENT.start(`node start ${name}`, { cwd }));
+      for (const daemon of daemons) await daemon.waitFor(READY);
+      if (isRenewalDue) for (const name of NAMES) await said(name, `trust attest ${name} --level verified`);
+    });
+    after(async () => {
+      await Promise.all(daemons.map((daemon) => daemon.stop('SIGKILL')));
+      rmSync(cwd, { recursive: true });
+    });
+
+    itSlow('keeps its decision in force in both clusters', async () => {
+      for (const name of NAMES) {
+        expect(await said(name, 'decisions --scope council')).to.contain('passed Six tries');
+        expect(await said(name, 'settings')).to.match(/retries\D+6/);
+      }
+    });
+
+    itSlow("keeps a member's pod, which the recovery file opens", async () => {
+      await said('spain', 'recover recovery.json --owner member');
+      expect(await said('spain', 'pod read letter --owner member')).to.contain('From a member.');
+    });
+
+    itSlow('refuses a used voucher, and accepts an unused one until it expires', async () => {
+      const url = CLUSTERS.spain.WATERSHED_GATEWAY;
+      trustCertificates(readFileSync(join(cwd, 'spain/users-cert.pem'), 'utf8'), url);
+      for (const [name, status] of Object.entries({ used: 409, open: 200 })) {
+        const body = readFileSync(join(cwd, `newcomer-${name}.json`), 'utf8');
+        const bytes = Buffer.from(JSON.parse(body).voucher, 'base64url');
+        const isValid =
+          Date.now() * 1_000 < decodeDocument(bytes, voucherShape, new LiveIds([]))!.untilWallUs;
+        const headers = { 'Content-Type': 'application/json' };
+        const response = await clientFetch(`${url}/v1/vouchers`, { method: 'POST', headers, body });
+        expect(response.status, await response.text()).to.equal(isValid ? status : 410);
+        if (response.ok) await said('spain', 'account --owner newcomer');
+      }
+    });
+  });
+
+describe('the stored sole host of release a8d93e5a', function () {
+  this.timeout(180_000);
+  const env = {
+    WATERSHED_GATEWAY: 'https://127.0.0.1:27446',
+    WATERSHED_CA: 'porto/users-cert.pem',
+    WATERSHED_KEY: 'operator-6',
+    WATERSHED_OWNER: 'ann',
+  };
+  let daemon: Daemon | undefined;
+  let cwd: string;
+  const must = (line: string) => eventually(line, () => CURRENT.must(line, { cwd, env }));
+  const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
+  const countTo = (length: number): string => Array.from({ length }, (_, i) => `${i + 1}\n`).join('');
+
+  async function start(): Promise<void> {
+    daemon = CURRENT.start('node start porto', { cwd });
+    await daemon.waitFor(READY);
+    if (isRenewalDue) await must('trust attest porto --level verified');
+  }
+
+  async function expectEncryptedPods(): Promise<void> {
+    await must('pod read note --out-dir .');
+    expect(read('note 🙂.txt').trim()).to.equal('A named note.');
+    rmSync(join(cwd, 'note 🙂.txt'));
+    expect((await must('pod read pieces')).out).to.equal(countTo(12_000));
+    const { code, said } = await CURRENT.run('pod read gone', { cwd, env });
+    expect(code, said).to.equal(1);
+    expect(said).to.contain('deleted');
   }
 
   before(async () => {
-    cwd = unpack('b23ea472');
-    execFileSync(process.execPath, ['in-place.mjs', ...NAMES], { cwd });
-    daemons = NAMES.map((name) => CURRENT.start(`node start ${name}`, { cwd }));
-    for (const daemon of daemons) await daemon.waitFor(READY);
-    if (isRenewalDue) for (const name of NAMES) await said(name, `trust attest ${name} --level verified`);
+    cwd = unpack('a8d93e5a');
+    execFileSync(process.execPath, ['in-place.mjs', 'porto'], { cwd });
+    await start();
   });
   after(async () => {
-    await Promise.all(daemons.map((daemon) => daemon.stop('SIGKILL')));
+    await daemon?.stop('SIGKILL');
     rmSync(cwd, { recursive: true });
   });
 
-  it('keeps its decision in force in both clusters', async () => {
-    for (const name of NAMES) {
-      expect(await said(name, 'decisions --scope council')).to.contain('passed Six tries');
-      expect(await said(name, 'settings')).to.match(/retries\D+6/);
+  it('keeps its files with their chunks and names, and a deletion', async () => {
+    await expectEncryptedPods();
+    await must('pod read large --out-dir .');
+    expect(read('Été à Porto.txt') === countTo(800_000).replace(/[1-9]/g, '0')).to.equal(true);
+    expect((await must('pod show note.pod.zip')).said).to.contain('note 🙂.txt');
+  });
+
+  it("streams files for the release's program", () => {
+    expect(execFileSync(process.execPath, ['files.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
+  });
+
+  it('keeps its imported payments and a withdrawn invitation, and enters no payment twice', async () => {
+    await must('ledger import bank.csv --enter');
+    const listed = JSON.parse((await must('ledger accounts --json')).out);
+    expectKept(readOffered('a8d93e5a', 'json/accounts.txt'), listFields(listed));
+    const member = listed.accounts.find(({ name }: { name: string }) => name?.includes('Zoé'));
+    expect(member).to.include({ balanceMicros: 25_000_000 });
+    expect((await must('ledger invitations')).said).to.contain('withdrawn');
+  });
+
+  it("keeps the order of the columns in the ledger's CSV files", async () => {
+    await must('ledger accounts --csv accounts.csv');
+    await must('ledger --csv journal.csv --names');
+    const released = readOffered('a8d93e5a', 'columns-ledger.txt').map((line) => line.split(' '));
+    for (const table of new Set(released.map(([name]) => name))) {
+      const columns = released.filter(([name]) => name === table).map(([, column]) => column);
+      const header = read(`${table}.csv`).split(/\r?\n/)[0].split(',');
+      expect(header.slice(0, columns.length), table).to.deep.equal(columns);
     }
   });
 
-  it("keeps a member's pod, which the recovery file opens", async () => {
-    await said('spain', 'recover recovery.json --owner member');
-    expect(await said('spain', 'pod read letter --owner member')).to.contain('From a member.');
-  });
-
-  it('refuses a used voucher, and accepts an unused one until it expires', async () => {
-    const url = CLUSTERS.spain.WATERSHED_GATEWAY;
-    trustCertificates(readFileSync(join(cwd, 'spain/users-cert.pem'), 'utf8'), url);
-    for (const [name, status] of Object.entries({ used: 409, open: 200 })) {
-      const body = readFileSync(join(cwd, `newcomer-${name}.json`), 'utf8');
-      const bytes = Buffer.from(JSON.parse(body).voucher, 'base64url');
-      const isValid = Date.now() * 1_000 < decodeDocument(bytes, voucherShape, new LiveIds([]))!.untilWallUs;
-      const headers = { 'Content-Type': 'application/json' };
-      const response = await clientFetch(`${url}/v1/vouchers`, { method: 'POST', headers, body });
-      expect(response.status, await response.text()).to.equal(isValid ? status : 410);
-      if (response.ok) await said('spain', 'account --owner newcomer');
-    }
+  it('is restored from its backup, and the newer key file keeps a deleted pod deleted', async () => {
+    await daemon!.stop('SIGKILL');
+    renameSync(join(cwd, 'porto'), join(cwd, 'lost'));
+    await must('node restore porto.backup porto --pod-keys porto.keys --passphrase-file passphrase.txt');
+    await start();
+    await expectEncryptedPods();
   });
 });

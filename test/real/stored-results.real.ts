@@ -11,6 +11,7 @@ import {
   COMMITS,
   expectKept,
   hasSample,
+  itLongUnlessLatest,
   listFields,
   readOffered,
   readRoutes,
@@ -22,6 +23,7 @@ import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
 for (const commit of COMMITS)
   describe(`the stored results of release ${commit}`, function () {
     this.timeout(180_000);
+    const itSlow = itLongUnlessLatest(commit);
     const needs = `needs Watershed ${VERSIONS[commit]}`;
     /** A checkout has the latest release's version until that is raised. */
     const isOtherVersion = VERSIONS[commit] !== CURRENT.version;
@@ -95,30 +97,33 @@ for (const commit of COMMITS)
     }
 
     if (hasPrograms) {
-      it("work with the release's program and extension", async () => {
+      itSlow("work with the release's program and extension", async () => {
         expect(execFileSync(process.execPath, ['library.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
         await must('run extended/scenario.json --extension extension.ts --out extended-again');
         expectVersionNote((await must('zoom aggregate --month 2')).said);
       });
 
-      it('have the same columns in the same order, and the same JSON fields, as new results', async () => {
-        await must('tables run --out tables');
-        expectColumns('columns.txt', 'tables');
-        const years = await must('run years.yaml --out years --json');
-        expectColumns('columns-aggregate.txt', 'years');
-        expectKept(listFields(JSON.parse(read('aggregate.json'))), listFields(JSON.parse(years.out)));
-        const sweep = await must(
-          `${JSON.parse(read('study/study.json')).command.join(' ')} --out sweep --jobs 1`,
-        );
-        expectColumns('columns-study.txt', 'sweep');
-        const fieldsOf = (text: string) =>
-          listFields(JSON.parse(text)).map((one) => one.replace(/(measures|differences)\.[^.]+/, '$1.*'));
-        expectKept(fieldsOf(read('sweep.json')), fieldsOf(sweep.out));
-      });
+      itSlow(
+        'have the same columns in the same order, and the same JSON fields, as new results',
+        async () => {
+          await must('tables run --out tables');
+          expectColumns('columns.txt', 'tables');
+          const years = await must('run years.yaml --out years --json');
+          expectColumns('columns-aggregate.txt', 'years');
+          expectKept(listFields(JSON.parse(read('aggregate.json'))), listFields(JSON.parse(years.out)));
+          const sweep = await must(
+            `${JSON.parse(read('study/study.json')).command.join(' ')} --out sweep --jobs 1`,
+          );
+          expectColumns('columns-study.txt', 'sweep');
+          const fieldsOf = (text: string) =>
+            listFields(JSON.parse(text)).map((one) => one.replace(/(measures|differences)\.[^.]+/, '$1.*'));
+          expectKept(fieldsOf(read('sweep.json')), fieldsOf(sweep.out));
+        },
+      );
     }
 
     if (hasSample(commit, 'kept/hooks.tar.gz')) {
-      it("call the release's four policy hooks in fast mode", async () => {
+      itSlow("call the release's four policy hooks in fast mode", async () => {
         const stored = JSON.parse(read('fast/summary.json'));
         for (const [i, source] of ['fast/scenario.json', 'serving.yaml --fast'].entries()) {
           const summary = JSON.parse(
@@ -129,7 +134,7 @@ for (const commit of COMMITS)
         }
       });
 
-      it('keep the columns and JSON fields of a run with a levy, and export its explorer', async () => {
+      itSlow('keep the columns and JSON fields of a run with a levy, and export its explorer', async () => {
         const { out } = await must('run explorer.yaml --out levy-again --json');
         expectColumns('columns-clusters.txt', 'levy-again');
         expectKept(listFields(JSON.parse(read('levy.json'))), listFields(JSON.parse(out)));
@@ -137,6 +142,11 @@ for (const commit of COMMITS)
         expect(read('explorer.html')).to.contain('Who pays the levy?');
       });
     }
+
+    if (hasSample(commit, 'kept/replay.txt'))
+      it("replay the token of the release's property test", () => {
+        expect(execFileSync(process.execPath, ['property.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
+      });
 
     describe('in the dashboard @browser', () => {
       let browser: TestBrowser | undefined;
@@ -179,14 +189,14 @@ for (const commit of COMMITS)
         if (isOtherVersion) await shows(needs);
       });
 
-      it('show the pair of an old and a new run', async () => {
+      itSlow('show the pair of an old and a new run', async () => {
         await run('run run/scenario.json --until 20s --out new');
         await view('run new');
         await shows(isOtherVersion ? needs : JSON.parse(read('run/summary.json')).scenario);
       });
 
       if (hasSample(commit, 'kept/study.tar.gz'))
-        it('show the study, whose runs name the version that they need', async () => {
+        itSlow('show the study, whose runs name the version that they need', async () => {
           const url = await view(hasPrograms ? 'study --extension extension.ts' : 'study');
           const { metrics, variants } = (await (await fetch(`${url}/api/results`)).json()) as StudyData;
           const answered = metrics.findIndex(({ name }) => name === 'answered, %');
@@ -209,14 +219,14 @@ for (const commit of COMMITS)
         });
 
       if (hasSample(commit, 'kept/aggregate.tar.gz'))
-        it('show the aggregate run', async () => {
+        itSlow('show the aggregate run', async () => {
           await view('aggregate');
           await shows('Two years of one cluster');
         });
 
       if (hasSample(commit, 'kept/hooks.tar.gz'))
         for (const [name, text] of Object.entries({ fast: 'serving', levy: 'Two clusters with a levy' }))
-          it(`show the run "${name}"`, async () => {
+          itSlow(`show the run "${name}"`, async () => {
             await view(name);
             await shows(text);
           });

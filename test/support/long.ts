@@ -6,6 +6,11 @@ export function itLong(title: string, test: (this: Mocha.Context) => void | Prom
   if (isThorough()) it(title, test).timeout(300_000);
 }
 
+/** Like `itLong`, for a whole suite. */
+export function describeLong(title: string, suite: (this: Mocha.Suite) => void): void {
+  if (isThorough()) describe(title, suite);
+}
+
 /** Returns the number of cases or seeds to run: all if ALL_CASES is set, and otherwise a quarter. */
 export function caseCount(cases: number): number {
   return isThorough() ? cases : Math.ceil(cases / 4);
