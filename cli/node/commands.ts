@@ -166,5 +166,19 @@ export function addNodeCommands(program: CliCommand): void {
       const { restoreBackup } = await import('./backup.ts');
       process.exitCode = await restoreBackup(file, folder, options);
     });
+
+  node
+    .add(
+      'salvage',
+      'Keep the intact records of a damaged node',
+      'Use it on a stopped node whose lost records no other node has. It lists what may be missing. If that could include a revocation, all earlier grants and API keys become void. Without --yes, it changes nothing and exits with 1.',
+    )
+    .argument('<dir>', "the node's folder")
+    .option('-y, --yes', 'accept the loss')
+    .examples('node salvage ./paris', 'node salvage ./paris --yes')
+    .action(async (folder: string, { yes }: { yes?: boolean }) => {
+      const { salvage } = await import('./salvage.ts');
+      process.exitCode = salvage(folder, yes === true);
+    });
   addMembershipCommands(node);
 }

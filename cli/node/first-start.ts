@@ -18,6 +18,7 @@ import { escapeControls, printError, printNote } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { createNode, type InitOptions } from './init.ts';
 import { start } from './start.ts';
+import { repairFiles } from '../../live/devices/spare-files.ts';
 
 export interface StartOptions extends Partial<InitOptions>, Omit<FoundOptions, 'name' | 'region'> {
   readonly join?: string;
@@ -58,6 +59,8 @@ async function setUp(folder: string, options: StartOptions): Promise<void> {
   if (found === undefined && ofFounding.length > 0)
     throw new UsageError(`${flagsOf(ofFounding)}: only for use with --found`);
   if (invitations > MAX_INVITATIONS) throw new UsageError(`--invitations: the limit is ${MAX_INVITATIONS}`);
+  for (const name of repairFiles(folder))
+    printNote(`${name} was damaged or missing, and has been repaired; check the disk`);
   const ids = new LiveIds([]);
   const held = readDocuments(folder, ids)?.genesis;
   // Check the arguments first, so that a mistake leaves no folder behind.

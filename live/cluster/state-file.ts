@@ -3,9 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { flag, list, record, type Of } from '../../core/kernel/shape.ts';
-import { writeDurably } from '../base/durable-file.ts';
 import { fieldsOf, fromJson, JsonError, parseJson } from '../base/json-shape.ts';
-import { withReserve } from '../devices/reserve.ts';
+import { writeWithSpare } from '../devices/spare-files.ts';
 import { issuedInvitationShape, MAX_INVITATIONS } from './invitations.ts';
 import { boardShape, jsonOf } from '../../core/board/shapes.ts';
 
@@ -32,5 +31,5 @@ export function readState(folder: string, ids: Ids): ClusterState | null {
 
 export function writeState(folder: string, state: ClusterState, ids: Ids): void {
   const text = `${JSON.stringify({ format: FORMAT, ...(jsonOf(stateShape, state, ids) as object) })}\n`;
-  withReserve(folder, () => writeDurably(join(folder, CLUSTER_FILE), text, 0o600));
+  writeWithSpare(folder, CLUSTER_FILE, text);
 }

@@ -24,20 +24,22 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import {
   LOAD,
   LOADED,
+  RECORDS_VERIFIED,
   STORE,
   STORED,
   VERIFIED,
   VERIFY,
+  VERIFY_RECORDS,
   type Load,
   type Loaded,
   type Store,
 } from '../../core/schema/kinds.ts';
-import type { Verify } from '../../core/schema/pod-chunks.ts';
+import type { Verify, VerifyRecords } from '../../core/schema/pod-chunks.ts';
 import { KNOWN_HOSTS_KEY } from '../../core/schema/pod-records.ts';
 import { ContentFiles, refsOf } from './content-files.ts';
 import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
-import { isFull, writeDurably } from '../base/durable-file.ts';
+import { isFull } from '../base/durable-file.ts';
 import { parseJournalName } from './journal-ring.ts';
 import { podOfKey, PodStore } from './pod-store.ts';
 import { findContentsInDamagedLogs, listDamagedLogs, type RecordLog } from './record-log.ts';
@@ -45,6 +47,10 @@ import { withReserve } from './reserve.ts';
 import { BOOT_FILE, checkStoredFormat, CONTENTS_FOLDER, STORED_FORMAT, USAGE_FILE } from './stored-format.ts';
 import { UsageDatabase } from './usage-database.ts';
 import { readAndMigrate } from './usage-migration.ts';
+import { FolderScrub, type ScrubEvents } from './folder-scrub.ts';
+import { clearLoss, LOG_PARTS, lossOf, noteLoss, readLoss, type Loss, type LossPart } from './loss.ts';
+import { writeWithSpare } from './spare-files.ts';
+import { QUICK_PAGES, UsageRepair } from './usage-repair.ts';
 
 /**
  * Stored in `bootCount` to stop release 0.1.0, which ignores format numbers and would overwrite newer records. If `bootCount`
@@ -56,7 +62,7 @@ const NODE_RECORD_KEYS: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATI
 /** The rest of an envelope is left for its header and the keys of corrupt records. */
 const MAX_PAGE_BYTES = MAX_ENVELOPE_BYTES / 2;
 
-export interface DiskEvents {
+export interface DiskEvents extends ScrubEvents {
   /** Called if the record log is a restored backup. */
   readonly onPutBack?: () => void;
   /** Called if a write fails on a full disk. */
@@ -66,12 +72,19 @@ export interface DiskEvents {
 }
 
 /**
- * Serves STORE, LOAD and VERIFY. Blobs are written before the record that refers to them. Those of models and agents are
- * verified before it is loaded. A full disk, a corrupt record or a damaged blob is reported to the core. Any other I/O
+ * Serves STORE, LOAD, VERIFY and VERIFY_RECORDS. Blobs are written before the record that refers to them. Those of models and agents are
+ * verified before it is loaded. A full disk or a damaged blob is reported to the core. Any other I/O
  * error stops the node.
  */
 export class Disk implements Device {
   readonly usage: UsageDatabase;
+  /** The records that were lost before this boot, and are not accounted for. `migrate` sets it. */
+  loss: Loss = {};
+  /** Null until the core has first used the disk. */
+  scrub: FolderScrub | null = null;
+  /** The pods that had chunks without a record when the disk was opened with a loss. */
+  podsWithStrays: readonly string[] = [];
+  private readonly usageRepair: UsageRepair;
   private readonly ids: Ids;
   private readonly contents: Contents;
   private readonly files: ContentFiles;
@@ -98,6 +111,7 @@ export class Disk implements Device {
     this.folder = folder;
     this.events = events;
     this.usage = new UsageDatabase(join(folder, USAGE_FILE));
+    this.usageRepair = new UsageRepair(folder);
     this.ids = ids;
     this.contents = contents;
     this.files = new ContentFiles(join(folder, CONTENTS_FOLDER));
@@ -110,6 +124,11 @@ export class Disk implements Device {
       this.log ??= this.open();
       if (asked.kind === LOAD) respond(LOADED, this.pageOf(this.log, (asked.body as Load).after));
       else if (asked.kind === STORE) this.store(this.log, asked.body as Store, respond);
+      else if (asked.kind === VERIFY_RECORDS)
+        this.scrub!.readBack((asked.body as VerifyRecords).pod === '').then(
+          (isIntact) => respond(RECORDS_VERIFIED, { isIntact }),
+          this.fail,
+        );
       else if (asked.kind === VERIFY) {
         const { pod, chunk } = asked.body as Verify;
         (pod === '' ? this.files.verify(chunk) : this.pods!.verify(pod, chunk)).then(
@@ -124,8 +143,23 @@ export class Disk implements Device {
 
   /** Reads the log and migrates its usage records. Until `recordBoot`, the previous release can still use the folder. */
   migrate(report: (progress: string) => void = () => undefined): RecordLog {
-    checkStoredFormat(this.folder);
-    return (this.migrated ??= readAndMigrate(this.folder, this.ids, report));
+    if (this.migrated !== null) return this.migrated;
+    const { folder } = this;
+    checkStoredFormat(folder);
+    const damage = this.usageRepair.findDamage('usage' in readLoss(folder) ? Infinity : QUICK_PAGES);
+    if (damage !== null) {
+      noteLoss(folder, ['usage'], damage);
+      this.usageRepair.rebuild(report);
+    }
+    const log = readAndMigrate(folder, this.ids, report);
+    this.loss = { ...readLoss(folder), ...(log.loss && lossOf(LOG_PARTS, log.loss)) };
+    return (this.migrated = log);
+  }
+
+  /** Records that other nodes have made up these parts of the loss. */
+  accountFor(parts: readonly LossPart[]): void {
+    clearLoss(this.folder, parts);
+    for (const part of parts) delete this.loss[part];
   }
 
   /** Reports missing chunks in the background. Call it once the core is ready to hear of them. */
@@ -135,6 +169,7 @@ export class Disk implements Device {
 
   async close(): Promise<void> {
     await this.pods?.close();
+    await this.scrub?.close();
     this.usage.close();
   }
 
@@ -163,6 +198,7 @@ export class Disk implements Device {
         this.ids,
         batch.flatMap(({ store }) => store.writes),
       );
+      this.usageRepair.noteCommit();
     } catch (error) {
       if (!isFull(error)) return this.fail(error as Error);
       this.events.onFull?.();
@@ -173,10 +209,15 @@ export class Disk implements Device {
 
   private open(): RecordLog {
     const log = this.migrate();
-    if (log.isPutBack) {
-      withReserve(this.folder, () => log.forgetStale());
-      this.events.onPutBack?.();
-    } else if (log.hasUsage) withReserve(this.folder, () => log.rewrite());
+    this.usageRepair.noteCommit();
+    if (log.isPutBack) this.events.onPutBack?.();
+    if (log.loss !== null) {
+      noteLoss(this.folder, LOG_PARTS, log.loss);
+      // A host that believes it is alone would not wait for the others, whose addition may be among the lost records.
+      const isAlone = log.records.get(KNOWN_HOSTS_KEY)?.record.circle?.hosts.length === 1;
+      withReserve(this.folder, () => log.forgetStale(isAlone ? [KNOWN_HOSTS_KEY] : []));
+    } else if (log.isPutBack) withReserve(this.folder, () => log.forgetStale());
+    else if (log.hasUsage) withReserve(this.folder, () => log.rewrite());
     for (const [key, { record }] of log.records) if (podOfKey(key) === null) this.files.replace(null, record);
     const pods = new PodStore(log, {
       folder: this.folder,
@@ -187,9 +228,11 @@ export class Disk implements Device {
     this.pods = this.contents.podStore = pods;
     pods.adoptShared((hash) => this.files.has(hash));
     // A damaged log may refer to a blob's only copy. Keep unreferenced files until the operator deletes that log.
-    this.keepsStrays = log.isDamaged || listDamagedLogs(this.folder).length > 0;
+    this.keepsStrays = 'replicas' in this.loss || log.isDamaged || listDamagedLogs(this.folder).length > 0;
     if (this.keepsStrays) this.eraseDeleted([...log.records.values()]);
     else this.files.sweep((names) => pods.findStrays(names));
+    if ('replicas' in this.loss) this.podsWithStrays = pods.listPodsWithStrays();
+    this.scrub = new FolderScrub(this.folder, log, this.usage, this.events);
     return log;
   }
 
@@ -204,13 +247,11 @@ export class Disk implements Device {
     });
   }
 
-  private pageOf({ records, corrupt }: RecordLog, after: string): Loaded {
+  private pageOf({ records }: RecordLog, after: string): Loaded {
     const keys =
       this.loading?.after === after
         ? this.loading.keys
-        : [...records.keys(), ...corrupt]
-            .filter((key) => key > after)
-            .sort((left, right) => (left < right ? 1 : -1));
+        : [...records.keys()].filter((key) => key > after).sort((left, right) => (left < right ? 1 : -1));
     const entries: DiskEntry[] = [];
     const damaged: string[] = [];
     let [last, pageBytes] = ['', 0];
@@ -281,7 +322,7 @@ export function recordBoot(folder: string, wallUs: number): BootIdentity {
   const number = nextBootNumber(Math.max(count - 1, last), wallUs);
   const fields = { format: STORED_FORMAT, version: VERSION, boots: count, bootNumber: number };
   const text = `${JSON.stringify({ ...fields, bootCount: STOP_OLD_RELEASES })}\n`;
-  withReserve(folder, () => writeDurably(path, text));
+  writeWithSpare(folder, BOOT_FILE, text);
   return { count, number };
 }
 

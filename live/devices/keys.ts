@@ -51,6 +51,11 @@ export class Keys implements Device {
     }
   }
 
+  /** Rewrites the damaged key files from memory. */
+  repairAll(): void {
+    for (const keyId of this.opened?.held.keys() ?? []) this.verify(keyId);
+  }
+
   private answer({ kind, body }: Envelope, respond: Respond): void {
     switch (kind) {
       case kinds.SIGN:

@@ -14,7 +14,7 @@ import { ChunkFiles, chunkPathOf, isChunkName, type TakePiece } from './chunk-fi
 import { refsOf } from './content-files.ts';
 import type { Contents } from './contents.ts';
 import { MAX_LINE_WRITES, type RecordLog } from './record-log.ts';
-import { CONTENTS_FOLDER } from './stored-format.ts';
+import { CONTENTS_FOLDER, listChunkFiles } from './stored-format.ts';
 
 const PREFIXES = [podKey, metadataKey, savedCountersKey, stagedKey].map((keyOf) => keyOf(''));
 const MAX_GROUP = MAX_LINE_WRITES / MAX_DISK_WRITES;
@@ -89,6 +89,14 @@ export class PodStore {
       const [pod, hash] = [name.slice(0, name.indexOf('-')), name.slice(name.indexOf('-') + 1)];
       if (!known.has(pod)) known.set(pod, this.chunksOf(pod));
       return !known.get(pod)!.has(hash);
+    });
+  }
+
+  /** Returns the pods that have chunk files to which no record refers. */
+  listPodsWithStrays(): string[] {
+    return [...listChunkFiles(this.options.folder)].flatMap(([pod, hashes]) => {
+      const known = this.chunksOf(pod);
+      return [...hashes].every((hash) => known.has(hash)) ? [] : pod;
     });
   }
 

@@ -1,6 +1,8 @@
 /** A live node's append-only record log. Each line is an atomic batch of writes with a checksum. */
 import {
   closeSync,
+  createReadStream,
+  existsSync,
   fsyncSync,
   openSync,
   readdirSync,
@@ -9,7 +11,8 @@ import {
   truncateSync,
   writeSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { isUsageKey } from '../../core/economy/usage/tables.ts';
 import { assert } from '../../core/kernel/assert.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
@@ -27,7 +30,17 @@ import { podKey } from '../../core/schema/pod-records.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import { hashBytes } from '../base/identity.ts';
-import { checkLogHeader, LOG_HEADER, RECORDS_FILE, STORED_FORMAT, UnknownFormat } from './stored-format.ts';
+import { readIfThere } from './damaged-reads.ts';
+import { HighWaterMark } from './high-water-mark.ts';
+import {
+  checkLogHeader,
+  LENGTH_FILE,
+  listChunkFiles,
+  LOG_HEADER,
+  RECORDS_FILE,
+  STORED_FORMAT,
+  UnknownFormat,
+} from './stored-format.ts';
 
 const HEADER = `${LOG_HEADER}${STORED_FORMAT}`;
 /** Headers of older formats whose lines need no conversion. */
@@ -37,6 +50,8 @@ const DAMAGED = '.damaged-';
 /** Length of the SHA-256 prefix that starts each line. */
 const CHECK_DIGITS = 16;
 const NEWLINE = 0x0a;
+/** Matches before each checksum. A payload has no spaces. */
+const LINE_START = /(?=[0-9a-f]{16} )/;
 /** The log is compacted once it exceeds both this size and four times the size of its live records. */
 const MIN_COMPACT_BYTES = 64 * 1024;
 
@@ -62,16 +77,17 @@ interface ReadOptions {
 }
 
 /**
- * Each batch is synced before `append` returns. A truncated last line was never acknowledged, and is ignored. Any other
- * damaged line may have replaced earlier records, so those are `corrupt` until rewritten. A damaged file is copied
- * before it is replaced.
+ * Each batch is synced before `append` returns, and a high-water mark then stores the log's length. A torn line beyond
+ * that length was never acknowledged, and is ignored. Any other damage is a `loss`: every intact line still applies, but a
+ * lost line may have replaced its records. A damaged file is copied before it is replaced.
  *
  * A marker file identifies the log by inode and creation time. This detects a restored backup, whose records may be
  * older than what the node has since told others. Overwriting the log in place is not detected.
  */
 export class RecordLog {
   readonly records = new Map<string, Held>();
-  readonly corrupt = new Set<string>();
+  /** Why the file lacked acknowledged records when it was read, or null. */
+  readonly loss: string | null;
   /** True if the file is a restored backup, or the whole folder is a copy. */
   readonly isPutBack: boolean;
   /** True if the file still contains usage records. Compaction drops them, so `onUsage` must have saved them. */
@@ -83,29 +99,39 @@ export class RecordLog {
   private readonly encoder: Encoder;
   private sizeBytes = 0;
   private neededBytes = 0;
-  /** True if this node wrote the current file. */
-  private isOwn: boolean;
+  /** The CRC-32 of the bytes that the file should have. */
+  private sum = 0;
+  /** The part of the file that `verify` has read. A rewrite replaces this object. */
+  private verified = { sizeBytes: 0, sum: 0 };
+  private readonly mark: HighWaterMark;
+  /** The fingerprint of the current file, if this node wrote it. */
+  private ownPrint = '';
+  private readonly folderPrint: string;
   /** False if the file must be rewritten before the next append. */
-  private isSound = true;
+  private isSound: boolean;
   private hasOlderHeader = false;
   /** The contents of a damaged file, until they have been preserved. */
   private damagedBytes: Buffer | null = null;
 
   /** Writes nothing. Throws if the file cannot be read, and UnknownFormat if a later release wrote it. */
-  constructor(
-    path: string,
-    ids: Ids,
-    { bytes = readIfThere(path), isSnapshot = false, onUsage }: ReadOptions = {},
-  ) {
+  constructor(path: string, ids: Ids, { bytes: given, isSnapshot = false, onUsage }: ReadOptions = {}) {
     this.path = path;
     this.onUsage = onUsage;
     this.encoder = new Encoder(ids);
+    this.mark = new HighWaterMark(join(dirname(path), LENGTH_FILE));
+    this.folderPrint = isSnapshot ? '' : placeOf(dirname(path));
+    const markBefore = isSnapshot ? null : this.mark.read();
+    const bytes = given === undefined ? readIfThere(path) : given;
+    // A running node may append or compact while another process reads its log.
+    const acknowledged = markBefore && Math.min(markBefore, this.mark.read() ?? 0);
     this.isPutBack =
       isSnapshot ||
       (bytes !== null && readIfThere(markerPathOf(path))?.includes(fingerprintOf(path)) !== true);
-    this.isOwn = bytes !== null && !this.isPutBack;
-    if (bytes === null) this.isSound = false;
-    else this.readLines(bytes, ids);
+    if (bytes !== null && !this.isPutBack) this.ownPrint = fingerprintOf(path);
+    if (bytes !== null) this.loss = this.readLines(bytes, acknowledged, ids);
+    else this.loss = hasExisted(path, acknowledged) ? `${RECORDS_FILE} is missing` : null;
+    if (this.loss !== null) this.damagedBytes = bytes ?? Buffer.alloc(0);
+    this.isSound = this.intactBytes === bytes?.length && !this.isDamaged;
   }
 
   /** Whether the file is damaged and has not been preserved and replaced yet. */
@@ -114,14 +140,16 @@ export class RecordLog {
   }
 
   /** Drops the records that are unsafe to use after a restore from backup. Throws file system errors. */
-  forgetStale(): void {
+  forgetStale(alsoKeys: readonly string[] = []): void {
+    for (const key of alsoKeys) this.hold(key, null);
     for (const [key, { record }] of this.records) if (!outlivesBackup(record)) this.hold(key, null);
     this.rewrite();
   }
 
   /** If this throws a file system error, nothing has changed. */
   append(writes: readonly DiskWrite[]): void {
-    if (!this.isSound || this.sizeBytes > Math.max(MIN_COMPACT_BYTES, 4 * this.neededBytes)) this.rewrite();
+    if (!this.isInPlace() || this.sizeBytes > Math.max(MIN_COMPACT_BYTES, 4 * this.neededBytes))
+      this.rewrite();
     if (this.hasOlderHeader) this.upgradeHeader();
     const line = this.lineOf(writes);
     const file = openSync(this.path, 'a');
@@ -136,25 +164,78 @@ export class RecordLog {
       closeSync(file);
     }
     this.sizeBytes += line.length;
+    this.sum = crc32(line, this.sum);
+    this.mark.raise(this.sizeBytes);
     this.take(writes, line.length);
   }
 
-  /** Decodes one line at a time, because the file may exceed the maximum length of a string. */
-  private readLines(bytes: Buffer, ids: Ids): void {
+  /** Reads the file back, or the part that no earlier call has read. Returns false if it needs a `rewrite`. */
+  async verify(part: 'all' | 'new'): Promise<boolean> {
+    const { path, verified, sizeBytes, sum } = this;
+    const start = part === 'all' ? 0 : verified.sizeBytes;
+    let found = part === 'all' ? 0 : verified.sum;
+    try {
+      if (!this.isInPlace() || readIfThere(markerPathOf(path))?.includes(this.ownPrint) !== true)
+        return false;
+      if (start < sizeBytes)
+        for await (const piece of createReadStream(path, {
+          start,
+          end: sizeBytes - 1,
+          highWaterMark: 1 << 18,
+        }))
+          found = crc32(piece as Buffer, found);
+      if (this.verified !== verified) return this.verify('all');
+      if (found !== sum) return false;
+      if (this.mark.read() !== this.sizeBytes) this.mark.raise(this.sizeBytes);
+    } catch {
+      return false;
+    }
+    Object.assign(verified, { sizeBytes, sum });
+    return true;
+  }
+
+  /** Makes the next rewrite keep a copy of the file, as it does for a damaged one. */
+  preserve(): void {
+    this.damagedBytes ??= readIfThere(this.path) ?? Buffer.alloc(0);
+  }
+
+  /** Returns false if a line appended now could not be read again, e.g. because the file was truncated or deleted. */
+  private isInPlace(): boolean {
+    return this.isSound && statSync(this.path, { throwIfNoEntry: false })?.size === this.sizeBytes;
+  }
+
+  /** Returns the loss. It decodes one line at a time, because the file may exceed the maximum length of a string. */
+  private readLines(bytes: Buffer, marked: number | null, ids: Ids): string | null {
     const start = bytes.toString('latin1', 0, 2 * HEADER.length);
     checkLogHeader(this.path, start);
     this.sizeBytes = bytes.length;
     this.hasOlderHeader = OLDER_HEADERS.some((header) => start.startsWith(`${header}\n`));
-    if (!start.startsWith(`${HEADER}\n`) && !this.hasOlderHeader) return this.damage(bytes);
-    let at = start.indexOf('\n') + 1;
-    this.intactBytes = at;
-    for (let number = 2, end; (end = bytes.indexOf(NEWLINE, at)) >= 0; number++, at = end + 1) {
-      if (this.read(bytes.toString('latin1', at, end), number, ids)) this.intactBytes = end + 1;
-      else if (end + 1 < bytes.length) this.damage(bytes);
-      // A garbled last line is usually an unacknowledged write, but could be later corruption, so preserve the file.
-      else [this.isSound, this.damagedBytes] = [false, bytes];
+    const hasHeader = start.startsWith(`${HEADER}\n`) || this.hasOlderHeader;
+    // The first append upgrades an older header.
+    this.sum = crc32(bytes.subarray(HEADER.length), crc32(HEADER));
+    // Earlier releases did not update the mark.
+    const acknowledged = this.hasOlderHeader ? null : marked;
+    this.intactBytes = hasHeader ? HEADER.length + 1 : 0;
+    let damagedAt = hasHeader ? Infinity : 0;
+    for (let number = hasHeader ? 2 : 1, at = this.intactBytes, end; at < bytes.length; number++, at = end) {
+      end = bytes.indexOf(NEWLINE, at) + 1 || bytes.length;
+      const isEnded = bytes[end - 1] === NEWLINE;
+      if (!isEnded && at >= (acknowledged ?? 0)) break;
+      const line = bytes.toString('latin1', at, isEnded ? end - 1 : end);
+      if (isEnded && this.read(line, number, ids)) this.intactBytes = end;
+      else {
+        damagedAt = Math.min(damagedAt, at);
+        // A damaged line end joins intact lines.
+        for (const piece of line.split(LINE_START))
+          if (!this.read(piece, number, ids)) this.read(piece.slice(0, -1), number, ids);
+      }
     }
-    if (at < bytes.length) this.isSound = false;
+    // Even a torn line is preserved, because the mark may be behind after a power failure.
+    if (damagedAt < Infinity) this.damagedBytes = bytes;
+    if (acknowledged !== null && bytes.length < acknowledged)
+      return `${RECORDS_FILE} has only ${bytes.length} of its ${acknowledged} bytes`;
+    const isLoss = !hasHeader || damagedAt < Math.max(this.intactBytes, acknowledged ?? Infinity);
+    return isLoss ? `${RECORDS_FILE} is damaged at byte ${damagedAt}` : null;
   }
 
   /** Applies a line. Returns false if its checksum is wrong. */
@@ -194,20 +275,9 @@ export class RecordLog {
   }
 
   private hold(key: string, held: Held | null): void {
-    this.corrupt.delete(key);
     this.neededBytes += (held?.sizeBytes ?? 0) - (this.records.get(key)?.sizeBytes ?? 0);
     if (held === null) this.records.delete(key);
     else this.records.set(key, held);
-  }
-
-  private damage(bytes: Buffer): void {
-    this.damagedBytes = bytes;
-    this.neededBytes = 0;
-    this.isSound = false;
-    for (const key of this.records.keys()) this.corrupt.add(key);
-    // Report the damage even if no earlier record is affected.
-    if (this.corrupt.size === 0) this.corrupt.add('unreadable');
-    this.records.clear();
   }
 
   /** Compacts the log, leaving out superseded records. */
@@ -216,6 +286,17 @@ export class RecordLog {
       !this.hasUsage || this.onUsage !== undefined,
       'usage records are migrated before the log is compacted',
     );
+    // A disk that was mounted over the folder has a log of its own.
+    if (placeOf(dirname(this.path)) !== this.folderPrint)
+      throw new Error(
+        `${dirname(this.path)} was replaced or mounted after the node started; restart the node`,
+      );
+    if (
+      this.ownPrint !== '' &&
+      existsSync(this.path) &&
+      !this.ownPrint.startsWith(`${statSync(this.path, { bigint: true }).ino} `)
+    )
+      this.preserve();
     if (this.damagedBytes !== null) {
       const bytes = this.damagedBytes;
       // Copied, not renamed: a crash must not leave the node without a log.
@@ -224,19 +305,25 @@ export class RecordLog {
     }
     const lines = [...this.records].map(([key, { record }]) => this.lineOf([{ key, record }]));
     const contents = Buffer.concat([`${HEADER}\n`, ...lines].map((line) => Buffer.from(line, 'latin1')));
+    // If the old file is truncated, it must still look so after a crash.
+    const isShort = (statSync(this.path, { throwIfNoEntry: false })?.size ?? 0) < (this.mark.read() ?? 0);
     writeDurably(this.path, contents, undefined, (aside) => {
+      if (!isShort) this.mark.lower(contents.length);
       // The marker lists both files, so either is recognised after a crash. Renaming keeps a file's fingerprint.
-      const current = this.isOwn ? fingerprintOf(this.path) : '';
-      writeDurably(markerPathOf(this.path), current + fingerprintOf(aside));
+      writeDurably(markerPathOf(this.path), this.ownPrint + fingerprintOf(aside));
     });
     [...this.records].forEach(([key, { record }], i) =>
       this.hold(key, { record, sizeBytes: lines[i]!.length }),
     );
-    this.isOwn = true;
+    this.ownPrint = fingerprintOf(this.path);
+    this.sum = crc32(contents);
+    this.verified = { sizeBytes: 0, sum: 0 };
     this.hasOlderHeader = false;
     this.hasUsage = false;
     this.sizeBytes = contents.length;
     this.isSound = true;
+    if (isShort) this.mark.lower(contents.length);
+    this.mark.raise(contents.length);
   }
 
   lineOf(writes: readonly DiskWrite[]): string {
@@ -286,13 +373,15 @@ function fingerprintOf(path: string): string {
   return `${ino} ${birthtimeNs}\n`;
 }
 
-function readIfThere(path: string): Buffer | null {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
+function placeOf(folder: string): string {
+  const stats = statSync(folder, { bigint: true, throwIfNoEntry: false });
+  return `${stats?.dev} ${stats?.ino}`;
+}
+
+/** Distinguishes a deleted log from that of a new node, whose mark is 0 until its first log is in place. */
+function hasExisted(path: string, acknowledged: number | null): boolean {
+  const wasMarked = acknowledged === null ? existsSync(markerPathOf(path)) : acknowledged > 0;
+  return wasMarked || listChunkFiles(dirname(path)).size > 0;
 }
 
 function writeWhole(file: number, text: string): void {

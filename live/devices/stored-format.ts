@@ -1,7 +1,8 @@
 /** The version of the data in a node's folder, and the checks that keep a release away from data that it cannot read. */
-import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
+import { readAt, readIfThere } from './damaged-reads.ts';
 
 /** Raise this whenever the previous release cannot decode new data. Formats 1 and 2 (0.1.0) are both labelled 1. */
 export const STORED_FORMAT = 6;
@@ -12,6 +13,12 @@ export const USAGE_FILE = 'usage.mdb';
 /** Holds the blobs that records refer to. Each file is named by its SHA-256 hash, after its pod's id if it is a pod's chunk. */
 export const CONTENTS_FOLDER = 'contents';
 export const BOOT_FILE = 'boot-count.json';
+/** The high-water marks of the record log and of the usage database. */
+export const LENGTH_FILE = 'records.length';
+export const USAGE_MARK_FILE = 'usage.commits';
+export const SPARE_FOLDER = 'spare';
+/** The first format that has marks and spares. */
+const SPARES_FORMAT = 6;
 /** The first line of the record log is this text and the format. */
 export const LOG_HEADER = 'watershed records ';
 
@@ -24,10 +31,27 @@ export class UnknownFormat extends Error {
 export function checkStoredFormat(folder: string): void {
   const [boots, log] = [join(folder, BOOT_FILE), join(folder, RECORDS_FILE)];
   if (existsSync(boots)) {
-    const { format, version } = parseLeniently(readFileSync(boots, 'utf8'));
+    const { format, version } = readLeniently(boots);
     if (typeof format === 'number') refuseLater(boots, format, typeof version === 'string' ? version : null);
   }
   if (existsSync(log)) checkLogHeader(log, readStart(log));
+}
+
+/** Returns true if the folder was last used by a release that maintains neither marks nor spares. */
+export function predatesSpares(folder: string): boolean {
+  const { format } = readLeniently(join(folder, BOOT_FILE));
+  return typeof format === 'number' && format < SPARES_FORMAT;
+}
+
+/** Returns the hashes of the chunk files in a node's folder, by pod. */
+export function listChunkFiles(folder: string): Map<string, Set<string>> {
+  const path = join(folder, CONTENTS_FOLDER);
+  const found = new Map<string, Set<string>>();
+  for (const name of existsSync(path) ? readdirSync(path) : []) {
+    const [, pod, hash] = /^([0-9a-f]{64})-([0-9a-f]{64})$/.exec(name) ?? [];
+    if (pod !== undefined) found.set(pod, (found.get(pod) ?? new Set<string>()).add(hash!));
+  }
+  return found;
 }
 
 /** Throws UnknownFormat if the log that starts with this text has a later format. */
@@ -44,7 +68,8 @@ function refuseLater(path: string, format: number, writer: string | null): void 
 }
 
 /** Invalid JSON is reported by the code that counts boots. */
-function parseLeniently(text: string): Record<string, unknown> {
+function readLeniently(path: string): Record<string, unknown> {
+  const text = String(readIfThere(path));
   try {
     return (JSON.parse(text) as Record<string, unknown> | null) ?? {};
   } catch {
@@ -53,10 +78,9 @@ function parseLeniently(text: string): Record<string, unknown> {
 }
 
 function readStart(path: string): string {
-  const bytes = Buffer.alloc(64);
   const file = openSync(path, 'r');
   try {
-    return bytes.toString('latin1', 0, readSync(file, bytes));
+    return readAt(file, 0, 64).toString('latin1');
   } finally {
     closeSync(file);
   }

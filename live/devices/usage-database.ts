@@ -115,6 +115,15 @@ export class UsageDatabase implements WritableTables {
     return stream.once('close', end);
   }
 
+  /** Stops writes from reusing pages until the result is called. */
+  hold(): () => void {
+    const transaction = this.read((database) => {
+      this.padFile(database);
+      return holdPages(database);
+    });
+    return () => transaction?.done();
+  }
+
   close(): void {
     for (const end of this.copies) end();
     // Closing is synchronous, because all transactions are.
@@ -140,17 +149,18 @@ export class UsageDatabase implements WritableTables {
     try {
       if (this.isDurable && statSync(this.path).size === 0) throw new Error('it is empty');
       this.database = openFile(this.path, { noSync: !this.isDurable });
-      // Reading past the end of a truncated file would kill the process, whereas LMDB reports a page of zeros as damage.
-      const { lastPageNumber, pageSize } = this.database.getStats() as Record<
-        'lastPageNumber' | 'pageSize',
-        number
-      >;
-      const sizeBytes = (lastPageNumber + 1) * pageSize;
-      if (statSync(this.path).size < sizeBytes) truncateSync(this.path, sizeBytes);
+      this.padFile(this.database);
       return this.database;
     } catch (error) {
       throw this.explain(error);
     }
+  }
+
+  /** Reading past the end of a truncated file would kill the process, whereas LMDB reports a page of zeros as damage. */
+  private padFile(database: Database): void {
+    const { lastPageNumber, pageSize } = database.getStats() as Record<'lastPageNumber' | 'pageSize', number>;
+    const sizeBytes = (lastPageNumber + 1) * pageSize;
+    if (statSync(this.path).size < sizeBytes) truncateSync(this.path, sizeBytes);
   }
 
   private read<T>(query: (database: Database) => T): T | undefined {
@@ -174,11 +184,15 @@ export class UsageDatabase implements WritableTables {
     // Positive codes come from the operating system, and negative ones from LMDB's own checks.
     if (typeof code === 'number' ? code > 0 : /^(E[A-Z]+|MODULE_NOT_FOUND)$/.test(String(code)))
       return new Error(`${this.path}: ${message}`);
-    return new Error(
-      `${this.path} is damaged (${message}). Restore a backup, or move the file away and start the node, ` +
-        'which then fetches the usage records that other gateways have.',
+    return new UsageDamaged(
+      `${this.path} is damaged (${message}). Start the node again, which rebuilds it from the intact records. ` +
+        'Restore a backup, or move the file away, if this happens again.',
     );
   }
+}
+
+export class UsageDamaged extends Error {
+  override readonly name = 'UsageDamaged';
 }
 
 function encodeRow(key: Buffer, value: string): Buffer {
@@ -188,8 +202,12 @@ function encodeRow(key: Buffer, value: string): Buffer {
   return row;
 }
 
-function decodeRow(key: Buffer, row: Buffer): string {
-  if (row.readUInt32BE() !== crc32(row.subarray(CHECK_BYTES), crc32(key))) throw new Error('wrong checksum');
+export function isIntactRow(key: Buffer, row: Buffer): boolean {
+  return row.length >= CHECK_BYTES && row.readUInt32BE() === crc32(row.subarray(CHECK_BYTES), crc32(key));
+}
+
+export function decodeRow(key: Buffer, row: Buffer): string {
+  if (!isIntactRow(key, row)) throw new Error('wrong checksum');
   return row.toString('latin1', CHECK_BYTES);
 }
 

@@ -18,9 +18,8 @@ import { clusterRecordShape, peeringShape, revocationShape } from '../../core/sc
 import { attestationShape, MAX_ATTESTATIONS, name } from '../../core/schema/manifest.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { MAX_SUBJECTS, vouchShape } from '../../core/schema/standing-documents.ts';
-import { writeDurably } from '../base/durable-file.ts';
 import { fieldsOf, fromJson, JsonError, parseJson, toJson } from '../base/json-shape.ts';
-import { withReserve } from '../devices/reserve.ts';
+import { writeWithSpare } from '../devices/spare-files.ts';
 import { parametersShape } from '../node/config.ts';
 
 export const DOCUMENTS_FILE = 'documents.json';
@@ -58,7 +57,7 @@ export function readDocuments(folder: string, ids: Ids): Documents | null {
 /** Replaces the file atomically. */
 export function writeDocuments(folder: string, documents: Documents, ids: Ids): void {
   const text = `${JSON.stringify(documentsToJson(documents, ids), null, 1)}\n`;
-  withReserve(folder, () => writeDurably(join(folder, DOCUMENTS_FILE), text));
+  writeWithSpare(folder, DOCUMENTS_FILE, text);
 }
 
 export function documentsToJson(documents: Documents, ids: Ids): object {

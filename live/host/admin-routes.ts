@@ -26,6 +26,9 @@ export function createAdminApp(host: AdminHost): Express {
       if (error) host.log.warn({ reason: error.message }, 'a backup was interrupted');
     });
   });
+  app.post('/verify-disk', async (_request, response) => {
+    response.json({ isIntact: await runtimeOf(host).live.verifyDisk() });
+  });
   app.post('/vouch', async ({ body }, response) => void response.json(await vouch(runtimeOf(host), body)));
   app.post('/update-model', async ({ body }, response) => {
     if (runtimeOf(host).live.config.launch !== undefined)

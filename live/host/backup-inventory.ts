@@ -87,7 +87,7 @@ export class LogSnapshot {
   }
 
   assess(blobs: IntactBlobs, saved: PodKeys | null): Assessment {
-    const { records, corrupt } = this.log;
+    const { records, loss } = this.log;
     const refsByPod = new Map<string, Ref[]>();
     const lost = new Set<string>();
     for (const { record } of records.values()) {
@@ -110,7 +110,7 @@ export class LogSnapshot {
     });
     const known = records.get(KNOWN_HOSTS_KEY)?.record.circle;
     const hosts = known?.hosts.filter((host) => known.removals?.retired.includes(host) !== true).length ?? 0;
-    return { pods, hosts, lostRecords: corrupt.size, lostBlobs: lost.size };
+    return { pods, hosts, lostRecords: Number(loss !== null), lostBlobs: lost.size };
   }
 
   private metadataOf(pod: string) {

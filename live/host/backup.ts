@@ -25,7 +25,7 @@ import type { PodKeys, SavedKey } from './backup-keys.ts';
  * running process. Without the record log's marker (`.here`), the node recognises that it was restored.
  */
 const OMITTED =
-  /^(dashboard|keys|loaded|models|lock|pid|reserve|admin\.sock|lost\+found|\..*|journal-.*|(node|stderr)\.log|.*\.here)$/;
+  /^(dashboard|keys|loaded|models|lock|pid|reserve|spare|records\.length|usage\.(commits|mdb\.damaged)|admin\.sock|lost\+found|\..*|journal-.*|(node|stderr)\.log|.*\.here)$/;
 /** Files that are being written. */
 const TEMPORARY = /\.(new|(mdb-|new-)?lock|erasing)$/;
 /** The file of a pod's chunk; see `chunkPathOf`. */

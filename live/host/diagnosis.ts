@@ -124,7 +124,7 @@ function* checkMembership({ report, folder, members }: Facts): Generator<Problem
         ? 'Members accept connections but do not answer this node. Check their logs, the clocks, and that they can reach its address.'
         : 'Restore the connection to at least one member.',
     );
-  else if (readiness !== null && !readiness.isReady)
+  else if (readiness !== null && !readiness.isReady && readiness.phase !== 'recovering')
     yield error('process', `The node is not ready: ${readiness.reason}.`, 'If this persists, read its log.');
 }
 
@@ -248,11 +248,17 @@ function* checkDisk({ disk, report, settings, damagedLogs }: Facts): Generator<P
       `The node offers more space for pods than the ${free} that are free.`,
       'Lower `podStorage.size` in node.yaml, or enlarge the disk.',
     );
+  for (const fault of report?.diskFaults ?? [])
+    yield error(
+      'disk',
+      `The node cannot repair its folder (${fault}).`,
+      'Correct the cause, and check the disk. The node tries again, and only it can rewrite its records from memory.',
+    );
   for (const path of damagedLogs)
     yield warning(
       'disk',
       `The node found a damaged record log, and kept it as ${path}.`,
-      'Check the disk and your data, then delete that file.',
+      'Check the disk and your data, then delete that file. The next start then erases the chunks that have no record.',
     );
 }
 

@@ -4,9 +4,10 @@ import { join } from 'node:path';
 
 const [READ, WRITE, SEARCH] = [4, 2, 1];
 /** The entries that a node changes in place, and those that it reads or replaces. Other files are the owner's business. */
-const CHANGED = /^(records\.log|usage\.mdb(-lock)?|heard-requests|contents|keys|loaded|dashboard)$/;
+const CHANGED =
+  /^(records\.(log|length)|usage\.(mdb|mdb-lock|commits)|spare|heard-requests|contents|keys|loaded|dashboard)$/;
 const NEEDED =
-  /^(node\.yaml|lock|records\.log\.here|(key|users-key|users-cert)\.pem|(cluster|documents|boot-count|model-pins)\.json)$/;
+  /^(node\.yaml|lock|records\.log\.here|(key|users-key|users-cert)\.pem|(cluster|documents|boot-count|model-pins|loss)\.json)$/;
 
 export interface User {
   readonly uid: number;

@@ -8,7 +8,7 @@ import { VERSION } from '../../core/node/version.ts';
 import { lockFolder } from '../base/folder-lock.ts';
 import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
 import { withReserve } from '../devices/reserve.ts';
-import { checkStoredFormat } from '../devices/stored-format.ts';
+import { repairFiles } from '../devices/spare-files.ts';
 import { MetricsListener } from './metrics-listener.ts';
 import type { AdminHost } from './admin-host.ts';
 import { createAdminApp } from './admin-routes.ts';
@@ -20,6 +20,7 @@ import { NodeRuntime, type RuntimeEvents } from './runtime.ts';
 import { readSettings, SETTINGS_FILE, type NodeSettings } from '../folder/settings.ts';
 import type { Launch } from '../node/config.ts';
 import { diagnoseRunning } from './status.ts';
+import { isUsableFile } from './usable-files.ts';
 
 const POLL_MS = 250;
 
@@ -53,11 +54,12 @@ export class NodeHost implements AdminHost {
   constructor(folder: string, log: Logger, onFailed: (error: Error) => void, launcher?: Launcher) {
     this.folder = folder;
     this.launcher = launcher;
+    const repaired = repairFiles(folder);
     this.settings = readSettings(folder);
     this.identity = readIdentity(folder);
     this.log = log.child(launcher ? {} : { node: this.settings.name }, { level: this.settings.logLevel });
     this.onFailed = onFailed;
-    checkStoredFormat(folder);
+    for (const name of repaired) this.logRepair(name);
     this.release = withReserve(folder, () => lockFolder(folder));
   }
 
@@ -137,6 +139,10 @@ export class NodeHost implements AdminHost {
     this.log.info('stopped');
   }
 
+  private logRepair(name: string): void {
+    this.log.warn(`${name} was damaged or missing, and has been repaired; check the disk`);
+  }
+
   private boot(): Promise<void> {
     clearInterval(this.poll);
     const opened = this.prepare();
@@ -152,20 +158,20 @@ export class NodeHost implements AdminHost {
       folder,
       log,
       signal,
-      reboot: () => this.reboot(models),
+      reboot: () => this.reboot(models, 'to load a model', () => models.hasChanged),
     });
     this.models = models;
     await models.prepare();
     await this.open(models);
   }
 
-  /** Boots the core again if its models have changed. The settings in effect stay, whatever node.yaml says now. */
-  private reboot(models: PinnedModels): Promise<void> {
+  /** Boots the core again. The settings in effect stay, whatever node.yaml says now. */
+  private reboot(models: PinnedModels, purpose: string, isNeeded: () => boolean): Promise<void> {
     const { signal } = this.stopping;
     const rebooted = this.opening.then(async () => {
       const { runtime } = this;
-      if (!models.hasChanged || runtime === null || runtime.live.isDraining || signal.aborted) return;
-      this.log.info('restarting to load a model');
+      if (!isNeeded() || runtime === null || runtime.live.isDraining || signal.aborted) return;
+      this.log.info(`restarting ${purpose}`);
       await this.drain(signal);
       this.runtime = null;
       await runtime.stop();
@@ -196,6 +202,13 @@ export class NodeHost implements AdminHost {
       return NodeRuntime.open(folder, { ...config, unavailableModels }, log, {
         ...launcher,
         onFailed,
+        scrub: {
+          isUsable: (name) => isUsableFile(folder, identity.id, name),
+          onRepaired: (name) => this.logRepair(name),
+          // A launcher boots each of its nodes only once.
+          onUsageDamaged: () =>
+            void this.reboot(pinned, 'to rebuild the damaged usage database', () => launcher === undefined),
+        },
         diagnose: () => diagnoseRunning(this, this.settings),
         listModels: () => pinned.report().map(({ name }) => name),
       });

@@ -83,6 +83,8 @@ export interface NodeReport {
   readonly billing?: BillingReport;
   /** Whether the cluster serves its members. Absent like `pods`. */
   readonly service?: Diagnosis;
+  /** The damage that the scrub could not repair. Absent unless the core runs release 0.5.0 or later. */
+  readonly diskFaults?: readonly string[];
   readonly isDiskFull: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
   readonly staleSettings: readonly string[];
@@ -163,6 +165,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     unverifiedApiKeys: node.gateway === null ? 0 : countKeysBeforeDisk(node, live.driver.readClocks()),
     pods: pods && { ...pods, damageFound: live.damageFound },
     ...(billing && { billing: { gap: describeGap(live), isReplicated: billing.isReplicated } }),
+    diskFaults: [...(live.disk.scrub?.faults.values() ?? [])],
     isDiskFull: live.room.isFull,
     ...own,
   };

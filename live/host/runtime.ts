@@ -32,10 +32,13 @@ import { expiriesOfNode } from './expiry.ts';
 import { HealthLog } from './health-log.ts';
 import { routeVouches } from './vouching.ts';
 import { codeOf, explain } from '../../core/wording/reason.ts';
+import type { ScrubEvents } from '../devices/folder-scrub.ts';
+import { checkRecoverable, Recovery } from './recovery.ts';
 
 const DRAIN_POLL_MS = 50;
 
 export interface RuntimeEvents {
+  readonly scrub?: ScrubEvents;
   /** Called when the node has stopped on an error. The process should exit. */
   onFailed(error: Error): void;
   /** Returns the whole diagnosis. Without it, the metrics and the dashboard show only the cluster's problems. */
@@ -70,6 +73,7 @@ export class NodeRuntime {
   private readonly events: RuntimeEvents;
   private readonly listeners: Listener[] = [];
   private readonly health: HealthLog;
+  private readonly recovery: Recovery;
   private onBooted = (): void => undefined;
 
   /** Opens the node's devices and ports without booting it. Rejects as `LiveNode.open` does. */
@@ -93,6 +97,8 @@ export class NodeRuntime {
         log.info({ model, seconds }, 'still loading a model');
         events.onLoading?.(model, seconds);
       },
+      scrub: events.scrub ?? {},
+      checkLoss: (loss) => checkRecoverable(folder, loss),
       onMigrating: (progress) => log.info(progress),
       onPutBack: () => log.warn('the folder is a restored backup or a copy; rejoining as after an absence'),
     });
@@ -112,6 +118,7 @@ export class NodeRuntime {
     this.events = events;
     this.console = new LiveConsole(live);
     this.health = new HealthLog(live, log);
+    this.recovery = new Recovery(live, log, (error) => events.onFailed(error));
     this.operations = new Operations(live, {
       diagnose: () => events.diagnose?.() ?? this.operations.service.run(),
       readSettings: () => ({
@@ -192,6 +199,7 @@ export class NodeRuntime {
 
   async stop(): Promise<void> {
     this.health.close();
+    this.recovery.close();
     await this.live.stop();
     for (const listener of this.listeners.splice(0)) await listener.close();
   }
@@ -207,6 +215,7 @@ export class NodeRuntime {
     const noted = envelope.body as Noted;
     if (noted.note === NOTE_READY) {
       this.health.start();
+      this.recovery.start();
       this.onBooted();
     }
     const liar = live.liarIn(envelope);

@@ -29,6 +29,9 @@ import {
   SettingsError,
   type NodeSettings,
 } from '../folder/settings.ts';
+import { describeLoss, findLosses, readLoss } from '../devices/loss.ts';
+import { findDamagedFiles } from '../devices/spare-files.ts';
+import { QUICK_PAGES } from '../devices/usage-repair.ts';
 
 const REPLY_MS = 10_000;
 /** In a larger cluster, only this many members are contacted, unhealthy ones first. */
@@ -74,6 +77,13 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     if (process.geteuid?.() !== 0 && denied.paths.some(isNeeded)) throw new KeyError(`${message} ${remedy}`);
     fail('disk', message, remedy);
   }
+  const unreadable = (denied === null ? findDamagedFiles(folder) : []).find(
+    (name) => name === 'key.pem' || name === SETTINGS_FILE,
+  );
+  if (unreadable !== undefined)
+    throw new KeyError(
+      `${join(folder, unreadable)} is damaged or missing; start or restart the node, which restores it from its spare copy`,
+    );
   let settings: NodeSettings | null = null;
   try {
     // A folder of an earlier `watershed live` has no node.yaml until its next start.
@@ -98,6 +108,12 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     }
   }
   try {
+    // A running node has its records in memory, and reports what it cannot repair.
+    const losses =
+      state === 'down' && denied === null
+        ? findLosses(folder, QUICK_PAGES)
+        : describeLoss(folder, readLoss(folder));
+    for (const { message, remedy } of losses) fail('data', message, remedy);
     if (denied === null) report ??= reportStored(folder, identity);
   } catch (error) {
     fail('disk', (error as Error).message, 'Restore a backup, unless the message names another remedy.');
@@ -132,6 +148,8 @@ export async function diagnoseRunning(host: AdminHost, settings: NodeSettings): 
   // Measuring every file would block the node.
   const disk = diskOf(folder, report.pods?.bytes ?? 0);
   const problems: Problem[] = [];
+  for (const { message, remedy } of describeLoss(folder, readLoss(folder)))
+    failInto(problems)('data', message, remedy);
   const facts = await completeFacts({ folder, settings, report, ports: [], disk }, identity, problems);
   return { routes: report.service?.routes ?? [], problems: [...problems, ...diagnose(facts)] };
 }

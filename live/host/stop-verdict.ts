@@ -20,6 +20,11 @@ export function stopVerdictOf(report: NodeReport | null): StopVerdict | null {
   if (report?.pods === undefined) return null;
   const isOutside = report.standing === 'left' || report.standing === 'removed';
   const reasons = isOutside ? [] : [...podReasons(report), ...billingReasons(report)];
+  if (!isOutside && report.diskFaults?.length)
+    reasons.push({
+      message: 'Its folder is damaged, so it may lose records or fail to start again.',
+      remedy: null,
+    });
   return { isSafe: reasons.length === 0, reasons };
 }
 

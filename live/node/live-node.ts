@@ -46,8 +46,15 @@ import { readUpstreams, type UpstreamConfig } from '../upstream/config.ts';
 import { Upstream } from '../upstream/upstream.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { ClientSockets } from '../net/client-sockets.ts';
+import type { ScrubEvents } from '../devices/folder-scrub.ts';
+import { noteLoss, type Loss } from '../devices/loss.ts';
+import { USAGE_FILE } from '../devices/stored-format.ts';
+import { UsageDamaged } from '../devices/usage-database.ts';
 
 export interface LiveNodeEvents {
+  readonly scrub?: ScrubEvents;
+  /** Called before a damaged log is replaced. It throws if the node must not boot with this loss. */
+  checkLoss?(loss: Loss): void;
   onNoted(envelope: Envelope, wallUs: number): void;
   /** Called when the node stops because its disk failed or the core threw. */
   onFailed(error: Error): void;
@@ -130,7 +137,7 @@ export class LiveNode {
   private readonly events: LiveNodeEvents;
   private readonly podBlobs: PodBlobs;
   private hasCheckedChunks = false;
-  private readonly keys: Device;
+  private readonly keys: Keys;
   private readonly network: Device;
   private readonly acceleratorDevice: Device;
 
@@ -184,12 +191,14 @@ export class LiveNode {
         `${config.name}: maxPodBytes is ${maxPodBytes}; the limit in live mode is ${MAX_POD_BYTES}`,
       );
     this.disk = new Disk(folder, this.ids, this.contents, (error) => this.fail(error), {
+      ...events.scrub,
       onPutBack: () => this.events.onPutBack?.(),
       onFull: () => this.room.doubt(),
       onDamaged: (pod, hash) =>
         this.notifyCore({ kind: VERIFIED, from: DISK, origin: self, body: { pod, hash, isIntact: false } }),
     });
     this.disk.migrate((progress) => events.onMigrating?.(progress));
+    events.checkLoss?.(this.disk.loss);
     const { count, number } = recordBoot(folder, Date.now() * 1_000);
     keepReserve(folder);
     this.room = new DiskSpace(folder);
@@ -270,6 +279,17 @@ export class LiveNode {
     return (this.http.address() as AddressInfo | null)?.port ?? 0;
   }
 
+  /** True while the node may lack ledger entries or decisions that would forbid a user's request. */
+  get isRecovering(): boolean {
+    return 'ledger' in this.disk.loss;
+  }
+
+  /** Repairs what is damaged on disk, apart from chunks. Returns false if some damage remains. */
+  async verifyDisk(): Promise<boolean> {
+    this.keys.repairAll();
+    return (await this.disk.scrub?.scrub()) ?? true;
+  }
+
   /** Boots the node. */
   start(): void {
     this.driver.start(this.boot);
@@ -291,6 +311,7 @@ export class LiveNode {
     this.http.closeAllConnections();
     await Promise.all([this.transport.close(), this.accelerator?.close()]);
     await this.disk.close();
+    if (this.disk.scrub?.faults.has('records') === false) this.keys.repairAll();
   }
 
   private afterTurn(): void {
@@ -298,6 +319,7 @@ export class LiveNode {
     if (this.hasCheckedChunks || this.driver.node.phase !== READY) return;
     this.hasCheckedChunks = true;
     this.disk.checkChunks();
+    this.disk.scrub!.start();
   }
 
   private send(envelope: Envelope, bytes: Uint8Array): void {
@@ -348,6 +370,7 @@ export class LiveNode {
     this.driver.stop();
     this.journal.leave();
     this.events.onFailed(error);
+    if (error instanceof UsageDamaged) noteLoss(this.folder, ['usage'], `${USAGE_FILE} is damaged`);
   }
 }
 

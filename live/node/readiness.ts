@@ -15,8 +15,14 @@ const PARTNER_WAIT_US = 30_000_000;
 
 export interface Readiness {
   readonly isReady: boolean;
-  /** `outside`: not admitted, expired or left. `refused`: probably removed. `isolated`: reaches no other known member. `draining`: about to stop. */
-  readonly phase: (typeof BOOT_PHASES)[number] | 'outside' | 'refused' | 'isolated' | 'draining';
+  /** `outside`: not admitted, expired or left. `refused`: probably removed. `isolated`: reaches no other known member. `recovering`: has lost records. `draining`: about to stop. */
+  readonly phase:
+    | (typeof BOOT_PHASES)[number]
+    | 'outside'
+    | 'refused'
+    | 'isolated'
+    | 'recovering'
+    | 'draining';
   /** Why the node is not ready, or null. */
   readonly reason: string | null;
   /** Both counts include this node. */
@@ -42,6 +48,7 @@ export function readinessOf(live: LiveNode): Readiness {
   if (live.isRefused) return notReady('refused', "the other members refuse this node's key");
   if (alive === 1 && unreached.length > 0 && !isSurvivorOfTwo(live))
     return notReady('isolated', describeReach({ members, unreached }));
+  if (live.isRecovering) return notReady('recovering', 'the node is fetching lost records from other nodes');
   return { isReady: true, phase: 'ready', reason: null, members, unreached };
 }
 

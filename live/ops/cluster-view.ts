@@ -56,7 +56,7 @@ export async function viewCluster(live: LiveNode, own: ServiceReport): Promise<C
   return { node, now: live.driver.readClocks(), members, peerings: viewPeerings(live, members) };
 }
 
-async function fetchReport(live: LiveNode, member: RosterEntry): Promise<ServiceReport | null> {
+export async function fetchReport(live: LiveNode, member: RosterEntry): Promise<ServiceReport | null> {
   const calls = new PeerCalls(live, member, { timeoutMs: REPLY_MS, mayTunnel: true });
   return parseReply(await calls.get(SERVICE_PATH).finally(() => calls.close()), serviceReportSchema);
 }

@@ -12,6 +12,8 @@ import type { LiveNode } from '../node/live-node.ts';
 import { countReplicas, countShortfall } from '../node/pod-counts.ts';
 import { rosterOf } from '../node/roster.ts';
 import { amountSchema, textSchema } from './neighbours.ts';
+import { billingSumOf } from '../../core/economy/ledger/billing-sum.ts';
+import { archiveOf, councilArchiveOf } from './decision-height.ts';
 
 /** The trust level that the member page asks for. It names no regions, so the gateway's defaults apply. */
 export const MEMBER_TRUST = COMMUNITY;
@@ -53,6 +55,8 @@ export const serviceReportSchema = z.object({
       isDiskFull: z.boolean(),
     })
     .nullable(),
+  /** Tells a node that has lost records when it has caught up. Absent before release 0.5.0. */
+  records: z.object({ ledgerSum: z.number(), decisions: amountSchema, isRecovering: z.boolean() }).optional(),
 });
 export type ServiceReport = z.output<typeof serviceReportSchema>;
 
@@ -94,6 +98,17 @@ export function reportService(live: LiveNode, settings: ServiceSettings): Servic
       models: [...session.models],
     })),
     pods: node.pods && reportPods(live, node.pods, now),
+    records: summariseRecords(live),
+  };
+}
+
+export function summariseRecords(live: LiveNode): NonNullable<ServiceReport['records']> {
+  const logs = [archiveOf(live), councilArchiveOf(live)].flatMap((log) => log ?? []);
+  return {
+    ledgerSum: billingSumOf(live.driver.node),
+    // A charter counts as one.
+    decisions: logs.reduce((sum, { chain }) => sum + 1 + chain.height, 0),
+    isRecovering: live.isRecovering,
   };
 }
 

@@ -31,6 +31,7 @@ import { findPorts, HOST } from './ports.ts';
 import { attestorFolder, signBoards, type PlannedNode } from './scenario-boards.ts';
 import { reuseOrCreateVouch } from './scheduled-documents.ts';
 import { readStoredNode } from './stored-node.ts';
+import { repairFiles } from '../devices/spare-files.ts';
 
 export interface LayoutOptions extends MachineOptions {
   /** The folder for the nodes' keys, state, journals and logs. It is created if needed. */
@@ -75,6 +76,8 @@ export async function layOut(scenario: ResolvedScenario, options: LayoutOptions)
   const upstreams = upstreamsOf(scenario, options.upstreams);
   const ids = new LiveIds([]);
   const found = foldersOf(scenario, federation).map((folder, i) => {
+    for (const name of repairFiles(folder))
+      warn(`${join(folder, name)} was damaged or missing, and has been repaired`);
     return {
       spec: scenario.nodes[i]!,
       folder,

@@ -15,7 +15,8 @@ import { presentSinceWallUs } from '../../core/trust/genesis.ts';
 import { hasIdentity, LiveIds, readIdentity } from '../base/identity.ts';
 import { liveBoard, signerOf, wallUs, type LiveBoard } from '../cluster/live-board.ts';
 import { callAdmin } from '../folder/admin-socket.ts';
-import { readAuthority, readStoredNode, type StoredNode } from './stored-node.ts';
+import { readAuthority } from '../cluster/stored-authority.ts';
+import { readStoredNode, type StoredNode } from './stored-node.ts';
 import { explain } from '../../core/wording/reason.ts';
 import { isDraftFor } from '../../core/board/drafts.ts';
 

@@ -32,6 +32,10 @@ export function callerOf(request: Request): Principal | undefined {
 /** The handlers of these routes leave authorisation to the route policy, so it applies on every port. */
 const ALWAYS_GUARDED = /^\/v1\/(cluster|vouches)/i;
 
+/** The routes that a node keeps open while it recovers lost records. Operators may need them to bring a peer back. */
+const OPEN_IN_RECOVERY = /^\/(member|metrics|v1\/(health|node|cluster))(\/|$)/i;
+const RECOVERING = 'this node is recovering lost records; retry later, or use another gateway';
+
 /** Returns true if the route policy applies to the request. */
 export function isGuarded(request: Request): boolean {
   return userPortOf(request)?.isAnonymous !== true || ALWAYS_GUARDED.test(request.path);
@@ -55,6 +59,10 @@ export function createGuard(live: LiveNode, authenticator: Authenticator): Reque
     const fault = findSiteFault(request, isAllowed ? { ...site, origins } : site);
     if (fault !== null) return sendDenied(request, response, new Denied(403, 'OTHER_SITE', fault));
     if (isAllowed && allowOrigin(request, response)) return;
+    // A lost ledger entry or decision may have closed the caller's account, or ended an operator's term (R6.1-12).
+    const isOfPerson = Boolean(userPort) || request.get('Authorization') !== undefined;
+    if (live.isRecovering && isOfPerson && !OPEN_IN_RECOVERY.test(request.path))
+      return sendDenied(request, response, new Denied(503, 'NOT_READY', RECOVERING, 1_000));
     // An API key has the same limits on the anonymous listener.
     if (!isGuarded(request) && tokenIn(request.get('Authorization')) === null) return next();
     const rules: RouteRule[] = [];

@@ -126,10 +126,12 @@ describe('the devices of a live node', function () {
     it('ignores a last line truncated by a crash, and keeps the earlier records', async () => {
       await store(open(), write('node', 1));
       const whole = readFileSync(path(), 'latin1');
+      const mark = readFileSync(join(folder, 'records.length'));
       await store(open(), write('node', 2), write('a', 2));
       const both = readFileSync(path(), 'latin1');
       for (let length = whole.length; length < both.length; length++) {
         writeFileSync(path(), both.slice(0, length));
+        writeFileSync(join(folder, 'records.length'), mark);
         const disk = open();
         expect(await load(disk), `truncated to ${length} bytes`).to.deep.include({ corrupt: [] });
         expect(versions(await load(disk))).to.deep.equal(['node 1']);
@@ -139,26 +141,11 @@ describe('the devices of a live node', function () {
       expect(versions(await load(open()))).to.deep.equal(['a 3', 'node 1']);
     });
 
-    it('reports records that a damaged line may have replaced as corrupt, until they are rewritten', async () => {
-      const disk = open();
-      for (const version of [1, 2, 3]) await store(disk, write(version === 3 ? 'a' : 'node', version));
-      const lines = readFileSync(path(), 'latin1').split('\n');
-      lines[2] = lines[2].replace(/.$/, (last) => (last === 'A' ? 'B' : 'A'));
-      writeFileSync(path(), lines.join('\n'));
-      const damaged = open();
-      const loaded = await load(damaged);
-      expect([versions(loaded), loaded.corrupt]).to.deep.equal([['a 3'], ['node']]);
-      await store(damaged, write('node', 9));
-      for (const again of [damaged, open()]) {
-        const after = await load(again);
-        expect([versions(after), after.corrupt]).to.deep.equal([['a 3', 'node 9'], []]);
-      }
-    });
-
-    it('reports a file in an unknown format as corrupt', async () => {
-      for (const content of ['{"format":1}\n', 'null', '\0\0\0']) {
+    it('reports a file in an unknown format as a loss', async () => {
+      for (const content of ['{"format":1}\n', 'null', '\0\0\0', '']) {
         writeFileSync(path(), content);
-        expect(await load(open())).to.deep.include({ entries: [], corrupt: ['unreadable'] });
+        expect(new RecordLog(path(), ids).loss).to.be.a('string');
+        expect(await load(open())).to.deep.include({ entries: [] });
       }
     });
 

@@ -26,6 +26,7 @@ import { UnknownFormat } from '../../../live/devices/stored-format.ts';
 import { ClusterWatch } from '../../../live/pilot/cluster-watch.ts';
 import { startFederation } from '../../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../support/pilot.ts';
+import { salvageFolder } from '../../../live/devices/salvage.ts';
 
 describe('the stored format of a live node', () => {
   const ids = new LiveIds([]);
@@ -67,7 +68,7 @@ describe('the stored format of a live node', () => {
         const usage = new Map<string, DiskWrite>();
         const log = new RecordLog(path, ids, { onUsage: (one) => usage.set(one.key, one) });
         const records = [...log.records.values(), ...usage.values()].flatMap(({ record }) => record ?? []);
-        expect([records.length, log.corrupt.size]).to.deep.equal([count, 0]);
+        expect([records.length, log.loss]).to.deep.equal([count, null]);
         const hashes = records.flatMap(
           ({ pod }) => pod?.copy?.versions.map(({ content }) => content.hash) ?? [],
         );
@@ -159,6 +160,9 @@ describe('the stored format of a live node', () => {
         expect(existsSync(content)).to.equal(true);
         rmSync(listDamagedLogs(folder)[0]!);
         void openDisk();
+        expect(existsSync(content), 'while the loss is unaccounted for').to.equal(true);
+        salvageFolder(folder);
+        void openDisk();
         expect(existsSync(content), 'after the operator has deleted the damaged log').to.equal(false);
       });
 
@@ -179,7 +183,7 @@ describe('the stored format of a live node', () => {
         }
         log.append(write('a'));
         log.append(write('b'));
-        writeFileSync(path, garble(3)(garble(1)(read())), 'latin1');
+        writeFileSync(path, garble(2)(garble(1)(read())), 'latin1');
         const deletion = { owner, number: 1, signature: '' };
         const podLaw = { pod: deleted, policy: null, deletion, book: EMPTY_CONSENT_LOG };
         const writes = [{ key: metadataKey(deleted), record: recordOf({ podLaw }) }];
@@ -205,10 +209,13 @@ describe('the stored format of a live node', () => {
       expect(listDamagedLogs(folder)).to.deep.equal([]);
     });
 
-    it('starts, and tells the operator once where the log is', async () => {
+    it('starts alone only after a salvage, and tells the operator once where the log is', async () => {
       const own = join(folder, 'nodes', 'france.gateway');
       mkdirSync(own, { recursive: true });
       writeFileSync(join(own, 'records.log'), 'garbage\n');
+      const refusal = await startFederation(pilot, { folder }).then((started) => started.stop(), String);
+      expect(refusal).to.include(`watershed node salvage ${own}`);
+      salvageFolder(own);
       const federation = await startFederation(pilot, { folder });
       await federation.stop();
       const watch = new ClusterWatch();

@@ -86,7 +86,7 @@ describe("a node's key file", function () {
     );
     expect(readKeys(at('restored'))).to.deep.equal(readKeys(at('node')));
     const log = logOf('restored');
-    expect([log.isPutBack, log.corrupt.size]).to.deep.equal([true, 0]);
+    expect([log.isPutBack, log.loss]).to.deep.equal([true, null]);
     expect(log.records.get(metadataKey(DIARY))?.record.podLaw?.deletion).to.include({
       owner: self,
       number: 1,

@@ -8,7 +8,7 @@ import { readIdentity } from '../../../../live/base/identity.ts';
 import { toJson } from '../../../../live/base/json-shape.ts';
 import { ApiKeyClient } from '../../../../live/client/api-keys.ts';
 import { GatewayCalls } from '../../../../live/client/gateway-calls.ts';
-import { RECORDS_FILE } from '../../../../live/devices/stored-format.ts';
+import { LENGTH_FILE, RECORDS_FILE } from '../../../../live/devices/stored-format.ts';
 import { layOut } from '../../../../live/pilot/layout.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../../support/pilot.ts';
 import type { NodeHost } from '../../../../live/host/node-host.ts';
@@ -27,7 +27,8 @@ describe('the first second of a gateway with new data', function () {
 
   async function bootEmpty() {
     const [node] = await layOut(scenario, { folder });
-    rmSync(join(node.folder, RECORDS_FILE), { force: true });
+    for (const name of [RECORDS_FILE, `${RECORDS_FILE}.here`, LENGTH_FILE])
+      rmSync(join(node.folder, name), { force: true });
     host = await startInProcess(node, failed, { onListening: () => sleep(1_010 - (Date.now() % 1_000)) });
   }
 
