@@ -89,7 +89,19 @@ const deterministic = {
 /** Each of these folders may import only those listed before it. `*` stands for unlisted folders and loose files. */
 const LAYERS = {
   core: [
-    ...['kernel', 'wording', 'schema', 'base', 'trust', 'consent', 'membership', 'peering', 'pods', 'models'],
+    ...[
+      'kernel',
+      'wording',
+      'schema',
+      'base',
+      'trust',
+      'consent',
+      'membership',
+      'majority',
+      'peering',
+      'pods',
+      'models',
+    ],
     ...['inference', 'requests', 'agents', 'directory', 'joining', 'feature', 'settings', 'governance'],
     ...['documents', '*', 'board', 'node'],
   ],

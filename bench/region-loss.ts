@@ -148,7 +148,12 @@ export function measure(args: string[]): BenchmarkResults {
     world.machines.filter(({ cluster }) => cluster === i),
   );
   for (const hosts of clusters) {
-    const circle = { hosts: hosts.map(({ peer }) => peer), seenWallUs: WALL_EPOCH_US, removals: null };
+    const circle = {
+      hosts: hosts.map(({ peer }) => peer),
+      seenWallUs: WALL_EPOCH_US,
+      removals: null,
+      majority: null,
+    };
     for (const { platter } of hosts) platter.records.set(KNOWN_HOSTS_KEY, recordOf({ circle }));
   }
   const placed = Array.from({ length: pods }, (_, i) => {

@@ -104,6 +104,20 @@ export function addNodeCommands(program: CliCommand): void {
 
   node
     .add(
+      'reset-majority',
+      'Continue without hosts that are permanently lost',
+      'Use it when `node status` says that the pod hosts or key hosts have no majority, and the missing hosts cannot return. Run it on one running node, a pod host if there is one. Revocations, policies and deletions that only the missing hosts stored are undone. Without --yes, it only shows this warning and exits with 1.',
+    )
+    .argument('<dir>', "the node's folder")
+    .option('--yes', 'accept the warning and reset the majority')
+    .examples('node reset-majority ./paris', 'node reset-majority ./paris --yes')
+    .action(async (folder: string, { yes }: { yes?: boolean }) => {
+      const { resetMajority } = await import('./reset-majority.ts');
+      process.exitCode = await resetMajority(folder, yes === true);
+    });
+
+  node
+    .add(
       'update-model',
       "Move a model to the hub's newest commit",
       'A node keeps the commit that it first loaded until you run this command. A local model is read again. The node must be running, and pauses while it loads its models.',

@@ -71,6 +71,11 @@ function print(found: NodeStatus): void {
     console.log(`  ${escapeControls(cells.join('  '))}`.trimEnd());
     console.log(`    ${fingerprintOf(member.id)}  ${member.roles.join(', ')}`.trimEnd());
   }
+  if (found.olderHosts.length > 0)
+    printLine(
+      `\nThese hosts still count majorities the old way: ${escapeControls(found.olderHosts.join(', '))}. ` +
+        'Upgrade them before you add, replace or restore a host, because that could undo a revocation or a policy.',
+    );
   if (found.models.length + found.upstreams.length > 0) console.log('\nModels:');
   for (const model of found.models)
     printLine(

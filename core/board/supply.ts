@@ -84,6 +84,7 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     departed: [...departedOf(board.contents)],
     keyHosts: admittedAs(HOST_TYPES),
     gateways: admittedAs(['gateway']),
+    podHosts: admittedAs(['pod-host']),
   };
 }
 

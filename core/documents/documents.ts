@@ -37,6 +37,7 @@ const admitted = list(record({ subject: peer, untilWallUs: integer }), MAX_ADMIT
 const departed = trailingField(list(peer, 2 * MAX_ADMITTED));
 const keyHosts = trailingField(list(peer, MAX_ADMITTED));
 const gateways = trailingField(list(peer, MAX_ADMITTED));
+const podHosts = trailingField(list(peer, MAX_ADMITTED));
 const savedShape = record({ admitted, departed });
 
 /** Values that override the configuration fields of the same names. */
@@ -47,7 +48,14 @@ const overridesShape = record({
   seeds: list(seedShape, MAX_SEEDS),
   models: list(knownModelShape, MAX_KNOWN_MODELS),
 });
-const stateShape = record({ admitted, overrides: optional(overridesShape), departed, keyHosts, gateways });
+const stateShape = record({
+  admitted,
+  overrides: optional(overridesShape),
+  departed,
+  keyHosts,
+  gateways,
+  podHosts,
+});
 type State = Of<typeof stateShape>;
 
 const documentsBody = record({
@@ -60,6 +68,7 @@ const documentsBody = record({
   departed,
   keyHosts,
   gateways,
+  podHosts,
 });
 export type SuppliedDocuments = Of<typeof documentsBody>;
 
@@ -82,13 +91,14 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
   ],
   // The admission list is persisted, so that the node rejects backdated certificates even just after a restart.
   onRestored: (step, _, saved) =>
-    void (step.state = { ...saved, overrides: null, keyHosts: null, gateways: null }),
+    void (step.state = { ...saved, overrides: null, keyHosts: null, gateways: null, podHosts: null }),
   configure: (state, { genesis }) => ({
     ...state.overrides,
     genesis: withRecordedAdmissions(genesis, state.admitted),
     hasSuppliedDocuments: true,
     departed: state.departed ?? [],
     keyHosts: state.keyHosts ?? [],
+    podHosts: state.podHosts ?? [],
     ...(state.gateways && { gateways: state.gateways }),
   }),
 };
@@ -97,7 +107,13 @@ function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
   const { node, now } = step;
   const { certificate, overrides } = body;
   const saved = { admitted: body.admitted, departed: body.departed };
-  step.state = { ...saved, overrides, keyHosts: body.keyHosts ?? null, gateways: body.gateways ?? null };
+  step.state = {
+    ...saved,
+    overrides,
+    keyHosts: body.keyHosts ?? null,
+    gateways: body.gateways ?? null,
+    podHosts: body.podHosts ?? null,
+  };
   step.keep('admitted', saved);
   if (isAdmitted(node.pure, node.config.genesis, certificate, node.self, now)) {
     renewOwn(step, certificate!);

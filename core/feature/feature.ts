@@ -34,6 +34,8 @@ export interface Feature<State = unknown, Saved = unknown> {
   readonly messages?: readonly Message<Step<State>>[];
   /** Called during startup for each stored record. */
   onRestored?(step: Step<State>, key: string, saved: Saved): void;
+  /** Called during startup if one of the feature's records is unreadable. */
+  onCorrupt?(step: Step<State>): void;
   onReady?(step: Step<State>): void;
   /** Returns the monotonic time at which to call `onWake`. */
   nextWakeUs?(state: State): number;

@@ -53,6 +53,12 @@ export function restoreFeature(step: Step, key: string, { feature: saved }: Disk
     feature.onRestored?.(new FeatureStep(feature, step), key.slice(feature.name.length + 1), value);
 }
 
+export function noteCorruptFeatures(step: Step, keys: readonly string[]): void {
+  for (const feature of FEATURES)
+    if (keys.some((key) => key.startsWith(`${feature.name}/`)))
+      feature.onCorrupt?.(new FeatureStep(feature, step));
+}
+
 export function startFeatures(step: Step): void {
   for (const feature of FEATURES) feature.onReady?.(new FeatureStep(feature, step));
 }

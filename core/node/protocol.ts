@@ -17,6 +17,7 @@ import { POD_MESSAGES } from '../pods/messages.ts';
 import { REQUEST_MESSAGES } from '../requests/messages.ts';
 import { FEATURE_MESSAGES } from './feature-steps.ts';
 import { SHARED_MESSAGES } from './shared-messages.ts';
+import { MAJORITY_MESSAGES } from './majorities.ts';
 
 const MESSAGES: readonly Message<Step>[] = [
   ...MEMBERSHIP_MESSAGES,
@@ -30,6 +31,7 @@ const MESSAGES: readonly Message<Step>[] = [
   ...REQUEST_MESSAGES,
   ...AGENT_MESSAGES,
   ...JOINING_MESSAGES,
+  ...MAJORITY_MESSAGES,
   ...SHARED_MESSAGES,
   ...FEATURE_MESSAGES,
 ];

@@ -24,7 +24,7 @@ import {
   type DiskRecord,
 } from '../schema/disk-records.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { forgetFeatures, restoreFeature, startFeatures } from './feature-steps.ts';
+import { forgetFeatures, noteCorruptFeatures, restoreFeature, startFeatures } from './feature-steps.ts';
 import * as kinds from '../schema/kinds.ts';
 import { LOADING, NO_KNOWN_MEMBERS, READY, SIGNING, STORING, type Node, type Step } from './node-state.ts';
 import { countRefusal, REFUSAL_LATE, REFUSAL_STARTING } from '../base/refusals.ts';
@@ -96,6 +96,7 @@ function onLoaded(step: Step, { entries, corrupt, next, condition }: kinds.Loade
     return;
   }
   if (node.pods !== null) podHosts.noteCorrupt(node.pods, corrupt);
+  noteCorruptFeatures(step, corrupt);
   if (corrupt.length > 0) note(step, null, kinds.NOTE_CORRUPT, node.self);
   for (const { key, record } of entries) restore(step, key, record);
   if (next !== '') {

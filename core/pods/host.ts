@@ -10,7 +10,7 @@ import { reconcile, recordIntervalUs, watchClock } from './metadata/absence.ts';
 import { onRepairAlarm } from './replication/repair.ts';
 import { diskFault } from './base/errors.ts';
 import { startKeys } from './access/keys.ts';
-import { addKnownHosts, onRenewAlarm, scheduleReady, lacksMetadata } from './metadata/lease.ts';
+import { addKnownHosts, onRenewAlarm, renewLeases, scheduleReady, lacksMetadata } from './metadata/lease.ts';
 import {
   isClean,
   learnMetadata,
@@ -27,6 +27,7 @@ import {
   ABSENCE_KEY,
   KNOWN_HOSTS_KEY,
   KEPT,
+  metadataKey,
   savedCountersKey,
   podKey,
   type PodMetadataUpdate,
@@ -54,6 +55,8 @@ import { proceedPulls } from './replication/pulls.ts';
 import { nextScrubUs, onScrubAlarm, startScrub } from './replication/verification.ts';
 import { stagedKey } from '../schema/pod-chunks.ts';
 import { send } from '../base/send.ts';
+import { reconfigurePodHosts, startPodMajority } from './metadata/majority.ts';
+import { beginSetWrite, isSetStored, onSetStored, restoreMajority } from '../majority/state.ts';
 
 /**
  * Pods hold people's data. Pod hosts replicate a pod only where its owner's policy allows.
@@ -73,6 +76,7 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
     addKnownHosts(node, pods, record.circle.hosts);
     pods.seenWallUs = record.circle.seenWallUs;
     pods.isCircleStored = true;
+    if (record.circle.majority) restoreMajority(node, pods.majority, record.circle.majority);
     const removals = record.circle.removals ?? null;
     if (removals !== null) Object.assign(removalsOf(pods), removals, { retired: [...removals.retired] });
   }
@@ -113,6 +117,7 @@ function entryOf(pods: PodHost, pod: string): PodEntry {
 
 /** Queues unreadable records for erasure. Other hosts have the data, and the pod may have been deleted. */
 export function noteCorrupt(pods: PodHost, keys: readonly string[]): void {
+  if (keys.some((key) => key.startsWith(metadataKey('')))) pods.majority.hasLostRecords = true;
   // The unreadable record may have said that this host is in quarantine.
   if (keys.includes(ABSENCE_KEY)) {
     pods.isQuarantined = true;
@@ -141,6 +146,7 @@ export function startPods(step: Step, pods: PodHost): void {
   startKeys(step);
   eraseCorrupt(step, pods);
   scheduleReady(node, pods, now);
+  startPodMajority(step, pods);
   storeKnownHosts(step, pods);
   pods.nextRenewUs = now.monoUs;
   pods.nextRepairUs = now.monoUs + podRepairUs;
@@ -183,6 +189,9 @@ export function onPodStored(step: Step, n: number, condition: number): void {
   if (n === pods.circleStoring) {
     pods.circleStoring = 0;
     pods.isCircleStored = isWritten && pods.circleFlying === pods.circle.length;
+    if (!isWritten) return;
+    onSetStored(pods.majority);
+    advanceMajority(step, pods);
     return;
   }
   const entry = pods.entries.get(pods.index.takeStored(n) ?? '');
@@ -252,6 +261,7 @@ function storeKnownHosts(step: Step, pods: PodHost): void {
     hosts: [...pods.circle],
     seenWallUs: lacksMetadata(node, pods, now) ? 0 : now.wallUs,
     removals: removals === null ? null : { retired: [...removals.retired], ownWallUs: removals.ownWallUs },
+    majority: beginSetWrite(pods.majority),
   };
   const writes: DiskWrite[] = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
   const { isQuarantined, unconfirmedUs } = pods;
@@ -264,10 +274,19 @@ function storeKnownHosts(step: Step, pods: PodHost): void {
   pods.circleStoring = store(step, 'pods', writes);
 }
 
+/** Advances any change of the set of hosts, stores it, and tells the other hosts. */
+export function advanceMajority(step: Step, pods: PodHost): void {
+  reconfigurePodHosts(step, pods);
+  if (!isSetStored(pods.majority)) storeKnownHosts(step, pods);
+  if (pods.majority.hasNews) renewLeases(step, pods.peerHosts, true);
+}
+
 export function onPodHostAlarm(step: Step, pods: PodHost): void {
   watchClock(step, pods);
   watchOwnRemoval(step, pods);
+  const isRenewing = step.now.monoUs >= pods.nextRenewUs;
   onRenewAlarm(step, pods);
+  if (isRenewing) advanceMajority(step, pods);
   reconcile(step, pods);
   const isTimeOld = step.now.wallUs - pods.seenWallUs > recordIntervalUs(step.node);
   if (!pods.isCircleStored || isTimeOld) storeKnownHosts(step, pods);

@@ -11,10 +11,9 @@ import { checkRunningUse } from './access/reads.ts';
 import type { PodHost } from './base/state.ts';
 import { onPodClientLeased } from './client/client.ts';
 import { asOperation, atClientOrHost, atHost, fromPeerHost, onClientReply, whenServing } from './handlers.ts';
-import { onPodMetadata } from './host.ts';
+import { advanceMajority, onPodMetadata } from './host.ts';
 import { onPodOverride, watchClock } from './metadata/absence.ts';
-import { addKnownHosts, isPeerHost, onLease, onLeased } from './metadata/lease.ts';
-import { retireUnknownHosts } from './metadata/removals.ts';
+import { acceptReport, addKnownHosts, isPeerHost, onLease, onLeased } from './metadata/lease.ts';
 import type { Step } from './node.ts';
 import { onConfirmation } from './operations/confirmations.ts';
 import { onPodConsent } from './operations/consent.ts';
@@ -192,6 +191,7 @@ function onClientLeased({ node, now }: Step, envelope: Envelope): boolean {
 
 function onHostLeased(step: Step, pods: PodHost, envelope: Envelope): void {
   onLeased(step, pods, envelope);
+  advanceMajority(step, pods);
   const { isComplete, laws } = envelope.body as bodies.Leased;
   if (isComplete || laws.length === 0) askInventory(step, pods, envelope.from);
 }
@@ -204,10 +204,10 @@ function onReplicaStored(step: Step, pods: PodHost, envelope: Envelope): void {
 }
 
 function onMetadataStored(step: Step, pods: PodHost, envelope: Envelope): void {
-  const { pod, circle } = envelope.body as bodies.PodMetadataAck;
+  const { pod, circle, majority = null } = envelope.body as bodies.PodMetadataAck;
   const entry = pods.entries.get(pod);
   if (entry === undefined) return;
-  retireUnknownHosts(step.node, pods, circle);
+  if (!acceptReport(step.node, pods, envelope.from, majority)) return;
   addKnownHosts(step.node, pods, circle);
   onConfirmation(step, pods, entry, envelope);
 }

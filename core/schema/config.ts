@@ -126,6 +126,8 @@ export interface NodeConfig {
   readonly departed?: readonly Peer[];
   /** The admitted nodes on the cluster's board that store API keys. Empty without a board. */
   readonly keyHosts?: readonly Peer[];
+  /** The admitted pod hosts on the cluster's board. Empty without a board. */
+  readonly podHosts?: readonly Peer[];
   /** The admitted gateways on the cluster's board, whether or not they run. */
   readonly gateways?: readonly Peer[];
   /** Consents and API keys that are dated up to this time are void. Absent until a node of the cluster is salvaged. */

@@ -74,6 +74,7 @@ export const POD_DELETE = kindOf('REQUEST', 18);
 export const POD_RULE = kindOf('REQUEST', 19);
 /** An operator releases a pod host's quarantine or confirms its clock. */
 export const POD_OVERRIDE = kindOf('REQUEST', 20);
+export const RESET_MAJORITY = kindOf('REQUEST', 32);
 export const POD_CONSENT = kindOf('REQUEST', 22);
 export const POD_KEY = kindOf('REQUEST', 23);
 export const MODEL = kindOf('REQUEST', 24);
@@ -105,6 +106,7 @@ export const POD_KEY_GIVEN = kindOf('RESPONSE', 23);
 export const HOLDER = kindOf('RESPONSE', 24);
 export const MODEL_STATE = kindOf('RESPONSE', 25);
 export const POD_UPLOADED = kindOf('RESPONSE', 32);
+export const MAJORITY_RESET = kindOf('RESPONSE', 33);
 
 export const MEMBERS = kindOf('REPLICATE', 0);
 export const ROWS = kindOf('REPLICATE', 1);

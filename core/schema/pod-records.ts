@@ -31,6 +31,7 @@ import {
 } from './pod-version.ts';
 import { listingShape, readOptionsShape, uploadedChunkShape, writtenFileShape } from './pod-chunks.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
+import { hostQueryShape, hostReportShape, storedHostSetShape } from './host-sets.ts';
 
 /** The maximum number of receipts that a pod holds until its owner collects them. One reader may use half. */
 export const MAX_OPEN_RECEIPTS = 256;
@@ -100,8 +101,9 @@ export type PodMetadata = Readonly<Of<typeof podMetadataShape>>;
 export const knownHostsRecordShape = record({
   hosts: list(peer, MAX_KNOWN_HOSTS),
   seenWallUs: integer,
-  /** The removed hosts that no longer count towards majorities, and the latest removal of this host that it knows. */
+  /** The removed hosts that a release up to 0.4.0 no longer counted, and the latest removal of this host that it knows. */
   removals: addedField(record({ retired: list(peer, MAX_KNOWN_HOSTS), ownWallUs: integer })),
+  majority: addedField(storedHostSetShape),
 });
 /** On disk while a host is in quarantine or has an unconfirmed clock jump, whose length is `unconfirmedUs` (R6.2-2). */
 export const absenceRecordShape = record({ isQuarantined: flag, unconfirmedUs: integer });
@@ -131,8 +133,10 @@ export const leaseBody = record({
   region: name,
   /** True if the sender's clock has jumped, and it wants to compare clocks. */
   wantsClock: trailingField(flag),
-  /** The removed hosts that the sender wants to stop counting towards majorities. */
+  /** The removed hosts that a sender of release 0.4.0 or earlier wants to stop counting towards majorities. */
   removed: trailingField(list(peer, MAX_KNOWN_HOSTS)),
+  /** Sent by pod hosts, which get a report in the reply. */
+  majority: trailingField(hostQueryShape),
 });
 /** A pod host's wall clock, and whether that clock has an unconfirmed jump of its own. */
 const clockReadingShape = record({ wallUs: integer, isUnconfirmed: flag });
@@ -166,6 +170,7 @@ export const leasedBody = record({
   removedWallUs: trailingField(integer),
   /** The latest position in the host's inventory of replicas. Releases up to 0.3.0 neither send nor receive it. */
   inventorySeq: trailingField(integer),
+  majority: trailingField(hostReportShape),
 });
 const podWriteFields = record({
   policy: podPolicyShape,
@@ -366,6 +371,7 @@ export const podMetadataAckBody = record({
   inUseUs: integer,
   /** The pod hosts that the confirming host knows. They must confirm too. */
   circle: list(peer, MAX_KNOWN_HOSTS),
+  majority: trailingField(hostReportShape),
 });
 export type Lease = Readonly<Of<typeof leaseBody>>;
 export type Leased = Readonly<Of<typeof leasedBody>>;

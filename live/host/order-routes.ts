@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express } from 'express';
 import { KINDS } from '../../core/node/protocol.ts';
-import { JOIN, LEAVE, LEFT, MODEL, POD_OVERRIDE, REFUSED } from '../../core/schema/kinds.ts';
+import { JOIN, LEAVE, LEFT, MODEL, POD_OVERRIDE, REFUSED, RESET_MAJORITY } from '../../core/schema/kinds.ts';
 import { NOT_READY } from '../../core/schema/outcomes.ts';
 import { NodeDiscovery, OrderRefused } from '../node/cluster-discovery.ts';
 import type { NodeConsole } from '../../core/node/console.ts';
@@ -13,7 +13,7 @@ import { listModels } from '../http/models/models-http.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { AdminError } from '../folder/admin-socket.ts';
 
-const ORDERS: readonly unknown[] = [MODEL, POD_OVERRIDE];
+const ORDERS: readonly unknown[] = [MODEL, POD_OVERRIDE, RESET_MAJORITY];
 const REJOIN_MS = 60_000;
 const POLL_MS = 100;
 const DISCOVERY_METHODS = [

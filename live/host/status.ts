@@ -51,6 +51,8 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly upstreams: readonly UpstreamReport[];
   /** Whether an ordinary member's request for each model would be routed. */
   readonly routes: Diagnosis['routes'];
+  /** The pod hosts and key hosts that still count majorities as releases up to 0.4.0 do. */
+  readonly olderHosts: readonly string[];
   readonly expiries: readonly Expiry[];
   readonly disk: Facts['disk'];
   /** The cluster's open votes and governance warnings. Null unless the node runs as a member. */
@@ -133,6 +135,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     models: report?.models ?? [],
     upstreams: report?.upstreams ?? [],
     routes: report?.service?.routes ?? [],
+    olderHosts: report?.service?.olderHosts ?? [],
     governance: report?.governance ?? null,
     pods: report?.pods ?? null,
     stop: stopVerdictOf(report),

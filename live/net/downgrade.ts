@@ -5,17 +5,29 @@ import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import { RULINGS_GOSSIP, type Gossip } from '../../core/rulings/replication.ts';
-import { CROSS, LEASED, RUN, WORKING, type Cross, type Working } from '../../core/schema/kinds.ts';
+import {
+  CROSS,
+  LEASE,
+  LEASED,
+  POD_LAW_KEPT,
+  RUN,
+  WORKING,
+  type Cross,
+  type Working,
+} from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
-import { knowsChunks, type Greeting } from './greeting.ts';
+import { knowsChunks, knowsHostSets, type Greeting } from './greeting.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
 import { isExtendedKind } from '../../core/schema/message-types.ts';
 import { bareFrame, type OutgoingFrame } from '../base/frames.ts';
+import { KEYS_PAGE, KEYS_PULL } from '../../core/economy/api-keys/replication.ts';
 
 const LEGACY_DEADLINE_US = 60_000_000;
 
 export interface Parcel extends OutgoingFrame {
   readonly kind: number;
+  /** Replaces `bytes` for a node of release 0.4.0 or earlier. */
+  readonly bytesWithoutHostSet?: Uint8Array | null;
 }
 
 /** Sends a parcel in the form that the peer can decode. Returns null, or the reason for not sending it. */
@@ -25,9 +37,10 @@ export function emitParcel(
   parcel: Parcel,
 ): string | null {
   if (isExtendedKind(parcel.kind) && !greeting.kinds.includes(parcel.kind)) return 'unsupported by peer';
+  const bytes = (knowsHostSets(greeting) ? null : parcel.bytesWithoutHostSet) ?? parcel.bytes;
   socket.emit(
     'bare',
-    ...bareFrame(parcel, parcel.kind === LEASED ? !knowsChunks(greeting) : isLegacy(greeting)),
+    ...bareFrame({ ...parcel, bytes }, parcel.kind === LEASED ? !knowsChunks(greeting) : isLegacy(greeting)),
   );
   return null;
 }
@@ -45,13 +58,24 @@ export function isLegacy({ release }: Greeting): boolean {
 /** Returns the envelope's encoding for a legacy node, or null if it needs no change. */
 export function downgrade(envelope: Envelope, ids: Ids): Uint8Array | null {
   const body = downgradeBody(envelope);
-  if (body === null) return null;
+  return body === null ? null : encodeWith(envelope, body, ids);
+}
+
+const HOST_SET_KINDS = new Set([LEASE, LEASED, POD_LAW_KEPT, KEYS_PULL, KEYS_PAGE]);
+
+/** Returns the envelope's encoding for a node that knows no sets of hosts, or null if it needs no change. */
+export function omitHostSet(envelope: Envelope, ids: Ids): Uint8Array | null {
+  if (!HOST_SET_KINDS.has(envelope.kind)) return null;
+  return encodeWith(envelope, { ...(envelope.body as object), majority: null }, ids);
+}
+
+function encodeWith(envelope: Envelope, body: object, ids: Ids): Uint8Array {
   return new Encoder(ids).envelope(Object.assign(copyEnvelope(envelope, new Envelope()), { body }));
 }
 
 function downgradeBody({ kind, body }: Envelope): object | null {
   // Release 0.3.0 needs this form too. A host that gets no inventory position sends the other no chunks.
-  if (kind === LEASED) return { ...(body as object), inventorySeq: null };
+  if (kind === LEASED) return { ...(body as object), inventorySeq: null, majority: null };
   if (kind === RUN) return shortenDeadline(body as RequestSpec);
   if (kind === LEDGER_GOSSIP) return omitRedemptions(body as LedgerGossip);
   if (kind === RULINGS_GOSSIP) return omitAudits(body as Gossip);

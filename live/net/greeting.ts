@@ -2,7 +2,7 @@
 import { WIRE_VERSION } from '../../core/node/codec.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { NETWORK_KINDS } from '../../core/node/protocol.ts';
-import { POD_CHUNK } from '../../core/schema/kinds.ts';
+import { POD_CHUNK, RESET_MAJORITY } from '../../core/schema/kinds.ts';
 import { isExtendedKind } from '../../core/schema/message-types.ts';
 
 export interface Greeting {
@@ -45,6 +45,11 @@ export function readGreeting(sent: unknown): PeerGreeting {
 /** Returns true if a peer pulls and downloads the chunks of pods, which releases up to 0.3.0 cannot. */
 export function knowsChunks(greeting: Greeting | undefined): boolean {
   return greeting?.kinds.includes(POD_CHUNK) === true;
+}
+
+/** Returns true if a peer counts majorities over an agreed set of hosts, which releases up to 0.4.0 do not. */
+export function knowsHostSets(greeting: Greeting | undefined): boolean {
+  return greeting?.kinds.includes(RESET_MAJORITY) === true;
 }
 
 function describe({ release, wire: [oldest, newest] }: Greeting): string {

@@ -18,7 +18,7 @@ import { readBareFrame, type FrameContent } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity, type LiveIds } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, unsentBytesOf, urlOf } from './link.ts';
-import { downgrade, emitParcel, unbatch, type Parcel } from './downgrade.ts';
+import { downgrade, emitParcel, omitHostSet, unbatch, type Parcel } from './downgrade.ts';
 import { knowsChunks, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
@@ -253,7 +253,12 @@ export class Transport {
   private trySend(envelope: Envelope, bytes: Uint8Array, to: string): string | null | Promise<string | null> {
     if (bytes.length > MAX_ENVELOPE_BYTES) return 'too large';
     const { ids, address, contents } = this.options;
-    const head = { kind: envelope.kind, bytes, legacyBytes: downgrade(envelope, ids) };
+    const head = {
+      kind: envelope.kind,
+      bytes,
+      legacyBytes: downgrade(envelope, ids),
+      bytesWithoutHostSet: omitHostSet(envelope, ids),
+    };
     const emit = (blobs: FrameContent[]): string | null => this.emit(to, { ...head, contents: blobs });
     const [isMember, isUpgraded] = [this.standingOf(to) === 'member', knowsChunks(this.greetings.get(to))];
     if (!carriesPodData(envelope.kind)) {

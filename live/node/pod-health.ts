@@ -4,7 +4,7 @@ import type { Now } from '../../core/kernel/time.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { isAlive } from '../../core/pods/base/placement.ts';
 import type { PodHost } from '../../core/pods/base/state.ts';
-import { isMajority } from '../../core/pods/metadata/lease.ts';
+import { isMajority } from '../../core/pods/metadata/majority.ts';
 import { isRemovedHost } from '../../core/pods/metadata/removals.ts';
 import { MAX_INVENTORY_PAGE } from '../../core/schema/pod-chunks.ts';
 import { countReplicasNow, isResponsive, type ReplicaCounts } from './pod-counts.ts';

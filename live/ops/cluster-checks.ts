@@ -12,6 +12,8 @@ import {
   type ClusterView,
 } from './cluster-view.ts';
 import { error, listNames, podsText, warning, type Problem } from './problem.ts';
+import { NO_POD_MAJORITY } from './majority-checks.ts';
+import { majoritiesOf } from '../../core/node/majorities.ts';
 
 export function* checkPodHosts(view: ClusterView): Generator<Problem> {
   const hosts = withRole(view, 'pod-host');
@@ -34,12 +36,10 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
   const promote = untrusted[0] && advisePromotion(untrusted[0], OPERATIONS['hold-primary']);
   const inspect =
     'If this persists, run `watershed pod hosts`, and `watershed node status` on each pod host.';
-  if (isComplete && !told.some(({ hasMajority }) => hasMajority))
-    yield error(
-      'replicas',
-      'The pod hosts have no majority, so repairs, sharing, policy changes and deletions wait.',
-      start ?? inspect,
-    );
+  // A pod host explains its own lack of a majority in more detail.
+  const isExplained = Boolean(majoritiesOf(view.node, view.now)?.podHosts?.shortfall);
+  if (isComplete && !isExplained && !told.some(({ hasMajority }) => hasMajority))
+    yield error('replicas', NO_POD_MAJORITY, start ?? inspect);
   if (isComplete && untrusted.length === told.length)
     yield error(
       'replicas',

@@ -20,6 +20,7 @@ import { checkRoutes, routeModels, type ModelRoute } from './model-routes.ts';
 import { warning, type Problem } from './problem.ts';
 import { reuseRecent } from './recent.ts';
 import { MEMBER_TRUST, reportService, type ServiceSettings } from './service-report.ts';
+import { checkMajorities, listOlderHosts } from './majority-checks.ts';
 
 /** Limits the work that other nodes and the member page can cause. */
 const REUSE_MS = 1_000;
@@ -30,6 +31,7 @@ const LASTING_REFUSALS: readonly number[] = [NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, 
 export interface Diagnosis {
   readonly routes: readonly ModelRoute[];
   readonly problems: readonly Problem[];
+  readonly olderHosts?: readonly string[];
 }
 
 interface Refusal {
@@ -72,12 +74,13 @@ export class ServiceCheck {
     const problems = [
       ...checkRoutes(view, routes),
       ...this.checkRefusals(view, routes),
+      ...checkMajorities(view, live.names),
       ...checkPodHosts(view),
       ...checkPeerings(view),
       ...(cluster ? checkValidators(view, cluster) : []),
       ...(council?.rules.council ? checkCouncil(view, council) : []),
     ];
-    return { routes, problems };
+    return { routes, problems, olderHosts: listOlderHosts(view, live.names) };
   }
 
   onEnded({ question: { model, minTrust, regions }, code, answer, refused }: RequestOutcome): void {

@@ -5,7 +5,7 @@ import type { Now } from '../../core/kernel/time.ts';
 import { isSessionLive } from '../../core/peering/sessions.ts';
 import { isAlive } from '../../core/pods/base/placement.ts';
 import type { PodHost } from '../../core/pods/base/state.ts';
-import { isMajority } from '../../core/pods/metadata/lease.ts';
+import { isMajority } from '../../core/pods/metadata/majority.ts';
 import { mayForward } from '../../core/requests/bridge-choice.ts';
 import { COMMUNITY, ownTrust } from '../../core/trust/attestation.ts';
 import type { LiveNode } from '../node/live-node.ts';
@@ -14,6 +14,7 @@ import { rosterOf } from '../node/roster.ts';
 import { amountSchema, textSchema } from './neighbours.ts';
 import { billingSumOf } from '../../core/economy/ledger/billing-sum.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
+import { majoritiesOf } from '../../core/node/majorities.ts';
 
 /** The trust level that the member page asks for. It names no regions, so the gateway's defaults apply. */
 export const MEMBER_TRUST = COMMUNITY;
@@ -124,10 +125,11 @@ function reportPods(live: LiveNode, pods: PodHost, now: Now): ServiceReport['pod
       isLeaving: false,
     }));
   const alive = pods.circle.filter((peer) => isAlive(node, peer));
+  const isStarting = majoritiesOf(node, now) === null && alive.length === pods.circle.length;
   return {
     ...countShortfall(node, pods, admitted, now),
     unrepairable: countReplicas(node, live.names, now).unrepairable,
-    hasMajority: pods.circle.length === 0 || isMajority(node, pods, alive),
+    hasMajority: isStarting || isMajority(node, pods, alive),
     isQuarantined: pods.isQuarantined,
     isDiskFull: live.room.isFull,
   };

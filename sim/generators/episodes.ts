@@ -36,6 +36,7 @@ import type { Storm } from './storm.ts';
 import { drawLongJobs, drawFewSlots } from './pods/long-operations.ts';
 import { drawJointDeparture } from './membership/joint-departures.ts';
 import { randomStream } from './base/random-streams.ts';
+import { drawHostChanges } from './pods/host-changes.ts';
 
 /** The request load of a seed that concentrates on a feature that needs no requests. */
 const IDLE = { meanGapUs: 4_000_000, deadlineUs: 10_000_000 };
@@ -61,6 +62,7 @@ export function addPodEpisodes(
     drawFewSlots(scenario, seed),
     drawChunkFaults(scenario, seed),
   ].filter((episode) => schedule.add(episode));
+  schedule.add(drawHostChanges(scenario, window, seed));
   schedule.add({ faults: drawHostFailures(scenario, window, seed) });
   return Object.assign({}, ...kept.map(({ parameters }) => parameters)) as Partial<Parameters>;
 }

@@ -66,6 +66,11 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
   'pods-paid': {
     'host-quarantined': 51,
   },
+  'policy-tightened': {
+    'hosts-changed': 1,
+    'host-uncounted': 1,
+    'majority-reset': 1,
+  },
   'right-to-delete': {
     'consensus-reset': 39,
     'deletion-races-write': 39,

@@ -412,11 +412,12 @@ describe('§6.2 Consent to use pods', () => {
     const { rig, ann, ben } = stage(['eu/fr', 'eu/fr']);
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     const read = () => ben.say(kinds.POD_READ, ben.reading(ann.peer, consent), 3 * SECOND_US)?.kind;
-    rig.crash('host-2');
-    rig.station('host-2').disk.clear();
-    rig.boot('host-2');
+    // Host 2 breaks ties, so it keeps its lease.
+    rig.crash('host-1');
+    rig.station('host-1').disk.clear();
+    rig.boot('host-1');
     rig.pump();
-    rig.failsToStore = ({ from }) => (from === rig.peer('host-2') ? DISK_FULL : null);
+    rig.failsToStore = ({ from }) => (from === rig.peer('host-1') ? DISK_FULL : null);
     rig.advance(40 * SECOND_US);
     expect(read()).not.to.equal(kinds.POD_FOUND);
     rig.failsToStore = () => null;

@@ -11,12 +11,13 @@ import type { Claim } from '../../base/holding.ts';
 import { mark } from '../../kernel/marks.ts';
 import type { Feature } from '../../feature/feature.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
+import type { Peer } from '../../kernel/peers.ts';
 import { integer, record, type Of } from '../../kernel/shape.ts';
 import { SECOND_US } from '../../kernel/time.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { CONTROL, REQUESTS } from '../../schema/message-classes.ts';
 import { findSignedKeyFault, idOfGrant, keyId, signedKeyShape, type SignedKey } from './documents.ts';
-import { HOST_TYPES, isCutOff, majorityOf, otherHostsOf, updateHosts } from './hosts.ts';
+import { HOST_TYPES, isCutOff, otherHostsOf, updateHosts } from './hosts.ts';
 import { mayOwnKeys } from './key-status.ts';
 import {
   KEYS_PAGE,
@@ -33,15 +34,22 @@ import {
   entryOfRecord,
   horizonOfEpoch,
   keysOf,
+  loadingKeysOf,
   mergeKey,
   savedShape,
   spentAt,
+  writeOwnRecord,
   type ApiKeys,
   type KeysStep,
   type SavedKeyState,
 } from './state.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 import { reasonShape } from '../../wording/reason-shape.ts';
+import { countHosts, formsMajority } from '../../majority/counting.ts';
+import { majorityHolding, startMajority } from '../../majority/reconfiguration.ts';
+import { restoreMajority } from '../../majority/state.ts';
+import { horizonOf, viewKeyHosts } from './majority.ts';
+import { hostsIn } from '../../majority/host-set.ts';
 
 /** Submits a grant or a revocation. The owner repeats it until the reply says that a majority has stored it. */
 export const KEY_SUBMIT = kindOf('REQUEST', 30);
@@ -87,32 +95,46 @@ export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
       ...{ body: pageShape, class: CONTROL, costUs: 200, saidBy: 'members', on: onPage },
     },
   ],
-  onRestored(step, id, { key, own }) {
-    const keys = keysOf(step);
+  onRestored(step, id, { key, own, majority }) {
+    const keys = loadingKeysOf(step);
+    if (majority) restoreMajority(step.node, keys.majority, majority);
     if (own !== null) Object.assign(keys, own);
     if (key === null) return;
     keys.entries.set(id, entryOfRecord(keys, key));
     keys.newestIssuedWallUs = Math.max(keys.newestIssuedWallUs, key.grant.issuedWallUs);
   },
+  onCorrupt(step) {
+    loadingKeysOf(step).majority.hasLostRecords = true;
+  },
   onReady(step) {
     const { state: keys, node } = step;
     if (keys === null) return;
-    // A node that has lost its list of key hosts would count itself alone as a majority.
-    if (keys.hosts.length === 0) keys.horizonWallUs = step.now.wallUs;
+    const hasPast = keys.hosts.length > 0 && keys.epoch === node.epoch;
+    startMajority(step, keys.majority, hasPast ? [node.self, ...otherHostsOf(node, keys)] : null);
+    if (keys.hosts.length === 0 || keys.majority.hasLostRecords) keys.horizonWallUs = step.now.wallUs;
     else if (keys.epoch !== node.epoch) keys.horizonWallUs = horizonOfEpoch(node.epoch);
     keys.epoch = node.epoch;
+    writeOwnRecord(step);
     runRound(step, keys);
   },
   nextWakeUs: ({ nextRoundUs }) => nextRoundUs,
   onWake: (step) => runRound(step, step.state!),
   onKept: onKeyStored,
-  holdings({ entries, horizonWallUs }, { pure }) {
+  onLeaving(step) {
+    if (step.state !== null) step.state.nextRoundUs = step.now.monoUs;
+  },
+  holdings(keys, node, now) {
+    const { entries, horizonWallUs, majority } = keys;
+    const { pure } = node;
     const claims = [...entries].flatMap(([id, { grant, revocation, spent }]): Claim[] => [
       // A key stays usable only if its new host can also rule out a lost revocation.
       [`key ${id}`, revocation === null ? Number(horizonWallUs <= grant.issuedWallUs) : 2],
       ...spent.map(({ gateway, tokens }): Claim => [`spent ${id} ${pure.idOf(gateway)}`, tokens]),
     ]);
-    return [{ what: because('unmoved-keys'), heirs: HOST_TYPES, claims }];
+    return [
+      { what: because('unmoved-keys'), heirs: HOST_TYPES, claims },
+      majorityHolding(node, majority, viewKeyHosts(node, keys, now).reached, HOST_TYPES),
+    ];
   },
 };
 
@@ -134,10 +156,31 @@ function submit(step: KeysStep, key: SignedKey): KeySubmitted {
   const holders = otherHostsOf(node, keys).filter(
     (host) => (keys.links.get(host)?.acknowledged ?? 0) >= signedPosition,
   );
-  const [stored, needed] = [holders.length + Number(!keys.storing.has(id)), majorityOf(node, keys)];
+  if (!keys.storing.has(id)) holders.push(node.self);
+  const { stored, needed } = countHolders(step, keys, key, holders);
   // The other key hosts pull in return: the first pull fetches the document, and the second acknowledges it.
   if (mark('api-key-waits', stored < needed)) runRound(step, keys, true);
   return { fault: '', stored, needed };
+}
+
+/** Returns how many of the hosts that count have stored a document, and how many must have. */
+function countHolders(
+  { node, now }: KeysStep,
+  keys: ApiKeys,
+  { grant }: SignedKey,
+  holders: readonly Peer[],
+): Omit<KeySubmitted, 'fault'> {
+  const { majority } = keys;
+  const { set } = majority.current;
+  const { known } = viewKeyHosts(node, keys, now);
+  // If the key predates all the holders' disks, it may belong to an earlier set that they have not heard of.
+  const isCovered =
+    holders.some((host) => horizonOf(node, keys, host) <= grant.issuedWallUs) ||
+    known.every((host) => holders.includes(host));
+  const stored = set === null ? holders.length : countHosts(node, majority, holders, set).present.length;
+  const needed = Math.floor((set === null ? known : hostsIn(set)).length / 2) + 1;
+  const isConfirmed = isCovered && formsMajority(node, majority, holders);
+  return { stored, needed: isConfirmed ? Math.min(needed, stored) : Math.max(needed, stored + 1) };
 }
 
 /** Checks a newly submitted key. The checks depend on the clock and the node, so replication does not repeat them. */

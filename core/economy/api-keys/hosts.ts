@@ -1,6 +1,6 @@
 /**
  * The key hosts of a cluster: its gateways, index nodes and pod hosts. Compute nodes are excluded because they come and
- * go. The member table forgets dead nodes, which would let a partitioned gateway become its own majority. So each host
+ * go. The member table forgets dead nodes, which would let a partitioned gateway found its own majority. So each host
  * stores the list, and a host is dropped from it only when it leaves or the operators remove it. The list starts
  * with the admissions on the board, because a node may get its first key during a network partition.
  */
@@ -25,19 +25,13 @@ export function isCutOff(node: Node): boolean {
   return node.membership!.table.count === 1 && knownContactsOf(node).length > 0;
 }
 
-/** Returns the other hosts that count towards a majority. */
+/** Returns the other hosts with which this one exchanges keys. */
 export function otherHostsOf(node: Node, { hosts }: ApiKeys): Peer[] {
   return hosts
     .filter(
       ({ host, changes }) => host !== node.self && changes % 2 === 0 && !isRemoved(node.config.genesis, host),
     )
     .map(({ host }) => host);
-}
-
-/** Returns how many hosts, including this node, make a majority. */
-export function majorityOf(node: Node, keys: ApiKeys): number {
-  if (keys.hosts.length >= MAX_KEY_HOSTS) return MAX_KEY_HOSTS + 1;
-  return Math.floor((otherHostsOf(node, keys).length + 1) / 2) + 1;
 }
 
 /** Merges the member table and another host's list into this node's list. */

@@ -4,8 +4,9 @@ import type { Peer } from '../../kernel/peers.ts';
 import { SECOND_US, type Now } from '../../kernel/time.ts';
 import { isStarted } from '../../membership/members.ts';
 import { isOperatorInOffice } from '../../trust/authority.ts';
-import { majorityOf, otherHostsOf } from './hosts.ts';
+import { otherHostsOf } from './hosts.ts';
 import type { ApiKeys, Entry, KeyRecord } from './state.ts';
+import { formsMajority } from '../../majority/counting.ts';
 
 /** The longest time for which a gateway accepts a key after its revocation was confirmed. */
 export const KEY_LEASE_US = 30 * SECOND_US;
@@ -67,5 +68,6 @@ function hasLease(node: Node, now: Now, keys: ApiKeys, { grant: { issuedWallUs }
       synced !== null && now.monoUs < synced.askedUs + KEY_LEASE_US && synced.horizonWallUs <= issuedWallUs
     );
   });
-  return witnesses.length + Number(keys.horizonWallUs <= issuedWallUs) >= majorityOf(node, keys);
+  if (keys.horizonWallUs <= issuedWallUs) witnesses.push(node.self);
+  return formsMajority(node, keys.majority, witnesses);
 }

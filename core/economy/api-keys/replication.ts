@@ -4,7 +4,7 @@
  */
 import type { Envelope } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
-import { flag, integer, list, record, type Of } from '../../kernel/shape.ts';
+import { flag, integer, list, record, trailingField, type Of } from '../../kernel/shape.ts';
 import { SECOND_US } from '../../kernel/time.ts';
 import { isStarted } from '../../membership/members.ts';
 import { kindOf } from '../../schema/kinds.ts';
@@ -20,11 +20,13 @@ import {
   linkTo,
   mergeKey,
   recordOfEntry,
-  writeOwnRecord,
   type ApiKeys,
   type KeyRecord,
   type KeysStep,
 } from './state.ts';
+import { isOtherDisk, mergeReport, noteAllData, onSetStored, reportOf } from '../../majority/state.ts';
+import { hostReportShape, type HostReport } from '../../schema/host-sets.ts';
+import { reconfigureKeyHosts } from './majority.ts';
 
 export const KEYS_PULL = kindOf('REPLICATE', 30);
 export const KEYS_PAGE = kindOf('REPLICATE', 31);
@@ -41,8 +43,9 @@ export const pullShape = record({
   stored: integer,
   /** The sender's monotonic time. The reply repeats it, so network delay can only shorten the lease. */
   askedUs: integer,
-  /** Asks the receiver to pull in return, because the sender has a new key or revocation. */
+  /** Asks the receiver to pull in return, because the sender has a new key, revocation or report. */
   hasNews: flag,
+  majority: trailingField(hostReportShape),
 });
 export type Pull = Readonly<Of<typeof pullShape>>;
 
@@ -56,6 +59,7 @@ export const pageShape = record({
   askedUs: integer,
   horizonWallUs: integer,
   hosts: hostListShape,
+  majority: trailingField(hostReportShape),
 });
 export type Page = Readonly<Of<typeof pageShape>>;
 
@@ -64,14 +68,39 @@ export function runRound(step: KeysStep, keys: ApiKeys, hasNews = false): void {
   flushKeys(step, keys);
   if (!isStarted(step.node)) return;
   updateHosts(step, keys);
+  reconfigureKeyHosts(step, keys);
+  pullFromAll(step, keys, hasNews || keys.majority.hasNews);
+}
+
+function pullFromAll(step: KeysStep, keys: ApiKeys, hasNews: boolean): void {
+  keys.majority.hasNews = false;
   for (const host of otherHostsOf(step.node, keys)) pull(step, keys, host, hasNews);
+}
+
+/** Advances any change of the set of hosts, and tells the other hosts. */
+function advanceMajority(step: KeysStep, keys: ApiKeys): void {
+  if (!isStarted(step.node)) return;
+  reconfigureKeyHosts(step, keys);
+  if (keys.majority.hasNews) pullFromAll(step, keys, true);
+}
+
+/** Merges the report in a pull or a page. Returns false if the message must be ignored. */
+function acceptReport({ node }: KeysStep, keys: ApiKeys, from: Peer, report: HostReport | null): boolean {
+  if (isOtherDisk(keys.majority, from, report)) {
+    const link = linkTo(keys, from);
+    link.acknowledged = 0;
+    link.synced = null;
+  }
+  return mergeReport(node, keys.majority, from, report);
 }
 
 function pull(step: KeysStep, keys: ApiKeys, host: Peer, hasNews = false): void {
   const link = linkTo(keys, host);
   if (keys.storing.size === 0) link.stored = link.complete;
   const { boot, received, stored } = link;
-  step.send(KEYS_PULL, host, { boot, received, stored, askedUs: step.now.monoUs, hasNews } satisfies Pull);
+  const majority = reportOf(keys.majority);
+  const body: Pull = { boot, received, stored, askedUs: step.now.monoUs, hasNews, majority };
+  step.send(KEYS_PULL, host, body);
 }
 
 export function onPull(step: KeysStep, asked: Pull, envelope: Envelope): void {
@@ -80,6 +109,7 @@ export function onPull(step: KeysStep, asked: Pull, envelope: Envelope): void {
   const keys = keysOf(step);
   updateHosts(step, keys);
   if (!otherHostsOf(node, keys).includes(envelope.from)) return;
+  if (!acceptReport(step, keys, envelope.from, asked.majority ?? null)) return;
   const isThisBoot = asked.boot === node.bootCount;
   linkTo(keys, envelope.from).acknowledged = isThisBoot ? Math.min(asked.stored, keys.position) : 0;
   const after = isThisBoot ? asked.received : 0;
@@ -94,6 +124,7 @@ export function onPull(step: KeysStep, asked: Pull, envelope: Envelope): void {
     },
     keys: missing.slice(0, MAX_PAGE).map(recordOfEntry),
     ...{ askedUs: asked.askedUs, horizonWallUs: keys.horizonWallUs, hosts: keys.hosts },
+    majority: reportOf(keys.majority, asked.majority?.checksum),
   } satisfies Page);
   if (asked.hasNews) pull(step, keys, envelope.from);
 }
@@ -104,6 +135,7 @@ export function onPage(step: KeysStep, page: Page, { from, origin, originBoot }:
   const isOwnPull = origin === node.self && originBoot === node.bootCount && page.askedUs <= now.monoUs;
   if (keys === null || link === undefined || !isOwnPull) return;
   if (page.after > (page.boot === link.boot ? link.received : 0)) return;
+  if (!acceptReport(step, keys, from, page.majority ?? null)) return;
   // Stop at a forged key, because the rest of such a page cannot be trusted to be complete.
   if (!page.keys.every((key) => acceptKey(step, keys, key))) return;
   if (page.boot !== link.boot) Object.assign(link, { boot: page.boot, received: 0, complete: 0, stored: 0 });
@@ -114,7 +146,8 @@ export function onPage(step: KeysStep, page: Page, { from, origin, originBoot }:
   link.complete = Math.max(link.complete, page.through);
   if (page.askedUs >= (link.synced?.askedUs ?? 0))
     link.synced = { askedUs: page.askedUs, horizonWallUs: page.horizonWallUs };
-  lowerHorizon(step, keys);
+  noteAllData(keys.majority, from, page.majority ?? null);
+  advanceMajority(step, keys);
 }
 
 /** Returns false if the key is invalid. */
@@ -128,17 +161,10 @@ function acceptKey(step: KeysStep, keys: ApiKeys, key: KeyRecord): boolean {
   return true;
 }
 
-export function onKeyStored({ state }: KeysStep, n: number, isKept: boolean): void {
-  const { storing } = state!;
-  if (isKept) for (const [id, write] of storing) if (write === n) storing.delete(id);
-}
-
-/** Once this node has stored all changes of all other hosts, it adopts the earliest `horizonWallUs` among them. */
-function lowerHorizon(step: KeysStep, keys: ApiKeys): void {
-  const synced = otherHostsOf(step.node, keys).map((host) => keys.links.get(host)?.synced ?? null);
-  if (keys.storing.size > 0 || synced.includes(null)) return;
-  const lowest = Math.min(...synced.map((one) => one!.horizonWallUs));
-  if (lowest >= keys.horizonWallUs) return;
-  keys.horizonWallUs = lowest;
-  writeOwnRecord(step);
+export function onKeyStored(step: KeysStep, n: number, isKept: boolean): void {
+  if (!isKept) return;
+  const keys = step.state!;
+  for (const [id, write] of keys.storing) if (write === n) keys.storing.delete(id);
+  if (n === keys.ownWrite) onSetStored(keys.majority);
+  if (keys.storing.size === 0) advanceMajority(step, keys);
 }

@@ -1,9 +1,22 @@
 /** A node's API keys, and what it knows about the other nodes that store them. */
 import type { Step } from '../../feature/feature.ts';
 import type { Peer } from '../../kernel/peers.ts';
-import { flag, integer, list, optional, peer, record, table, type Of } from '../../kernel/shape.ts';
+import {
+  addedField,
+  flag,
+  integer,
+  list,
+  optional,
+  peer,
+  record,
+  table,
+  type Of,
+} from '../../kernel/shape.ts';
 import { SECOND_US } from '../../kernel/time.ts';
 import { keyId, signedKeyFields } from './documents.ts';
+import { beginSetWrite, createMajority, majorityShape } from '../../majority/state.ts';
+import { storedHostSetShape } from '../../schema/host-sets.ts';
+import { startMajority } from '../../majority/reconfiguration.ts';
 
 /** The limit on key hosts, including those that have left. A cluster that reaches it accepts no keys. */
 export const MAX_KEY_HOSTS = 256;
@@ -21,10 +34,11 @@ export type KeyRecord = Readonly<Of<typeof keyRecordShape>>;
 export const hostListShape = list(record({ host: peer, changes: integer }), MAX_KEY_HOSTS);
 export type HostList = Of<typeof hostListShape>;
 
-/** A disk record. Exactly one field is set. */
+/** A disk record. It has either `key` or the other fields. */
 export const savedShape = record({
   key: optional(keyRecordShape),
   own: optional(record({ epoch: integer, horizonWallUs: integer, hosts: hostListShape })),
+  majority: addedField(storedHostSetShape),
 });
 export type SavedKeyState = Of<typeof savedShape>;
 
@@ -62,6 +76,9 @@ export const apiKeysShape = record({
   /** The pending write of each key whose signed documents are not on disk yet. */
   storing: table(keyId, integer),
   hosts: hostListShape,
+  majority: majorityShape,
+  /** The latest write of this node's own record. */
+  ownWrite: integer,
   links: table(peer, linkShape),
   /** The node epoch to which `horizonWallUs` applies. A wiped or restored disk gives the node a new epoch. */
   epoch: integer,
@@ -73,11 +90,27 @@ export const apiKeysShape = record({
 export type ApiKeys = Of<typeof apiKeysShape>;
 export type KeysStep = Step<ApiKeys>;
 
+/** Returns the state of a running node, which has none until it first hears of a key. */
 export function keysOf(step: KeysStep): ApiKeys {
+  if (step.state === null) startMajority(step, loadingKeysOf(step).majority, null);
+  return step.state!;
+}
+
+/** Like `keysOf`, while the node reads its disk. */
+export function loadingKeysOf(step: KeysStep): ApiKeys {
   const { epoch } = step.node;
   return (step.state ??= {
-    ...{ entries: new Map(), position: 0, storing: new Map(), hosts: [], links: new Map() },
-    ...{ epoch, horizonWallUs: horizonOfEpoch(epoch), newestIssuedWallUs: 0, nextRoundUs: step.now.monoUs },
+    entries: new Map(),
+    position: 0,
+    storing: new Map(),
+    hosts: [],
+    majority: createMajority(false),
+    ownWrite: 0,
+    links: new Map(),
+    epoch,
+    horizonWallUs: horizonOfEpoch(epoch),
+    newestIssuedWallUs: 0,
+    nextRoundUs: step.now.monoUs,
   });
 }
 
@@ -137,12 +170,15 @@ export function entriesAfter({ entries }: ApiKeys, after: number): [string, Entr
 function writeKey(step: KeysStep, id: string): number {
   const entry = step.state!.entries.get(id)!;
   entry.isDirty = false;
-  return step.keep(id, { key: recordOfEntry(entry), own: null } satisfies SavedKeyState);
+  return step.keep(id, { key: recordOfEntry(entry), own: null, majority: null } satisfies SavedKeyState);
 }
 
 export function writeOwnRecord(step: KeysStep): void {
-  const { epoch, horizonWallUs, hosts } = step.state!;
-  step.keep('own', { key: null, own: { epoch, horizonWallUs, hosts } } satisfies SavedKeyState);
+  const keys = step.state!;
+  const { epoch, horizonWallUs, hosts } = keys;
+  const own = { epoch, horizonWallUs, hosts };
+  const saved: SavedKeyState = { key: null, own, majority: beginSetWrite(keys.majority) };
+  keys.ownWrite = step.keep('own', saved);
 }
 
 /**

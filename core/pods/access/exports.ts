@@ -1,6 +1,6 @@
 import type { Now } from '../../kernel/time.ts';
 import type { Node } from '../node.ts';
-import { hasLease } from '../metadata/lease.ts';
+import { hasLease, mayRepairInRegion } from '../metadata/lease.ts';
 import { isDeletedOrExpired } from '../metadata/metadata.ts';
 import { mayHold, type PlacementHost } from '../base/placement.ts';
 import type { PodCopy } from '../../schema/pod-records.ts';
@@ -44,7 +44,8 @@ export function mayOffer(
   if (pods.isQuarantined) return false;
   if (rule === null || place === undefined || isDeletedOrExpired(entry, now) || !pods.isCircleStored)
     return false;
-  return mayHold(rule, place) && (hasLease(node, pods, now) || now.wallUs < byWallUs);
+  const isCurrent = place.region === node.config.manifest.region ? mayRepairInRegion : hasLease;
+  return mayHold(rule, place) && (isCurrent(node, pods, now) || now.wallUs < byWallUs);
 }
 
 /** Returns the latest deadline of the pod's pending writes, or 0 if there are none. */

@@ -33,6 +33,7 @@ import {
 import { sizeOf } from '../../schema/pod-version.ts';
 import { keyRequestShape, operationShape, type Operation } from './request-state.ts';
 import { pullShape, scrubShape, stagedShape, verificationShape } from './transfer-state.ts';
+import { createMajority, majorityShape } from '../../majority/state.ts';
 
 /** Tasks to run after a pod's write: acknowledge a replica, continue an operation or confirm metadata. */
 export const ACK_REPLICA = 0;
@@ -183,13 +184,10 @@ export type PeerHosts = Map<Peer, PeerHost>;
 
 /** The state for hosts that the operators have removed; see removals.ts. */
 const removalsShape = record({
-  /** The removed hosts that no longer count towards majorities. */
+  /** The removed hosts that a release up to 0.4.0 no longer counted. They stay out of the first set of hosts. */
   retired: list(peer, MAX_KNOWN_HOSTS),
   /** The time of this host's latest removal for which it has entered quarantine, or 0. */
   ownWallUs: integer,
-  /** The removed hosts that still count, and the remaining hosts that have confirmed their removal. */
-  pending: list(peer, MAX_KNOWN_HOSTS),
-  agreed: list(peer, MAX_KNOWN_HOSTS),
 });
 export type Removals = Of<typeof removalsShape>;
 
@@ -201,6 +199,7 @@ export const podHostShape = record({
   peerHosts: peerHostsShape,
   /** Every pod host that this host has ever known. The list is stored on disk (R6.2-2). */
   circle: list(peer, MAX_KNOWN_HOSTS),
+  majority: majorityShape,
   /** On a host that started with an empty disk: the seeds of unknown type, each of which could be a forgotten pod host. */
   unheard: list(peer, MAX_SEEDS),
   /** Pod hosts that were dead or had left when this host first heard of them. */
@@ -255,6 +254,7 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
     index: new PodIndex(),
     peerHosts: new Map(),
     circle: [node.self],
+    majority: createMajority(true),
     unheard: [],
     absent: [],
     isCircleStored: false,

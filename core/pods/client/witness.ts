@@ -35,7 +35,7 @@ export function restoreWitness(node: Node, { circle }: DiskRecord): void {
 function storeWitness(step: Step, client: PodClient): void {
   if (client.circleStoring !== 0) return;
   client.circleFlying = client.circle.length;
-  const circle = { hosts: [...client.circle], seenWallUs: 0, removals: null };
+  const circle = { hosts: [...client.circle], seenWallUs: 0, removals: null, majority: null };
   const writes = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
   client.circleStoring = store(step, 'known-hosts', writes);
 }

@@ -14,7 +14,7 @@ import { isEmptyLog } from '../../consent/consent-log.ts';
 import { countOffers, OFFERS_PER_LEASE } from '../base/pacing.ts';
 import { hasUnconfirmedClock, onPeerClock } from './absence.ts';
 import { learnMetadata } from './metadata.ts';
-import { countedHosts, isRemovedHost, noteAgreement, retireHosts } from './removals.ts';
+import { isRemovedHost } from './removals.ts';
 import {
   FEW_METADATA,
   MAX_KNOWN_HOSTS,
@@ -31,6 +31,10 @@ import {
   type PodEntry,
   type PodHost,
 } from '../base/state.ts';
+import { isMajority } from './majority.ts';
+import type { HostReport } from '../../schema/host-sets.ts';
+import { hostsIn } from '../../majority/host-set.ts';
+import { isOtherDisk, mergeReport, noteAllData, reportOf } from '../../majority/state.ts';
 
 /**
  * Returns true if this host holds a policy lease (R6.1-3).
@@ -41,12 +45,28 @@ import {
  * network delay can only shorten it.
  */
 export function hasLease(node: Node, pods: PodHost, now: Now): boolean {
+  return isMajority(node, pods, grantersOf(node, pods, now));
+}
+
+/**
+ * Returns true if this host may repair replicas within its own region. Besides a lease, it is enough that every host has
+ * just sent all its metadata. Too many disks are then lost for a majority, and waiting would reveal no further policy.
+ * It would only leave files with a single replica, e.g. after one of two hosts got a new disk (R6.1-11).
+ */
+export function mayRepairInRegion(node: Node, pods: PodHost, now: Now): boolean {
+  const granters = grantersOf(node, pods, now);
+  if (isMajority(node, pods, granters)) return true;
+  const { set } = pods.majority.current;
+  if (set === null || isRemovedHost(node, node.self)) return false;
+  return hostsIn(set).every((peer) => granters.includes(peer));
+}
+
+function grantersOf(node: Node, pods: PodHost, now: Now): Peer[] {
   const { podLeaseUs } = node.config.parameters;
-  const granters = pods.circle.filter((peer) => {
+  return pods.circle.filter((peer) => {
     const grantedUs = pods.peerHosts.get(peer)?.grantedUs ?? -1;
     return peer === node.self || (grantedUs >= 0 && now.monoUs < grantedUs + podLeaseUs);
   });
-  return isMajority(node, pods, granters);
 }
 
 /** Returns the time left on the lease in µs, or 0 if the host has none. */
@@ -63,19 +83,6 @@ export function leaseLeftUs(node: Node, pods: PodHost, now: Now): number {
     if (leftUs > longestUs && isMajority(node, pods, granters)) longestUs = leftUs;
   }
   return longestUs;
-}
-
-/**
- * Returns true for a majority of the known pod hosts, other than retired ones. Exactly half suffices if it includes the
- * lowest-ranked host. A removed host never contributes to a majority.
- */
-export function isMajority(node: Node, pods: PodHost, hosts: readonly Peer[]): boolean {
-  const circle = countedHosts(node, pods);
-  const peers = hosts.filter((peer) => !isRemovedHost(node, peer));
-  const counted = circle.filter((peer) => peers.includes(peer)).length;
-  if (counted * 2 !== circle.length) return counted * 2 > circle.length;
-  const first = circle.reduce((low, peer) => (node.pure.rank(peer) < node.pure.rank(low) ? peer : low));
-  return peers.includes(first);
 }
 
 /** After this uptime, every request sent before the node started has expired. */
@@ -114,9 +121,7 @@ function noteMetadata(node: Node, pods: PodHost, now: Now): void {
     [...circle, ...absent].every(
       (peer) => peer === node.self || isRemovedHost(node, peer) || peerHosts.get(peer)?.hasTold === true,
     );
-  // This host counts itself towards the majority only after a host with complete metadata has answered.
-  const hasAnyGrant = [...peerHosts.values()].some(({ grantedUs }) => grantedUs >= 0);
-  if (!haveAllTold && !(hasAnyGrant && hasLease(node, pods, now))) return;
+  if (!haveAllTold && !hasLease(node, pods, now)) return;
   pods.readyUs -= OLD_REQUESTS_US;
   // Force a write of the host record, which marks this host as having history.
   pods.seenWallUs = 0;
@@ -125,7 +130,7 @@ function noteMetadata(node: Node, pods: PodHost, now: Now): void {
 /** Returns true if this host's metadata is current enough to accept a replica or key. `isAsked`: the owner is waiting. */
 export function mayAcceptReplica(node: Node, pods: PodHost, now: Now, isAsked: boolean): boolean {
   if (pods.isQuarantined) return false;
-  return !lacksMetadata(node, pods, now) && (isAsked || hasLease(node, pods, now));
+  return !lacksMetadata(node, pods, now) && (isAsked || mayRepairInRegion(node, pods, now));
 }
 
 /** Returns how long to wait for all earlier leases to expire. It adds 0.1 % for clock drift. */
@@ -140,6 +145,7 @@ export function renewLeases(step: Step, peerHosts: PeerHosts, wantsLaws: boolean
     if (peer !== step.node.self && (peerHosts.has(peer) || peerHosts.size < MAX_KNOWN_HOSTS))
       askLease(step, peerHosts, peer, wantsLaws);
   }
+  if (wantsLaws) step.node.pods!.majority.hasNews = false;
 }
 
 function askLease(step: Step, peerHosts: PeerHosts, peer: Peer, wantsLaws: boolean): void {
@@ -148,9 +154,10 @@ function askLease(step: Step, peerHosts: PeerHosts, peer: Peer, wantsLaws: boole
   peerHost.askedUs = now.monoUs;
   const { boot, seen } = peerHost;
   const wantsClock = wantsLaws && hasUnconfirmedClock(node.pods!) ? true : null;
-  const pending = wantsLaws ? (node.pods!.removals?.pending ?? []) : [];
-  const removed = pending.length === 0 ? null : [...pending];
-  const body: Lease = { boot, seen, wantsLaws, region: node.config.manifest.region, wantsClock, removed };
+  const own = wantsLaws ? node.pods!.majority : null;
+  const majority = own && { known: own.heard.get(peer)?.checksum ?? '', hasNews: own.hasNews };
+  const { region } = node.config.manifest;
+  const body: Lease = { boot, seen, wantsLaws, region, wantsClock, removed: null, majority };
   peerHost.askedN = send(step, LEASE, peer, body);
 }
 
@@ -184,7 +191,9 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
 /** Replies to a lease request with this host's status and the metadata that changed since the last request. */
 export function onLease(step: Step, pods: PodHost, envelope: Envelope): void {
   const { node, now } = step;
-  const { boot, seen, wantsLaws, removed } = envelope.body as Lease;
+  const { boot, seen, wantsLaws, removed, majority } = envelope.body as Lease;
+  // A confirmation lists the known hosts, and must include every host that may hold a lease.
+  if (wantsLaws) addKnownHosts(node, pods, [envelope.from]);
   const from = boot === node.bootCount ? seen : 0;
   // Skip the scan in the common case that the caller is up to date.
   const news =
@@ -215,8 +224,10 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope): void {
     removed: removed?.filter((peer) => isRemovedHost(node, peer)) ?? null,
     removedWallUs: pods.removals?.ownWallUs || null,
     inventorySeq: pods.inventorySeq,
+    majority: wantsLaws ? reportOf(pods.majority, majority?.known) : null,
   };
   reply(step, envelope, LEASED, body);
+  if (wantsLaws && majority?.hasNews === true) askLease(step, pods.peerHosts, envelope.from, true);
 }
 
 /** Limits a page by its consent logs, which can be large. */
@@ -277,6 +288,17 @@ function dropConfirmations({ entries, works }: PodHost, peer: Peer): void {
   }
 }
 
+/** Merges the report in a lease reply or a confirmation. Returns false if the message must be ignored. */
+export function acceptReport(node: Node, pods: PodHost, from: Peer, report: HostReport | null): boolean {
+  if (isOtherDisk(pods.majority, from, report)) {
+    dropConfirmations(pods, from);
+    peerHostOf(pods.peerHosts, from).grantedUs = -1;
+  }
+  if (!mergeReport(node, pods.majority, from, report)) return false;
+  if (report?.set) addKnownHosts(node, pods, hostsIn(report.set));
+  return true;
+}
+
 /** Merges the metadata in a lease reply. A complete reply counts towards this host's lease. */
 export function onLeased(step: Step, pods: PodHost, envelope: Envelope): void {
   const { node, now } = step;
@@ -285,7 +307,8 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope): void {
     countRefusal(node, REFUSAL_LATE);
     return;
   }
-  const { boot, seen, isComplete, laws, clock } = envelope.body as Leased;
+  const { boot, seen, isComplete, laws, clock, majority = null } = envelope.body as Leased;
+  if (!acceptReport(node, pods, envelope.from, majority)) return;
   if (clock !== null) onPeerClock(step, pods, envelope.from, clock);
   if (peerHost.boot !== boot) {
     dropConfirmations(pods, envelope.from);
@@ -304,10 +327,11 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope): void {
     if (peerHost.grantedUs < 0 || now.monoUs >= peerHost.grantedUs + node.config.parameters.podLeaseUs)
       hurryRepair(pods, now.monoUs + node.config.parameters.podPushUs);
     peerHost.grantedUs = peerHost.askedUs;
-    noteAgreement(pods, envelope.from, envelope.body as Leased);
   }
-  if (isComplete || laws.length === 0) peerHost.hasTold = true;
-  else askLease(step, pods.peerHosts, envelope.from, true);
+  if (isComplete || laws.length === 0) {
+    peerHost.hasTold = true;
+    noteAllData(pods.majority, envelope.from, majority);
+  } else askLease(step, pods.peerHosts, envelope.from, true);
   noteMetadata(node, pods, now);
 }
 
@@ -333,7 +357,8 @@ export function onRenewAlarm(step: Step, pods: PodHost): void {
   const hasStaticMembers = node.config.detector === 'heartbeat';
   pods.unheard = pods.unheard.filter((peer) => !hasStaticMembers && memberStateOf(node, peer) === null);
   noteMetadata(node, pods, now);
-  retireHosts(node, pods, now);
   renewLeases(step, pods.peerHosts, true);
   pods.nextRenewUs = now.monoUs + node.config.parameters.podRenewUs;
+  // A host that may found the set of hosts does so as soon as it accepts requests.
+  if (now.monoUs < pods.readyUs) pods.nextRenewUs = Math.min(pods.nextRenewUs, pods.readyUs);
 }

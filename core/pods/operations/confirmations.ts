@@ -11,7 +11,7 @@ import { noteDecision, send } from '../../base/send.ts';
 import { certificateHash, qualifiedCertificateHash } from '../../schema/pod-documents.ts';
 import { consentStateFor } from '../access/reads.ts';
 import { isClean, versionOf } from '../metadata/metadata.ts';
-import { leaseGraceUs, hasLease, isMajority } from '../metadata/lease.ts';
+import { leaseGraceUs, hasLease } from '../metadata/lease.ts';
 import { isRemovedHost } from '../metadata/removals.ts';
 import { notePending } from '../base/notes.ts';
 import {
@@ -25,6 +25,8 @@ import { CONSENTING, DELETING, SETTING_POLICY, type Operation } from '../base/re
 import { awaitedFor, type PodEntry, type PodHost } from '../base/state.ts';
 import { end, awaitsMetadata } from '../operations/operations.ts';
 import { because } from '../../wording/reason.ts';
+import { isMajority } from '../metadata/majority.ts';
+import { reportOf } from '../../majority/state.ts';
 
 /** Sends a pod's metadata to every host that has not confirmed it. */
 export function spreadMetadata(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
@@ -148,5 +150,6 @@ export function confirmationOf(pods: PodHost, entry: PodEntry, seq: number, now:
     seq,
     inUseUs: Math.max(0, entry.inUseUntilUs - now.monoUs),
     circle: [...pods.circle],
+    majority: reportOf(pods.majority),
   };
 }

@@ -8,11 +8,14 @@ import { holdersFor, type PlacementHost } from '../base/placement.ts';
 import { isDamaged } from '../base/staging.ts';
 import { entriesInOrder, hurryRepair, knowsChunks, type PodEntry, type PodHost } from '../base/state.ts';
 import { because } from '../../wording/reason.ts';
+import { majorityHolding } from '../../majority/reconfiguration.ts';
+import { reachedHosts } from '../metadata/majority.ts';
 
 /** Restarts repair when this host starts or cancels its departure, so that its pods move to other hosts (R5.1-3). */
 export function movePods({ pods }: Node, now: Now): void {
   if (pods === null) return;
   pods.repairedTo = '';
+  pods.nextRenewUs = now.monoUs;
   hurryRepair(pods, now.monoUs);
 }
 
@@ -93,5 +96,6 @@ export function podHoldings(node: Node, now: Now): Holding[] {
       claims: entries.length === 0 ? [] : claims,
       stored: entries.every(({ lawSeq, storedLawSeq }) => storedLawSeq >= lawSeq) ? merged : [],
     },
+    majorityHolding(node, pods.majority, reachedHosts(node, pods, now), ['pod-host']),
   ];
 }

@@ -33,6 +33,7 @@ export const MEMBERSHIP = {
   'unmoved-usage': 'usage records, from which bills are computed: they need another running gateway',
   'unmoved-ledger': 'ledger entries: they need another running member',
   'unmoved-keys': 'API keys: they need another running gateway, index node or pod host',
+  'unmoved-majority': 'its part in the majority of hosts: the other hosts must be running to take it over',
   'unmoved-decisions': 'decisions and open votes: they need another running member',
   'unmoved-seat': 'a validator’s seat: its operator must choose another node with `watershed appoint NODE`',
   'unmoved-rulings': 'changes of trust levels: they need another running member',

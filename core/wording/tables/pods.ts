@@ -54,7 +54,8 @@ export const PODS = {
   'replica-outside-policy': (rule: string, region: string) => `${rule}; a replica is still in ${region}`,
   'deletion-unconfirmed': (missing: number, hosts: number) =>
     `${missing} of ${hosts} current and former pod hosts have not confirmed`,
-  'too-few-confirmations': 'too few pod hosts have confirmed',
+  'too-few-confirmations':
+    'too few pod hosts have confirmed; the reachable hosts already apply the change, but repeat it until it is confirmed',
   'write-unconfirmed': 'no second host has confirmed the write',
   'encryption-required': 'the policy requires encrypted content',
   'encryption-key-missing': 'this host lacks the encryption key',
@@ -137,6 +138,13 @@ export const PODS = {
     'the pod host is in quarantine after a long absence. Its replicas are intact, and it serves them again once it has heard from every other pod host. For details, run: watershed pod hosts',
   'clock-unconfirmed':
     "the pod's retention has ended according to a clock that has jumped. The pod is kept until the time is confirmed. For details, run: watershed pod hosts",
+  'reset-operator-only': "only the node's operators may reset a majority",
+  'reset-too-early':
+    'the node is outside its cluster or still contacting the other hosts; retry in 10 seconds',
+  'pod-majority-reset':
+    'an operator reset the majority of pod hosts: revocations, policies and deletions that only the missing hosts stored are undone',
+  'key-majority-reset':
+    'an operator reset the majority of key hosts: API keys whose revocation only the missing hosts stored work again',
   'pods-may-reappear': 'pods whose deletion was never certified may reappear',
   'quarantine-released': (warning: string) => `an operator released the quarantine: ${warning}`,
   policy: (version: number, regions: string) => `version ${version} of its policy: in ${regions}`,

@@ -74,6 +74,8 @@ export const STREAM_KEYS = {
   calendars: 957,
   sidePlots: 958,
   standIns: 959,
+  hostChanges: 611,
+  lateHosts: 612,
   podReleases: 960,
   authority: 961,
   safeguards: 962,

@@ -30,7 +30,8 @@ const LEVELS = [PEER, COMMUNITY, VERIFIED, VERIFIED];
 
 /**
  * Adds variety to a scenario's few policies and similar hosts. Two thirds of the seeds add three busy owners with
- * random policies, and two fifths add a host that differs from the others.
+ * random policies, and two fifths add a host that differs from the others. A quarter of the rest add an ordinary
+ * host in the middle of the run.
  */
 export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, seed: number): ExtraPods {
   const { pods = [], nodes, clusters } = scenario;
@@ -44,12 +45,28 @@ export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, s
   const [ofOwners, ofHost] = [randomStream(seed, 'moreOwners'), randomStream(seed, 'oddHost')];
   const extra = {
     ...(ofOwners(2) > 0 ? { owners: drawOwners(name, region, regions, beginning, ofOwners) } : {}),
-    ...(ofHost(4) < 2 ? { host: drawHost(pods[0], hosts, beginning, ofHost) } : {}),
+    ...(ofHost(4) < 2
+      ? { host: drawHost(pods[0], hosts, beginning, ofHost) }
+      : drawLateHost(hosts, beginning, seed)),
   };
   const { owners, host } = extra;
   return owners !== undefined && host !== undefined && ofOwners(2) === 0
     ? withGreedyOwner(owners, host)
     : extra;
+}
+
+/** Samples a host like one of the others, which joins late enough for host-changes.ts to prepare a partition. */
+function drawLateHost(
+  hosts: readonly ResolvedNode[],
+  beginning: RunSetup,
+  seed: number,
+): Pick<ExtraPods, 'host'> {
+  const draw = randomStream(seed, 'lateHosts');
+  const plain = hosts.filter(({ types }) => types.length === 1);
+  const joinsUs = 2 * FOUND_US + draw(FOUND_US);
+  if (plain.length === 0 || joinsUs >= beginning.durationUs || draw(3) > 0) return {};
+  const like = plain[draw(plain.length - 1)];
+  return { host: { ...like, name: `${like.cluster}/${EXTRA_HOST}-1`, joinsUs } };
 }
 
 /** Replaces the extra owners by one whose pods would fill the extra host, and whose requests would fill every table. */

@@ -267,6 +267,8 @@ const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   deletePods: onPods('deletePods', 2),
   // This order is only useful after a long absence, so long-absences.ts generates it.
   releasePods: () => null,
+  // Operators give this order by themselves in the recovery phase.
+  resetMajority: () => null,
   // demotions.ts generates this order.
   demote: () => null,
   // audits.ts and vouchers.ts generate these orders.

@@ -17,6 +17,7 @@ import { supplyDocuments } from './supplied-documents.ts';
 import { VouchSubmitter } from './vouchers.ts';
 import { isStanding, receiptFrom, type Receipt } from '../base/receipt.ts';
 import { READY } from '../../../core/node/node-state.ts';
+import { MajorityResets } from './majority-resets.ts';
 
 /** Retry delay if an owner still has an open request. */
 const BUSY_US = 1_000_000;
@@ -38,6 +39,7 @@ interface Task {
 export class Orders implements Actor {
   readonly counts = new Map<string, number>();
   readonly keyOwners: KeyOwners;
+  readonly majorityResets: MajorityResets;
   private readonly world: World;
   private readonly tasks: readonly Task[];
   /** The holders of each task's vouchers. */
@@ -48,6 +50,7 @@ export class Orders implements Actor {
   constructor(world: World) {
     this.world = world;
     this.keyOwners = new KeyOwners(world);
+    this.majorityResets = new MajorityResets(world);
     const { orders = [], vouches = [] } = world.scenario;
     const submitted = vouches
       .filter(({ isSubmitted }) => isSubmitted)
@@ -69,6 +72,7 @@ export class Orders implements Actor {
   }
 
   start(): void {
+    this.majorityResets.start();
     this.tasks.forEach(({ order, cluster }, slot) => {
       // A publisher's order (cluster −1) runs in every part of a partitioned world.
       const isHere = cluster < 0 || this.world.owns({ cluster });
@@ -168,6 +172,9 @@ export class Orders implements Actor {
       case 'releasePods':
         for (const machine of this.among(order.nodes, cluster))
           operators.order(machine, POD_OVERRIDE, { release: true, confirmClock: true }, null);
+        return;
+      case 'resetMajority':
+        for (const machine of this.among(order.nodes, cluster)) this.majorityResets.order(machine);
         return;
       case 'takeReceipts':
         consentFlows.takeReceipts(podOwners.pods[pod]);

@@ -27,6 +27,7 @@ export function supplyDocuments(world: World, machine: Machine, registrar: Regis
     certificate: null,
     departed: null,
     keyHosts: null,
+    podHosts: null,
     gateways: null,
     partners: [...latest.keys()].flatMap(
       (name) => givenTo(machines.find(({ spec }) => spec.cluster === name)!).record ?? [],

@@ -106,6 +106,9 @@ const orderFields = {
   releasePods: nodesField(
     'Operators release the quarantine of these pod hosts, and confirm their clocks.',
   ).optional(),
+  resetMajority: nodesField(
+    'Operators order these nodes to continue without the hosts that a majority lacks.',
+  ).optional(),
   takeReceipts: podsField('Owners collect the access receipts of these pods.').optional(),
   stopAgents: placesField('Owners stop all their agents in these clusters.').optional(),
   revokeAgents: placesField('Owners revoke the consent for all their agents in these clusters.').optional(),

@@ -87,7 +87,7 @@ const toNodes = (
   words: readonly string[],
   place: SourcePath,
   stage: OrderContext,
-  kind: 'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester' | 'releasePods',
+  kind: 'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester' | 'releasePods' | 'resetMajority',
 ): Effect[] => [{ kind, nodes: resolveNodeNames(words, place, stage) }];
 
 const onModel = (
@@ -185,6 +185,7 @@ const RESOLVE: Resolve = {
   deletePods: ofPods,
   withdrawConsents: ofPods,
   releasePods: toNodes,
+  resetMajority: toNodes,
   takeReceipts: ofPods,
   stopAgents: inClusters,
   revokeAgents: inClusters,

@@ -17,6 +17,8 @@ export type ResolvedOrder =
     } & Timed)
   /** Operators release pod hosts from quarantine and confirm their clocks. */
   | ({ readonly kind: 'releasePods'; readonly nodes: readonly string[] } & Timed)
+  /** Operators order these nodes to continue without the hosts that a majority lacks. */
+  | ({ readonly kind: 'resetMajority'; readonly nodes: readonly string[] } & Timed)
   /** Operators override protocol parameters on these nodes. */
   | ({
       readonly kind: 'set';

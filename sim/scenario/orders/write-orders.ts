@@ -36,6 +36,7 @@ const toNodes: Write<
   | 'inviteMember'
   | 'refuseMember'
   | 'releasePods'
+  | 'resetMajority'
 > = ({ nodes }, told) => writeNodes(nodes, told);
 const onModel: Write<'pull' | 'remove' | 'check' | 'update'> = ({ nodes, model }, told) => ({
   nodes: writeNodes(nodes, told),
@@ -82,6 +83,7 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
   deletePods: ofPods,
   withdrawConsents: ofPods,
   releasePods: toNodes,
+  resetMajority: toNodes,
   takeReceipts: ofPods,
   stopAgents: inClusters,
   revokeAgents: inClusters,

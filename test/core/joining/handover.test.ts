@@ -128,7 +128,7 @@ describe('the handover of a leaving node', function () {
         hostsSharingLimits(node, node.pods!, now, ann.podId(), rule).length,
       ];
     };
-    expect(rights()).to.deep.equal([false, 3]);
+    expect(rights()).to.deep.equal([true, 3]);
     const { attestations, record, seeds, models } = rig.node('host-3').given;
     const overrides = { attestations, record, seeds, models, peerings: [] };
     const departed = leavers.map((name) => rig.peer(name));

@@ -32,7 +32,7 @@ describe("a node's key file", function () {
   const store = (key: string, record: Partial<DiskRecord> | null) =>
     logOf('node').append([{ key, record: record && recordOf(record) }]);
   const knowHosts = (...hosts: number[]) =>
-    store(KNOWN_HOSTS_KEY, { circle: { hosts, seenWallUs: 1, removals: null } });
+    store(KNOWN_HOSTS_KEY, { circle: { hosts, seenWallUs: 1, removals: null, majority: null } });
   const podsWithKeys = (node: string) => readKeys(at(node)).map(({ pod }) => pod);
   const savedPods = async () =>
     [...(await readKeyFile(at('node.keys'), PASSPHRASE)).keys.values()].map(({ pod }) => pod);

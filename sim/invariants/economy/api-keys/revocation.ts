@@ -2,8 +2,9 @@ import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { OwnedKey } from '../../../people/economy/key-owners.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hadNodeFault, hadAdversary } from '../../support/exemptions.ts';
+import { hadAdversary } from '../../support/exemptions.ts';
 import { Guarantee } from '../../support/invariant.ts';
+import { mayBeUndone } from '../../support/confirmed-changes.ts';
 
 /** The promised 30 seconds, plus the drift of a monotonic clock. */
 const LIMIT_US = 30_010_000;
@@ -34,13 +35,11 @@ export function keyHostsOf({ machines }: World, cluster: number): Machine[] {
   );
 }
 
-/** Returns true if, since the key was issued, its hosts have forged messages, lost data silently or lost two disks. */
+/** Returns true if, since the key was issued, its hosts have forged messages or may have undone a revocation. Lost disks never revive a key. */
 export function isBeyondModel(world: World, { cluster, grant }: OwnedKey): boolean {
   const [hosts, sinceUs] = [keyHostsOf(world, cluster), grant.issuedWallUs - WALL_EPOCH_US];
-  const lost = hosts.filter(({ diskLostUs }) => diskLostUs >= sinceUs);
   return (
-    lost.length > 1 ||
-    lost.some(({ spec }) => hadNodeFault(world, spec.name, ['lostWrite', 'bitRot', 'tornWrite'])) ||
+    mayBeUndone(world, hosts, Infinity) ||
     hadAdversary(world, (one) => hosts.includes(one), ['document-forger'], sinceUs)
   );
 }

@@ -11,6 +11,7 @@ import { nameOf } from '../support/policies.ts';
 import type { Machine } from '../../../world/machine.ts';
 import { keyOf, isWithinNode, versionsIn } from '../support/envelopes.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
+import { mayBeUndone } from '../../support/confirmed-changes.ts';
 
 /** Slack for one tick, plus the 0.1 % margin that a node adds when it waits for a lease to expire. */
 const MARGIN_US = 1_100_000;
@@ -142,10 +143,11 @@ export class PodConsentRequiredCheck extends Guarantee {
     signature: string,
     what: string,
   ): void {
+    const hosts = podHostsOf(world, world.podOwners.clusterOf(pod.owner));
     if (flow?.pod !== pod || !isUseAllowed(flow, signature, world.nowUs)) {
       const overUs = flow?.pod === pod ? overSince(flow, signature) : Infinity;
       const isOver = overUs < world.nowUs;
-      if (isOver && isForgotten(world, pod, overUs)) return;
+      if (isOver && mayBeUndone(world, hosts, overUs)) return;
       const isWithdrawn = overUs === flow?.withdrawnUs;
       const toldWhat = isWithdrawn ? 'consent is withdrawn' : 'this use is vetoed';
       const why = isOver ? `after its owner was told that ${toldWhat}` : 'without its owner’s consent';
@@ -155,16 +157,12 @@ export class PodConsentRequiredCheck extends Guarantee {
     const knownUs = this.knownUs.get(flow.index) ?? Infinity;
     const [, { podLeaseUs }] = parameterRangesOf(world);
     if (world.nowUs <= knownUs + podLeaseUs + MARGIN_US) return;
-    const hosts = podHostsOf(world, world.podOwners.clusterOf(pod.owner));
-    if (hosts.every(({ diskLostUs }) => diskLostUs < flow.withdrawAskedUs))
+    if (
+      !mayBeUndone(world, hosts, knownUs) &&
+      hosts.every(({ diskLostUs }) => diskLostUs < flow.withdrawAskedUs)
+    )
       this.violate(world, `${nameOf(pod)}: ${what} although most pod hosts know that consent was withdrawn`);
   }
-}
-
-/** Returns true if at least half the pod hosts have lost data since `saidUs`. Only the owner can restore the withdrawal. */
-function isForgotten(world: World, { owner }: OwnedPod, saidUs: number): boolean {
-  const hosts = podHostsOf(world, world.podOwners.clusterOf(owner));
-  return hosts.filter(({ diskLostUs }) => diskLostUs >= saidUs).length * 2 >= hosts.length;
 }
 
 /** Returns true if the owner has understood and authorised the proposal, and no withdrawal or veto has been confirmed. */

@@ -25,8 +25,9 @@ import { nameOf } from '../support/policies.ts';
 import { DRIFT_US } from '../../support/constants.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
 import type { Machine } from '../../../world/machine.ts';
-import { hadRecentDiskFault, podHostsOf } from '../support/record-order.ts';
+import { podHostsOf } from '../support/record-order.ts';
 import { hasWithdrawal } from './consent.ts';
+import { mayBeUndone } from '../../support/confirmed-changes.ts';
 
 /** A pod's data that a host has served for a model. */
 interface Served {
@@ -126,8 +127,8 @@ export class RevocationDelayCheck extends InternalCheck {
     for (const served of this.served.get(id) ?? []) {
       // A host that lost its disk has forgotten the read.
       if (served.host.diskLostUs >= served.atUs || !this.isEndedBy(world, served, envelope)) continue;
-      // A disk loss can shrink the majority that knows a change, so that another host keeps its lease.
-      if (served.host !== machine && hadRecentDiskFault(world, podHostsOf(world, machine.cluster))) continue;
+      if (served.host !== machine && mayBeUndone(world, podHostsOf(world, machine.cluster), served.atUs))
+        continue;
       this.checked++;
       const leftUs = served.untilUs - world.nowUs;
       if (leftUs - toldUs > DRIFT_US)

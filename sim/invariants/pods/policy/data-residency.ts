@@ -8,9 +8,10 @@ import { refsIn } from '../../../base/contents.ts';
 import { healthyForUs, isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { findExemptRole } from '../../support/exemptions.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { hadRecentDiskFault, podHostsOf, policiesOn, copyOn } from '../support/record-order.ts';
+import { podHostsOf, policiesOn, copyOn } from '../support/record-order.ts';
 import { versionsIn } from '../support/envelopes.ts';
 import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
+import { mayBeUndone } from '../../support/confirmed-changes.ts';
 /** Time for a running node to drop a replica that a new policy forbids (R6.1-6). */
 const MOVE_US = 600_000_000;
 
@@ -133,13 +134,9 @@ function isOwnRead({ kind, origin }: Envelope, pod: OwnedPod): boolean {
   return kind === kinds.POD_FOUND && origin === pod.owner;
 }
 
-/** Returns true if disk losses have left the current policy on so few hosts that a majority can form without it. */
-function isPolicyLost(world: World, { cluster }: Machine, pod: OwnedPod): boolean {
-  const hosts = podHostsOf(world, cluster);
-  const sound = hosts.filter((host) => !hadRecentDiskFault(world, [host]));
-  const inForce = pod.policies.filter(({ inForceUs }) => inForceUs <= world.nowUs).length;
-  const knowing = sound.filter((host) => (policiesOn(host, pod.id)?.policy?.terms.version ?? 0) >= inForce);
-  return sound.length < hosts.length && 2 * knowing.length <= hosts.length;
+function isPolicyLost(world: World, { cluster }: Machine, { policies }: OwnedPod): boolean {
+  const confirmed = policies.findLast(({ inForceUs }) => inForceUs <= world.nowUs);
+  return mayBeUndone(world, podHostsOf(world, cluster), confirmed?.inForceUs ?? 0);
 }
 
 /** Returns the policy on a host's disk, and the later ones, which it may be writing. */

@@ -31,13 +31,17 @@ import { isWithinNode } from '../support/envelopes.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { InternalCheck, mayRegress, OK } from '../../support/invariant.ts';
-import { hadRecentDiskFault, OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';
+import { OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { KEPT } from '../../support/constants.ts';
-import { countedBy } from '../support/removed-hosts.ts';
+import { mayBeUndone } from '../../support/confirmed-changes.ts';
+import { hasLease } from '../../../../core/pods/metadata/lease.ts';
+import { hostsIn, isCounted } from '../../../../core/majority/host-set.ts';
 
 /** Maximum drift between monotonic clocks over the longest lease. */
 const LATE_US = 10_000;
+
+const REPAIRS: readonly number[] = [POD_OFFER, POD_CHUNK, POD_COPY, POD_KEY_COPY];
 
 /** A lease that one pod host has from another, timed by the holder's monotonic clock. */
 interface Grant {
@@ -97,6 +101,7 @@ export class PolicyLeaseCheck extends InternalCheck {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null || !machine.spec.types.includes('pod-host'))
       return;
+    if (REPAIRS.includes(kind) && this.isRepairInRegion(world, machine, to)) return;
     switch (kind) {
       case POD_WRITTEN:
         if (to < world.machines.length) this.checkRelearned(world, machine, 'accepts a write');
@@ -148,6 +153,19 @@ export class PolicyLeaseCheck extends InternalCheck {
         this.checkTime(world, machine, leftUs);
       }
     }
+  }
+
+  /** After a disk loss, a host that hears from all others may repair within its region without a lease (R6.1-11). */
+  private isRepairInRegion(world: World, machine: Machine, to: Peer): boolean {
+    const { node } = machine;
+    const now = world.stepper.clockOf(machine);
+    if (world.machines[to]?.node.config.manifest.region !== machine.spec.region) return false;
+    if (hasLease(node, node.pods!, now)) return false;
+    const heard = this.grantersOf(world, machine, now.monoUs).map(({ peer }) =>
+      ownPeerOf(world, machine, peer),
+    );
+    const hosts = hostsIn(node.pods!.majority.current.set);
+    return hosts.length > 0 && hosts.every((host) => host === node.self || heard.includes(host));
   }
 
   /** A host that lost its disk must first relearn the policies, because a request in flight may predate a lost policy. */
@@ -233,15 +251,14 @@ export class PolicyLeaseCheck extends InternalCheck {
   /** When a policy is confirmed to its owner, no host that lacks the policy may still have a lease. */
   private checkInForce(world: World, machine: Machine, { pod, version }: PodRuled): void {
     const hosts = podHostsOf(world, machine.cluster);
-    if (hadRecentDiskFault(world, hosts)) return;
+    if (mayBeUndone(world, hosts, 0)) return;
     this.checked++;
     const unaware = hosts.find((host) => {
       const law = host.node.pods?.entries.get(pod)?.law;
       if (!host.isUp || host.adversary !== null || law === undefined || law.deletion !== null) return false;
       if ((law.policy?.terms.version ?? 0) >= version) return false;
-      const { monoUs } = world.stepper.clockOf(host);
-      const granters = this.grantersOf(world, host, monoUs + LATE_US);
-      return granters.length > 0 && isMajority(world, host, granters);
+      const { monoUs, wallUs } = world.stepper.clockOf(host);
+      return hasLease(host.node, host.node.pods!, { monoUs: monoUs + LATE_US, wallUs });
     });
     if (unaware !== undefined)
       this.violate(
@@ -261,7 +278,7 @@ export class PolicyLeaseCheck extends InternalCheck {
     const pod = world.podOwners.findPod(terms);
     const inForce = pod === undefined ? 0 : (this.inForce.get(pod.id) ?? 0);
     if (pod === undefined || inForce <= terms.version) return;
-    if (hadRecentDiskFault(world, podHostsOf(world, machine.cluster))) return;
+    if (mayBeUndone(world, podHostsOf(world, machine.cluster), 0)) return;
     this.violate(
       world,
       `${nameOf(pod)}: ${machine.spec.name} ${what} under policy version ${terms.version}, but ${inForce} is in force`,
@@ -278,13 +295,13 @@ function awaitedUntil({ podOwners }: World, { pod }: PodOffer): number {
   return write === undefined ? 0 : (write.body as PodWrite).notAfterWallUs;
 }
 
-/** Returns true if the host and those that granted it leases are a majority, or half including the lowest-ranked host. */
+/** Returns true if the host and those that granted it leases are most of the counted hosts, or half including the first. */
 function isMajority(world: World, machine: Machine, granters: readonly Machine[]): boolean {
-  const { pure, pods, self } = machine.node;
-  const circle = countedBy(world, machine);
-  const isRetired = (peer: Peer): boolean => pods?.circle.includes(peer) === true && !circle.includes(peer);
-  const counted = 1 + granters.filter(({ peer }) => !isRetired(ownPeerOf(world, machine, peer))).length;
-  if (counted * 2 !== circle.length) return counted * 2 > circle.length;
-  const [first] = [...circle].sort((left, right) => pure.rank(left) - pure.rank(right));
-  return first === self || granters.some(({ peer }) => ownPeerOf(world, machine, peer) === first);
+  const { pods, self } = machine.node;
+  const { set } = pods!.majority.current;
+  if (set === null) return false;
+  const agreeing = [self, ...granters.map(({ peer }) => ownPeerOf(world, machine, peer))];
+  const hosts = [...new Set(set.disks.filter(isCounted).map(({ host }) => host))];
+  const count = hosts.filter((host) => agreeing.includes(host)).length;
+  return count === hosts.length || 2 * count + Number(agreeing.includes(hosts[0])) > hosts.length;
 }

@@ -35,7 +35,7 @@ import {
 } from '../support/record-order.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
 import { nameOf, applicablePolicies } from '../support/policies.ts';
-import { mayBeRemoved } from '../support/removed-hosts.ts';
+import { countCountedHosts } from '../support/removed-hosts.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { DRIFT_US, KEPT } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
@@ -341,8 +341,8 @@ export class PodAcknowledgementsCheck extends Guarantee {
           `${nameOf(pod)}: ${machine.spec.name} does not report that ${untold.spec.name} has yet to confirm a policy`,
         );
     }
-    const retired = circle.filter((peer) => mayBeRemoved(world, world.machines[peer])).length;
-    if (hosts.filter(knows).length * 2 < circle.length - retired)
+    const knowing = hosts.filter(knows);
+    if (knowing.length === 0 || knowing.length * 2 < countCountedHosts(knowing))
       this.violate(
         world,
         `${nameOf(pod)}: ${machine.spec.name} confirms a change that too few pod hosts know`,

@@ -1,4 +1,4 @@
-import type { Peer } from '../../../../core/kernel/peers.ts';
+import { isCounted } from '../../../../core/majority/host-set.ts';
 import type { PodDeleted } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
@@ -21,11 +21,8 @@ export function hasSignedDeparture({ boards }: World, { index }: Machine): boole
   return boards?.replicas[index].hasEverLeft === true;
 }
 
-/** Returns the hosts among which a pod host must find a majority. It may leave out only hosts that were removed. */
-export function countedBy(world: World, { node }: Machine): Peer[] {
-  const { pods, pure } = node;
-  const isRetired = (peer: Peer): boolean =>
-    pods!.removals?.retired.includes(peer) === true &&
-    mayBeRemoved(world, world.machines[world.identities.peerOf(pure.idOf(peer))]);
-  return (pods?.circle ?? []).filter((peer) => !isRetired(peer));
+/** Returns the fewest hosts that count towards majorities, according to any of these hosts' disks. */
+export function countCountedHosts(hosts: readonly Machine[]): number {
+  const sets = hosts.flatMap(({ platter }) => platter.records.get('pods')?.circle?.majority?.set ?? []);
+  return sets.length === 0 ? 0 : Math.min(...sets.map(({ disks }) => disks.filter(isCounted).length));
 }

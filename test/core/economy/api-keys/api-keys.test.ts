@@ -137,7 +137,7 @@ describe('revoking an API key', () => {
     rig.restart('c');
     rig.wait(20);
     expect([rig.statusAt('b', grant), rig.statusAt('c', grant)]).to.deep.equal(['unverified', 'unverified']);
-    expect(rig.statusAt('c', rig.create('b'))).to.equal('active');
+    expect(rig.submit('b', rig.grant()).isConfirmed).to.equal(false);
     rig.restart('a');
     rig.wait(20);
     expect(rig.statuses(grant)).to.deep.equal(everywhere('revoked'));

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
-import { majorityOf } from '../../../../core/economy/api-keys/hosts.ts';
+import { hostsIn } from '../../../../core/majority/host-set.ts';
 import { apiKeysIn } from '../../../../core/economy/api-keys/key-status.ts';
 import { EMPTY_REGION, testNodesOf } from '../../../../core/membership/testers.ts';
 import { KINDS } from '../../../../core/node/protocol.ts';
@@ -83,7 +83,7 @@ describe('conformance testers', function () {
       for (const { node } of world.machines) {
         expect(testNodesOf(node)).to.deep.equal(testersOf(world).testNodes);
         expect(node.membership!.table.count).to.equal(3);
-        expect(majorityOf(node, apiKeysIn(node)!)).to.equal(2);
+        expect(hostsIn(apiKeysIn(node)!.majority.current.set)).to.have.length(3);
         expect(node.pods!.entries.size).to.be.above(0);
       }
     }

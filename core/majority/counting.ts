@@ -1,0 +1,91 @@
+/** The rule that decides whether some hosts are a majority. reconfiguration.ts has its safety argument. */
+import type { Peer } from '../kernel/peers.ts';
+import { LEFT } from '../membership/member.ts';
+import { hasDeparted, memberStateOf } from '../membership/members.ts';
+import type { Node } from '../membership/node.ts';
+import type { HostSet } from '../schema/host-sets.ts';
+import { isRemoved } from '../trust/genesis.ts';
+import { attendanceOf, hostsIn, isRetired, type Attendance } from './host-set.ts';
+import { diskOf, type Majority } from './state.ts';
+
+/** Returns true if these hosts, with the disks that they last reported, are a majority whichever pending changes take effect. */
+export function formsMajority(
+  node: Node,
+  majority: Majority,
+  hosts: readonly Peer[],
+  set = majority.current.set,
+): boolean {
+  return set !== null && isEnough(node, majority, set, countHosts(node, majority, hosts, set));
+}
+
+export function countHosts(node: Node, majority: Majority, hosts: readonly Peer[], set: HostSet): Attendance {
+  return attendanceOf(set, ({ host, disk }) => hosts.includes(host) && disk === diskOf(node, majority, host));
+}
+
+/** Returns true if these hosts would be a majority once they all run, unless more disks are lost than this host knows. */
+export function mayFormMajority(node: Node, majority: Majority, hosts: readonly Peer[]): boolean {
+  const { set } = majority.current;
+  if (set === null) return true;
+  const attendance = attendanceOf(
+    set,
+    ({ host }) => hosts.includes(host) && !hasLostDisk(node, majority, host),
+  );
+  return isEnough(node, majority, set, attendance);
+}
+
+function isEnough(node: Node, majority: Majority, set: HostSet, { present, absent }: Attendance): boolean {
+  if (absent.length === 0) return !set.disks.every(isRetired);
+  if (present.length !== absent.length) return present.length > absent.length;
+  if (majority.breaksTies) return node.pure.rank(present[0]) < node.pure.rank(absent[0]);
+  // One half overlaps every earlier majority. If the other half's disks are lost, it is also part of every later one.
+  return absent.every((host) => hasLostDisk(node, majority, host));
+}
+
+/** Returns true if the set still needs a disk of this host, but the host has replied with another one. */
+export function hasLostDisk(node: Node, majority: Majority, host: Peer): boolean {
+  const disk = diskOf(node, majority, host);
+  const disks = majority.current.set?.disks ?? [];
+  return disk !== null && disks.some((one) => one.host === host && one.disk !== disk && !isRetired(one));
+}
+
+/** Returns true if another host has left the cluster or was removed from it. */
+export function isGoneHost(node: Node, host: Peer): boolean {
+  if (host === node.self) return false;
+  return (
+    isRemoved(node.config.genesis, host) || hasDeparted(node, host) || memberStateOf(node, host) === LEFT
+  );
+}
+
+/** The hosts as one host sees them. Both lists include that host. */
+export interface HostView {
+  /** Every host that may have data, as far as this one knows. */
+  readonly known: readonly Peer[];
+  /** The hosts that have recently sent all their data. */
+  readonly reached: readonly Peer[];
+}
+
+/** The reason why the reached hosts are no majority. */
+export interface Shortfall {
+  /** The hosts that would count if they ran. */
+  readonly silent: Peer[];
+  /** The hosts that are needed, but have lost their records, left or been removed. */
+  readonly lost: Peer[];
+  /** True if starting the silent hosts would not be enough. */
+  readonly needsReset: boolean;
+}
+
+/** Returns null if the reached hosts are a majority, or are about to found a set. */
+export function findShortfall(
+  node: Node,
+  majority: Majority,
+  { known, reached }: HostView,
+): Shortfall | null {
+  if (formsMajority(node, majority, reached)) return null;
+  const { set } = majority.current;
+  const hosts = set === null ? known : hostsIn(set);
+  const lost = hosts.filter((host) => isGoneHost(node, host) || hasLostDisk(node, majority, host));
+  const intact = hosts.filter((host) => !lost.includes(host));
+  const silent = intact.filter((host) => !reached.includes(host));
+  if (set === null && silent.length === 0) return null;
+  return { silent, lost, needsReset: !mayFormMajority(node, majority, intact) };
+}

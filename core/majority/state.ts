@@ -1,0 +1,137 @@
+/** A host's state for counting majorities. Pod hosts and key hosts each have their own. */
+import type { Peer } from '../kernel/peers.ts';
+import { flag, integer, optional, peer, record, shared, table, type Of } from '../kernel/shape.ts';
+import type { Node } from '../membership/node.ts';
+import {
+  hostSetShape,
+  MAX_SET_DISKS,
+  setChecksum,
+  type HostReport,
+  type HostSet,
+  type StoredHostSet,
+} from '../schema/host-sets.ts';
+import { checksumOf, mergeSets } from './host-set.ts';
+
+/** The latest report of another host. */
+const heardShape = record({
+  disk: integer,
+  /** True if the host runs release 0.4.0 or earlier, which counts over its own list. */
+  isOlder: flag,
+  /** The set that the host had stored when it last sent all its data. Null until it has done so. */
+  checksum: optional(setChecksum),
+  isCaughtUp: flag,
+});
+
+const versionShape = record({ set: optional(shared(hostSetShape)), checksum: setChecksum });
+
+export const majorityShape = record({
+  /** True if exactly half of the hosts are enough when they include the lowest-ranked one. */
+  breaksTies: flag,
+  disk: integer,
+  /** The node epoch in which `disk` was chosen, or 0. */
+  epoch: integer,
+  /** True if a record that this host may have confirmed was unreadable at this boot. */
+  hasLostRecords: flag,
+  /** This host counts over `current`, but reports only `stored`, which it cannot forget in a crash. */
+  current: shared(versionShape),
+  writing: shared(versionShape),
+  stored: shared(versionShape),
+  /** The checksum of the latest set for which this host has caught up. */
+  caughtUp: optional(setChecksum),
+  /** True if this host's report has changed since it last told the others. */
+  hasNews: flag,
+  heard: table(peer, heardShape),
+});
+export type Majority = Of<typeof majorityShape>;
+
+export const OLDER_DISK = 0;
+
+export function createMajority(breaksTies: boolean): Majority {
+  const none = { set: null, checksum: '' };
+  return {
+    breaksTies,
+    disk: OLDER_DISK,
+    epoch: 0,
+    hasLostRecords: false,
+    current: none,
+    writing: none,
+    stored: none,
+    caughtUp: null,
+    hasNews: false,
+    heard: new Map(),
+  };
+}
+
+/** Returns false, and changes nothing, if the set is too large. */
+export function adoptSet({ pure }: Node, majority: Majority, set: HostSet | null): boolean {
+  if (set !== null && set.disks.length > MAX_SET_DISKS) return false;
+  if (set !== majority.current.set) majority.current = { set, checksum: checksumOf(pure, set) };
+  return true;
+}
+
+export function restoreMajority(node: Node, majority: Majority, { epoch, disk, set }: StoredHostSet): void {
+  majority.epoch = epoch;
+  majority.disk = disk;
+  adoptSet(node, majority, set);
+  majority.stored = majority.current;
+}
+
+export function isSetStored({ current, stored }: Majority): boolean {
+  return current.checksum === stored.checksum;
+}
+
+/** Returns the record to write. Call `onSetStored` if the write succeeds and no later one has begun. */
+export function beginSetWrite(majority: Majority): StoredHostSet {
+  majority.writing = majority.current;
+  return { epoch: majority.epoch, disk: majority.disk, set: majority.current.set };
+}
+
+export function onSetStored(majority: Majority): void {
+  majority.hasNews ||= majority.stored.checksum !== majority.writing.checksum;
+  majority.stored = majority.writing;
+}
+
+/** `known` is the checksum of a set that the receiver already has. */
+export function reportOf({ disk, stored, caughtUp }: Majority, known = ''): HostReport {
+  const { set, checksum } = stored;
+  return { disk, checksum, set: checksum === known ? null : set, isCaughtUp: caughtUp === checksum };
+}
+
+/** Returns true if a report names another disk than the last one. The host's earlier leases and confirmations are then void. */
+export function isOtherDisk({ heard }: Majority, from: Peer, report: HostReport | null): boolean {
+  return heard.has(from) && heard.get(from)!.disk !== (report?.disk ?? OLDER_DISK);
+}
+
+/**
+ * Merges another host's report, which is null if the host runs an older release. Call it before counting the lease or
+ * confirmation that came with it. If it returns false, the merged set is too large, and the message must be ignored.
+ */
+export function mergeReport(node: Node, majority: Majority, from: Peer, report: HostReport | null): boolean {
+  const own = majority.current.set;
+  const told = report?.set ?? null;
+  if (told !== null && told.disks.some(({ host }) => host < 0)) return false;
+  if (told !== null && !adoptSet(node, majority, own === null ? told : mergeSets(node.pure, own, told)))
+    return false;
+  const disk = report?.disk ?? OLDER_DISK;
+  const isOlder = report === null;
+  const before = majority.heard.get(from);
+  if (before?.disk !== disk || before.isOlder !== isOlder)
+    majority.heard.set(from, { disk, isOlder, checksum: null, isCaughtUp: false });
+  return true;
+}
+
+/** Records that the host whose report was just merged has also sent all its data. */
+export function noteAllData({ heard }: Majority, from: Peer, report: HostReport | null): void {
+  const host = heard.get(from)!;
+  host.checksum = report?.checksum ?? '';
+  host.isCaughtUp = report?.isCaughtUp ?? false;
+}
+
+export function hasSentAll({ heard }: Majority, host: Peer): boolean {
+  return (heard.get(host)?.checksum ?? null) !== null;
+}
+
+/** Returns the disk with which a host last replied, or null. */
+export function diskOf({ self }: Node, { disk, heard }: Majority, host: Peer): number | null {
+  return host === self ? disk : (heard.get(host)?.disk ?? null);
+}

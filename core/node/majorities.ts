@@ -1,0 +1,107 @@
+/** The majorities of pod hosts and of key hosts together: their state, and the operator's order that resets them (R6.1-11). */
+import { CHECK_US, type Message } from '../base/message.ts';
+import { noteDecision, reply } from '../base/send.ts';
+import { apiKeysIn } from '../economy/api-keys/key-status.ts';
+import { viewKeyHosts } from '../economy/api-keys/majority.ts';
+import { forgetNextWake } from '../feature/node.ts';
+import type { Envelope } from '../kernel/envelope.ts';
+import { SECOND_US, type Now } from '../kernel/time.ts';
+import { findShortfall, type HostView, type Shortfall } from '../majority/counting.ts';
+import { resetSet } from '../majority/reconfiguration.ts';
+import type { Majority } from '../majority/state.ts';
+import { isStarted } from '../membership/members.ts';
+import { viewPodHosts } from '../pods/metadata/majority.ts';
+import {
+  majorityResetBody,
+  resetMajorityBody,
+  type MajorityReset,
+  type ResetMajority,
+} from '../schema/host-sets.ts';
+import { MAJORITY_RESET, NOTE_POD_OVERRIDE, REFUSED, RESET_MAJORITY } from '../schema/kinds.ts';
+import { CONTROL } from '../schema/message-classes.ts';
+import { NOT_READY } from '../schema/outcomes.ts';
+import { because } from '../wording/reason.ts';
+import type { Node, Step } from './node-state.ts';
+
+/** Before this uptime, a node may not have reached hosts that are running. */
+const CONTACT_US = 10 * SECOND_US;
+
+export const MAJORITY_MESSAGES: readonly Message<Step>[] = [
+  {
+    kind: RESET_MAJORITY,
+    operation: 'reset-majority',
+    direction: 'operator → own node',
+    section: 'R6.1-11',
+    body: resetMajorityBody,
+    class: CONTROL,
+    costUs: CHECK_US + 20,
+    saidBy: 'operators',
+    denial: because('reset-operator-only'),
+    on: onResetOrder,
+  },
+  {
+    kind: MAJORITY_RESET,
+    operation: 'reset-majority',
+    direction: 'node → operator',
+    section: 'R6.1-11',
+    body: majorityResetBody,
+    class: CONTROL,
+    costUs: CHECK_US + 5,
+  },
+];
+
+export interface MajorityState {
+  readonly majority: Majority;
+  readonly view: HostView;
+  readonly shortfall: Shortfall | null;
+}
+
+/** A field is null if the node stores no such data. */
+export interface Majorities {
+  readonly podHosts: MajorityState | null;
+  readonly keyHosts: MajorityState | null;
+}
+
+/** Returns null if the node is no member, or has only just started. It does not change the node. */
+export function majoritiesOf(node: Node, now: Now): Majorities | null {
+  if (!isStarted(node) || now.monoUs < (node.membership?.startedUs ?? 0) + CONTACT_US) return null;
+  const { pods } = node;
+  const keys = apiKeysIn(node);
+  const stateOf = (majority: Majority, view: HostView): MajorityState => ({
+    majority,
+    view,
+    shortfall: findShortfall(node, majority, view),
+  });
+  return {
+    podHosts: pods && stateOf(pods.majority, viewPodHosts(node, pods, now)),
+    keyHosts: keys && stateOf(keys.majority, viewKeyHosts(node, keys, now)),
+  };
+}
+
+function onResetOrder(step: Step, { isPreview }: ResetMajority, envelope: Envelope): void {
+  const { node, now } = step;
+  const majorities = majoritiesOf(node, now);
+  if (majorities === null) {
+    const detail = because('reset-too-early');
+    reply(step, envelope, REFUSED, { code: NOT_READY, retryAfterUs: CONTACT_US, detail, struck: [] });
+    return;
+  }
+  const { podHosts, keyHosts } = majorities;
+  const result: MajorityReset = { podHosts: missingOf(podHosts), keyHosts: missingOf(keyHosts) };
+  if (!isPreview && podHosts?.shortfall) {
+    resetSet(step, podHosts.majority, podHosts.view.reached);
+    node.pods!.nextRenewUs = now.monoUs;
+    noteDecision(step, NOTE_POD_OVERRIDE, '', envelope.from, because('pod-majority-reset'));
+  }
+  if (!isPreview && keyHosts?.shortfall) {
+    resetSet(step, keyHosts.majority, keyHosts.view.reached);
+    apiKeysIn(node)!.nextRoundUs = now.monoUs;
+    forgetNextWake(node);
+    noteDecision(step, NOTE_POD_OVERRIDE, '', envelope.from, because('key-majority-reset'));
+  }
+  reply(step, envelope, MAJORITY_RESET, result);
+}
+
+function missingOf(state: MajorityState | null): number | null {
+  return state?.shortfall ? state.shortfall.silent.length + state.shortfall.lost.length : null;
+}

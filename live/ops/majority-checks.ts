@@ -1,0 +1,47 @@
+/** Checks that the pod hosts and the key hosts each have a majority, and names the way back to one (R6.1-11). */
+import type { Peer } from '../../core/kernel/peers.ts';
+import { isGoneHost, type Shortfall } from '../../core/majority/counting.ts';
+import { majoritiesOf } from '../../core/node/majorities.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { error, listNames, type Problem } from './problem.ts';
+import { apiKeysIn } from '../../core/economy/api-keys/key-status.ts';
+
+export const NO_POD_MAJORITY =
+  'The pod hosts have no majority, so repairs, sharing, policy changes and deletions wait.';
+const NO_KEY_MAJORITY = 'The key hosts have no majority, so API keys are refused.';
+const RESET =
+  'continue without them, which may undo revocations, policies and deletions that only they stored: watershed node reset-majority FOLDER';
+
+/** The names of present and former members, by id. */
+type Names = ReadonlyMap<string, string>;
+
+export function* checkMajorities({ node, now }: ClusterView, names: Names): Generator<Problem> {
+  const { podHosts, keyHosts } = majoritiesOf(node, now) ?? {};
+  const list = (hosts: readonly Peer[]): string =>
+    listNames(hosts.map((host) => ({ name: nameOf(node, names, host) })));
+  const explain = (effect: string, { silent, lost, needsReset }: Shortfall): Problem => {
+    const sentences = [effect];
+    if (silent.length > 0) sentences.push(`This node does not reach ${list(silent)}.`);
+    if (lost.length > 0)
+      sentences.push(`The earlier records of ${list(lost)} are lost or outside the cluster.`);
+    const remedy = needsReset
+      ? `Start every host that still exists. If too many disks remain missing, ${RESET}`
+      : `Start ${list(silent)}, or restore the connection. If those hosts are permanently gone, ${RESET}`;
+    return error('replicas', sentences.join(' '), remedy);
+  };
+  if (podHosts?.shortfall) yield explain(NO_POD_MAJORITY, podHosts.shortfall);
+  if (keyHosts?.shortfall) yield explain(NO_KEY_MAJORITY, keyHosts.shortfall);
+}
+
+/** Names the hosts that run release 0.4.0 or earlier, and so count majorities over their own lists. */
+export function listOlderHosts({ node }: ClusterView, names: Names): string[] {
+  const older = [node.pods, apiKeysIn(node)]
+    .flatMap((state) => [...(state?.majority.heard ?? [])])
+    .filter(([host, { isOlder }]) => isOlder && !isGoneHost(node, host))
+    .map(([host]) => nameOf(node, names, host));
+  return [...new Set(older)].sort();
+}
+
+function nameOf({ pure }: ClusterView['node'], names: Names, host: Peer): string {
+  return names.get(pure.idOf(host)) ?? pure.idOf(host).slice(0, 12);
+}
