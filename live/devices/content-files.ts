@@ -5,6 +5,7 @@ import { diskRecordShape, type DiskRecord } from '../../core/schema/disk-records
 import { visitRefs, type Ref, type Shape } from '../../core/kernel/shape.ts';
 import { isContentOf } from './contents.ts';
 import { isFull, makeFolderDurably, writeDurably } from '../base/durable-file.ts';
+import { MOUNT_ENTRY } from './stored-format.ts';
 
 const HASH = /^[0-9a-f]{64}$/;
 /** Limits on the number and age of files that no record refers to yet. */
@@ -103,7 +104,7 @@ export class ContentFiles {
   sweep(select = (names: string[]): string[] => names): void {
     if (!existsSync(this.folder)) return;
     for (const name of select(readdirSync(this.folder).filter((name) => !this.counts.has(name))))
-      this.erase(name);
+      if (name !== MOUNT_ENTRY) this.erase(name);
   }
 
   private erase(name: string): void {

@@ -20,6 +20,7 @@ import {
 import { join } from 'node:path';
 import { makeFolderDurably, syncFolder, writeDurably } from '../base/durable-file.ts';
 import { KEY_BYTES, idOfKey } from './encryption.ts';
+import { MOUNT_ENTRY } from './stored-format.ts';
 
 /** A subfolder of the node's folder that holds only pod keys. */
 export const KEYS_FOLDER = 'keys';
@@ -45,6 +46,7 @@ export class KeyFiles {
     this.folder = folder;
     makeFolderDurably(folder, 0o700);
     for (const file of readdirSync(folder)) {
+      if (file === MOUNT_ENTRY) continue;
       const found = readKey(folder, file);
       if (found !== null) this.held.set(found.keyId, found);
       // A damaged key is not used, but it stays until its pod is deleted: it may be the last copy, with one bit flipped.

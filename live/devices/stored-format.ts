@@ -17,6 +17,8 @@ export const BOOT_FILE = 'boot-count.json';
 export const LENGTH_FILE = 'records.length';
 export const USAGE_MARK_FILE = 'usage.commits';
 export const SPARE_FOLDER = 'spare';
+/** A folder that exists at the root of a mounted disk. */
+export const MOUNT_ENTRY = 'lost+found';
 /** The first format that has marks and spares. */
 const SPARES_FORMAT = 6;
 /** The first line of the record log is this text and the format. */

@@ -32,8 +32,8 @@ export function callerOf(request: Request): Principal | undefined {
 /** The handlers of these routes leave authorisation to the route policy, so it applies on every port. */
 const ALWAYS_GUARDED = /^\/v1\/(cluster|vouches)/i;
 
-/** The routes that a node keeps open while it recovers lost records. Operators may need them to bring a peer back. */
-const OPEN_IN_RECOVERY = /^\/(member|metrics|v1\/(health|node|cluster))(\/|$)/i;
+/** The public routes that a node keeps open while it recovers lost records. */
+const OPEN_IN_RECOVERY = /^\/(member|v1\/(health|node))(\/|$)/i;
 const RECOVERING = 'this node is recovering lost records; retry later, or use another gateway';
 
 /** Returns true if the route policy applies to the request. */
