@@ -255,6 +255,8 @@ const podWrittenFields = record({
   primary: peer,
   /** True if the file's details were stored. Hosts of an earlier release cannot store them. */
   hasDetails: trailingField(flag),
+  /** True if a later write has already replaced this one. Releases up to 0.4.0 neither send nor receive it. */
+  isSuperseded: trailingField(flag),
 });
 export const podWrittenBody: Shape<PodWritten> = podWrittenFields;
 /** A pod key, wrapped for one KEYS device. */
@@ -381,7 +383,7 @@ export type PodConsented = Readonly<Of<typeof podConsentedBody>>;
 export type PodRead = WithOptional<Of<typeof podReadFields>, 'isResultEncrypted' | 'options'>;
 export type PodDelete = Readonly<Of<typeof podDeleteBody>>;
 export type PodRule = Readonly<Of<typeof podPolicyBody>>;
-export type PodWritten = WithOptional<Of<typeof podWrittenFields>, 'hasDetails'>;
+export type PodWritten = WithOptional<Of<typeof podWrittenFields>, 'hasDetails' | 'isSuperseded'>;
 export type PodFound = WithOptional<Of<typeof podFoundFields>, 'listed' | 'mayBeStale' | 'strayWrites'>;
 export type PodDeleted = Readonly<Of<typeof podDeletedBody>>;
 export type PodRuled = Readonly<Of<typeof podRuledBody>>;

@@ -122,6 +122,27 @@ export function vectorOf(pure: Order, versions: readonly Version[]): Dot[] {
   return all;
 }
 
+/**
+ * Returns the context for a write that follows a read. `known` is what the writer had seen before.
+ *
+ * A vector that covers a host's write also covers all its earlier ones. A possibly stale read may lack one of those,
+ * e.g. after the host handed its replica over. The context then stops before the gap, so the next write keeps both the
+ * unseen version and those after it. After a complete read, a gap is a write that no longer exists.
+ */
+export function contextAfterRead(
+  pure: Order,
+  versions: readonly Version[],
+  mayBeStale: boolean,
+  known: Vector = [],
+): Dot[] {
+  if (!mayBeStale) return vectorOf(pure, versions);
+  let context = [...known];
+  for (const version of versions) context = mergeVectors(pure, context, version.context);
+  for (const { dot } of [...versions].sort((one, other) => one.dot.n - other.dot.n))
+    context = vectorAfterWrite(pure, { context, dot });
+  return context;
+}
+
 export function nextDot(context: Vector, versions: readonly Version[], host: Peer, epoch: number): Dot {
   const known = versions.flatMap(({ context: seen, dot }) => [...seen, dot]);
   return nextDotOf(context, known, host, epoch);
@@ -139,7 +160,7 @@ export function nextDotOf(vector: Vector, dots: readonly Dot[], host: Peer, epoc
  * Returns a writer's version vector after its write. A vector has no gaps, so the write is omitted if the host accepted
  * earlier writes that the writer has not seen. Otherwise the writer's next write would discard those unread.
  */
-export function vectorAfterWrite(pure: Order, { context, dot }: Version): Dot[] {
+export function vectorAfterWrite(pure: Order, { context, dot }: Pick<Version, 'context' | 'dot'>): Dot[] {
   const isNext = countOf(context, dot) >= dot.n - 1;
   return isNext ? mergeVectors(pure, context, [dot]) : [...context];
 }
@@ -193,8 +214,14 @@ export function onePerWrite<V extends Version>(versions: readonly V[]): V[] {
   return versions.filter((version) => preferred.find((one) => isSameWrite(one, version)) === version);
 }
 
+type RequestId = Pick<Version, 'writer' | 'writerBoot' | 'n'>;
+
+export function isSameRequest(one: RequestId, other: RequestId): boolean {
+  return one.writer === other.writer && one.writerBoot === other.writerBoot && one.n === other.n;
+}
+
 function isSameWrite(one: Version, other: Version): boolean {
-  if (one.writer !== other.writer || one.writerBoot !== other.writerBoot || one.n !== other.n) return false;
+  if (!isSameRequest(one, other)) return false;
   // Each attempt encrypts its chunks anew, and a listed version still has the hashes of the ciphertext.
   return one.content.keyId !== 0 && isChunked(one)
     ? sizeOf(one) === sizeOf(other)

@@ -52,7 +52,7 @@ import { PodCalls } from './pod-calls.ts';
 import { PodReader, type OpenOptions } from './pod-reader.ts';
 import { upload, type UploadOptions } from './pod-upload.ts';
 import { PodReplicas } from './pod-replicas.ts';
-import { collect, sourceOf, type ByteSource } from '../base/byte-source.ts';
+import { sourceOf, type ByteSource } from '../base/byte-source.ts';
 
 export { GatewayRefused };
 export { versionsWithPrefix } from './pod-responses.ts';
@@ -151,17 +151,13 @@ export class PodOwner {
   }
 
   /** Reads a pod into memory. Other users need the owner's `permission`. `all` adds old versions that a legal hold retains. */
-  async read(
+  read(
     number: number,
     owner = this.id,
     permission: Permission | null = null,
     which: 'last' | 'all' = 'last',
   ): Promise<PodContents> {
-    const found = await this.open(number, { owner, permission, which });
-    const versions: PodContents['versions'][number][] = [];
-    for (const { download, ...version } of found.versions)
-      versions.push({ ...version, bytes: await collect(download()) });
-    return { ...found, versions };
+    return new PodReader(this.calls, number, { owner, permission, which }).read();
   }
 
   /** Like `read`, but transfers a large version only when its `download` is called. */

@@ -2,14 +2,29 @@
 import { createHash } from 'node:crypto';
 import { permissionShape, type Permission } from '../../core/schema/consent-documents.ts';
 import { podFoundBody, type PodFound } from '../../core/schema/pod-records.ts';
-import { chunksOf, onePerWrite, sizeOf, vectorOf, type Version } from '../../core/schema/pod-version.ts';
+import {
+  chunksOf,
+  contextAfterRead,
+  isSameRequest,
+  onePerWrite,
+  sizeOf,
+  type Version,
+} from '../../core/schema/pod-version.ts';
+import { collect } from '../base/byte-source.ts';
 import { hashBytes } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { ENCRYPTION_OVERHEAD } from '../devices/encryption.ts';
 import { storedHashOf } from '../http/base/pod-parcel.ts';
 import { GatewayRefused, type Call } from './gateway-calls.ts';
 import { fieldsOfAnswer, type PodCalls } from './pod-calls.ts';
-import type { OpenPod, OpenVersion, PodDescription, PodVersion, TransferOptions } from './pod-responses.ts';
+import type {
+  OpenPod,
+  OpenVersion,
+  PodContents,
+  PodDescription,
+  PodVersion,
+  TransferOptions,
+} from './pod-responses.ts';
 
 export interface OpenOptions {
   /** The id of the pod's owner. The default is the caller. */
@@ -43,7 +58,7 @@ export class PodReader {
     const { versions, isGatewayOld: _, ...state } = await this.describe(head, found);
     return {
       ...{ pod: String(head['pod']), ...state, receipts: found.copy.receipts, taken: found.copy.taken },
-      versions: versions.map(({ stored: _, ...version }) => version),
+      versions: onePerWrite(versions).map(({ stored: _, ...version }) => version),
       names: head['names'] as Record<string, string>,
     };
   }
@@ -51,12 +66,52 @@ export class PodReader {
   async open(): Promise<OpenPod> {
     const { head, found, carried } = this.unpack(await this.calls.gateways.ask(this.callFor('/contents')));
     const { versions, ...state } = await this.describe(head, found);
-    const open = ({ stored, ...version }: FoundVersion): OpenVersion => ({
-      ...version,
-      download: (options = {}) => this.download(version, stored, carried.get(stored), options),
-    });
+    const open = ({ stored: _, ...version }: FoundVersion): OpenVersion => {
+      const sources = versions
+        .filter((one) => one.content.hash === version.content.hash)
+        .map(({ stored }) => stored);
+      return { ...version, download: (options = {}) => this.downloadAny(version, sources, carried, options) };
+    };
     const receiptCount = Number(head['receipts'] ?? found.copy.receipts.length);
-    return { ...state, versions: versions.map(open), receiptCount };
+    return { ...state, versions: onePerWrite(versions).map(open), receiptCount };
+  }
+
+  async read(): Promise<PodContents> {
+    const found = await this.open();
+    const versions: PodContents['versions'][number][] = [];
+    const unreadable: PodVersion[] = [];
+    for (const { download, ...version } of found.versions) {
+      try {
+        versions.push({ ...version, bytes: await collect(download()) });
+      } catch (error) {
+        unreadable.push(version);
+        if (!isKeyMissing(error) || unreadable.length === found.versions.length) throw error;
+      }
+    }
+    if (unreadable.length === 0) return { ...found, versions };
+    const vector = contextAfterRead(this.calls.ids, versions, true);
+    return { ...found, versions, unreadable, vector, mayBeStale: true };
+  }
+
+  /** Downloads the first of several stored copies of the same contents whose key is available. */
+  private async *downloadAny(
+    version: PodVersion,
+    sources: readonly Version[],
+    carried: ReadonlyMap<Version, Uint8Array>,
+    options: TransferOptions,
+  ): AsyncGenerator<Uint8Array> {
+    let hasBegun = false;
+    for (const stored of sources) {
+      try {
+        for await (const piece of this.download(version, stored, carried.get(stored), options)) {
+          hasBegun = true;
+          yield piece;
+        }
+        return;
+      } catch (error) {
+        if (hasBegun || !isKeyMissing(error) || stored === sources.at(-1)) throw error;
+      }
+    }
   }
 
   private async *download(
@@ -134,23 +189,34 @@ export class PodReader {
   private async describe(head: Record<string, unknown>, { policy, copy, listed, mayBeStale }: PodFound) {
     const all = [...copy.versions, ...(listed ?? [])];
     const versions: FoundVersion[] = [];
-    for (const stored of onePerWrite(all)) {
+    for (const stored of all) {
       const { chunks: _, details, ...version } = stored;
       const file = await this.calls.cipher.decrypt(this.number, details);
       const overhead = stored.content.keyId === 0 ? 0 : chunksOf(stored).length * ENCRYPTION_OVERHEAD;
       const content = copy.versions.includes(stored)
         ? stored.content
         : { hash: file?.sha256 ?? storedHashOf(stored), sizeBytes: sizeOf(stored) - overhead, keyId: 0 };
-      versions.push({ ...version, content, file, stored });
+      // Two hosts encrypt a retried write differently. Without details, only the request and the size reveal that.
+      const isTwin = (one: FoundVersion): boolean =>
+        isSameRequest(one, stored) && one.content.sizeBytes === content.sizeBytes;
+      const twin = stored.content.keyId !== 0 && file === null ? versions.find(isTwin) : undefined;
+      versions.push({ ...version, content: twin?.content ?? content, file, stored });
     }
     const isGatewayOld = !('mayBeStale' in fieldsOf(head['said'], 'answer'));
+    const isMarked = isGatewayOld || mayBeStale === true;
     return {
-      ...{ policy, vector: vectorOf(this.calls.ids, all), mayBeStale: isGatewayOld || mayBeStale === true },
-      // Two hosts encrypt a retried write differently, so some duplicates show only by their plaintext's hash.
-      versions: onePerWrite(versions),
+      policy,
+      versions,
+      vector: contextAfterRead(this.calls.ids, all, isMarked),
+      mayBeStale: isMarked,
       ...(isGatewayOld && { isGatewayOld }),
     };
   }
+}
+
+/** Returns true if a download failed because no reachable host has the version's key. Other versions may be readable. */
+export function isKeyMissing(error: unknown): boolean {
+  return error instanceof GatewayRefused && error.reason?.code === 'version-key-missing';
 }
 
 function corrupt(expected: string): GatewayRefused {

@@ -66,7 +66,13 @@ export interface OpenPod<V extends PodVersion = OpenVersion> {
   readonly isGatewayOld?: true;
 }
 
-export type PodContents = OpenPod<PodVersion & { readonly bytes: Uint8Array }>;
+export interface PodContents extends OpenPod<PodVersion & { readonly bytes: Uint8Array }> {
+  /**
+   * Present if no reachable host has the key of some versions. `mayBeStale` is then true, and `vector` does not cover
+   * them. To replace them too, write with the `vector` that `look` returns.
+   */
+  readonly unreadable?: readonly PodVersion[];
+}
 
 /** A pod's metadata. The owner also receives the receipts of other people's access (R6.2-1). */
 export interface PodDescription {
@@ -88,6 +94,11 @@ export interface PodWriteResult {
   readonly primary: string;
   /** False if no details were sent, or if a gateway or host of release 0.3.0 or earlier dropped them. */
   readonly hasDetails: boolean;
+  /**
+   * True if a later write has already replaced this one, so that the pod does not have these contents. That happens when
+   * an earlier upload is repeated. To store them again, pass a new `key`, or the `vector` of a new read as `context`.
+   */
+  readonly isSuperseded: boolean;
 }
 
 export interface PodDeletionState {

@@ -4,7 +4,13 @@ import { allowsStorage, compilePolicy } from '../../core/schema/location-policy.
 import { podUploadedBody } from '../../core/schema/pod-chunks.ts';
 import { podWrittenBody } from '../../core/schema/pod-records.ts';
 import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
-import { CHUNK_BYTES, MAX_CHUNKS, vectorShape, type Vector } from '../../core/schema/pod-version.ts';
+import {
+  CHUNK_BYTES,
+  MAX_CHUNKS,
+  MAX_OPEN_SIBLINGS,
+  vectorShape,
+  type Vector,
+} from '../../core/schema/pod-version.ts';
 import { because, explain } from '../../core/wording/reason.ts';
 import type { ByteSource } from '../base/byte-source.ts';
 import { hashBytes } from '../base/identity.ts';
@@ -21,7 +27,7 @@ export interface UploadOptions extends TransferOptions {
   readonly context?: Vector;
   /**
    * The idempotency key. The default is derived from the policy, the context, the contents and the details, so repeating
-   * an interrupted upload resumes it, and applies it once.
+   * an interrupted upload resumes it, and applies it once. Check `isSuperseded` in the result.
    */
   readonly key?: string | undefined;
   readonly file?: FileDetails;
@@ -39,8 +45,27 @@ export async function upload(
   calls: PodCalls,
   policy: PodPolicy,
   source: ByteSource,
+  options: UploadOptions,
+  findHosts: () => Promise<ReplicaState[]>,
+): Promise<PodWriteResult> {
+  for (let generation = 0; ; generation++) {
+    try {
+      return await uploadOnce(calls, policy, source, options, findHosts, generation);
+    } catch (error) {
+      // An earlier attempt is stored but unreadable, so write again under the next derived key.
+      const isLost = error instanceof GatewayRefused && error.reason?.code === 'write-key-missing';
+      if (!isLost || options.key !== undefined || generation === MAX_OPEN_SIBLINGS) throw error;
+    }
+  }
+}
+
+async function uploadOnce(
+  calls: PodCalls,
+  policy: PodPolicy,
+  source: ByteSource,
   { context = [], key: givenKey, file = {}, onProgress, signal }: UploadOptions,
   findHosts: () => Promise<ReplicaState[]>,
+  generation: number,
 ): Promise<PodWriteResult> {
   const { homeRegion, policy: places, number } = policy.terms;
   const { size } = source;
@@ -61,7 +86,7 @@ export async function upload(
     ? await calls.cipher.encrypt(number, { ...described, sizeBytes: size, sha256 })
     : undefined;
   const head = { policy: calls.toJson(podPolicyShape, policy), context: calls.toJson(vectorShape, context) };
-  const key = givenKey ?? hashBytes(JSON.stringify([head, details, sha256]));
+  const key = givenKey ?? hashBytes(JSON.stringify([head, details, sha256]) + '+'.repeat(generation));
   const rule = compilePolicy(homeRegion, places);
   const callFor = async (part: string, fields: object, index: number): Promise<Call> => ({
     ...{ method: 'PUT', path: `${calls.pathOf(number)}/${part}`, patienceMs: calls.patienceMs },
@@ -150,12 +175,18 @@ async function hashChunks(source: ByteSource, bounds: readonly number[], onChunk
 }
 
 function resultOf({ ids }: PodCalls, { said, names }: Record<string, unknown>): PodWriteResult {
-  const { vector, isFragile, primary, hasDetails } = fromJson(podWrittenBody, said, ids, 'answer');
+  const { vector, isFragile, primary, hasDetails, isSuperseded } = fromJson(
+    podWrittenBody,
+    said,
+    ids,
+    'answer',
+  );
   const id = ids.idOf(primary);
   return {
     vector,
     isFragile,
     primary: (names as Record<string, string>)[id] ?? id,
     hasDetails: hasDetails === true,
+    isSuperseded: isSuperseded === true,
   };
 }

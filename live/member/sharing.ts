@@ -8,6 +8,7 @@ import { JsonError } from '../base/json-shape.ts';
 import { formatGrant, openShared, readGrant } from '../client/pod-grants.ts';
 import { HALF_RECEIPT_LIMIT, PodLog } from '../client/pod-log.ts';
 import { versionsWithPrefix, type PodOwner } from '../client/pod-owner.ts';
+import { isKeyMissing } from '../client/pod-reader.ts';
 import type { OpenPod } from '../client/pod-responses.ts';
 import type { RecordedPod } from '../client/pod-records.ts';
 import {
@@ -150,8 +151,17 @@ export async function downloadVersions(name: string, found: OpenPod, show: Show)
   const versions = versionsWithPrefix(found, '');
   const saved: Child[] = [];
   for (const [i, version] of versions.entries()) {
-    const contents = await transfer(show, (options) => receive(version, options));
-    saved.push(download(i === 0 ? name : `version-${i + 1}-${name}`, contents));
+    try {
+      const contents = await transfer(show, (options) => receive(version, options));
+      saved.push(download(i === 0 ? name : `version-${i + 1}-${name}`, contents));
+    } catch (error) {
+      if (!isKeyMissing(error)) throw error;
+      saved.push(
+        problem(
+          `The version of ${formatDate(version.wallUs)} cannot be opened, because no available computer has its key. Try again later, or tell your operator.`,
+        ),
+      );
+    }
   }
   return stack(
     found.mayBeStale &&

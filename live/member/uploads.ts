@@ -98,7 +98,15 @@ async function write(
   options: TransferOptions,
 ): Promise<Child> {
   const file = { name, type: chosen.type, modifiedMs: chosen.lastModified };
-  const { isFragile, hasDetails } = await owner.upload(policy, chosen, { ...options, context: vector, file });
+  const { isFragile, hasDetails, isSuperseded } = await owner.upload(policy, chosen, {
+    ...options,
+    context: vector,
+    file,
+  });
+  if (isSuperseded)
+    throw new Error(
+      `${name} was uploaded before, and a newer version has replaced it. To store it again, reload this page and use “Replace contents” under “More”.`,
+    );
   const sentences = [
     `${name} is stored.`,
     isFragile && 'Only one computer has it so far, so keep your own copy.',

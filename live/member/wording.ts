@@ -25,6 +25,8 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'no-reachable-node':
     'The computer that runs this model does not answer. Try again later, or tell your operator.',
   'stream-broke': 'The answer was interrupted, and the part that was written may be billed. Try again later.',
+  'version-key-missing':
+    'No available computer has the key of this file. Try again later, or tell your operator.',
   'pod-deleted': 'This file has been deleted.',
 };
 

@@ -191,7 +191,9 @@ export async function importPod(
   const written =
     there === null
       ? await owner.upload(policy, data, { ...transfer, file })
-      : { vector: there.vector, isFragile: false, hasDetails: false };
+      : { vector: there.vector, isFragile: false, hasDetails: false, isSuperseded: false };
+  if (written.isSuperseded)
+    throw GatewayRefused.definitely('NOT_EMPTY', 'a later write has already replaced the imported contents');
   const requestsLeftOut = await importConsent(owner, number, pruneLog(documents.consent, nowMs * 1_000));
   return {
     policy,

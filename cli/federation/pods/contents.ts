@@ -1,7 +1,12 @@
 /** `watershed pod write` and `read`. */
 import { lstatSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { currentVersionsOf, mergeVectors } from '../../../core/schema/pod-version.ts';
+import {
+  contextAfterRead,
+  currentVersionsOf,
+  isSeen,
+  mergeVectors,
+} from '../../../core/schema/pod-version.ts';
 import { openFileSource, spoolStream } from '../../../live/base/file-source.ts';
 import { openShared } from '../../../live/client/pod-grants.ts';
 import { HALF_RECEIPT_LIMIT, type PodLog } from '../../../live/client/pod-log.ts';
@@ -10,7 +15,7 @@ import type { PodRecords } from '../../../live/client/pod-records.ts';
 import type { FileDetails, OpenVersion } from '../../../live/client/pod-responses.ts';
 import { mediaTypeOf } from '../../../live/portability/media-types.ts';
 import { checkOutput } from '../../terminal/files.ts';
-import { counted, printLine } from '../../terminal/lines.ts';
+import { counted, printError, printLine } from '../../terminal/lines.ts';
 import { UsageError } from '../../terminal/usage.ts';
 import { endProgress, saveStream, SHOW_PROGRESS, warnOfLostDetails, warnOfStaleRead } from './transfers.ts';
 
@@ -39,10 +44,19 @@ export async function writePod(
   const pod = records.find(name);
   const file = detailsOf(path, options.name);
   const source = await (path === undefined ? spoolStream(process.stdin) : openFileSource(path));
-  const { vector, isFragile, primary, hasDetails } = await owner
+  const { vector, isFragile, primary, hasDetails, isSuperseded } = await owner
     .upload(pod.policy, source, { context: pod.vector, key: options.key, file, ...SHOW_PROGRESS })
     .finally(() => source.close());
   endProgress();
+  if (isSuperseded) {
+    const remedy =
+      options.key === undefined ? 'read the pod, then repeat this command' : 'use a new idempotency key';
+    printError(
+      `${name}: this write was applied before, and a later write has replaced it. To store these contents again, ${remedy}.`,
+    );
+    // With its own key, the caller has asked for at most one write.
+    return options.key === undefined ? REFUSED : 0;
+  }
   records.update(pod.number, { vector: [...vector] });
   console.log(`${name}: ${counted(source.size, 'byte')} written at ${primary}`);
   if (isFragile)
@@ -92,10 +106,14 @@ export async function readPod(
   const last = new Set(currentVersionsOf(found.versions).map(({ content }) => content.hash));
   if (last.has(version.content.hash)) {
     // A stale read may be older than this device's own last write.
-    records.update(pod.number, {
-      vector: mergeVectors(owner.ids, found.vector, found.mayBeStale ? pod.vector : []),
-    });
-    if (last.size > 1)
+    const known = mergeVectors(owner.ids, found.vector, pod.vector);
+    const vector = found.mayBeStale
+      ? contextAfterRead(owner.ids, found.versions, true, known)
+      : [...found.vector];
+    records.update(pod.number, { vector });
+    if (!found.versions.every(({ dot }) => isSeen(vector, dot)))
+      printError('An earlier write is unavailable, so your next write will add a concurrent version.');
+    else if (last.size > 1)
       console.error(`Your next write replaces all ${last.size} versions: read the others first.`);
   }
   // Move receipts off the hosts now, so that a full access log does not block other readers.

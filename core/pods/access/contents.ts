@@ -63,6 +63,33 @@ export function findContentsFault(
   );
 }
 
+export function lacksKey({ keys }: PodEntry, { content }: Version): boolean {
+  return content.keyId !== 0 && !keys.includes(content.keyId);
+}
+
+/**
+ * Removes the versions whose key this host lacks from a reply's contents, so that they do not block the others.
+ * `rounds` is how often the gateway has asked every host. At first the reply is unchanged, and so is refused, because
+ * another host may have all keys.
+ */
+export function setKeylessAside(
+  entry: PodEntry,
+  { options }: PodRead,
+  found: PodFound,
+  rounds: number,
+  isOwner: boolean,
+): PodFound {
+  if (options?.chunk || rounds < (options ? 1 : 2)) return found;
+  const keyless = found.copy.versions.filter((version) => lacksKey(entry, version));
+  if (keyless.length === 0) return found;
+  const versions = found.copy.versions.filter((version) => !keyless.includes(version));
+  const copy = { ...found.copy, versions };
+  if (options) return { ...found, copy, listed: [...(found.listed ?? []), ...keyless] };
+  // Models and old clients cannot be told of the omission, so an owner's next write must not cover such a version.
+  const isCovered = ({ dot }: Version): boolean => versions.some((one) => isSeen([one.dot], dot));
+  return versions.length === 0 || (isOwner && keyless.some(isCovered)) ? found : { ...found, copy };
+}
+
 /** Fits a reply to its reader. `findContentsFault` must have found no fault. */
 export function packReply(
   entry: PodEntry,

@@ -32,7 +32,7 @@ import { mayExport } from './exports.ts';
 import { diskFault, fault, GONE, refuse, type Fault } from '../base/errors.ts';
 import { countOffers } from '../base/pacing.ts';
 import { mayAcceptReplica } from '../metadata/lease.ts';
-import { packReply } from './contents.ts';
+import { packReply, setKeylessAside } from './contents.ts';
 import { findUseFault, omitsVersion, readReplyFor, versionsForOwner } from './reads.ts';
 import {
   isDeletedOrExpired,
@@ -232,7 +232,9 @@ export function sendPodContents(
     ? { policy: entry.law.policy!, copy, keys: [], leftUs: 0 }
     : readReplyFor(node, pods, now, entry, read, address);
   const isPartial = !isOwner && omitsVersion(entry.copy!, node.self, address);
-  const found = packReply(entry, read, whole, { isOwner, mayBeStale: mayBeStale || isPartial, strayWrites });
+  const packed = packReply(entry, read, whole, { isOwner, mayBeStale: mayBeStale || isPartial, strayWrites });
+  const rounds = (address.attempt - 1) / pods.circle.length;
+  const found = setKeylessAside(entry, read, packed, rounds, isOwner);
   const needed = keysOf(found.copy);
   const next = needed.find((keyId) => !wrapped.some((key) => key.keyId === keyId));
   if (next === undefined) {

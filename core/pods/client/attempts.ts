@@ -9,7 +9,7 @@ import { fault, type Fault } from '../base/errors.ts';
 import type { PodFound, PodRead, PodWrite } from '../../schema/pod-records.ts';
 import { bodyForHost, canServe, needsUpgrade } from './earlier-hosts.ts';
 import { requestDecrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
-import { because, type Reason } from '../../wording/reason.ts';
+import { because, codeOf, type Reason } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
 
 /** Retry delay after every host has rejected the request. */
@@ -17,6 +17,9 @@ export const ROUND_US = 500_000;
 /** The delay grows by this much per attempt, up to a limit, so that a lasting refusal does not flood the hosts. */
 const BACKOFF_US = 100_000;
 const MAX_ROUND_US = 2_000_000;
+
+/** The number of rounds after which a version's key counts as missing, instead of being in transit. */
+const KEY_ROUNDS = 3;
 
 /** The host's deadline is this much earlier than the client's, so that its reply arrives in time. */
 const REPLY_MARGIN_US = 300_000;
@@ -47,6 +50,14 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
     request.opened = [];
     decryptNext(step, client, request);
     return;
+  }
+  if (next === undefined && isKeyMissing(request, body, places.length)) {
+    const refused = {
+      ...fault(NO_ELIGIBLE_NODE, because('version-key-missing')),
+      retryAfterUs: 0,
+      struck: [],
+    };
+    return finish(step, client, request, kinds.REFUSED, refused);
   }
   if (next === undefined || client.agreement === '') {
     // Record the error to return at the deadline.
@@ -88,6 +99,16 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
       ...(isReading ? { agreement } : {}),
     });
   }
+}
+
+/** Returns true if hosts have a requested chunk but not its key. A host that was busy or timed out may still have both. */
+function isKeyMissing(
+  { kind, tries, misses, detail }: PendingRequest,
+  body: unknown,
+  hostCount: number,
+): boolean {
+  if (kind !== kinds.POD_READ || !(body as PodRead).options?.chunk) return false;
+  return codeOf(detail) === 'key-not-received' && misses === tries && tries >= KEY_ROUNDS * hostCount;
 }
 
 /** Sends a message to the request's current host and starts the timeout. */

@@ -71,6 +71,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope):
     asked: NOBODY,
     tried: [],
     tries: 0,
+    misses: 0,
     isDoubtful: false,
     dueUs: now.monoUs + Math.min(timeLeftUs, MAX_DEADLINE_US),
     stage: AT_HOST,

@@ -24,7 +24,7 @@ import type { PodFound, PodKeyGiven, PodRead, PodWrite } from '../../schema/pod-
 import { markedReply } from './earlier-hosts.ts';
 import { requestEncrypt } from './encryption.ts';
 import { isStray, mergeReadReplies } from '../replication/strays.ts';
-import { because } from '../../wording/reason.ts';
+import { because, codeOf } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
 import { askNext, decryptNext, finish, recordFault, sendToHost, skipHost } from './attempts.ts';
 
@@ -85,7 +85,9 @@ function onHostRefusal(step: Step, client: PodClient, request: PendingRequest, e
   const hadCause = request.code === OVERLOADED || request.code === NOT_READY;
   // Keep the earlier host's error. This host's refusal only says that it is not responsible.
   const isExplained = request.tried.length > 1 && hadCause && code === NO_CAPABLE_NODE;
-  if (!isExplained) recordFault(request, body as kinds.Refused);
+  const isKeyless = code === NO_CAPABLE_NODE && codeOf(request.detail) === 'key-not-received';
+  if (code === NO_CAPABLE_NODE && request.asked === from) request.misses++;
+  if (!isExplained && !isKeyless) recordFault(request, body as kinds.Refused);
   check?.(
     'owners-advised',
     code === NO_CAPABLE_NODE

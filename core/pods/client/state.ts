@@ -28,6 +28,8 @@ const pendingRequestShape = record({
   asked: peer,
   tried: list(peer, MAX_KNOWN_HOSTS),
   tries: integer,
+  /** The number of tries that a host refused with NO_CAPABLE_NODE, e.g. because it lacks the data or its key. */
+  misses: integer,
   /** True if a host may have applied the request without confirming it. */
   isDoubtful: flag,
   dueUs: integer,

@@ -18,7 +18,12 @@ import {
   type PlacementHost,
 } from '../base/placement.ts';
 import type { PodRead } from '../../schema/pod-records.ts';
-import { vectorAfterWrite, type Version } from '../../schema/pod-version.ts';
+import {
+  currentVersionsOf,
+  isSameRequest,
+  vectorAfterWrite,
+  type Version,
+} from '../../schema/pod-version.ts';
 import { DELETING, READING, UPLOADING, WRITING, type Operation } from '../base/request-state.ts';
 import { CONTINUE_OPERATION, replicaRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { end, addressOf, refuseOperation, awaitsCopy } from './operations.ts';
@@ -71,11 +76,14 @@ function finishWrite(step: Step, pods: PodHost, operation: Operation, entry: Pod
   });
   const isAlone = rule.required === null && !others.some(({ peer }) => isAlive(node, peer));
   if (!isSafe && !isAlone) return;
+  const { version } = operation;
+  const isCurrent = currentVersionsOf(entry.copy?.versions ?? []).some((one) => isSameRequest(one, version));
   const body = {
     vector: vectorAfterWrite(node.pure, operation.version as Version),
     isFragile: !isSafe,
     primary: node.self,
     hasDetails: operation.version.details ? true : null,
+    isSuperseded: isCurrent ? null : true,
   };
   assertWriteVector(body.vector, operation.version.context, operation.version.dot);
   end(step, pods, operation, POD_WRITTEN, body);

@@ -12,6 +12,7 @@ import { EMPTY_COPY, type PodCopy, type PodWrite, type WriteId } from '../../sch
 import {
   chunksOf,
   currentVersionsOf,
+  isSameRequest,
   isSeen,
   MAX_CHUNKS,
   MAX_OPEN_SIBLINGS,
@@ -23,6 +24,7 @@ import {
 } from '../../schema/pod-version.ts';
 import { MAX_DEADLINE_US } from '../../schema/request-spec.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { lacksKey } from '../access/contents.ts';
 import { findWriterFault, openPod } from '../access/write-checks.ts';
 import { assertNewWrite, assertStorable, assertWriteVector } from '../base/assertions.ts';
 import { allocateWriteDot, mergeBaseOf } from '../base/counters.ts';
@@ -39,6 +41,8 @@ import { continueWhenStored, lacksSecondHost } from './progress.ts';
 
 /** Half of the limit is left for merging concurrent versions. */
 const MAX_WRITTEN_CHUNKS = MAX_POD_CHUNKS / 2;
+/** The time for which a retry waits for the key with which another host stored the same write. */
+const KEY_WAIT_US = 30_000_000;
 
 /** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */
 export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope): void {
@@ -66,7 +70,7 @@ function addVersion(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelo
   const write = envelope.body as PodWrite;
   const { content, context, file } = write;
   const id = { writer: envelope.origin, writerBoot: envelope.originBoot, n: envelope.n };
-  let version = entry.wanted?.versions.find((one) => isSameId(one, id)) ?? null;
+  let version = entry.wanted?.versions.find((one) => isSameRequest(one, id)) ?? null;
   if (version === null && wasApplied(entry, id)) {
     // This retried write is already superseded. Reply with its own version vector, as the writer may not know later
     // versions.
@@ -74,8 +78,16 @@ function addVersion(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelo
     assertWriteVector(vector, context, null);
     const isFragile = lacksSecondHost(node, pods, entry, now, content.keyId);
     const hasDetails = file?.details ? true : null;
-    return reply(step, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self, hasDetails });
+    return reply(step, envelope, POD_WRITTEN, {
+      vector,
+      isFragile,
+      primary: node.self,
+      hasDetails,
+      isSuperseded: true,
+    });
   }
+  if (version !== null && hasLostKey(entry, version, now))
+    return refuse(step, envelope, fault(NO_ELIGIBLE_NODE, because('write-key-missing')));
 
   if (version === null) {
     const upload = findUpload(entry, id, content);
@@ -210,12 +222,13 @@ function findHistoryFault(next: PodCopy, { context }: Version): Fault | null {
   return context.length >= MAX_VECTOR ? capacityFault(because('writer-limit')) : null;
 }
 
-function isSameId(one: WriteId, other: WriteId): boolean {
-  return one.writer === other.writer && one.writerBoot === other.writerBoot && one.n === other.n;
+/** Returns true if a retry cannot complete a write, because the key of its stored version has long been missing. */
+function hasLostKey(entry: PodEntry, version: Version, now: Now): boolean {
+  return lacksKey(entry, version) && now.wallUs > version.wallUs + KEY_WAIT_US;
 }
 
 function wasApplied({ wanted }: PodEntry, id: WriteId): boolean {
-  return wanted !== null && [...wanted.versions, ...wanted.recent].some((one) => isSameId(one, id));
+  return wanted !== null && [...wanted.versions, ...wanted.recent].some((one) => isSameRequest(one, id));
 }
 
 function withVersion(node: Node, entry: PodEntry, version: Version): PodCopy {

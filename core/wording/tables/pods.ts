@@ -97,6 +97,10 @@ export const PODS = {
   'key-damaged': 'a stored key is missing or damaged',
   'replica-repaired': 'the replica has no damaged chunks any more',
   'chunk-missing': 'this host does not have that chunk',
+  'version-key-missing':
+    'no reachable pod host has the key of this version; retry when all hosts are up, or use another version',
+  'write-key-missing':
+    'an earlier attempt stored this write with an encryption key that is now missing; use a new idempotency key',
   'version-overwritten': 'the version was overwritten during the download; read the pod again',
   'version-too-large': (bytes: number) =>
     `the pod has ${bytes} bytes, which is too large for inference and for clients of release 0.3.0 or earlier`,

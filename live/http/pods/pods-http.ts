@@ -12,7 +12,7 @@ import {
 import { consentShape, type Consent } from '../../../core/schema/authorisations.ts';
 import { podPolicyShape, type PodPolicy } from '../../../core/schema/pod-terms.ts';
 import * as records from '../../../core/schema/pod-records.ts';
-import { vectorShape, type Vector } from '../../../core/schema/pod-version.ts';
+import { contextAfterRead, vectorShape, type Vector } from '../../../core/schema/pod-version.ts';
 import { podUploadedBody } from '../../../core/schema/pod-chunks.ts';
 import { OVERLOADED, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { MAX_CONTENT_BYTES } from '../../devices/contents.ts';
@@ -111,9 +111,7 @@ class PodHandlers {
     if (visit === null) return;
     const found = await this.read(visit, request, response);
     if (found === null) return;
-    response.json(
-      this.documentOf(visit, records.podFoundBody, { ...found, copy: this.withPlainHashes(found) }),
-    );
+    response.json(this.documentOfRead(visit, request, { ...found, copy: this.withPlainHashes(found) }));
   }
 
   /** Sends the versions, or one chunk, as a parcel. Its header only counts the receipts, because clients limit the header's size. */
@@ -131,7 +129,9 @@ class PodHandlers {
       return;
     }
     const copy = { ...this.withPlainHashes(found), recent: [], receipts: [], spent: [] };
-    const document = this.documentOf(visit, records.podFoundBody, { ...found, copy });
+    const document = isChunk
+      ? this.documentOf(visit, records.podFoundBody, { ...found, copy })
+      : this.documentOfRead(visit, request, { ...found, copy });
     const head = { ...document, receipts: found.copy.receipts.length };
     response.type(PARCEL_TYPE).send(packParcel(head, contents as Uint8Array[]));
   }
@@ -267,6 +267,16 @@ class PodHandlers {
     if (said === null) sendRefused(this.live, response, UNKNOWN_OUTCOME, null, more);
     else if ('refused' in said) sendRefused(this.live, response, said.refused.code, said.refused, more);
     else response.status(status).json(this.documentOf(visit, shape, said.body));
+  }
+
+  /** Adds the context for the reader's next write, which replaces no version that the read may have missed. */
+  private documentOfRead(visit: SignedPodCall, request: Request, found: records.PodFound): object {
+    const { ids } = this.live;
+    // Hosts mark a read only for a client that asks for the list.
+    const mayBeStale = found.mayBeStale === true || readOptionsOf(this.live, request, false) === null;
+    const vector = contextAfterRead(ids, [...found.copy.versions, ...(found.listed ?? [])], mayBeStale);
+    const context = toJson(vectorShape as Shape, vector, (peer) => ids.idOf(peer));
+    return { ...this.documentOf(visit, records.podFoundBody, found), context };
   }
 
   /** Converts a reply to JSON, and adds display names for the node ids in it. */

@@ -5,7 +5,7 @@ import type { World } from '../../world/world.ts';
 import { allows, applicablePolicies } from '../pods/support/policies.ts';
 import { mayBeExpired } from '../pods/support/retention-period.ts';
 import { podHostsOf } from '../pods/support/record-order.ts';
-import { canRead, isBeyondRepair } from '../pods/support/stored-data.ts';
+import { canRead, hasLostChunk } from '../pods/support/stored-data.ts';
 import { COMMUNITY, PEER } from '../support/constants.ts';
 import { Guarantee, isCovered, OK } from '../support/invariant.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
@@ -128,7 +128,7 @@ function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
   const hosts = podHostsOf(world, gateway.cluster);
   if (writes.some(({ content }) => last?.found.includes(content!.hash))) {
     // A host that is out of service may have a write that the others lack.
-    const isSure = hosts.every((host) => isAble(world, host, 1)) && !isBeyondRepair(world, pod, hosts);
+    const isSure = hosts.every((host) => isAble(world, host, 1)) && !hasLostChunk(world, pod, hosts);
     if (!last!.mayBeStale) return null;
     return isSure ? `reads of pod ${pod.name} ${through} are still marked as possibly stale` : undefined;
   }
@@ -142,7 +142,7 @@ function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
       !one.platter.isRotten(`pod/${pod.id}`) &&
       writes.some((write) => canRead(world, [one], write)),
   );
-  if (holder === undefined || !mayHandle(gateway) || isBeyondRepair(world, pod, hosts.filter(mayHandle)))
+  if (holder === undefined || !mayHandle(gateway) || hasLostChunk(world, pod, hosts.filter(mayHandle)))
     return undefined;
   const outcome = last?.code === OK ? 'an older version' : `error ${last?.code}`;
   return `pod ${pod.name} cannot be read ${through}, although ${holder.spec.name} has its last write (${outcome})`;

@@ -7,6 +7,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import {
   CANCELLED,
   DEADLINE_EXCEEDED,
+  NO_ELIGIBLE_NODE,
   NOT_READY,
   OK,
   UNKNOWN_OUTCOME,
@@ -16,11 +17,12 @@ import type { PodUploaded } from '../../../core/schema/pod-chunks.ts';
 import type { PodDeleted, PodFound, PodWritten } from '../../../core/schema/pod-records.ts';
 import {
   chunksOf,
+  contextAfterRead,
   totalBytesOf,
-  vectorOf,
   type Dot,
   type Version,
 } from '../../../core/schema/pod-version.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
 import type { World } from '../../world/world.ts';
 import { timeoutCodeOf, type PodRequest } from './owned-pod.ts';
 import { deadlineOf, POD_TIMEOUT_US, withDecryptConsent } from './pod-actions.ts';
@@ -81,7 +83,8 @@ export function receiveReply(world: World, request: PodRequest, envelope: Envelo
   const isCurrent = originBoot === CHUNK_BOOT ? n === transfer?.call?.n : !transfer?.call;
   if (!isCurrent) return null;
   if (kind === kinds.REFUSED) {
-    const { code } = body as kinds.Refused;
+    const { code, detail } = body as kinds.Refused;
+    if (transfer?.call && codeOf(detail) === 'version-key-missing') return download(world, request, null);
     if (code !== NOT_READY) return fail(world, request, code);
     // The gateway may stay unready for a long time, so the next retry uses another gateway.
     request.gateway++;
@@ -134,26 +137,31 @@ function upload(world: World, request: PodRequest, index: number): void {
   startCall(world, request, { index, version: null, fields: { content: chunks[index], chunk, file: null } });
 }
 
-/** Takes the reply to a read or to a request for a chunk, and asks for the next chunk. Returns OK after the last. */
-function download(world: World, request: PodRequest, found: PodFound): ErrorCode | null {
-  if (request.transfer === null && found.listed) startTransfer(request, found);
+/**
+ * Takes the reply to a read or to a request for a chunk, and asks for the next chunk. Returns OK after the last.
+ * `found` is null if the version's key is missing, and the download then continues with the next version.
+ */
+function download(world: World, request: PodRequest, found: PodFound | null): ErrorCode | null {
+  if (request.transfer === null && found?.listed) startTransfer(request, found);
   const { pod, person, device, transfer } = request;
-  const { copy, listed, mayBeStale } = transfer?.reply ?? found;
+  const { copy, listed, mayBeStale } = transfer?.reply ?? found!;
   const call = transfer?.call ?? null;
-  const isNextVersion = call === null || call.index === chunksOf(call.version!).length - 1;
-  if (call !== null && isNextVersion) transfer!.hashes.push(found.copy.versions[0].content.hash);
-  const version = listed?.at(transfer!.hashes.length - copy.versions.length);
+  const isNextVersion = call === null || found === null || call.index === chunksOf(call.version!).length - 1;
+  if (call !== null && found !== null && isNextVersion)
+    transfer!.hashes.push(found.copy.versions[0].content.hash);
+  const version = listed?.at(call === null ? 0 : listed.indexOf(call.version!) + Number(isNextVersion));
   if (version !== undefined) {
     const [index, chunks] = [isNextVersion ? 0 : call.index + 1, chunksOf(version)];
     const chunk = { dot: version.dot, index, isLast: index === chunks.length - 1, hash: chunks[index].hash };
     startCall(world, request, { index, version, fields: { options: { chunk } } });
     return null;
   }
+  if (transfer?.hashes.length === 0) return NO_ELIGIBLE_NODE;
   const versions = [...copy.versions, ...(listed ?? [])];
   request.found = transfer?.hashes ?? versions.map(({ content }) => content.hash);
   request.mayBeStale = mayBeStale === true;
   if (person === pod.owner) {
-    pod.contexts[device] = vectorOf(world.identities, versions);
+    pod.contexts[device] = contextAfterRead(world.identities, versions, request.mayBeStale);
     pod.latest[device] = versions.flatMap((one) => world.podOwners.writeOf(one) ?? []);
   }
   return OK;

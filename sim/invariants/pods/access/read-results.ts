@@ -111,7 +111,12 @@ export class ReadResultsCheck extends InternalCheck {
     );
     const isNamed = ({ dot }: Version): boolean =>
       origin === pod.owner || receipt?.versions.some((named) => isSameDot(named, dot)) === true;
-    if (!last.filter(isNamed).every(isGiven)) complain('with versions missing');
+    // A model's input has no list, in which a version without its key could appear.
+    const isUsable = ({ content: { keyId } }: Version): boolean =>
+      origin >= world.machines.length ||
+      keyId === 0 ||
+      machine.node.pods!.entries.get(pod.id)!.keys.includes(keyId);
+    if (!last.filter(isNamed).filter(isUsable).every(isGiven)) complain('with versions missing');
     if (
       copy.versions.some(({ content: { keyId } }) => keyId !== 0 && !keys.some((key) => key.keyId === keyId))
     )

@@ -30,6 +30,7 @@ import {
   hadRecentDiskFault,
   isSameDot,
   isSeenBy,
+  latestOf,
   podHostsOf,
   policiesOn,
 } from '../support/record-order.ts';
@@ -256,7 +257,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
     const versions = this.versions.get(keyOf(envelope));
     if (request === null || request.act !== 'write') return;
     const { pod } = request;
-    const { isFragile, primary } = envelope.body as PodWritten;
+    const { isFragile, primary, isSuperseded } = envelope.body as PodWritten;
     if (primary !== machine.peer) return;
     this.checked++;
     const { name } = machine.spec;
@@ -269,6 +270,16 @@ export class PodAcknowledgementsCheck extends Guarantee {
     // If another host has already acknowledged the write, this acknowledgement adds nothing.
     if (!holders.includes(machine) && request.code !== OK)
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges a write that is not on its disk`);
+    // During a write, the disk may be ahead of the host's state.
+    const isStoring = [...this.pending.of(machine).values()].some((one) => one.pod === pod.id);
+    const isCurrent = latestOf(copyOn(machine, pod.id)?.versions ?? []).some(
+      (own) => writeKeyOf(own) === keyOf(envelope),
+    );
+    if (holders.includes(machine) && !isStoring && !isCurrent && isSuperseded !== true)
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${name} acknowledges a write without saying that it is superseded`,
+      );
     const others = hosts.filter((host) => host !== machine);
     // A leaving host hands off its replicas at once, and this host learns of that only with its next lease.
     const isGoneUnheard = (host: Machine): boolean =>

@@ -9,10 +9,10 @@ import { trustOf } from '../../trust/attested-trust.ts';
 import { CLOCKS_APART_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { OK } from '../../support/invariant.ts';
 import { bytesOf, isDurable, isKnown, mayFillUp, mayBePrimary } from '../support/replica-counts.ts';
-import { copyOn, isSeenBy, policiesOn } from '../support/record-order.ts';
+import { copyOn, isSameDot, isSeenBy, latestOf, policiesOn } from '../support/record-order.ts';
 import { allows, isHold, applicablePolicies } from '../support/policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
-import { isBeyondRepair } from '../support/stored-data.ts';
+import { hasLostChunk, isBeyondRepair, storesIntact } from '../support/stored-data.ts';
 import type { StableHosts } from './stable-hosts.ts';
 import { COMMUNITY } from '../../support/constants.ts';
 
@@ -40,8 +40,8 @@ export function isDue(world: World, operation: PodOperation, stable: StableHosts
   const { policies } = pod;
   if (kind === POD_DELETE) return stable.isWhole && !policies.some(isHold);
   const policy = policies[policies.length - 1];
-  if (pod.deletedUs < Infinity || mayBeExpired(world, pod) || isBeyondRepair(world, pod, stable.up))
-    return false;
+  const isDamaged = kind === POD_READ ? hasLostChunk : isBeyondRepair;
+  if (pod.deletedUs < Infinity || mayBeExpired(world, pod) || isDamaged(world, pod, stable.up)) return false;
   // An owner encrypts a plaintext pod in several steps, during which it is not replicated.
   if (policies.some((one) => isSealed(one) !== isSealed(policy))) return false;
   if (!stable.up.every((host) => isKnown(world, host))) return false;
@@ -55,7 +55,7 @@ export function isDue(world: World, operation: PodOperation, stable: StableHosts
   );
   // Data that was only on a lost disk reappears only with the next write.
   const mayBeNew = stable.up.some(({ diskLostUs }) => diskLostUs >= 0) && isWrittenSince(pod, atUs);
-  if (!isWritten || mayBeNew || !stable.up.some((host) => canGive(host, pod))) return false;
+  if (!isWritten || mayBeNew || !stable.up.some((host) => canGive(host, operation))) return false;
   if (kind === POD_CONSENT) return isConsentDue(world, operation, stable.up);
   return kind === POD_READ && isReadDue(world, operation, policy, stable.up);
 }
@@ -74,11 +74,15 @@ function mayCount(world: World, policy: OwnedPolicy, host: Machine): boolean {
   return isFit && isDurable(policy, host) && trustOf(world, host.peer) >= COMMUNITY;
 }
 
-/** Returns true if the host has the replica, its policy and all its keys. */
-function canGive(host: Machine, { id }: OwnedPod): boolean {
+/** Returns true if the host has the replica, its policy and the key of a requested version. */
+function canGive(host: Machine, { pod: { id }, body }: PodOperation): boolean {
   const copy = copyOn(host, id);
   if (copy === null || policiesOn(host, id) === null || host.platter.hasRotten) return false;
-  return copy.versions.every(({ content: { keyId } }) => keyId === 0 || host.platter.keys.has(keyId));
+  const chunk = (body as PodRead).options?.chunk;
+  const wanted = chunk
+    ? copy.versions.filter(({ dot }) => isSameDot(dot, chunk.dot))
+    : latestOf(copy.versions);
+  return wanted.some(({ content: { keyId } }) => keyId === 0 || storesIntact(host, keyId));
 }
 
 /** Returns true if every host has room for the whole pod plus one more write or receipt. */

@@ -53,9 +53,18 @@ export function partsOf(versions: readonly Version[]): (string | number)[] {
 }
 
 /** Returns true if a damaged pod has a version that these hosts cannot restore, because no disk has some part intact. */
-export function isBeyondRepair({ machines }: World, pod: OwnedPod, hosts: readonly Machine[]): boolean {
-  if (machines.every((machine) => damagedUsOn(machine, pod) < 0)) return false;
-  return partsOf(machines.flatMap((machine) => copyOn(machine, pod.id)?.versions ?? [])).some(
+export function isBeyondRepair(world: World, pod: OwnedPod, hosts: readonly Machine[]): boolean {
+  return lostPartsOf(world, pod, hosts).length > 0;
+}
+
+/** Like `isBeyondRepair`, but ignores lost keys, which must not keep a reader from the other versions. */
+export function hasLostChunk(world: World, pod: OwnedPod, hosts: readonly Machine[]): boolean {
+  return lostPartsOf(world, pod, hosts).some((part) => typeof part === 'string');
+}
+
+function lostPartsOf({ machines }: World, pod: OwnedPod, hosts: readonly Machine[]): (string | number)[] {
+  if (machines.every((machine) => damagedUsOn(machine, pod) < 0)) return [];
+  return partsOf(machines.flatMap((machine) => copyOn(machine, pod.id)?.versions ?? [])).filter(
     (part) => !hosts.some((host) => storesIntact(host, part) && !host.platter.isRotten(`pod/${pod.id}`)),
   );
 }
