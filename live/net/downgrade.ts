@@ -10,6 +10,7 @@ import {
   LEASE,
   LEASED,
   POD_LAW_KEPT,
+  POD_WRITTEN,
   RUN,
   WORKING,
   type Cross,
@@ -27,7 +28,7 @@ const LEGACY_DEADLINE_US = 60_000_000;
 export interface Parcel extends OutgoingFrame {
   readonly kind: number;
   /** Replaces `bytes` for a node of release 0.4.0 or earlier. */
-  readonly bytesWithoutHostSet?: Uint8Array | null;
+  readonly bytesWithoutNewFields?: Uint8Array | null;
 }
 
 /** Sends a parcel in the form that the peer can decode. Returns null, or the reason for not sending it. */
@@ -37,7 +38,7 @@ export function emitParcel(
   parcel: Parcel,
 ): string | null {
   if (isExtendedKind(parcel.kind) && !greeting.kinds.includes(parcel.kind)) return 'unsupported by peer';
-  const bytes = (knowsHostSets(greeting) ? null : parcel.bytesWithoutHostSet) ?? parcel.bytes;
+  const bytes = (knowsHostSets(greeting) ? null : parcel.bytesWithoutNewFields) ?? parcel.bytes;
   socket.emit(
     'bare',
     ...bareFrame({ ...parcel, bytes }, parcel.kind === LEASED ? !knowsChunks(greeting) : isLegacy(greeting)),
@@ -63,8 +64,10 @@ export function downgrade(envelope: Envelope, ids: Ids): Uint8Array | null {
 
 const HOST_SET_KINDS = new Set([LEASE, LEASED, POD_LAW_KEPT, KEYS_PULL, KEYS_PAGE]);
 
-/** Returns the envelope's encoding for a node that knows no sets of hosts, or null if it needs no change. */
-export function omitHostSet(envelope: Envelope, ids: Ids): Uint8Array | null {
+/** Returns the envelope's encoding for a node of release 0.4.0 or earlier, or null if it needs no change. */
+export function omitNewFields(envelope: Envelope, ids: Ids): Uint8Array | null {
+  if (envelope.kind === POD_WRITTEN)
+    return encodeWith(envelope, { ...(envelope.body as object), isSuperseded: null }, ids);
   if (!HOST_SET_KINDS.has(envelope.kind)) return null;
   return encodeWith(envelope, { ...(envelope.body as object), majority: null }, ids);
 }

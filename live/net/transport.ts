@@ -18,7 +18,7 @@ import { readBareFrame, type FrameContent } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity, type LiveIds } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, unsentBytesOf, urlOf } from './link.ts';
-import { downgrade, emitParcel, omitHostSet, unbatch, type Parcel } from './downgrade.ts';
+import { downgrade, emitParcel, omitNewFields, unbatch, type Parcel } from './downgrade.ts';
 import { knowsChunks, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
@@ -257,7 +257,7 @@ export class Transport {
       kind: envelope.kind,
       bytes,
       legacyBytes: downgrade(envelope, ids),
-      bytesWithoutHostSet: omitHostSet(envelope, ids),
+      bytesWithoutNewFields: omitNewFields(envelope, ids),
     };
     const emit = (blobs: FrameContent[]): string | null => this.emit(to, { ...head, contents: blobs });
     const [isMember, isUpgraded] = [this.standingOf(to) === 'member', knowsChunks(this.greetings.get(to))];

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { IN_THE_EU, Pilot, READY, type PilotNode } from '../compat/pilot.ts';
-import { CURRENT, RELEASE_0_2, RELEASE_0_3, type Release } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_2, RELEASE_0_3, RELEASE_0_4, type Release } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
 import { readSource } from '../support/repository.ts';
 
-const [BACK_UP, UPGRADE, GO_BACK] = [
+const [BACK_UP, UPGRADE, GO_BACK, OLD_BACK_UP, OLD_GO_BACK] = [
   ...readSource('docs/guides/upgrading.md').matchAll(/```sh\n([^`]*)```/g),
 ].map(([, block]) => block.trim().split(/\n */));
 const MODEL = 'watershed/hashed-ngrams-v1';
@@ -22,10 +22,11 @@ const PAID = /balance 1,?09\d\./;
 const BILLED = /5 tokens .* you have no receipt/;
 const WAIT_MS = 300_000;
 
-for (const previous of [RELEASE_0_3, RELEASE_0_2])
+for (const previous of [RELEASE_0_4, RELEASE_0_3, RELEASE_0_2])
   for (const isSole of [true, false])
     describe(`going back to ${previous.version} on ${isSole ? 'a sole host' : 'two hosts in turn'}`, function () {
       this.timeout(900_000).bail(true);
+      const isOld = previous !== RELEASE_0_4;
       let pilot: Pilot;
       const nodes: PilotNode[] = [];
 
@@ -103,7 +104,7 @@ for (const previous of [RELEASE_0_3, RELEASE_0_2])
 
       it('accepts changes after the upgrade', async () => {
         for (const node of nodes) {
-          await follow(BACK_UP, node, previous);
+          await follow(isOld ? OLD_BACK_UP : BACK_UP, node, previous);
           await follow(UPGRADE, node, CURRENT);
           await expectPod(UNTOUCHED, 'before', node);
         }
@@ -120,12 +121,12 @@ for (const previous of [RELEASE_0_3, RELEASE_0_2])
         await decide(5);
       });
 
-      it(`keeps earlier encrypted pods, and ${isSole ? 'loses later changes' : 'later changes except large files'}`, async () => {
+      it(`keeps earlier encrypted pods, and ${isSole ? 'loses later changes' : 'the later changes that it can store'}`, async () => {
         for (const node of nodes) {
           await node.daemon!.stop();
           const refusal = await previous.run(`node start ${node.name}`, pilot);
           expect(refusal.said).to.contain('stored format');
-          await follow(GO_BACK, node, previous);
+          await follow(isOld ? OLD_GO_BACK : GO_BACK, node, previous);
           await expectPod(UNTOUCHED, 'before', node);
           await expectPod(EDITED, isSole ? 'before' : 'after', node);
           await expectPod(ADDED, isSole ? null : 'after', node);
@@ -140,7 +141,7 @@ for (const previous of [RELEASE_0_3, RELEASE_0_2])
           await expectOutput('account', isSole ? /balance -?\d\./ : PAID, node);
           await expectOutput('bill', isSole ? /bill matches/ : BILLED, node);
         }
-        await expectPod(LARGE, null);
+        await expectPod(LARGE, isSole || isOld ? null : 'river'.repeat(1_000_000));
       });
 
       it('writes, deletes and votes again', async () => {

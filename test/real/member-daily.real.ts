@@ -1,6 +1,6 @@
 /** Daily use of the member page, on one node. The phone's clock is 14 minutes slow, and the laptop's 14 minutes fast. */
 import { randomBytes } from 'node:crypto';
-import { readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Page } from 'playwright-core';
@@ -318,6 +318,42 @@ describe('the member page in daily use @browser', function () {
     expect(readFileSync(await save('Download')).equals(readFileSync(path))).to.equal(true);
     await card.getByText('More').click();
     expect(statSync(await save('Export')).size).to.be.above(100e6);
+  });
+
+  itLong('reports a superseded upload, and downloads a version beside one without its key', async () => {
+    const draft = writeFile('draft.txt', 10);
+    await visit(phone, 'Files');
+    await phone.route(/\/contents/, () => undefined);
+    await Promise.all([phone.waitForRequest(/\/contents/), upload(draft)]);
+    await press(phone, 'Cancel');
+    await see(phone, 'You cancelled');
+    await phone.unrouteAll();
+    // The laptop keeps showing the upload as unfinished, while the phone finishes and replaces it.
+    await laptop.reload();
+    await visit(laptop, 'Files');
+    const unfinished = laptop.locator('section', { hasText: 'Finish upload' }).locator('input[type=file]');
+    await unfinished.waitFor({ state: 'attached' });
+    await upload(draft);
+    await see(phone, 'draft.txt is stored');
+    const card = phone.locator('section', { hasText: 'draft.txt' });
+    await card.getByText('More').click();
+    await card.locator('input[type=file]').setInputFiles(writeFile('final.txt', 20));
+    await see(phone, '20 bytes');
+    await unfinished.setInputFiles(draft);
+    await see(laptop, 'a newer version has replaced it');
+
+    await gate.stop();
+    for (const name of readdirSync(join(gate.folder, 'keys'))) rmSync(join(gate.folder, 'keys', name));
+    await gate.start().until(true);
+    const other = writeFile('other.txt', 30);
+    await unfinished.setInputFiles(other);
+    await see(laptop, 'other.txt is stored');
+    const [saved] = await Promise.all([
+      phone.waitForEvent('download'),
+      card.getByRole('button', { name: 'Download' }).click(),
+    ]);
+    expect(readFileSync(await saved.path())).to.deep.equal(readFileSync(other));
+    await see(phone, 'no available computer has its key');
   });
 
   it('shows both times if the clock is 16 minutes off', async () => {

@@ -136,6 +136,15 @@ for (const [previous, define] of [
         );
         primaries.set(`${primary} ${encryptionRequired}`, number);
       }
+      // Berlin is upgraded last, and its gateway must decode every primary's reply to a superseded write.
+      const atBerlin = (await pilot.connect(CURRENT, nodes[2])).pods;
+      for (const number of [...primaries.values()].filter((one) => one % 2 === 1)) {
+        const { policy, vector } = await atBerlin.look(number);
+        const write = () => atBerlin.write(policy, Buffer.from('A'), vector, `repeated-${number}`);
+        const first = await write();
+        await atBerlin.write(policy, Buffer.from('B'), first.vector);
+        expect((await write()).primary).to.equal(first.primary);
+      }
       for (const [primary, number] of primaries)
         await eventually(`the replicas of a pod from ${primary}`, async () => {
           const hashes = (await pods.where(number)).map((replica) => replica.hashes);

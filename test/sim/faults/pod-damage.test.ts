@@ -36,6 +36,23 @@ describe('silent damage to pods', () => {
     expect(run(damage, '19s', '30s')).to.deep.equal({ left: 0, dropped: 0, found: 16, unmet: 0 });
   });
 
+  it('leaves the other versions of a pod readable when every host has lost the key of one', () => {
+    const simulation = simulate(
+      loadWithBundled(`
+duration: 70s
+clusters: { france: { region: eu/fr, nodes: { index: 1, gateway: 1, pods: 2 } } }
+pods:
+  - { in: france, people: 8, rate: 2/s, from: 8s, until: 55s, size: 1kB, reads: 40%, secondDevice: 50%, policy: { sealed: true } }
+faults: [{ at: 20s, damage: { nodes: [france/pods-1, france/pods-2], chunks: 0%, keys: 100% } }]
+`),
+    );
+    expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
+    const partial = simulation.world.podOwners.requests.filter(
+      ({ found, transfer }) => found.length > 0 && transfer?.reply?.listed,
+    );
+    expect(partial).not.to.have.length(0);
+  });
+
   it('drops the reply to a read, which starts a repair', () => {
     const { left, dropped, found } = run('france/pods-1', '45s', '100s');
     expect(dropped).to.be.above(0);
