@@ -10,7 +10,7 @@ export const NO_POD_MAJORITY =
   'The pod hosts have no majority, so repairs, sharing, policy changes and deletions wait.';
 const NO_KEY_MAJORITY = 'The key hosts have no majority, so API keys are refused.';
 const RESET =
-  'continue without them, which may undo revocations, policies and deletions that only they stored: watershed node reset-majority FOLDER';
+  'continue without them, which may undo revocations, policies and deletions that only they stored: watershed node reset-majority DIR';
 
 /** The names of present and former members, by id. */
 type Names = ReadonlyMap<string, string>;

@@ -1,0 +1,46 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { statusOf } from '../../../live/host/status.ts';
+import { cli, eventually, Hosts, must } from '../hosts.ts';
+
+describe('a pilot that has lost two of three hosts', function () {
+  this.timeout(240_000);
+  const hosts = new Hosts();
+  after(() => hosts.close());
+
+  it('serves owners, and confirms changes again after the order that status names', async () => {
+    const nodes = [];
+    for (const name of ['paris', 'lyon', 'nice'])
+      nodes.push(await hosts.init(name, 'gateway,index,pod-host'));
+    const [paris, ...lost] = nodes;
+    const { keys } = await hosts.form('town', nodes);
+    const asOwner = (...words: string[]) =>
+      eventually(words.join(' '), () => must(...words, '--owner', keys[0], ...paris.gateway));
+    const lacking = async () =>
+      (await statusOf(paris.folder)).problems.filter(({ message }) => /have no majority, so/.test(message));
+    const file = join(hosts.root, 'note.txt');
+    writeFileSync(file, 'by the river');
+    await asOwner('pod', 'create', 'note', '--home', 'eu/fr');
+    await asOwner('pod', 'write', 'note', file);
+    await asOwner('key', 'create', '--region', 'eu');
+    await eventually('all replicas', async () => (await statusOf(lost[1].folder)).stop?.isSafe === true);
+
+    for (const host of lost) await host.stop('SIGKILL');
+    await eventually('both errors', async () => (await lacking()).length === 2);
+    for (const { message, remedy } of await lacking()) {
+      expect(message).to.include('town/lyon').and.include('town/nice');
+      expect(remedy).to.match(/may undo revocations.*: watershed node reset-majority DIR$/);
+    }
+    expect((await asOwner('pod', 'read', 'note')).said).to.include('by the river');
+
+    const preview = await cli('node', 'reset-majority', paris.folder);
+    expect(preview.code).to.equal(1);
+    expect(preview.said).to.match(/2 pod hosts[^]*2 key hosts[^]*Nothing has changed/);
+    expect(await lacking()).to.have.length(2);
+    await must('node', 'reset-majority', paris.folder, '--yes');
+    await asOwner('pod', 'unshare', 'note');
+    await asOwner('key', 'create', '--region', 'eu');
+    expect(await lacking()).to.deep.equal([]);
+  });
+});
