@@ -1,13 +1,21 @@
 /** Tells the operator what a backup restores, and what it does not. */
+import { RECORDS_FILE, USAGE_FILE } from '../../live/devices/stored-format.ts';
+import type { Condition } from '../../live/host/backup-format.ts';
 import type { ArchivedPod, Assessment, PodState } from '../../live/host/backup-inventory.ts';
-import { counted, formatNumber, printError, printNote } from '../terminal/lines.ts';
+import type { Opened } from '../../live/host/restore.ts';
+import { counted, formatNumber, printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
 
-/** `backup` and `restore` name at most this many pods for each cause. */
+/** `backup` and `restore` name at most this many pods for each cause, except in a salvage. */
 const MAX_NAMED = 5;
+const CONSEQUENCES: ReadonlyMap<string, string> = new Map([
+  [RECORDS_FILE, 'pods, payments and votes may be missing'],
+  [USAGE_FILE, 'bills may be incomplete'],
+]);
 
 export interface Occasion {
   readonly command: 'backup' | 'verify-backup' | 'restore';
   readonly hasKeyFile: boolean;
+  readonly isSalvage?: boolean;
   /** Prints the lines that are not warnings or notes. */
   readonly say: (text: string) => void;
 }
@@ -17,8 +25,8 @@ export type Verdict = 'whole' | 'dependent' | 'incomplete';
 
 /** Prints the state of the pods, and a warning for each kind of loss. */
 export function reportAssessment(assessment: Assessment, occasion: Occasion): Verdict {
-  const { pods, hosts, lostRecords, lostBlobs } = assessment;
-  const { command, hasKeyFile, say } = occasion;
+  const { pods, hosts, hasLostRecords, lostBlobs } = assessment;
+  const { command, hasKeyFile, isSalvage = false, say } = occasion;
   const inState = (state: PodState): ArchivedPod[] => pods.filter((pod) => pod.state === state);
   const [whole, deleted, damaged] = [inState('whole'), inState('deleted'), inState('damaged')];
   const [keyless, dependent] = [inState('no-key'), inState('key-elsewhere')];
@@ -28,6 +36,7 @@ export function reportAssessment(assessment: Assessment, occasion: Occasion): Ve
   if (deleted.length > 0)
     say(`Not restored, because their owners deleted them: ${counted(deleted.length, 'pod')}.`);
 
+  const place = isSalvage ? 'in the backup' : "on the node's disk";
   const prospect =
     hosts > 1
       ? 'A restored node can get such a pod only from another host that still has it.'
@@ -35,7 +44,7 @@ export function reportAssessment(assessment: Assessment, occasion: Occasion): Ve
   const warn = (lost: readonly ArchivedPod[], noun: string, cause: string, remedy: string): void => {
     if (lost.length === 0) return;
     printError(`warning: ${counted(lost.length, noun)} cannot be restored: ${cause}. ${prospect} ${remedy}`);
-    const named = command === 'verify-backup' ? lost : lost.slice(0, MAX_NAMED);
+    const named = command === 'verify-backup' || isSalvage ? lost : lost.slice(0, MAX_NAMED);
     if (!hasKeyFile && lost === keyless) return;
     for (const pod of named) printError(`  ${nameOf(pod)}`);
     if (named.length < lost.length)
@@ -53,31 +62,89 @@ export function reportAssessment(assessment: Assessment, occasion: Occasion): Ve
   warn(
     damaged,
     'pod',
-    "data was missing or damaged on the node's disk",
+    `data was missing or damaged ${place}`,
     'Keep the earlier backups, which may have it.',
   );
-  if (lostRecords > 0)
+  warn(
+    inState('no-record'),
+    'pod',
+    'no record lists the data',
+    'Keep the earlier backups, which may have it.',
+  );
+  if (hasLostRecords && !isSalvage)
     printError(
-      `warning: the node's record log was damaged, so ${counted(lostRecords, 'record')} cannot be restored. These may include pods. Keep the earlier backups.`,
+      "warning: the node's record log was damaged, so the backup may lack pods, payments and revocations. Use an earlier backup, or restore this one with --salvage.",
     );
   if (lostBlobs > 0)
     printError(
-      `warning: ${counted(lostBlobs, 'data file')} of published models cannot be restored: missing or damaged on the node's disk. Publish the models again if no other node has them.`,
+      `warning: ${counted(lostBlobs, 'data file')} of published models cannot be restored: missing or damaged ${place}. Publish the models again if no other node has them.`,
     );
   if (command === 'backup' && !hasKeyFile && hosts > 0 && keyless.length === 0)
     printNote('no pod keys were saved. Add --pod-keys FILE before this node stores encrypted pods.');
-  if (keyless.length + damaged.length + lostRecords + lostBlobs > 0) return 'incomplete';
+  if (hasLostRecords || keyless.length + damaged.length + lostBlobs > 0) return 'incomplete';
   return dependent.length > 0 ? 'dependent' : 'whole';
 }
 
-function explainMissingKeys({ command, hasKeyFile }: Occasion): [cause: string, remedy: string] {
+export function reportKeyFile(condition: Condition): void {
+  if (condition === 'repaired')
+    printError(
+      'warning: the key file is damaged, but nothing in it was lost. The next backup rewrites it. Check its disk.',
+    );
+  if (condition === 'salvaged')
+    printError(
+      'warning: parts of the key file are lost. They may include deletions, so an unencrypted pod that was deleted after the backup may return.',
+    );
+}
+
+/** Reports damage to the archive itself, and lists the lost files other than the data of pods and models. */
+export function reportDamage({ condition, lostFiles, summary, hasLostRecords, isSalvage }: Opened): void {
+  if (condition === 'repaired')
+    printError(
+      'warning: the backup is damaged, but nothing in it was lost. Check its disk, and make a new backup.',
+    );
+  if (isSalvage && hasLostRecords && !lostFiles.some(({ name }) => name === RECORDS_FILE))
+    printError(`warning: the node had lost records before the backup: ${CONSEQUENCES.get(RECORDS_FILE)}.`);
+  if (condition !== 'salvaged') return;
+  printError('warning: parts of the backup are damaged or missing, and were skipped.');
+  for (const { name, isPartial } of lostFiles)
+    printError(
+      `  ${name} is ${isPartial ? 'partly ' : ''}lost: ${CONSEQUENCES.get(name) ?? 'copy it from another backup of this node'}`,
+    );
+  if (summary?.files === undefined)
+    printError('  This backup has no list of its files, so others may be lost too.');
+}
+
+/** Explains what a restore does to later revocations, and offers to void the access that it may bring back. */
+export function reportAccess(hosts: number, folder: string, isVoided: boolean): void {
+  if (hosts > 1) printLine('The node asks the other pod hosts for later deletions before it serves any pod.');
+  const cause = hosts === 1 ? 'this is the only pod host, so' : 'unless another node still has them,';
+  printError(
+    `warning: ${cause} ${isVoided ? '' : 'revocations, '}policies, files and payments from after the backup are undone. So are deletions, except for those in a newer key file. Tell the members.`,
+  );
+  if (isVoided)
+    return printLine(
+      'Earlier grants and API keys are void. Owners can read their pods, and must share them again.',
+    );
+  printNote(
+    'API keys from before the restore work only if other gateways confirm them. Otherwise their owners must create new ones.',
+  );
+  printLine(
+    `${hosts === 1 ? 'A' : 'If the other nodes were lost too, a'} revoked reader may have access again. To void all earlier grants and API keys, run this before you start the node:`,
+  );
+  console.log(`  watershed node salvage ${quoteForShell(folder)} --yes`);
+}
+
+function explainMissingKeys({ command, hasKeyFile, isSalvage }: Occasion): [cause: string, remedy: string] {
   if (command === 'backup')
     return hasKeyFile
       ? ['neither the node nor the key file has the key', 'If you have an earlier key file, give that one.']
       : ['no pod keys were saved', 'Repeat the backup with --pod-keys FILE.'];
   const again = command === 'restore' ? 'Restore again into an empty folder' : 'Verify again';
   return hasKeyFile
-    ? ['the key file lacks the key', `${again} with the newest key file.`]
+    ? [
+        'the key file lacks the key',
+        `${again} with ${isSalvage ? 'an intact copy of ' : ''}the newest key file.`,
+      ]
     : ['no key file was given', `${again} with --pod-keys FILE, if you have one.`];
 }
 

@@ -1,29 +1,37 @@
 /** `watershed node backup`, `verify-backup` and `restore`. Each returns the exit code. */
-import { createReadStream, createWriteStream, existsSync, realpathSync } from 'node:fs';
+import { createWriteStream, existsSync, realpathSync } from 'node:fs';
 import { openSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { addAbortSignal } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { isFull, syncFolder } from '../../live/base/durable-file.ts';
 import { KeyError, readIdentity } from '../../live/base/identity.ts';
 import { UnknownFormat } from '../../live/devices/stored-format.ts';
 import { UnstableCopy } from '../../live/devices/usage-database.ts';
-import { BackupError, kindOf } from '../../live/host/backup-format.ts';
+import { BackupError, DamageError, readKind } from '../../live/host/backup-format.ts';
+import { streamFile } from '../../live/host/backup-input.ts';
 import { checkKeysOf, readKeyFile, updateKeyFile } from '../../live/host/backup-keys.ts';
-import { Backup } from '../../live/host/backup.ts';
+import { Backup, checkRecords } from '../../live/host/backup.ts';
 import { checkRestorable, restore, verify, type Opened, type Source } from '../../live/host/restore.ts';
 import { formatBytes, ProgressBar } from '../federation/models/progress.ts';
 import { checkOutput, describeFileFault } from '../terminal/files.ts';
 import { counted, formatNumber, printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
 import { USAGE, UsageError } from '../terminal/usage.ts';
-import { reportAssessment, type Verdict } from './backup-report.ts';
+import {
+  reportAccess,
+  reportAssessment,
+  reportDamage,
+  reportKeyFile,
+  type Verdict,
+} from './backup-report.ts';
 import { readPassphrase } from './passphrase.ts';
 
 export interface BackupOptions {
   readonly podKeys?: string;
   readonly passphraseFile?: string;
   readonly force?: boolean;
+  readonly salvage?: boolean;
+  readonly voidAccess?: boolean;
 }
 
 const STREAM = '-';
@@ -36,12 +44,13 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export function backup(folder: string, file: string, options: BackupOptions): Promise<number> {
   return reportErrors(async (abortOnSignals) => {
     const { podKeys } = options;
+    await checkRecords(folder);
     const { id } = readIdentity(folder);
     await checkTargets(folder, file, options);
     const passphrase = await readPassphrase(options.passphraseFile, true);
     const isUpdate = podKeys !== undefined && existsSync(podKeys);
     // Fail before the long copy if the key file cannot be updated.
-    if (isUpdate) checkKeysOf(id, await readKeyFile(podKeys, passphrase));
+    if (isUpdate) await checkKeyFile(podKeys, passphrase, id);
     const job = new Backup(folder);
     const { progress } = job;
     const bar = new ProgressBar('backing up');
@@ -72,13 +81,26 @@ export function backup(folder: string, file: string, options: BackupOptions): Pr
       );
     }
     if (job.links.size > 0) printNote(`symbolic links are not backed up: ${[...job.links].join(', ')}`);
-    const verdict = reportAssessment(job.assess(saved), {
+    const assessment = job.assess(saved);
+    const verdict = reportAssessment(assessment, {
       command: 'backup',
       hasKeyFile: saved !== null,
       say,
     });
-    return saved === null ? 0 : EXIT_CODES[verdict];
+    return saved === null && !assessment.hasLostRecords ? 0 : EXIT_CODES[verdict];
   });
+}
+
+async function checkKeyFile(path: string, passphrase: string, id: string): Promise<void> {
+  const saved = await readKeyFile(path, passphrase).catch((error: unknown) => {
+    if (!(error instanceof DamageError)) throw error;
+    throw new BackupError(`${error.message}; move it away and repeat the backup, which creates a new one`);
+  });
+  checkKeysOf(id, saved);
+  if (saved.condition === 'repaired')
+    printError(
+      `warning: ${path} is damaged, but nothing was lost, and this backup rewrites it. Check its disk.`,
+    );
 }
 
 /** Calls `onComplete` once the archive is written, but before it gets its name, so a named archive always has its keys. */
@@ -115,7 +137,9 @@ export function verifyBackup(file: string, options: BackupOptions): Promise<numb
   return reportErrors(async (abortOnSignals) => {
     if (isFolder(file)) throw new UsageError(`${file} is a folder; give the backup file`);
     const opened = await openArchive(file, options, 'verifying', abortOnSignals, verify);
-    printLine(`Read the whole backup of ${describe(opened)}.`);
+    printLine(
+      `Read the ${opened.condition === 'salvaged' ? 'intact parts of the' : 'whole'} backup of ${describe(opened)}.`,
+    );
     return EXIT_CODES[report(opened, 'verify-backup', options)];
   });
 }
@@ -126,43 +150,42 @@ export function restoreBackup(file: string, folder: string, options: BackupOptio
       throw new UsageError(`${file} is a folder; give the backup first, and then the folder to restore into`);
     checkRestorable(folder);
     const bar = new ProgressBar('restoring pod keys', formatNumber);
-    const opened = await openArchive(file, options, 'restoring', abortOnSignals, (source, signal) =>
-      restore(source, folder, (done, total) => {
-        signal.throwIfAborted();
-        bar.show(done, total);
+    const voidAccess = options.voidAccess === true;
+    const opened = await openArchive(file, options, 'restoring', abortOnSignals, (source) =>
+      restore(source, folder, {
+        voidAccess,
+        onKey: (done, total) => {
+          source.signal?.throwIfAborted();
+          bar.show(done, total);
+        },
       }),
     ).finally(() => bar.clear());
-    printLine(`Restored ${describe(opened)}.`);
+    printLine(`${opened.isSalvage ? 'Salvaged parts of' : 'Restored'} ${describe(opened)}.`);
     const verdict = report(opened, 'restore', options);
-    if (opened.hosts > 1)
-      printLine('The node asks the other pod hosts for later deletions before it serves any pod.');
-    else if (opened.hosts === 1)
-      printNote(
-        'this is the only pod host, so deletions, policies and withdrawn consents after the backup are undone, except for the deletions in a newer key file. Tell the owners.',
-      );
-    printNote(
-      'API keys from before the restore work only if other gateways confirm them. Otherwise their owners must create new ones.',
-    );
+    reportAccess(opened.hosts, folder, voidAccess || opened.isSalvage);
     printLine('Make sure that the original node no longer runs, and check the address in node.yaml.');
     console.log(`  watershed node start ${quoteForShell(folder)}`);
-    return options.podKeys === undefined ? 0 : EXIT_CODES[verdict];
+    return options.podKeys === undefined && !opened.isSalvage && !opened.hasLostRecords
+      ? 0
+      : EXIT_CODES[verdict];
   });
 }
 
 async function openArchive(
   file: string,
-  { podKeys, passphraseFile }: BackupOptions,
+  { podKeys, passphraseFile, salvage }: BackupOptions,
   label: string,
   abortOnSignals: () => AbortSignal,
-  read: (source: Source, signal: AbortSignal) => Promise<Opened>,
+  read: (source: Source) => Promise<Opened>,
 ): Promise<Opened> {
   if (podKeys !== undefined && (podKeys === STREAM || isFolder(podKeys)))
     throw new UsageError(`--pod-keys needs the key file, not ${podKeys === STREAM ? 'stdin' : 'a folder'}`);
   const size = file === STREAM ? 0 : statSync(file).size;
   const passphrase = await readPassphrase(passphraseFile, false);
-  const saved = podKeys === undefined ? null : await readKeyFile(podKeys, passphrase);
+  const saved = podKeys === undefined ? null : await readKeyFile(podKeys, passphrase, { salvage });
+  if (saved !== null) reportKeyFile(saved.condition);
   const signal = abortOnSignals();
-  const input = addAbortSignal(signal, file === STREAM ? process.stdin : createReadStream(file));
+  const input = addAbortSignal(signal, file === STREAM ? process.stdin : streamFile(file));
   const bar = new ProgressBar(label);
   async function* chunks(): AsyncGenerator<Buffer> {
     let bytes = 0;
@@ -172,21 +195,29 @@ async function openArchive(
       yield chunk;
     }
   }
-  return read({ archive: chunks(), passphrase, saved }, signal).finally(() => {
+  return read({ archive: chunks(), passphrase, saved, salvage, signal }).finally(() => {
     bar.clear();
     input.destroy();
   });
 }
 
-function describe({ summary: { id, createdMs } }: Opened): string {
-  return `the node ${id.slice(0, 12)} as it was at ${new Date(createdMs).toISOString()}`;
+function describe({ summary }: Opened): string {
+  if (summary === null) return 'a node as it was at an unknown time';
+  return `the node ${summary.id.slice(0, 12)} as it was at ${new Date(summary.createdMs).toISOString()}`;
 }
 
 function report(opened: Opened, command: 'verify-backup' | 'restore', { podKeys }: BackupOptions): Verdict {
-  if (!opened.hasNodeKey)
+  const { isSalvage, hasNodeKey } = opened;
+  reportDamage(opened);
+  if (!hasNodeKey)
     printError("warning: the backup lacks the node's key; the node needs its key.pem to start");
-  const verdict = reportAssessment(opened, { command, hasKeyFile: podKeys !== undefined, say: printLine });
-  return opened.hasNodeKey ? verdict : 'incomplete';
+  const verdict = reportAssessment(opened, {
+    command,
+    hasKeyFile: podKeys !== undefined,
+    isSalvage,
+    say: printLine,
+  });
+  return hasNodeKey && !isSalvage ? verdict : 'incomplete';
 }
 
 function isFolder(file: string): boolean {
@@ -211,7 +242,7 @@ async function checkTargets(folder: string, file: string, { podKeys, force }: Ba
   }
   locateOutside(folder, file);
   const isFile = statSync(file, { throwIfNoEntry: false })?.isFile() === true;
-  if (isFile && kindOf(await buffer(createReadStream(file, { end: 63 }))) === 'key file')
+  if (isFile && (await readKind(file)) === 'key file')
     throw new UsageError(`${file} is a key file, which a backup must not overwrite; give it with --pod-keys`);
   checkOutput(file, force === true);
 }
@@ -244,6 +275,12 @@ async function reportErrors(act: (abortOnSignals: () => AbortSignal) => Promise<
     }
     if (code === 'EPIPE') {
       printError('the reader closed the pipe, so the backup is incomplete; repeat it');
+      return FAILED;
+    }
+    if (error instanceof DamageError) {
+      printError(
+        `${message}; use another copy, or add --salvage to read the intact parts and list the losses`,
+      );
       return FAILED;
     }
     const isMisuse = error instanceof UsageError || error instanceof KeyError;

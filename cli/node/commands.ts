@@ -159,6 +159,7 @@ export function addNodeCommands(program: CliCommand): void {
     .argument('<file>', 'the backup, or - for stdin')
     .option('--pod-keys <file>', NEWEST_KEYS_HELP)
     .option('--passphrase-file <file>', PASSPHRASE_HELP)
+    .option('--salvage', 'skip damage that cannot be repaired, and list the losses')
     .examples('node verify-backup monday.backup --pod-keys paris.keys')
     .action(async (file: string, options: BackupOptions) => {
       const { verifyBackup } = await import('./backup.ts');
@@ -175,7 +176,15 @@ export function addNodeCommands(program: CliCommand): void {
     .argument('<dir>', 'new or empty folder')
     .option('--pod-keys <file>', NEWEST_KEYS_HELP)
     .option('--passphrase-file <file>', PASSPHRASE_HELP)
-    .examples('node restore monday.backup ./paris --pod-keys paris.keys')
+    .option(
+      '--salvage',
+      'restore the intact parts of a damaged backup or key file, list the losses, and void earlier grants and API keys',
+    )
+    .option('--void-access', 'void earlier grants and API keys, which may have been revoked since the backup')
+    .examples(
+      'node restore monday.backup ./paris --pod-keys paris.keys',
+      'node restore damaged.backup ./paris --pod-keys paris.keys --salvage',
+    )
     .action(async (file: string, folder: string, options: BackupOptions) => {
       const { restoreBackup } = await import('./backup.ts');
       process.exitCode = await restoreBackup(file, folder, options);

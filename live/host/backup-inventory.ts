@@ -2,6 +2,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { decodeDocument } from '../../core/kernel/document-codec.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
+import { hostsIn } from '../../core/majority/host-set.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import { NO_CONSENT_LOG } from '../../core/pods/metadata/metadata.ts';
 import { outlivesBackup, recordOf } from '../../core/schema/disk-records.ts';
@@ -19,7 +20,7 @@ import type { PodKeys } from './backup-keys.ts';
  * What a restore does with a pod. `no-key` and `key-elsewhere` both lack a key, but with `key-elsewhere` the original node
  * did not have it either, and relied on other hosts.
  */
-export type PodState = 'whole' | 'deleted' | 'damaged' | 'no-key' | 'key-elsewhere';
+export type PodState = 'whole' | 'deleted' | 'damaged' | 'no-record' | 'no-key' | 'key-elsewhere';
 
 export interface ArchivedPod {
   readonly pod: string;
@@ -33,8 +34,8 @@ export interface Assessment {
   readonly pods: readonly ArchivedPod[];
   /** The number of pod hosts that the node knew, including itself but not removed ones. It is 0 if the node was no pod host. */
   readonly hosts: number;
-  /** The number of records that a damaged record log has lost. */
-  readonly lostRecords: number;
+  /** True if the record log lacks records that the node had acknowledged. */
+  readonly hasLostRecords: boolean;
   /** The number of missing or damaged blobs outside pods, such as parts of published models. */
   readonly lostBlobs: number;
 }
@@ -109,8 +110,10 @@ export class LogSnapshot {
       return { pod, name, keyIds, state };
     });
     const known = records.get(KNOWN_HOSTS_KEY)?.record.circle;
-    const hosts = known?.hosts.filter((host) => known.removals?.retired.includes(host) !== true).length ?? 0;
-    return { pods, hosts, lostRecords: Number(loss !== null), lostBlobs: lost.size };
+    // Stored formats 1 to 5 have no set of counted hosts.
+    const listed = known?.hosts.filter((host) => known.removals?.retired.includes(host) !== true) ?? [];
+    const hosts = hostsIn(known?.majority?.set ?? null).length || listed.length;
+    return { pods, hosts, hasLostRecords: loss !== null, lostBlobs: lost.size };
   }
 
   private metadataOf(pod: string) {
@@ -119,11 +122,15 @@ export class LogSnapshot {
 }
 
 /** The assessment of a node that has never started. */
-export const NOTHING_STORED: Assessment = { pods: [], hosts: 0, lostRecords: 0, lostBlobs: 0 };
+export const NOTHING_STORED: Assessment = { pods: [], hosts: 0, hasLostRecords: false, lostBlobs: 0 };
 
 /** Returns the paths that a blob may have. A pod's chunk has the second one in stored formats 1 to 4. */
 function pathsOf(hash: string, pod: string | undefined): string[] {
   return [...(pod === undefined ? [] : [chunkPathOf(pod, hash)]), `${CONTENTS_FOLDER}/${hash}`];
+}
+
+export function isBlob(name: string): boolean {
+  return name.startsWith(`${CONTENTS_FOLDER}/`);
 }
 
 /** Hashes the blobs of an archive as they stream past, and remembers those that match their names. */
@@ -134,7 +141,7 @@ export class IntactBlobs {
 
   begin(name: string): void {
     this.end();
-    if (name.startsWith(`${CONTENTS_FOLDER}/`)) this.current = { path: name, hash: createHash('sha256') };
+    if (isBlob(name)) this.current = { path: name, hash: createHash('sha256') };
   }
 
   add(piece: Buffer): void {
@@ -147,6 +154,11 @@ export class IntactBlobs {
     if (path.endsWith(hash.digest('hex'))) this.paths.add(path);
     else this.damagedPaths.push(path);
     this.current = null;
+  }
+
+  /** Returns the pods that have an intact chunk. */
+  listPods(): string[] {
+    return [...new Set([...this.paths].flatMap((path) => /\/(\w+)-/.exec(path)?.[1] ?? []))];
   }
 
   has(hash: string, pod?: string): boolean {

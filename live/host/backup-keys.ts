@@ -6,13 +6,14 @@
  * its keys therefore cannot take them out of the file. The tombstones stay in the file, so that a node that was restored from
  * an old archive cannot put a deleted key back.
  */
-import { createReadStream, existsSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { writeDurably } from '../base/durable-file.ts';
 import { withLock } from '../base/file-lock.ts';
-import { BackupError, decrypt, encrypt, messageOf, SUMMARY, type BackupSummary } from './backup-format.ts';
+import { BackupError, decrypt, encrypt, messageOf, SUMMARY } from './backup-format.ts';
+import type { BackupSummary, Condition, ReadOptions } from './backup-format.ts';
+import { streamFile } from './backup-input.ts';
 
 /** After the summary, each message is one of these types, a pod's id and the entry's data. */
 const [KEY, TOMBSTONE] = [2, 3];
@@ -27,28 +28,32 @@ export interface SavedKey {
 }
 
 export interface PodKeys {
-  readonly summary: BackupSummary;
   /** By key id. */
   readonly keys: ReadonlyMap<number, SavedKey>;
   /** The owners' signed deletions, encoded, by pod. */
   readonly tombstones: ReadonlyMap<string, Buffer>;
 }
 
-/** Throws BackupError, which names the file, or a file system error. */
-export function readKeyFile(path: string, passphrase: string): Promise<PodKeys> {
-  return decode(path, createReadStream(path), passphrase);
+export interface NodeKeys extends PodKeys {
+  readonly summary: BackupSummary;
+}
+
+export interface KeyFile extends PodKeys {
+  /** Null if a salvage has lost it. */
+  readonly summary: BackupSummary | null;
+  readonly condition: Condition;
 }
 
 /** Throws BackupError unless the key file belongs to the node. */
-export function checkKeysOf(id: string, { summary }: PodKeys): void {
-  if (summary.id !== id)
+export function checkKeysOf(id: string, { summary }: KeyFile): void {
+  if (summary !== null && summary.id !== id)
     throw new BackupError(
       `the key file belongs to the node ${summary.id.slice(0, 12)}, not to ${id.slice(0, 12)}; each node needs its own`,
     );
 }
 
 /** Returns the union of the keys and tombstones, without the keys of deleted pods. */
-function mergeKeys(saved: PodKeys | null, current: PodKeys): PodKeys {
+function mergeKeys(saved: KeyFile | null, current: NodeKeys): NodeKeys {
   if (saved !== null) checkKeysOf(current.summary.id, saved);
   const tombstones = new Map([...current.tombstones, ...(saved?.tombstones ?? [])]);
   const keys = new Map<number, SavedKey>();
@@ -58,24 +63,28 @@ function mergeKeys(saved: PodKeys | null, current: PodKeys): PodKeys {
 }
 
 /** Merges `current` into the key file, or creates it, and returns its new contents. If it throws, the file is unchanged. */
-export async function updateKeyFile(file: string, passphrase: string, current: PodKeys): Promise<PodKeys> {
+export async function updateKeyFile(file: string, passphrase: string, current: NodeKeys): Promise<PodKeys> {
   // Replacing a symbolic link would leave the deleted keys in its target.
   const path = existsSync(file) ? realpathSync(file) : file;
-  const read = (): Buffer | null => (existsSync(path) ? readFileSync(path) : null);
   for (;;) {
-    const before = read();
-    const merged = mergeKeys(before && (await decode(file, Readable.from([before]), passphrase)), current);
+    const before = versionOf(path);
+    const merged = mergeKeys(before === null ? null : await readKeyFile(file, passphrase), current);
     const bytes = await buffer(encrypt(messagesOf(merged), passphrase, 'key file'));
     const isReplaced = withLock(`${path}.lock`, () => {
       // If another backup has replaced the file meanwhile, merge again.
-      const now = read();
-      if (now !== null && before?.equals(now) !== true) return false;
+      if (versionOf(path) !== before) return false;
       removeDrafts(path);
       writeDurably(path, bytes, 0o600);
       return true;
     });
     if (isReplaced) return merged;
   }
+}
+
+/** Identifies a file's version without reading it, which a bad sector would prevent. Returns null if it is missing. */
+function versionOf(path: string): string | null {
+  const stats = statSync(path, { bigint: true, throwIfNoEntry: false });
+  return stats === undefined ? null : `${stats.ino} ${stats.ctimeNs} ${stats.size}`;
 }
 
 /** Removes the temporary files of killed backups, which may contain the keys of deleted pods. */
@@ -86,7 +95,7 @@ function removeDrafts(path: string): void {
       rmSync(join(dirname(path), name), { force: true });
 }
 
-function* messagesOf({ summary, keys, tombstones }: PodKeys): Generator<Buffer> {
+function* messagesOf({ summary, keys, tombstones }: NodeKeys): Generator<Buffer> {
   yield messageOf(SUMMARY, Buffer.from(JSON.stringify(summary)));
   for (const { pod, keyId, key } of keys.values()) {
     const id = Buffer.alloc(KEY_ID_BYTES);
@@ -96,24 +105,34 @@ function* messagesOf({ summary, keys, tombstones }: PodKeys): Generator<Buffer> 
   for (const [pod, deletion] of tombstones) yield messageOf(TOMBSTONE, Buffer.from(pod, 'hex'), deletion);
 }
 
-async function decode(path: string, input: Readable, passphrase: string): Promise<PodKeys> {
+/** Throws BackupError, which names the file, or a file system error. */
+export async function readKeyFile(
+  path: string,
+  passphrase: string,
+  options: ReadOptions = {},
+): Promise<KeyFile> {
   const invalid = new BackupError('the key file decrypts, but its contents are invalid; use another copy');
-  const [keys, tombstones] = [new Map<number, SavedKey>(), new Map<string, Buffer>()];
+  const keys = new Map<number, SavedKey>();
+  const tombstones = new Map<string, Buffer>();
   let summary: BackupSummary | null = null;
+  const onMessage = (message: Buffer): void => {
+    const pod = message.toString('hex', 1, 1 + POD_BYTES);
+    const data = message.subarray(1 + POD_BYTES);
+    if (message[0] === SUMMARY) summary = JSON.parse(message.toString('utf8', 1)) as BackupSummary;
+    else if (message[0] === TOMBSTONE) tombstones.set(pod, data);
+    else if (message[0] === KEY && data.length >= KEY_ID_BYTES) {
+      const keyId = Number(data.readBigUInt64BE());
+      keys.set(keyId, { pod, keyId, key: data.length > KEY_ID_BYTES ? data.subarray(KEY_ID_BYTES) : null });
+    } else throw invalid;
+  };
+  const input = streamFile(path);
   try {
-    for await (const message of decrypt(input, passphrase, 'key file')) {
-      const [pod, data] = [message.toString('hex', 1, 1 + POD_BYTES), message.subarray(1 + POD_BYTES)];
-      if (message[0] === SUMMARY) summary = JSON.parse(message.toString('utf8', 1)) as BackupSummary;
-      else if (message[0] === TOMBSTONE) tombstones.set(pod, data);
-      else if (message[0] === KEY && data.length >= KEY_ID_BYTES) {
-        const keyId = Number(data.readBigUInt64BE());
-        keys.set(keyId, { pod, keyId, key: data.length > KEY_ID_BYTES ? data.subarray(KEY_ID_BYTES) : null });
-      } else throw invalid;
-    }
-    if (summary === null) throw invalid;
-    return { summary, keys, tombstones };
+    const condition = await decrypt({ input, passphrase, kind: 'key file' }, { onMessage }, options);
+    if (summary === null && condition !== 'salvaged') throw invalid;
+    return { summary, keys, tombstones, condition };
   } catch (error) {
-    throw error instanceof BackupError ? new BackupError(`${path}: ${error.message}`) : error;
+    if (error instanceof BackupError) error.message = `${path}: ${error.message}`;
+    throw error;
   } finally {
     input.destroy();
   }

@@ -3,22 +3,27 @@
  *
  * An archive is a sequence of encrypted messages (backup-format.ts): a summary, and then for each file its name and its data. It
  * omits the keys of pods, which go into a separate file (backup-keys.ts).
+ *
+ * The blobs are useless without the record log and the node's small files. Those are therefore stored both before and after the
+ * blobs, so that they survive truncation, or more damage than parity can repair.
  */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import { KEY_FILE, readIdentity } from '../base/identity.ts';
 import { readKeys } from '../devices/key-files.ts';
+import { findLosses } from '../devices/loss.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { checkStoredFormat, CONTENTS_FOLDER, RECORDS_FILE, USAGE_FILE } from '../devices/stored-format.ts';
 import { withStablePages } from '../devices/usage-database.ts';
-import { streamAdmin } from '../folder/admin-socket.ts';
+import { AdminError, callAdmin, streamAdmin } from '../folder/admin-socket.ts';
 import { SETTINGS_FILE } from '../folder/settings.ts';
 import { packReplayTable, REPLAY_FILE } from '../http/access/replay-guard.ts';
-import { BackupError, DATA, encrypt, MAX_MESSAGE_BYTES, messageOf, NAME, SUMMARY } from './backup-format.ts';
+import { BackupError, DATA, encrypt, messageOf, NAME, PIECE_BYTES, SUMMARY } from './backup-format.ts';
 import type { BackupSummary } from './backup-format.ts';
-import { IntactBlobs, LogSnapshot, NOTHING_STORED, type Assessment } from './backup-inventory.ts';
-import type { PodKeys, SavedKey } from './backup-keys.ts';
+import { ByteReader } from './backup-input.ts';
+import { IntactBlobs, isBlob, LogSnapshot, NOTHING_STORED, type Assessment } from './backup-inventory.ts';
+import type { NodeKeys, PodKeys, SavedKey } from './backup-keys.ts';
 
 /**
  * The top-level names that an archive omits: pod keys, journals, logs, dashboard recordings, models, and the files of a
@@ -32,9 +37,26 @@ const TEMPORARY = /\.(new|(mdb-|new-)?lock|erasing)$/;
 const CHUNK = /[0-9a-f]{64}-[0-9a-f]{64}$/;
 /** A restore needs these, so they are copied even if they are symbolic links. */
 const ESSENTIAL = [KEY_FILE, SETTINGS_FILE, RECORDS_FILE, USAGE_FILE, CONTENTS_FOLDER];
+/** Larger files, such as a model that the operator keeps in the folder, are stored once. */
+const MAX_SMALL_BYTES = 4 << 20;
+/** The most names in the summary, which must fit into one message. */
+const MAX_LISTED = 250;
 const MAX_ROUNDS = 50;
 /** The most content files that are held open at once. */
 const MAX_OPEN = 256;
+
+/**
+ * Has a running node repair its files from memory, and throws BackupError if damage or a loss remains (R6.1-12). An archive of
+ * such a folder would look sound, and a rotation would soon remove the good ones.
+ */
+export async function checkRecords(folder: string): Promise<void> {
+  await callAdmin(folder, 'POST', '/verify-disk').catch((error: unknown) => {
+    if (!(error instanceof AdminError)) throw error;
+  });
+  const losses = findLosses(folder).map(({ message, remedy }) => `${message} ${remedy}`);
+  if (losses.length > 0)
+    throw new BackupError(['no backup was written; keep the earlier ones.', ...losses].join('\n'));
+}
 
 /** One backup of a folder. `podKeys` and `assess` describe the archive once `stream` has ended. */
 export class Backup {
@@ -62,7 +84,7 @@ export class Backup {
   }
 
   /** Returns the node's keys and tombstones, for its key file. */
-  podKeys(): PodKeys {
+  podKeys(): NodeKeys {
     const keys = new Map(this.keys);
     const { pods, hosts } = this.assess(null);
     for (const { pod, keyIds } of hosts > 1 ? pods : [])
@@ -75,20 +97,28 @@ export class Backup {
   }
 
   private async *messages(signal: AbortSignal | undefined): AsyncGenerator<Buffer> {
-    const { folder, progress, written } = this;
+    const { folder, progress } = this;
+    const sizeOf = (name: string): number =>
+      statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
     const names = this.list('').filter((name) => name !== REPLAY_FILE);
+    const databases = [RECORDS_FILE, USAGE_FILE].filter((name) => names.includes(name));
+    const others = names.filter((name) => !isBlob(name) && !databases.includes(name));
+    const repeated = others.filter((name) => sizeOf(name) <= MAX_SMALL_BYTES);
+    if (names.includes(RECORDS_FILE)) repeated.push(RECORDS_FILE);
     const replayTable = packReplayTable(folder, Date.now());
     progress.totalBytes += replayTable?.length ?? 0;
-    for (const name of names)
-      progress.totalBytes += statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
-    yield messageOf(SUMMARY, Buffer.from(JSON.stringify(this.summary)));
+    for (const name of [...names, ...repeated]) progress.totalBytes += sizeOf(name);
+    const files = [...databases, ...others].slice(0, MAX_LISTED);
+    const summary = messageOf(SUMMARY, Buffer.from(JSON.stringify({ ...this.summary, files })));
+    yield summary;
     yield* this.fileOf(REPLAY_FILE, replayTable);
     this.collectKeys();
+    for (const name of repeated) yield* this.fileAt(name);
     if (names.includes(RECORDS_FILE)) yield* this.records();
     // The database follows the log, because a migration moves records from the log to the database.
     if (existsSync(join(folder, USAGE_FILE))) yield* this.usage(signal);
-    for (const name of names)
-      if (!written.has(name) && !name.startsWith(`${CONTENTS_FOLDER}/`)) yield* this.fileAt(name);
+    for (const name of others) yield* this.fileAt(name);
+    yield summary;
   }
 
   /**
@@ -142,7 +172,8 @@ export class Backup {
       return yield* withStablePages(join(this.folder, USAGE_FILE), () => this.fileAt(USAGE_FILE));
     try {
       yield this.begin(USAGE_FILE);
-      for await (const chunk of copy as AsyncIterable<Buffer>) yield* this.dataOf(chunk);
+      const reader = new ByteReader(copy);
+      for (let piece; (piece = await reader.read(PIECE_BYTES)).length > 0;) yield* this.dataOf(piece);
     } catch {
       signal?.throwIfAborted();
       throw new BackupError(
@@ -169,8 +200,7 @@ export class Backup {
       yield* this.dataOf(source);
     } catch (error) {
       // A bad sector costs only its own blob, which then fails its hash and is reported.
-      if ((error as NodeJS.ErrnoException).code !== 'EIO' || !name.startsWith(`${CONTENTS_FOLDER}/`))
-        throw error;
+      if ((error as NodeJS.ErrnoException).code !== 'EIO' || !isBlob(name)) throw error;
     }
     this.blobs.end();
   }
@@ -212,7 +242,7 @@ function openIfThere(path: string): number | null {
   }
 }
 
-const scratch = Buffer.allocUnsafe(MAX_MESSAGE_BYTES - 1);
+const scratch = Buffer.allocUnsafe(PIECE_BYTES);
 
 /** The result is valid until the next call. */
 function pieceOf(source: number | Buffer, at: number): Buffer {

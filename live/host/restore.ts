@@ -5,24 +5,47 @@ import { dirname, join } from 'node:path';
 import { makeFolderDurably, syncFolder, writeDurably } from '../base/durable-file.ts';
 import { KEY_FILE } from '../base/identity.ts';
 import { keyFileName, KEYS_FOLDER } from '../devices/key-files.ts';
-import { checkStoredFormat, RECORDS_FILE } from '../devices/stored-format.ts';
-import { BackupError, DATA, decrypt, NAME, SUMMARY, type BackupSummary } from './backup-format.ts';
-import { IntactBlobs, LogSnapshot, NOTHING_STORED, type Assessment } from './backup-inventory.ts';
-import { checkKeysOf, type PodKeys } from './backup-keys.ts';
+import { LOG_PARTS, LOSS_FILE, noteLoss } from '../devices/loss.ts';
+import { salvageFolder, voidEarlierAccess } from '../devices/salvage.ts';
+import { checkStoredFormat, LOG_HEADER, RECORDS_FILE, STORED_FORMAT } from '../devices/stored-format.ts';
+import {
+  BackupError,
+  decrypt,
+  type BackupSummary,
+  type Condition,
+  type ReadOptions,
+} from './backup-format.ts';
+import { LogSnapshot, NOTHING_STORED, type ArchivedPod, type Assessment } from './backup-inventory.ts';
+import { checkKeysOf, type KeyFile, type PodKeys } from './backup-keys.ts';
+import { INVALID_CONTENTS, Unpacker, type FileSink, type LostFile } from './backup-unpacker.ts';
 
 const STAGING = '.restoring';
+/** The file that is being unpacked, in the staging folder. */
+const DRAFT = '.draft';
 
-export interface Source {
+export interface Source extends ReadOptions {
   readonly archive: AsyncIterable<Buffer>;
   readonly passphrase: string;
   /** The contents of the node's key file, if there is one. */
-  readonly saved: PodKeys | null;
+  readonly saved: KeyFile | null;
 }
 
 export interface Opened extends Assessment {
-  readonly summary: BackupSummary;
+  /** Null if a salvage has lost it. */
+  readonly summary: BackupSummary | null;
+  readonly condition: Condition;
+  readonly lostFiles: readonly LostFile[];
+  /** True if records or tombstones were skipped, or may have been. A restore then voids earlier grants and API keys. */
+  readonly isSalvage: boolean;
   /** False if an earlier release skipped the node's key, because it was a symbolic link. */
   readonly hasNodeKey: boolean;
+}
+
+interface RestoreOptions {
+  /** Voids earlier grants and API keys even if nothing is damaged. */
+  readonly voidAccess: boolean;
+  /** Reports progress after the archive has been read, and may throw to abort. */
+  readonly onKey: (done: number, total: number) => void;
 }
 
 /** Reads a whole archive, and writes nothing. Throws BackupError or UnknownFormat. */
@@ -32,12 +55,12 @@ export async function verify(source: Source): Promise<Opened> {
 
 /**
  * Unpacks an archive into a new or empty folder, and adds the pods' keys and the later tombstones from the key file. If it
- * throws, the folder is as it was. `onKey` reports progress after the archive has been read, and may throw to abort.
+ * throws, the folder is as it was.
  */
 export async function restore(
   source: Source,
   folder: string,
-  onKey: (done: number, total: number) => void,
+  { voidAccess, onKey }: RestoreOptions,
 ): Promise<Opened> {
   checkRestorable(folder);
   const isNew = !existsSync(folder);
@@ -49,11 +72,17 @@ export async function restore(
   try {
     const { opened, snapshot, damagedPaths } = await readArchive(source, files);
     if (source.saved !== null) await writeKeys(files, opened, source.saved, onKey);
-    await files.finish();
+    files.finish();
     // A starting node notices a missing chunk at once, but a damaged one only when it reads it.
     for (const path of damagedPaths) rmSync(join(staging, path));
     checkStoredFormat(staging);
-    if (source.saved !== null && snapshot !== null) addTombstones(staging, snapshot, source.saved);
+    const log = snapshot ?? (opened.isSalvage ? createEmptyLog(staging) : null);
+    if (source.saved !== null && log !== null) addTombstones(staging, log, source.saved);
+    // A log that is missing or ends early need not look damaged.
+    if (opened.isSalvage) {
+      noteLoss(staging, LOG_PARTS, 'the backup was damaged');
+      salvageFolder(staging);
+    } else if (voidAccess) voidEarlierAccess(staging);
     chmodSync(folder, 0o700);
     // Move the key last, so that the node cannot start from a partial restore.
     const names = readdirSync(staging).sort((left, right) => +(left === KEY_FILE) - +(right === KEY_FILE));
@@ -75,45 +104,34 @@ export function checkRestorable(folder: string): void {
 }
 
 async function readArchive(
-  { archive, passphrase, saved }: Source,
+  source: Source,
   files: FileWriter | null,
 ): Promise<{ opened: Opened; snapshot: LogSnapshot | null; damagedPaths: readonly string[] }> {
-  const invalid = new BackupError('the backup decrypts, but its contents are invalid; use another one');
-  const blobs = new IntactBlobs();
-  const names = new Set<string>();
-  const log: Buffer[] = [];
-  let summary: BackupSummary | null = null;
-  let name: string | null = null;
-  for await (const message of decrypt(archive, passphrase)) {
-    const body = message.subarray(1);
-    if (message[0] === SUMMARY) {
-      summary = JSON.parse(body.toString()) as BackupSummary;
-      if (saved !== null) checkKeysOf(summary.id, saved);
-    } else if (message[0] === NAME) {
-      name = body.toString();
-      if (!isInside(name) || names.has(name)) throw invalid;
-      names.add(name);
-      blobs.begin(name);
-      await files?.begin(name);
-    } else if (message[0] === DATA && name !== null) {
-      if (name === RECORDS_FILE) log.push(body);
-      blobs.add(body);
-      await files?.add(body);
-    } else throw invalid;
-  }
-  blobs.end();
-  if (summary === null) throw invalid;
-  const snapshot = names.has(RECORDS_FILE)
-    ? new LogSnapshot(RECORDS_FILE, Buffer.concat(log.splice(0)))
-    : null;
+  const { archive, passphrase, saved } = source;
+  const unpacker = new Unpacker(files, ({ id }) => saved && checkKeysOf(id, saved));
+  const condition = await decrypt({ input: archive, passphrase, kind: 'backup' }, unpacker, source);
+  await unpacker.endFile();
+  const { summary, log, blobs, whole } = unpacker;
+  if (summary === null && condition !== 'salvaged') throw new BackupError(INVALID_CONTENTS);
+  const snapshot = log && new LogSnapshot(RECORDS_FILE, log);
   const assessment = snapshot?.assess(blobs, saved) ?? NOTHING_STORED;
-  const opened = { summary, hasNodeKey: names.has(KEY_FILE), ...assessment };
+  const hasLostRecords = assessment.hasLostRecords || whole.has(LOSS_FILE);
+  const known = new Set(assessment.pods.map(({ pod }) => pod));
+  const unrecorded = (hasLostRecords || !whole.has(RECORDS_FILE) ? blobs.listPods() : [])
+    .filter((pod) => !known.has(pod) && saved?.tombstones.has(pod) !== true)
+    .map((pod): ArchivedPod => ({ pod, name: null, keyIds: [], state: 'no-record' }));
+  const opened: Opened = {
+    ...assessment,
+    pods: [...assessment.pods, ...unrecorded],
+    hasLostRecords,
+    summary,
+    condition,
+    lostFiles: unpacker.listLost(),
+    isSalvage:
+      source.salvage === true && (hasLostRecords || [condition, saved?.condition].includes('salvaged')),
+    hasNodeKey: whole.has(KEY_FILE),
+  };
   return { opened, snapshot, damagedPaths: blobs.damagedPaths };
-}
-
-function isInside(name: string): boolean {
-  const forbidden = process.platform === 'win32' ? /^\.{0,2}$|[\\:\0]/ : /^\.{0,2}$|\0/;
-  return !name.split('/').some((part) => forbidden.test(part));
 }
 
 /** Writes only the keys that the archive's replicas need. The key file also has those of pods that have left this host. */
@@ -127,10 +145,18 @@ async function writeKeys(
   for (const [i, keyId] of needed.entries()) {
     const saved = keys.get(keyId);
     if (!saved?.key) continue;
-    await files.begin(`${KEYS_FOLDER}/${keyFileName(saved.pod, keyId)}`);
+    await files.begin();
     await files.add(saved.key);
+    await files.end(`${KEYS_FOLDER}/${keyFileName(saved.pod, keyId)}`);
     onKey(i + 1, needed.length);
   }
+}
+
+function createEmptyLog(folder: string): LogSnapshot {
+  const path = join(folder, RECORDS_FILE);
+  const bytes = Buffer.from(`${LOG_HEADER}${STORED_FORMAT}\n`);
+  writeDurably(path, bytes, 0o600);
+  return new LogSnapshot(path, bytes);
 }
 
 /** A sole host has no other source for later deletions. When it starts, it erases the replicas that have a tombstone. */
@@ -144,7 +170,7 @@ function addTombstones(folder: string, snapshot: LogSnapshot, { tombstones }: Po
 }
 
 /** Writes new files one after another, for their owner only. They are durable after `finish`. */
-class FileWriter {
+class FileWriter implements FileSink {
   private readonly root: string;
   private readonly folders = new Set<string>();
   private file: FileHandle | undefined;
@@ -153,30 +179,29 @@ class FileWriter {
     this.root = root;
   }
 
-  async begin(name: string): Promise<void> {
-    await this.end();
-    const path = join(this.root, name);
-    makeFolderDurably(dirname(path), 0o700);
-    this.folders.add(dirname(path));
-    this.file = await open(path, 'wx', 0o600);
+  async begin(): Promise<void> {
+    this.file = await open(join(this.root, DRAFT), 'wx', 0o600);
   }
 
   add(piece: Buffer): Promise<void> {
     return this.file!.writeFile(piece);
   }
 
-  async finish(): Promise<void> {
-    await this.end();
+  async end(name: string | null): Promise<void> {
+    await this.file!.sync();
+    await this.file!.close();
+    if (name === null) return rmSync(join(this.root, DRAFT));
+    const path = join(this.root, name);
+    makeFolderDurably(dirname(path), 0o700);
+    this.folders.add(dirname(path));
+    renameSync(join(this.root, DRAFT), path);
+  }
+
+  finish(): void {
     for (const folder of this.folders) syncFolder(folder);
   }
 
   async abandon(): Promise<void> {
     await this.file?.close().catch(() => undefined);
-  }
-
-  private async end(): Promise<void> {
-    await this.file?.sync();
-    await this.file?.close();
-    this.file = undefined;
   }
 }

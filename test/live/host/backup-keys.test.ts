@@ -97,7 +97,8 @@ describe("a node's key file", function () {
     cpSync(at('node'), at('stale'), { recursive: true });
     deletePod(DIARY);
     await must(`backup ~/node ~/first ${KEYS}`);
-    for (const name of ['keys', 'contents', 'records.log']) rmSync(at('node', name), { recursive: true });
+    for (const name of ['keys', 'contents', 'records.log', 'records.log.here', 'records.length'])
+      rmSync(at('node', name), { recursive: true });
     await must(`backup ~/node ~/wiped ${KEYS}`);
     expect(await savedPods()).to.deep.equal([PHOTO]);
     await must(`backup ~/stale ~/rolled-back ${KEYS}`);
@@ -135,7 +136,7 @@ describe("a node's key file", function () {
     await must(`backup ~/node ~/first ${KEYS}`);
     openIdentity(at('other'));
     await must('backup ~/other ~/second --pod-keys ~/other.keys');
-    writeFileSync(at('cut.keys'), readFileSync(at('node.keys')).subarray(0, -20));
+    writeFileSync(at('cut.keys'), readFileSync(at('node.keys')).subarray(0, 300));
     for (const [name, expected] of [
       ['other', 'each node needs its own'],
       ['cut', 'the key file is incomplete'],
@@ -223,11 +224,14 @@ describe("a node's key file", function () {
       });
   });
 
-  it('reports a damaged record log', async () => {
+  it('is not written, nor is an archive, until a damaged record log has been salvaged', async () => {
     const path = at('node', 'records.log');
     writeFileSync(path, readFileSync(path).fill('!', 30, 31));
     const { code, said } = await run(`backup ~/node ~/first ${KEYS}`);
-    expect([code, said.includes('record log was damaged')]).to.deep.equal([3, true]);
+    expect([code, existsSync(at('first')), existsSync(at('node.keys'))]).to.deep.equal([1, false, false]);
+    expect(said).to.contain('node restore').and.contain('node salvage');
+    await runCommandLine('node salvage ~/node --yes', folder);
+    await must(`backup ~/node ~/first ${KEYS}`);
   });
 
   it('does not vouch for the pods that a host stores without their keys, and takes a key once the host has it', async () => {

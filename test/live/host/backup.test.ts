@@ -86,16 +86,16 @@ describe('node backup and node restore', function () {
       }
     });
 
-  const flipped = () => Buffer.from(backup).fill(backup[2e6]! ^ 1, 2e6, 2e6 + 1);
+  const zeroed = () => Buffer.from(backup).fill(0, 2e6, 2e6 + 20_000);
   const escaping = () => {
     const messages = Readable.from([Buffer.from('\x02../outside'), Buffer.from('\x03x')]);
     return buffer(Readable.from(encrypt(messages, PASSPHRASE)));
   };
   for (const [what, make, expected] of [
-    ['a file that lacks only its end marker', () => backup.subarray(0, -20), 'incomplete'],
-    ['a flipped bit', flipped, 'the backup is damaged'],
+    ['a file that lacks its last block of data', () => backup.subarray(0, -6 * 1_024), 'incomplete'],
+    ['more damage than parity repairs', zeroed, 'the backup is damaged'],
     ['another kind of file', () => Buffer.from('PK'), 'not a file that'],
-    ['a later format', () => Buffer.from('watershed backup 2\n'), 'later release'],
+    ['a later format', () => Buffer.from('watershed backup 3\n'), 'later release'],
     ['a name outside the folder', escaping, 'contents are invalid'],
   ] as const)
     it(`refuses ${what} and leaves nothing behind`, async () => {
