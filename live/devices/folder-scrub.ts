@@ -15,6 +15,7 @@ import { UsageRepair } from './usage-repair.ts';
 
 const FIRST_SCRUB_MS = 60_000;
 const SCRUB_MS = 10 * 60_000;
+const MAX_SCRUB_MS = 7 * 86_400_000;
 /** A large folder is scrubbed less often, so that the average rate stays below this. */
 const SCRUB_BYTES_PER_MS = 100;
 
@@ -82,14 +83,13 @@ export class FolderScrub {
 
   private schedule(delayMs: number): void {
     if (this.closing.signal.aborted) return;
-    this.timer = setTimeout(
-      async () => {
-        if (!(await this.scrub())) return this.schedule(FIRST_SCRUB_MS);
-        const bytes = this.sizeOf(RECORDS_FILE) + this.sizeOf(USAGE_FILE);
-        this.schedule(Math.max(SCRUB_MS, bytes / SCRUB_BYTES_PER_MS));
-      },
-      Math.min(delayMs, 2 ** 31 - 1),
-    ).unref();
+    this.timer = setTimeout(() => void this.scrubAndSchedule(), Math.min(delayMs, MAX_SCRUB_MS)).unref();
+  }
+
+  private async scrubAndSchedule(): Promise<void> {
+    if (!(await this.scrub())) return this.schedule(FIRST_SCRUB_MS);
+    const bytes = this.sizeOf(RECORDS_FILE) + this.sizeOf(USAGE_FILE);
+    this.schedule(Math.max(SCRUB_MS, bytes / SCRUB_BYTES_PER_MS));
   }
 
   private async attempt(part: 'records' | 'usage', act: () => Promise<void>): Promise<boolean> {

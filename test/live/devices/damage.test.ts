@@ -212,7 +212,7 @@ describe("R6.1-12: damage in a node's folder", () => {
     });
 
     for (const [name, least, damage] of [
-      ['a flipped bit', COUNT - 1, () => change(path(), (bytes) => (bytes[bytes.indexOf('use-7-')]! ^= 1))],
+      ['a flipped bit', COUNT - 1, () => change(path(), (bytes) => (bytes[bytes.indexOf('france')]! ^= 1))],
       ['a zeroed header', COUNT, () => change(path(), (bytes) => bytes.fill(0, 0, 8_192))],
       ['a truncation', COUNT / 4, () => truncateSync(path(), readFileSync(path()).length / 2)],
       ['a deletion', 0, () => rmSync(path())],
