@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { isUsageKey } from '../../core/economy/usage/tables.ts';
 import { sizeOfValue } from '../../core/kernel/document-codec.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
+import { hostsIn } from '../../core/majority/host-set.ts';
 import { MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { nextBootNumber } from '../../core/node/boot-number.ts';
 import { VERSION } from '../../core/node/version.ts';
@@ -34,7 +35,7 @@ import {
   type Loaded,
   type Store,
 } from '../../core/schema/kinds.ts';
-import type { Verify, VerifyRecords } from '../../core/schema/pod-chunks.ts';
+import type { RecordsVerified, Verify, VerifyRecords } from '../../core/schema/pod-chunks.ts';
 import { KNOWN_HOSTS_KEY } from '../../core/schema/pod-records.ts';
 import { ContentFiles, refsOf } from './content-files.ts';
 import type { Contents } from './contents.ts';
@@ -126,7 +127,7 @@ export class Disk implements Device {
       else if (asked.kind === STORE) this.store(this.log, asked.body as Store, respond);
       else if (asked.kind === VERIFY_RECORDS)
         this.scrub!.readBack((asked.body as VerifyRecords).pod === '').then(
-          (isIntact) => respond(RECORDS_VERIFIED, { isIntact }),
+          (isIntact) => respond(RECORDS_VERIFIED, { isIntact } satisfies RecordsVerified),
           this.fail,
         );
       else if (asked.kind === VERIFY) {
@@ -214,7 +215,8 @@ export class Disk implements Device {
     if (log.loss !== null) {
       noteLoss(this.folder, LOG_PARTS, log.loss);
       // A host that believes it is alone would not wait for the others, whose addition may be among the lost records.
-      const isAlone = log.records.get(KNOWN_HOSTS_KEY)?.record.circle?.hosts.length === 1;
+      const known = log.records.get(KNOWN_HOSTS_KEY)?.record.circle;
+      const isAlone = (known?.majority ? hostsIn(known.majority.set) : known?.hosts)?.length === 1;
       withReserve(this.folder, () => log.forgetStale(isAlone ? [KNOWN_HOSTS_KEY] : []));
     } else if (log.isPutBack) withReserve(this.folder, () => log.forgetStale());
     else if (log.hasUsage) withReserve(this.folder, () => log.rewrite());

@@ -191,6 +191,11 @@ describe("R6.1-12: damage in a node's folder", () => {
       const document = writeDocument(POD_IDS, useShape, use);
       return { key: `usage/${use.id}`, record: recordOf({ feature: { feature: 'usage', document } }) };
     };
+    /** A split page keeps unused copies of the rows that it gave away, so this changes every copy. */
+    const flipRecord = (bytes: Buffer): void => {
+      const row = Buffer.from(writeOf(7).record!.feature!.document, 'latin1');
+      while (bytes.includes(row)) bytes[bytes.indexOf(row) + 20]! ^= 1;
+    };
     const countUses = (): number => {
       const tables = new UsageTables(disk.disk.usage, POD_IDS);
       return tables.list(tables.codeOf(0), keyRangeBetween(0, END_US)).length;
@@ -212,7 +217,7 @@ describe("R6.1-12: damage in a node's folder", () => {
     });
 
     for (const [name, least, damage] of [
-      ['a flipped bit', COUNT - 1, () => change(path(), (bytes) => (bytes[bytes.indexOf('france')]! ^= 1))],
+      ['a flipped bit', COUNT - 1, () => change(path(), flipRecord)],
       ['a zeroed header', COUNT, () => change(path(), (bytes) => bytes.fill(0, 0, 8_192))],
       ['a truncation', COUNT / 4, () => truncateSync(path(), readFileSync(path()).length / 2)],
       ['a deletion', 0, () => rmSync(path())],
