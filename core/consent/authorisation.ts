@@ -26,6 +26,7 @@ import {
 import { patternHash, proposedHash } from './consent-hashes.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { because, type Reason } from '../wording/reason.ts';
+import { isVoid } from '../schema/config.ts';
 
 export interface PodUse {
   readonly pod: string;
@@ -70,6 +71,8 @@ export interface ConsentClock {
   readonly wallUs: number;
   /** Maximum duration of an emergency authorisation. */
   readonly emergencyUs: number;
+  /** Authorisations that the owner dated up to this time are void, because a salvage may have lost their withdrawal. */
+  readonly voidedWallUs?: number | undefined;
 }
 
 function first(reason: Reason): UseVerdict {
@@ -110,6 +113,7 @@ export function decideUse(
       ? findExplicitFault(today, use.owner, decisions)
       : findPatternFault(pure, today, use, permission, pattern, decisions);
   if (denial !== null) return denial;
+  if (isVoid(today, (pattern?.terms ?? decisions.decided!).wallUs)) return second(because('consent-void'));
 
   const limits: Limit[] = [];
   if (terms.uses > 0) limits.push({ under: counterKeyOf(hash, terms.untilWallUs), most: terms.uses });

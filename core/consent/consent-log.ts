@@ -27,6 +27,7 @@ import {
   lockDecisionHash,
 } from './consent-hashes.ts';
 import { because, type Reason } from '../wording/reason.ts';
+import { isVoid, type NodeConfig } from '../schema/config.ts';
 
 export function isEmptyLog({ matters, patterns, withdrawals, all }: ConsentLog): boolean {
   return matters.length + patterns.length + withdrawals.length === 0 && all === null;
@@ -143,6 +144,12 @@ export function pruneLog(log: ConsentLog, wallUs: number): ConsentLog {
     patterns.length === log.patterns.length &&
     withdrawals.length === log.withdrawals.length;
   return isSame ? log : { ...log, matters, patterns, withdrawals };
+}
+
+/** Removes the patterns that a salvage has voided. Returns the same object if there are none. */
+export function withoutVoidPatterns(log: ConsentLog, config: NodeConfig): ConsentLog {
+  const patterns = log.patterns.filter(({ terms }) => !isVoid(config, terms.wallUs));
+  return patterns.length === log.patterns.length ? log : { ...log, patterns };
 }
 
 /** Returns the sequence number (stored in `wallUs`) of the owner's latest withdrawal of all consent, or 0. */

@@ -96,6 +96,7 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
     ...state.overrides,
     genesis: withRecordedAdmissions(genesis, state.admitted),
     hasSuppliedDocuments: true,
+    admitted: state.admitted,
     departed: state.departed ?? [],
     keyHosts: state.keyHosts ?? [],
     podHosts: state.podHosts ?? [],

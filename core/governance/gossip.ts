@@ -8,6 +8,7 @@ import { documentOf, sortedOpenDocuments } from './log/archive.ts';
 import { documentId, documentShape, type GovernanceDocument } from './documents/documents.ts';
 import { findDocument, type Governance, type GovernanceStep } from './state.ts';
 import { isOfCluster } from './rules/scopes.ts';
+import { noteLogLength } from './sole-validator.ts';
 
 /** Members gossip new documents (GOVERNANCE_GOSSIP) and run periodic anti-entropy (GOVERNANCE_SYNC). */
 export const GOVERNANCE_GOSSIP = kindOf('REPLICATE', 2);
@@ -77,6 +78,13 @@ export function gossipDocuments(step: GovernanceStep, state: Governance): void {
   }
 }
 
+/** Starts anti-entropy with a checksum that cannot match, so that each member replies with the length of its log. */
+export function askForLogs(step: GovernanceStep, state: Governance, members: readonly Peer[]): void {
+  const own = syncMessageOf(state, SUM);
+  const question: GovernanceSync = { ...own, sum: `${own.sum}?` };
+  for (const to of members) step.send(GOVERNANCE_SYNC, to, question);
+}
+
 /** A cluster's own log is never sent to other clusters. */
 function drawPeerBridges(step: GovernanceStep, isOwn: boolean): readonly Peer[] {
   return isOwn ? [] : step.drawPeeredBridges();
@@ -94,6 +102,7 @@ export function onGovernanceSync(
   held: GovernanceSync,
 ): void {
   const { archive } = state;
+  noteLogLength(step.node, state, from, held.entries);
   const own = syncMessageOf(state, held.step === SUM ? NAMES : NAMES_REPLY);
   if (held.sum === own.sum) return;
   if (held.step === SUM) {

@@ -10,6 +10,7 @@ import {
   table,
   text,
   type Of,
+  peer,
 } from '../kernel/shape.ts';
 import {
   archiveShape,
@@ -52,6 +53,8 @@ const governanceShape = record({
   nextLookUs: integer,
   /** During recovery, the time of the next question. */
   nextAskUs: integer,
+  /** During a sole validator's recovery, the length of each member's log. */
+  logLengths: table(peer, integer),
   /** Cached validity of offered entries, by hash. Cleared when the log changes. */
   verdicts: derived<ReadonlyMap<string, boolean>>(),
   /** The entry that this validator would offer. Null if there is none; undefined if it must be recomputed. */
@@ -97,6 +100,7 @@ export function createGovernance(step: GovernanceStep, charter: Charter): Govern
     nextRoundUs: now.monoUs,
     nextLookUs: now.monoUs,
     nextAskUs: 0,
+    logLengths: new Map(),
   };
   step.state = { scopes: new Map(step.state?.scopes).set(logKeyOf(archive), state) };
   return state;

@@ -34,6 +34,8 @@ import { isOfCluster } from './rules/scopes.ts';
 import { isElectionProven, isSeating } from './councils/seating.ts';
 import { isCertainToPass } from './voting/tally.ts';
 import type { Track } from './documents/tracks.ts';
+import { askForLogs } from './gossip.ts';
+import { awaitedMembersOf, isRecoveringAlone } from './sole-validator.ts';
 
 /** The duties of a validator (teller): the node that counts ballots and runs consensus for one operator. */
 
@@ -60,7 +62,20 @@ export function runValidator(step: GovernanceStep, state: Governance): number {
     storeConsensus(step, state, beginHeight(chain.height + 1, hasNeverVoted(step, state, seat) ? 0 : null));
   exchangePositions(step, state, seat.operator);
   const lookUs = signPolls(step, state, seat.operator);
-  return Math.min(lookUs, runConsensus(step, state, seat.operator));
+  return Math.min(lookUs, waitForLogs(step, state) ?? runConsensus(step, state, seat.operator));
+}
+
+/** Asks the members for the decisions that a sole validator may have lost. Returns when to ask again, or null if it may vote. */
+function waitForLogs(step: GovernanceStep, state: Governance): number | null {
+  if (!isRecoveringAlone(step.node, state)) return null;
+  const members = awaitedMembersOf(step.node, state, step.now.wallUs);
+  // The list of members may be lost too, so wait for one interval, in which the node's owner supplies the board.
+  if (members.length === 0 && state.nextAskUs > 0 && step.now.monoUs >= state.nextAskUs) return null;
+  if (step.now.monoUs >= state.nextAskUs) {
+    state.nextAskUs = step.now.monoUs + ASK_US;
+    askForLogs(step, state, members);
+  }
+  return state.nextAskUs;
 }
 
 /**

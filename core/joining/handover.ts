@@ -2,8 +2,8 @@
  * Verifies that a leaving node's stored state has reached members that stay (R5.1-3).
  *
  * Each subsystem lists its state as holdings, and moves it with its usual replication. The leaving node asks other
- * members which items they have on disk. A member that is leaving too confirms nothing, so two nodes never rely on each
- * other.
+ * members which items they have on disk, and they read their records back before they confirm any (R6.1-12). A member
+ * that is leaving too confirms nothing, so two nodes never rely on each other.
  */
 import type { Claim, Holding } from '../base/holding.ts';
 import { mark } from '../kernel/marks.ts';
@@ -11,7 +11,7 @@ import { reply, send } from '../base/send.ts';
 import type { Node, Step } from '../directory/node.ts';
 import { Digest } from '../kernel/digest.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import type { Peer } from '../kernel/peers.ts';
+import { DISK, type Peer } from '../kernel/peers.ts';
 import { sampleSlice } from '../kernel/rng.ts';
 import { compareTexts } from '../kernel/texts.ts';
 import type { Now } from '../kernel/time.ts';
@@ -20,9 +20,12 @@ import { DRAINING, isDeparting, noteHandoverProgress, type Leaving } from '../me
 import { isLiveState, LEFT } from '../membership/member.ts';
 import { membersOf, memberStateOf } from '../membership/members.ts';
 import { verifyCopy } from '../models/verification.ts';
-import { CLAIMS, CLAIMS_HELD } from '../schema/kinds.ts';
+import { CLAIMS, CLAIMS_HELD, VERIFY_RECORDS } from '../schema/kinds.ts';
 import { NODE_TYPES } from '../schema/manifest.ts';
 import type { Reason } from '../wording/reason.ts';
+import { replyAddressOf, replyTo } from '../base/reply-address.ts';
+import { MAX_READ_BACKS } from '../membership/membership-state.ts';
+import type { RecordsVerified } from '../schema/pod-chunks.ts';
 
 const ROUND_US = 500_000;
 /** The number of members that are asked about one holding in a round. */
@@ -102,7 +105,34 @@ export function onClaims(step: Step, envelope: Envelope): void {
     const at = items.map(({ key }) => key).indexOf(itemOf(stored![0]).key);
     if (at >= 0 && !verifyCopy(step, node.models!, model)) items[at] = VERIFYING;
   }
-  reply(step, envelope, CLAIMS_HELD, { items, isLeaving } satisfies Claims);
+  const claims: Claims = { items, isLeaving };
+  if (items.every((item) => item === VERIFYING)) reply(step, envelope, CLAIMS_HELD, claims);
+  else confirmAfterReadBack(step, envelope, claims);
+}
+
+/** Holds a confirmation until the disk has read its records back. The leaving member repeats a question that is dropped. */
+function confirmAfterReadBack(step: Step, envelope: Envelope, claims: Claims): void {
+  const { membership } = step.node;
+  if (membership === null) return;
+  const pending = (membership.readBacks ??= []);
+  const isRepeated = pending.some(
+    (one) => one.address.to === envelope.from && one.claims.items[0].key === claims.items[0].key,
+  );
+  if (isRepeated || pending.length >= MAX_READ_BACKS) return;
+  const asking = send(step, VERIFY_RECORDS, DISK, { pod: '' });
+  pending.push({ asking, address: replyAddressOf(envelope), claims });
+}
+
+/** Handles the disk's verdict on its records. Returns false if no leaving member is waiting for it. */
+export function onClaimsVerified(step: Step, { n, body }: Envelope): boolean {
+  const pending = step.node.membership?.readBacks ?? [];
+  const at = pending.findIndex(({ asking }) => asking === n);
+  if (at < 0) return false;
+  const [{ address, claims }] = pending.splice(at, 1);
+  const isLeaving = isDeparting(step.node);
+  const items = (body as RecordsVerified).isIntact && !isLeaving ? claims.items : [];
+  replyTo(step, address, CLAIMS_HELD, { items, isLeaving } satisfies Claims);
+  return true;
 }
 
 export function onClaimsHeld(step: Step, envelope: Envelope): void {

@@ -49,6 +49,7 @@ export const MARKS = {
   'write-lacks-key': "a write waits for another host's key",
   'write-in-doubt': 'a write is refused after a host may have applied it',
   'chunk-repaired': 'a host replaces a damaged chunk',
+  'chunk-readable-again': 'a chunk that was marked as damaged is read intact',
   'damage-stops-handover': 'a host finds damage while another waits to erase its replica',
   'pull-timed-out': 'a chunk of a pod does not arrive in time',
   'upload-reclaimed': 'a host erases an unfinished upload',

@@ -8,6 +8,8 @@ import { suspicionShape } from './suspicion.ts';
 import { certificateShape } from '../schema/admission-documents.ts';
 import { beatBody } from '../schema/kinds.ts';
 import { announcementShape } from '../schema/registry-bodies.ts';
+import { replyAddressShape } from '../base/reply-address.ts';
+import { claimsShape } from './affiliation-bodies.ts';
 
 const probeShape = record({
   /** The target, or NOBODY. */
@@ -48,6 +50,10 @@ const testerShape = record({
 export type Tester = Of<typeof testerShape>;
 export const MAX_TESTERS = 4;
 
+/** A reply to a leaving member, which waits for the disk request `asking`; see `core/joining/handover.ts`. */
+const readBackShape = record({ asking: integer, address: replyAddressShape, claims: claimsShape });
+export const MAX_READ_BACKS = 64;
+
 /** The bound on member lists. The `maxMembers` parameter never exceeds it. */
 const MEMBER_LIST_LIMIT = 1_000_000;
 
@@ -80,6 +86,7 @@ export const membershipShape = record({
   joinTries: integer,
   /** Oldest first. Null if there is none. */
   testers: optional(list(testerShape, MAX_TESTERS)),
+  readBacks: optional(list(readBackShape, MAX_READ_BACKS)),
 });
 export type Membership = Of<typeof membershipShape>;
 
@@ -113,5 +120,6 @@ export function createMembership(table: MemberTable, nowUs: number): Membership 
     nextStrangerUs: 0,
     joinTries: 0,
     testers: null,
+    readBacks: null,
   };
 }

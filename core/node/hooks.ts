@@ -15,6 +15,7 @@ import { listHoldings } from './holdings.ts';
 import { onAbsent, onMemberChanged } from './member-changes.ts';
 import { isReportedDemoted } from '../rulings/bridge-reports.ts';
 import { findAccountFault } from '../economy/usage/storage-quota.ts';
+import { learnVoiding } from '../voiding/voiding.ts';
 
 /** The callbacks through which lower layers call higher ones. `createNode` gives them to every node. */
 export const HOOKS: FeatureHooks = {
@@ -31,6 +32,7 @@ export const HOOKS: FeatureHooks = {
   findExportFault,
   isReportedDemoted,
   findAccountFault,
+  learnVoiding,
   configInForce,
   ownFeatures,
 };

@@ -10,7 +10,7 @@ import { Envelope } from '../kernel/envelope.ts';
 import { isTestRequest } from '../membership/testers.ts';
 import { onModelChunkVerified } from '../models/verification.ts';
 import { atClientOrHost, onClientReply } from '../pods/handlers.ts';
-import { onVerified } from '../pods/replication/verification.ts';
+import { onVerified, onRecordsVerified } from '../pods/replication/verification.ts';
 import { abandonSender } from '../requests/cancellation.ts';
 import { receiveForSearch } from '../requests/replies.ts';
 import { agentStateShape } from '../schema/agent-plan.ts';
@@ -25,11 +25,12 @@ import {
 import { storeShape } from '../schema/disk-records.ts';
 import * as kinds from '../schema/kinds.ts';
 import { CONTROL, DEVICES, REQUESTS, TELEMETRY } from '../schema/message-classes.ts';
-import { verifiedBody, verifyBody } from '../schema/pod-chunks.ts';
+import { verifiedBody, verifyBody, recordsVerifiedBody, verifyRecordsBody } from '../schema/pod-chunks.ts';
 import { answerBody, foundShape, refusedShape, workingBody } from '../schema/request-bodies.ts';
 import { runShape } from '../schema/request-spec.ts';
 import { onSigned, onStored } from './device-answers.ts';
 import type { Node, Step } from './node-state.ts';
+import { onClaimsVerified } from '../joining/handover.ts';
 
 const atCompute = atRole((node: Node) => node.compute);
 
@@ -80,6 +81,26 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     ...{ kind: kinds.VERIFIED, operation: 'verified', direction: 'DISK → node', section: 'R6.1-9' },
     ...{ body: verifiedBody, class: DEVICES, costUs: 10, saidBy: 'DISK' },
     on: atClientOrHost(onModelChunkVerified, onVerified),
+  },
+  {
+    kind: kinds.VERIFY_RECORDS,
+    operation: 'verify-records',
+    direction: 'node → DISK',
+    section: 'R6.1-9',
+    body: verifyRecordsBody,
+    class: CONTROL,
+    costUs: 0,
+  },
+  {
+    kind: kinds.RECORDS_VERIFIED,
+    operation: 'records-verified',
+    direction: 'DISK → node',
+    section: 'R6.1-9',
+    body: recordsVerifiedBody,
+    class: DEVICES,
+    costUs: 10,
+    saidBy: 'DISK',
+    on: atClientOrHost(onClaimsVerified, onRecordsVerified),
   },
   {
     ...{ kind: kinds.STORE, operation: 'store', direction: 'node → DISK', section: 'R4-3' },

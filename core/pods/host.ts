@@ -43,6 +43,7 @@ import {
   type PodEntry,
   type PodHost,
   type Task,
+  CORRUPT_KEPT,
 } from './base/state.ts';
 import { confirmationOf, finishMetadata, onCertificateSigned } from './operations/confirmations.ts';
 import { refuseOperation } from './operations/operations.ts';
@@ -99,6 +100,7 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
       return;
     }
     entry.copy = entry.wanted = entry.writing = copy as PodEntry['copy'];
+    entry.storedPolicyVersion = record.pod.policy?.terms.version ?? 0;
     entry.revision = 1;
     entry.print = fingerprintOf(node, entry.copy);
     entry.contents = contentsFingerprintOf(node, entry.copy);
@@ -115,7 +117,7 @@ function entryOf(pods: PodHost, pod: string): PodEntry {
   return entry;
 }
 
-/** Queues unreadable records for erasure. Other hosts have the data, and the pod may have been deleted. */
+/** Notes unreadable records. A replica's record stays on disk, because its chunks may be the last ones (R6.1-12). */
 export function noteCorrupt(pods: PodHost, keys: readonly string[]): void {
   if (keys.some((key) => key.startsWith(metadataKey('')))) pods.majority.hasLostRecords = true;
   // The unreadable record may have said that this host is in quarantine.
@@ -127,6 +129,11 @@ export function noteCorrupt(pods: PodHost, keys: readonly string[]): void {
     if (key.startsWith(stagedKey(''))) restoreStaged(entryOf(pods, key.slice(stagedKey('').length)), []);
     const prefix = [podKey(''), savedCountersKey('')].find((start) => key.startsWith(start));
     const pod = key.slice(prefix?.length);
+    if (key === podKey(pod)) {
+      const entry = entryOf(pods, pod);
+      entry.corruption = CORRUPT_KEPT;
+      entry.revision = 1;
+    }
     if (prefix !== undefined && !pods.rotten.includes(pod) && pods.rotten.length < MAX_CORRUPT)
       pods.rotten.push(pod);
   }
@@ -144,7 +151,7 @@ export function startPods(step: Step, pods: PodHost): void {
   }
   startScrub(step, pods);
   startKeys(step);
-  eraseCorrupt(step, pods);
+  restartLostCounters(step, pods);
   scheduleReady(node, pods, now);
   startPodMajority(step, pods);
   storeKnownHosts(step, pods);
@@ -153,14 +160,12 @@ export function startPods(step: Step, pods: PodHost): void {
   pods.nextPushUs = now.monoUs;
 }
 
-/** Erases unreadable records, and restarts this host's counters for those pods in a new epoch. */
-function eraseCorrupt(step: Step, pods: PodHost): void {
-  const writes = pods.rotten.flatMap((pod) => {
+/** Restarts this host's counters in a new epoch, for the pods with unreadable records. */
+function restartLostCounters(step: Step, pods: PodHost): void {
+  const writes = pods.rotten.map((pod) => {
     const entry = entryOf(pods, pod);
     resetCounters(step.node, entry, step.now);
-    return entry.copy === null
-      ? [{ key: podKey(pod), record: null }, countersWriteOf(entry)]
-      : [countersWriteOf(entry)];
+    return countersWriteOf(entry);
   });
   for (let i = 0; i < writes.length; i += MAX_DISK_WRITES) {
     const some = { writes: writes.slice(i, i + MAX_DISK_WRITES) };

@@ -21,4 +21,6 @@ export type Step = StepContext<Node>;
 export interface PodHooks extends MembershipHooks {
   /** Explains why an owner may not add this many bytes and pods on this host, or returns null. */
   findAccountFault(node: Node, now: Now, owner: Peer, bytes: number, pods: number): Reason | null;
+  /** Merges the `voidedWallUs` in another host's reply. Returns false if the reply must be ignored. */
+  learnVoiding(step: Step, wallUs: number | null): boolean;
 }

@@ -128,10 +128,12 @@ export interface NodeConfig {
   readonly keyHosts?: readonly Peer[];
   /** The admitted pod hosts on the cluster's board. Empty without a board. */
   readonly podHosts?: readonly Peer[];
+  /** The admissions on the cluster's board. */
+  readonly admitted?: readonly { readonly subject: Peer; readonly untilWallUs: number }[];
   /** The admitted gateways on the cluster's board, whether or not they run. */
   readonly gateways?: readonly Peer[];
   /** Consents and API keys that are dated up to this time are void. Absent until a node of the cluster is salvaged. */
-  readonly voidedWallUs?: number;
+  readonly voidedWallUs?: number | undefined;
   /** Set by governance, never by the operator. Absent until the first decision. */
   readonly decided?: Decided;
   /** The effect of trust rulings on each node. Absent until the first ruling. */
@@ -174,4 +176,9 @@ export function plainConfig(config: NodeConfig): NodeConfig {
     ...(config.isQueueElastic === true ? { isQueueElastic: true } : {}),
     ...(config.obeysOperators === true ? { obeysOperators: true } : {}),
   };
+}
+
+/** Returns true if a salvage has voided the consents and API keys with this date (R6.1-12). */
+export function isVoid({ voidedWallUs }: Pick<NodeConfig, 'voidedWallUs'>, signedWallUs: number): boolean {
+  return voidedWallUs !== undefined && signedWallUs <= voidedWallUs;
 }

@@ -171,6 +171,8 @@ export const leasedBody = record({
   /** The latest position in the host's inventory of replicas. Releases up to 0.3.0 neither send nor receive it. */
   inventorySeq: trailingField(integer),
   majority: trailingField(hostReportShape),
+  /** After a salvage, the time up to which consents and API keys are void. */
+  voidedWallUs: trailingField(integer),
 });
 const podWriteFields = record({
   policy: podPolicyShape,

@@ -5,7 +5,8 @@
  * The time only rises. Every reply that renews a lease on pod metadata or API keys carries it, so a host never learns
  * from a salvaged node, directly or through others, without also learning the time.
  */
-import type { Feature, Step } from '../feature/feature.ts';
+import { Step as FeatureStep, type Feature } from '../feature/feature.ts';
+import type { Step } from '../feature/node.ts';
 import { integer, record, type Of } from '../kernel/shape.ts';
 import { HOUR_US } from '../kernel/time.ts';
 
@@ -25,10 +26,11 @@ export const voiding: Feature<Voiding, Voiding> = {
 };
 
 /** Merges the time in another host's reply. Returns false if it is rejected, and the reply must then be ignored. */
-export function mergeVoiding(step: Step<Voiding>, wallUs: number): boolean {
-  if (wallUs <= (step.state?.wallUs ?? 0)) return true;
+export function learnVoiding(step: Step, wallUs: number | null): boolean {
+  if (!wallUs || wallUs <= (step.node.config.voidedWallUs ?? 0)) return true;
   if (wallUs > step.now.wallUs + MAX_AHEAD_US) return false;
-  step.state = { wallUs };
-  step.keep(VOIDING_KEY, step.state);
+  const own = new FeatureStep(voiding, step);
+  own.state = { wallUs };
+  own.keep(VOIDING_KEY, own.state);
   return true;
 }

@@ -69,7 +69,7 @@ export function omitNewFields(envelope: Envelope, ids: Ids): Uint8Array | null {
   if (envelope.kind === POD_WRITTEN)
     return encodeWith(envelope, { ...(envelope.body as object), isSuperseded: null }, ids);
   if (!HOST_SET_KINDS.has(envelope.kind)) return null;
-  return encodeWith(envelope, { ...(envelope.body as object), majority: null }, ids);
+  return encodeWith(envelope, { ...(envelope.body as object), majority: null, voidedWallUs: null }, ids);
 }
 
 function encodeWith(envelope: Envelope, body: object, ids: Ids): Uint8Array {
@@ -78,7 +78,7 @@ function encodeWith(envelope: Envelope, body: object, ids: Ids): Uint8Array {
 
 function downgradeBody({ kind, body }: Envelope): object | null {
   // Release 0.3.0 needs this form too. A host that gets no inventory position sends the other no chunks.
-  if (kind === LEASED) return { ...(body as object), inventorySeq: null, majority: null };
+  if (kind === LEASED) return { ...(body as object), inventorySeq: null, majority: null, voidedWallUs: null };
   if (kind === RUN) return shortenDeadline(body as RequestSpec);
   if (kind === LEDGER_GOSSIP) return omitRedemptions(body as LedgerGossip);
   if (kind === RULINGS_GOSSIP) return omitAudits(body as Gossip);

@@ -20,6 +20,8 @@ import { peeredClustersOf } from '../node/peered-clusters.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
 import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 import { isOfCouncil } from '../../core/governance/rules/scopes.ts';
+import { awaitedMembersOf } from '../../core/governance/sole-validator.ts';
+import { CLUSTER } from '../../core/governance/documents/documents.ts';
 
 export interface OpenVote {
   /** The proposal's hash. */
@@ -106,7 +108,18 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
       remedy:
         'Check the peerings, the signatures in `watershed cluster sign`, and the charter hash in `watershed settings`.',
     });
-  return [...warnings, ...checkSeat(live), ...checkRedundancy(live)];
+  return [...warnings, ...checkSoleValidator(live, state), ...checkSeat(live), ...checkRedundancy(live)];
+}
+
+function* checkSoleValidator(live: LiveNode, { scopes }: Scopes): Generator<GovernanceWarning> {
+  const awaited = awaitedMembersOf(live.driver.node, scopes.get(CLUSTER)!, Date.now() * 1_000);
+  if (awaited.length === 0) return;
+  const ids = awaited.map((peer) => live.ids.idOf(peer).slice(0, 12)).join(', ');
+  yield {
+    code: 'validator-recovering',
+    message: `This validator may have lost decisions, and counts no votes until these nodes have sent theirs: ${ids}.`,
+    remedy: `Start them. If they will never return, continue without their decisions: watershed appoint ${live.config.name}`,
+  };
 }
 
 /** Finds the reasons why the council could not decide after the loss of one other cluster. */

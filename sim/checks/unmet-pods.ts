@@ -260,7 +260,7 @@ export function divergentMetadata(world: World, machines: readonly Machine[]): s
     return compareHosts(hosts, pod, policiesOn, (known, own) => {
       // A restored host may have only a pod's key, and an empty record for it.
       const empty = { ...known, policy: null, deletion: null, book: NO_CONSENT_LOG };
-      const lost = findLostFromPolicies(known, own ?? empty, latestWallUs);
+      const lost = findLostFromPolicies(world, known, own ?? empty, latestWallUs);
       return lost && own === null ? 'the metadata' : lost;
     });
   });

@@ -6,7 +6,7 @@ import type { LoadModel } from '../../core/schema/model-bodies.ts';
 import { infer, loadModel, unloadModel } from './accelerator.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import type { Verify, VerifyKeys } from '../../core/schema/pod-chunks.ts';
-import { load, store, verify } from './disk.ts';
+import { load, store, verify, verifyRecords } from './disk.ts';
 import * as keys from './keys.ts';
 import { dial } from './network-device.ts';
 import type { Machine } from '../world/machine.ts';
@@ -24,6 +24,9 @@ export function answerOf(world: World, machine: Machine, envelope: Envelope): De
     case kinds.VERIFY:
       assert(envelope.to === DISK, 'VERIFY is asked of the disk');
       return verify(machine, envelope.body as Verify);
+    case kinds.VERIFY_RECORDS:
+      assert(envelope.to === DISK, 'VERIFY_RECORDS is asked of the disk');
+      return verifyRecords(machine);
     case kinds.SIGN:
       assert(envelope.to === KEYS, 'SIGN is asked of KEYS');
       return keys.sign(world, machine, envelope.body as kinds.Sign);

@@ -18,8 +18,9 @@ import {
   type Loaded,
   type Store,
   type Stored,
+  RECORDS_VERIFIED,
 } from '../../core/schema/kinds.ts';
-import type { Verified, Verify } from '../../core/schema/pod-chunks.ts';
+import type { RecordsVerified, Verified, Verify } from '../../core/schema/pod-chunks.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
 import { refReaderOf } from '../base/contents.ts';
 import { activeFaults } from '../base/active-faults.ts';
@@ -31,6 +32,7 @@ import { archiveWrites, reopenArchive } from './archive.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import { PodBuffer } from './pod-buffer.ts';
 import { RecordInventory } from './record-inventory.ts';
+import { salvageWritesOf } from '../../core/voiding/salvage.ts';
 
 /** Assumed NVMe performance: 1 ms per sync, 0.2 ms per read, and 500 MB/s for blobs. */
 export const SYNC_US = 1_000;
@@ -54,6 +56,8 @@ const NONE: readonly never[] = [];
 class RareDiskState {
   readonly contents = new Map<string, number>();
   readonly rotten = new Set<string>();
+  readonly unloaded = new Set<string>();
+  readonly unmounted = new Set<string | number>();
   readonly unflushed = new Map<string, PreviousRecord>();
   readonly keys = new Map<number, string>();
   readonly unflushedKeys = new Map<number, string | null>();
@@ -93,6 +97,11 @@ export class SimulatedDisk {
     return this.rest.damaged;
   }
 
+  /** The damaged blobs and keys that are readable again after the next boot. */
+  get unmounted(): Set<string | number> {
+    return this.rest.unmounted;
+  }
+
   isDamaged(hashOrKeyId: string | number): boolean {
     return this.ownRest !== null && this.ownRest.damaged.has(hashOrKeyId);
   }
@@ -114,6 +123,11 @@ export class SimulatedDisk {
   /** The keys of records that fail their checksums. */
   get rotten(): Set<string> {
     return this.rest.rotten;
+  }
+
+  /** The rotten records that were already rotten at the last boot, so that memory has no copy of them. */
+  get unloaded(): Set<string> {
+    return this.rest.unloaded;
   }
 
   isRotten(key: string): boolean {
@@ -156,11 +170,15 @@ export class SimulatedDisk {
 
 /** Prepares the disk for a boot. Corrupt usage records are lost. */
 export function mountDisk(machine: Machine): void {
-  reopenArchive(machine.node, () => {
-    const { platter } = machine;
-    const sound = platter.records.keys().filter((key) => !platter.isRotten(key));
-    return sound.map((key) => ({ key, record: platter.records.get(key)! }));
-  });
+  const { platter } = machine;
+  if (platter.hasRotten) for (const key of platter.rotten) platter.unloaded.add(key);
+  if (platter.hasDamage) for (const name of platter.unmounted) platter.damaged.delete(name);
+  reopenArchive(machine.node, () => intactEntriesOf(platter));
+}
+
+function intactEntriesOf(platter: SimulatedDisk): DiskEntry[] {
+  const sound = platter.records.keys().filter((key) => !platter.isRotten(key));
+  return sound.map((key) => ({ key, record: platter.records.get(key)! }));
 }
 
 export function load(machine: Machine, { after }: Load): DeviceAnswer {
@@ -178,6 +196,7 @@ export function load(machine: Machine, { after }: Load): DeviceAnswer {
     next: keys.length > page.length ? page[page.length - 1] : '',
     condition: DISK_FINE,
   };
+  for (const key of body.corrupt) platter.unloaded.add(key);
   // The blobs of models and pods are not read until they are used.
   const small = body.entries.filter(({ record }) => record.agent !== null);
   return { kind: LOADED, body, delayUs: delayOf(machine, READ_US + contentUs(small)) };
@@ -195,6 +214,17 @@ export function verify(machine: Machine, { pod, chunk }: Verify): DeviceAnswer {
     body,
     delayUs: delayOf(machine, READ_US + Math.ceil(chunk.sizeBytes / CONTENT_BYTES_PER_US)),
   };
+}
+
+/** Reads all records back. Like a live disk, it rewrites damaged ones from memory, which fails if the disk is full. */
+export function verifyRecords(machine: Machine): DeviceAnswer {
+  const { platter } = machine;
+  const damaged = platter.hasRotten ? [...platter.rotten].filter((key) => !platter.unloaded.has(key)) : [];
+  const body: RecordsVerified = {
+    isIntact: damaged.length === 0 || activeFaults(machine, 'fullDisk').length === 0,
+  };
+  if (body.isIntact) for (const key of damaged) platter.rotten.delete(key);
+  return { kind: RECORDS_VERIFIED, body, delayUs: delayOf(machine, READ_US) };
 }
 
 /** Starts a write, which takes effect in `completeWrite`. */
@@ -271,6 +301,7 @@ export function wipeDisk({ platter }: Machine): void {
   platter.records.clear();
   platter.contents.clear();
   platter.rotten.clear();
+  platter.unloaded.clear();
   platter.damaged.clear();
   platter.unflushed.clear();
   platter.keys.clear();
@@ -307,6 +338,15 @@ export function restoreBackup(machine: Machine, armed: ArmedFault): void {
   for (const hash of damaged) platter.damaged.add(hash);
 }
 
+/** Changes a stopped node's records as `node salvage` does. */
+export function salvageDisk(world: World, machine: Machine): void {
+  const { node, platter } = machine;
+  const { wallUs } = world.stepper.clockOf(machine);
+  for (const { key, record } of salvageWritesOf(node.pure, intactEntriesOf(platter), wallUs))
+    put(platter, key, record, false);
+  world.faults.salvages.push({ machine: machine.index, atUs: world.nowUs, wallUs });
+}
+
 function put(platter: SimulatedDisk, key: string, record: DiskRecord | null, isRotten: boolean): void {
   const { records } = platter;
   countContents(platter, record, 1);
@@ -314,7 +354,10 @@ function put(platter: SimulatedDisk, key: string, record: DiskRecord | null, isR
   if (record === null) records.delete(key);
   else records.set(key, record);
   if (record !== null && isRotten) platter.rotten.add(key);
-  else if (platter.isRotten(key)) platter.rotten.delete(key);
+  else if (platter.isRotten(key)) {
+    platter.rotten.delete(key);
+    platter.unloaded.delete(key);
+  }
 }
 
 /** Writes the models that a node has before its first boot. */

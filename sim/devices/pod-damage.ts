@@ -2,17 +2,20 @@
 import { chunksOf } from '../../core/schema/pod-version.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type { Machine } from '../world/machine.ts';
+import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 
 /** Damages a share of the stored chunks, staged ones included, and of the keys. Returns how many it has damaged. */
 export function damagePods(
   { platter, key }: Machine,
-  { chunksPpm, keysPpm }: { readonly chunksPpm: number; readonly keysPpm: number },
+  { chunksPpm, keysPpm, endsAtRestart }: Extract<ResolvedNodeFault, { kind: 'damage' }>,
   faultKey: number,
   nowUs: number,
 ): number {
   const before = platter.damaged.size;
   const damage = (pod: string, name: string | number, i: number, ppm: number): void => {
     if ((drawKeyed(faultKey, key, keyOfName(pod), i) * 1_000_000) / 4294967296 >= ppm) return;
+    if (endsAtRestart !== true) platter.unmounted.delete(name);
+    else if (!platter.isDamaged(name)) platter.unmounted.add(name);
     platter.damaged.add(name);
     platter.damagedUs.set(pod, nowUs);
   };

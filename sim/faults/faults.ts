@@ -26,6 +26,8 @@ export class Faults {
   readonly counts: readonly ArmedFault[];
   /** The faults, and the planned outages of scaled nodes. To other nodes, such an outage looks like a crash. */
   readonly disruptions: ArmedFault[];
+  /** The salvaged machines, with the time in the world and by their own clocks. */
+  readonly salvages: { readonly machine: number; readonly atUs: number; readonly wallUs: number }[] = [];
   private readonly world: World;
   /** For each event type, maps each fault that it triggers to the number of occurrences left before the fault starts. */
   private readonly waiting = new Map<string, Map<ArmedFault, number>>();

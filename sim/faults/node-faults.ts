@@ -1,5 +1,5 @@
 import { WIRE_VERSION } from '../../core/node/codec.ts';
-import { backUp, restoreBackup, wipeDisk } from '../devices/disk.ts';
+import { backUp, restoreBackup, wipeDisk, salvageDisk } from '../devices/disk.ts';
 import type { Machine } from '../world/machine.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { World } from '../world/world.ts';
@@ -41,6 +41,7 @@ export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
       for (const machine of machinesOf(world, armed.fault)) {
         if (machine.isUp) world.stepper.crash(machine);
         restoreBackup(machine, armed);
+        if (armed.fault.isSalvage === true) salvageDisk(world, machine);
         machine.loseDisk(world.nowUs, true);
         armed.affected++;
         if (machine.offBy.size === 0) world.stepper.boot(machine);

@@ -37,6 +37,7 @@ import { drawLongJobs, drawFewSlots } from './pods/long-operations.ts';
 import { drawJointDeparture } from './membership/joint-departures.ts';
 import { randomStream } from './base/random-streams.ts';
 import { drawHostChanges } from './pods/host-changes.ts';
+import { drawLostRecords } from './pods/lost-records.ts';
 
 /** The request load of a seed that concentrates on a feature that needs no requests. */
 const IDLE = { meanGapUs: 4_000_000, deadlineUs: 10_000_000 };
@@ -61,6 +62,7 @@ export function addPodEpisodes(
     drawLongJobs(scenario, window, seed),
     drawFewSlots(scenario, seed),
     drawChunkFaults(scenario, seed),
+    drawLostRecords(scenario, seed),
   ].filter((episode) => schedule.add(episode));
   schedule.add(drawHostChanges(scenario, window, seed));
   schedule.add({ faults: drawHostFailures(scenario, window, seed) });

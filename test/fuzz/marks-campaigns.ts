@@ -57,6 +57,7 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
   },
   'pods-at-home': {
     'chunk-repaired': 12,
+    'chunk-readable-again': 38,
     'damage-stops-handover': 12,
     'upload-reclaimed': 12,
     'pull-timed-out': 91,

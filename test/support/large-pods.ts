@@ -9,6 +9,8 @@ import { chunksOf, type Vector, type Version } from '../../core/schema/pod-versi
 import { explain } from '../../core/wording/reason.ts';
 import { podCluster, PodOwner, signPolicy } from './pods.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from './rig.ts';
+import { applyStore } from './healthy-disk.ts';
+import { salvageWritesOf } from '../../core/voiding/salvage.ts';
 
 export const MIB = 2 ** 20;
 
@@ -173,4 +175,12 @@ export function restart(rig: Rig, host: string, { isWiped = false } = {}): void 
 export function leave(rig: Rig, host: string): void {
   rig.deliver(envelopeOf(kinds.LEAVE, rig.peer('operator 1 of europe'), rig.peer(host), {}, { n: 77 }));
   rig.pump();
+}
+
+/** Salvages the records that are on a node's disk, and restarts the node. */
+export function salvage(rig: Rig, name: string): void {
+  const { disk } = rig.station(name);
+  const intact = [...disk].map(([key, record]) => ({ key, record }));
+  applyStore(disk, { writes: salvageWritesOf(rig.cast, intact, rig.nowUs + rig.wallOffsetUs) });
+  restart(rig, name);
 }

@@ -17,7 +17,7 @@ import { agreementsFor } from './agreements.ts';
 import { SimulatedEncryption } from '../../sim/base/sealed-contents.ts';
 import { archiveWrites, reopenArchive } from '../../sim/devices/archive.ts';
 import { TestPeers } from './test-peers.ts';
-import { loadPageOf, applyStore } from './healthy-disk.ts';
+import { applyStore } from './healthy-disk.ts';
 import { DiskDamage } from './disk-damage.ts';
 import { Keyring } from './keyring.ts';
 import { attest, vouchFor, type VouchSpec } from './vouches.ts';
@@ -334,10 +334,14 @@ export class Rig {
       case DISK:
         if (envelope.kind === kinds.LOAD) {
           const { after } = envelope.body as kinds.Load;
-          this.answerDevice(envelope, kinds.LOADED, loadPageOf(station.disk, after));
+          this.answerDevice(envelope, kinds.LOADED, this.damage.load(station.disk, after));
         }
         if (envelope.kind === kinds.VERIFY)
           this.answerDevice(envelope, kinds.VERIFIED, this.damage.verify(station.disk, envelope));
+        if (envelope.kind === kinds.VERIFY_RECORDS)
+          this.answerDevice(envelope, kinds.RECORDS_VERIFIED, {
+            isIntact: !this.damage.unsound.has(station.disk),
+          });
         if (envelope.kind !== kinds.STORE) return;
         return this.answerDevice(envelope, kinds.STORED, {
           condition: this.failsToStore(envelope) ?? this.store(station, envelope.body as kinds.Store),

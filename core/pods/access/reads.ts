@@ -10,7 +10,7 @@ import {
   FIRST_LOCK,
   READING_USE,
 } from '../../schema/consent-documents.ts';
-import { visibleLog } from '../../consent/consent-log.ts';
+import { visibleLog, withoutVoidPatterns } from '../../consent/consent-log.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
 import { podIdOf } from '../../schema/pod-documents.ts';
 import {
@@ -81,7 +81,8 @@ function checkUse(
   const asked = { pod, owner, reader: readerOf(node, read, origin), use, plan, region };
   const spent = isCounted ? [] : (entry?.wanted?.spent ?? []);
   const book = entry?.law.book ?? EMPTY_CONSENT_LOG;
-  return decideUse(pure, { wallUs: now.wallUs, emergencyUs }, asked, permission, book, spent);
+  const today = { wallUs: now.wallUs, emergencyUs, voidedWallUs: config.voidedWallUs };
+  return decideUse(pure, today, asked, permission, book, spent);
 }
 
 function lockFault(verdict: UseVerdict): Fault | null {
@@ -173,6 +174,7 @@ function authoriseKnownRead(
   if (pods.isQuarantined) return QUARANTINED;
   if (isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
   const rule = placementRuleOf(entry.law);
+  if (rule === null && entry.copy !== null) return fault(NO_CAPABLE_NODE, because('policy-lost'));
   if (rule === null || entry.copy === null || entry.wanted === null)
     return fault(NO_CAPABLE_NODE, because('no-replica'));
   if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, because('reader-region'));
@@ -319,7 +321,12 @@ export function consentStateFor(node: Node, { pod, law, copy }: PodEntry, asker:
   const owner = law.policy?.terms.owner ?? null;
   const none = { pod, receipts: [], taken: [], hasSealed: false };
   if (owner === null) return { ...none, book: law.book };
-  const book = visibleLog(node.pure, owner, law.book, asker) as PodConsented['book'];
+  const book = visibleLog(
+    node.pure,
+    owner,
+    withoutVoidPatterns(law.book, node.config),
+    asker,
+  ) as PodConsented['book'];
   if (asker !== owner || copy === null) return { ...none, book };
   return { pod, book, receipts: copy.receipts, taken: copy.taken, hasSealed: hasCiphertext(copy) };
 }

@@ -26,8 +26,18 @@ const STALL_US = 500 * MS_US;
 /** Returns the entry's staged state for a change, which the caller must then save. */
 export function changeStaged(entry: PodEntry): Staged {
   entry.staged ??= {
-    ...{ uploads: [], pulled: [], pulledUntilUs: 0, reservedBytes: 0, damaged: [], arrived: [], flying: [] },
-    ...{ stalledUs: 0, isChanged: false, isOnDisk: false, isWritingRecord: false },
+    uploads: [],
+    pulled: [],
+    pulledUntilUs: 0,
+    reservedBytes: 0,
+    damaged: [],
+    recheckUs: 0,
+    arrived: [],
+    flying: [],
+    stalledUs: 0,
+    isChanged: false,
+    isOnDisk: false,
+    isWritingRecord: false,
   };
   entry.staged.isChanged = true;
   return entry.staged;
@@ -56,6 +66,18 @@ export function addDamage(step: Step, pods: PodHost, entry: PodEntry, hash: stri
   changeStaged(entry).damaged.push(hash);
   noteReplicaChanged(pods, entry);
   noteDecision(step, NOTE_POD_DAMAGED, entry.pod, step.node.self, because('chunk-damaged'));
+  return true;
+}
+
+/** Records that a chunk was read intact. Returns false if it was not marked as damaged. */
+export function removeDamage(step: Step, pods: PodHost, entry: PodEntry, hash: string): boolean {
+  if (!mark('chunk-readable-again', entry.staged?.damaged.includes(hash) === true)) return false;
+  reduceDamage(
+    step,
+    pods,
+    entry,
+    entry.staged!.damaged.filter((one) => one !== hash),
+  );
   return true;
 }
 
@@ -145,7 +167,10 @@ function forgetRepaired(step: Step, pods: PodHost, entry: PodEntry, stored: read
       stored.some((one) => one.hash === hash),
     );
   const damaged = entry.staged!.damaged.filter((hash) => needed.has(hash) && !isRepaired(hash));
-  if (damaged.length === entry.staged!.damaged.length) return;
+  if (damaged.length < entry.staged!.damaged.length) reduceDamage(step, pods, entry, damaged);
+}
+
+function reduceDamage(step: Step, pods: PodHost, entry: PodEntry, damaged: string[]): void {
   changeStaged(entry).damaged = damaged;
   // Other hosts acknowledged this replica without its damaged versions, so it must be offered again.
   entry.revision++;

@@ -51,7 +51,7 @@ const taskShape = record({
 });
 export type Task = Of<typeof taskShape>;
 const MAX_TASKS = 256;
-/** Maximum unreadable pods erased per boot. */
+/** The maximum number of pods whose counters are restarted in one boot. */
 export const MAX_CORRUPT = 1_024;
 
 /** Another host's replication state: the local revision that it acknowledged, and the time of the last send. */
@@ -90,6 +90,12 @@ const NEVER_SENT_US = -1_000_000;
 const spreadShape = record({ said: text(128), sinceUs: integer });
 const MAX_SPREAD = 8;
 
+/** The states of a replica's record that could not be loaded: none, kept on disk, due for erasure, being replaced or erased. */
+export const NOT_CORRUPT = 0;
+export const CORRUPT_KEPT = 1;
+export const CORRUPT_RELEASED = 2;
+export const CORRUPT_WRITING = 3;
+
 /** A host's state for one pod: its metadata (`law`) and its replica (`copy`), if any. */
 const podEntryShape = record({
   pod: podId,
@@ -103,6 +109,10 @@ const podEntryShape = record({
   copy: optional(shared(podCopyShape)),
   wanted: optional(shared(podCopyShape)),
   writing: optional(shared(podCopyShape)),
+  /** The version of the policy in the replica's record, on disk and in the write in progress. Releases up to 0.4.0 stored none. */
+  storedPolicyVersion: integer,
+  flyingPolicyVersion: integer,
+  corruption: upTo(CORRUPT_WRITING),
   /** Id of the write in progress, or 0. `isChanged` means that another write must follow. */
   storing: integer,
   isChanged: flag,
@@ -242,7 +252,7 @@ export const podHostShape = record({
   /** When a pulled chunk was last stored, or 0. After a failed write, repair pulls nothing until `pausedUntilUs`. */
   pulledUs: integer,
   pausedUntilUs: integer,
-  /** The verifications that other hosts wait for, in order. Only the first is running. */
+  /** The verifications for other hosts and the rechecks of damaged chunks, in order. Only the first is running. */
   verifications: list(verificationShape, MAX_VERIFICATIONS),
   scrub: scrubShape,
 });
@@ -305,6 +315,9 @@ export function createEntry(pods: PodHost, law: PodEntry['law']): PodEntry {
     copy: null,
     wanted: null,
     writing: null,
+    storedPolicyVersion: 0,
+    flyingPolicyVersion: 0,
+    corruption: NOT_CORRUPT,
     storing: 0,
     isChanged: false,
     revision: 0,
@@ -334,6 +347,17 @@ export function createEntry(pods: PodHost, law: PodEntry['law']): PodEntry {
   };
   pods.entries.set(law.pod, entry);
   return entry;
+}
+
+/** Returns true if the pod's chunks may be on disk under a record that could not be loaded (R6.1-12). */
+export function isCorrupt({ corruption }: PodEntry): boolean {
+  return corruption !== NOT_CORRUPT;
+}
+
+/** Makes the pod's next write erase its replica, whether or not its record could be loaded. */
+export function releaseReplica(entry: PodEntry): void {
+  entry.wanted = null;
+  if (entry.corruption === CORRUPT_KEPT) entry.corruption = CORRUPT_RELEASED;
 }
 
 /** Returns true if a host is known to pull, list and verify chunks, which releases up to 0.3.0 cannot. */

@@ -26,6 +26,8 @@ export const stagedShape = record({
   reservedBytes: integer,
   /** The replica's chunks that failed verification. */
   damaged: list(chunkHash, MAX_POD_CHUNKS),
+  /** The time from which the damaged chunks are read again. */
+  recheckUs: integer,
   /** Received chunks that wait for the next write, and those in the current one. Both count against the window. */
   arrived: list(ref, MAX_POD_CHUNKS),
   flying: list(ref, MAX_POD_CHUNKS),
@@ -53,10 +55,12 @@ export const pullShape = record({
 });
 export type Pull = Of<typeof pullShape>;
 
-/** Reads one replica's chunks and keys from disk. */
+/** Reads one replica's chunks and keys from disk, and its records too if another host is waiting. */
 export const verificationShape = record({
   pod: podId,
-  /** The checksum of the versions when reading began, and the next chunk. */
+  /** True if only the damaged chunks are read. */
+  isRecheck: flag,
+  /** The checksum of the versions when reading began, and the position of the next read. */
   contents: text(128),
   index: integer,
   /** The id of the pending device request, or 0. */

@@ -225,6 +225,7 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope): void {
     removedWallUs: pods.removals?.ownWallUs || null,
     inventorySeq: pods.inventorySeq,
     majority: wantsLaws ? reportOf(pods.majority, majority?.known) : null,
+    voidedWallUs: node.config.voidedWallUs ?? null,
   };
   reply(step, envelope, LEASED, body);
   if (wantsLaws && majority?.hasNews === true) askLease(step, pods.peerHosts, envelope.from, true);
@@ -309,6 +310,7 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope): void {
   }
   const { boot, seen, isComplete, laws, clock, majority = null } = envelope.body as Leased;
   if (!acceptReport(node, pods, envelope.from, majority)) return;
+  if (!node.hooks.learnVoiding(step, (envelope.body as Leased).voidedWallUs)) return;
   if (clock !== null) onPeerClock(step, pods, envelope.from, clock);
   if (peerHost.boot !== boot) {
     dropConfirmations(pods, envelope.from);

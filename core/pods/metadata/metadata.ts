@@ -5,7 +5,7 @@ import type { Now } from '../../kernel/time.ts';
 import { recordOf, type DiskWrite } from '../../schema/disk-records.ts';
 import { DESTROY_KEYS } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
-import { isLogSigned, mergeLogs, pruneLog } from '../../consent/consent-log.ts';
+import { isLogSigned, mergeLogs, pruneLog, withoutVoidPatterns } from '../../consent/consent-log.ts';
 import { EMPTY_CONSENT_LOG } from '../../schema/consent-documents.ts';
 import { expiryOf } from '../../schema/location-policy.ts';
 import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
@@ -21,7 +21,19 @@ import {
   podKey,
   type PodMetadata,
 } from '../../schema/pod-records.ts';
-import { createEntry, noteReplicaChanged, type PodEntry, type PodHost, type Task } from '../base/state.ts';
+import {
+  createEntry,
+  noteReplicaChanged,
+  type PodEntry,
+  type PodHost,
+  type Task,
+  CORRUPT_KEPT,
+  CORRUPT_RELEASED,
+  CORRUPT_WRITING,
+  isCorrupt,
+  NOT_CORRUPT,
+  releaseReplica,
+} from '../base/state.ts';
 import { contentsFingerprintOf, fingerprintOf } from '../base/checksums.ts';
 import { countSpace } from '../base/space.ts';
 import { onStagedStored, reclaimStaged, stagedWritesOf } from '../base/staging.ts';
@@ -33,7 +45,7 @@ export function learnMetadata(step: Step, pods: PodHost, received: PodMetadata):
   if (received.policy === null && received.deletion === null) return null;
   const known = pods.entries.get(received.pod);
   const confirmed = confirmedTime(pods, now);
-  const update = pruneMetadata(received, confirmed);
+  const update = pruneMetadata(node, received, confirmed);
   if (known !== undefined && !isNews(node, update, known.law)) return known;
   if (!isSigned(node, update, known?.law ?? null)) return null;
   if (known === undefined) {
@@ -42,7 +54,7 @@ export function learnMetadata(step: Step, pods: PodHost, received: PodMetadata):
     save(step, entry);
     return entry;
   }
-  known.law = mergeMetadata(node.pure, pruneMetadata(known.law, confirmed), update) as PodEntry['law'];
+  known.law = mergeMetadata(node.pure, pruneMetadata(node, known.law, confirmed), update) as PodEntry['law'];
   known.lawSeq = ++pods.lawSeq;
   if (known.law.deletion !== null) dropReplica(step, pods, known);
   save(step, known);
@@ -67,9 +79,9 @@ function isNews(node: Node, update: PodMetadata, known: PodMetadata): boolean {
   return mergeMetadata(node.pure, known, update) !== known && known.deletion === null;
 }
 
-/** Removes expired consent entries. Incoming metadata is pruned too, or hosts would exchange them forever. */
-function pruneMetadata(law: PodMetadata, now: Now): PodMetadata {
-  const book = pruneLog(law.book, now.wallUs) as PodMetadata['book'];
+/** Removes expired and void consent entries. Incoming metadata is pruned too, or hosts would exchange them forever. */
+function pruneMetadata({ config }: Node, law: PodMetadata, now: Now): PodMetadata {
+  const book = pruneLog(withoutVoidPatterns(law.book, config), now.wallUs) as PodMetadata['book'];
   return book === law.book ? law : { ...law, book };
 }
 
@@ -118,7 +130,7 @@ export function versionOf({ policy }: PodMetadata): number {
  */
 export function dropReplica(step: Step, pods: PodHost, entry: PodEntry): void {
   if (pods.areKeysListed && entry.keys.length === 0 && entry.minting === 0) {
-    entry.wanted = null;
+    releaseReplica(entry);
     return;
   }
   const isMetadataStored = entry.storedLawSeq === entry.lawSeq;
@@ -126,14 +138,20 @@ export function dropReplica(step: Step, pods: PodHost, entry: PodEntry): void {
   entry.destroying = send(step, DESTROY_KEYS, KEYS, { pod: entry.pod });
 }
 
-export function isClean(pods: PodHost, { copy, staged, keys, minting, destroying }: PodEntry): boolean {
+export function isClean(pods: PodHost, entry: PodEntry): boolean {
+  const { copy, staged, keys, minting, destroying } = entry;
   const hasKeys = !pods.areKeysListed || keys.length > 0 || minting !== 0 || destroying !== 0;
-  return copy === null && staged === null && !hasKeys;
+  return copy === null && staged === null && !hasKeys && !isCorrupt(entry);
 }
 
 /** Returns true if the entry has changes that no write has begun to store. */
-export function isUnsaved({ wanted, copy, staged, lawSeq, storedLawSeq }: PodEntry): boolean {
-  return wanted !== copy || storedLawSeq !== lawSeq || staged?.isChanged === true;
+export function isUnsaved(entry: PodEntry): boolean {
+  return isReplicaUnsaved(entry) || entry.storedLawSeq !== entry.lawSeq || entry.staged?.isChanged === true;
+}
+
+function isReplicaUnsaved({ wanted, copy, law, storedPolicyVersion, corruption }: PodEntry): boolean {
+  const hasOlderPolicy = copy !== null && storedPolicyVersion < versionOf(law);
+  return wanted !== copy || hasOlderPolicy || corruption === CORRUPT_RELEASED;
 }
 
 /** Writes a pod's metadata and replica together. If a write is in progress, another one follows it. */
@@ -152,17 +170,20 @@ export function save(step: Step, entry: PodEntry): void {
     writes.push({ key: metadataKey(pod), record: recordOf({ podLaw: law }) });
   // Erase a deleted pod's record even if no replica was loaded, because a corrupt one may remain on disk.
   const isErased = wanted === null && law.deletion !== null && writes.length > 0;
-  if (wanted !== copy || isErased)
+  if (isReplicaUnsaved(entry) || isErased) {
     writes.push({
       key: podKey(pod),
-      record: wanted === null ? null : recordOf({ pod: { pod, copy: wanted } }),
+      record: wanted === null ? null : recordOf({ pod: { pod, copy: wanted, policy: law.policy } }),
     });
+    if (isCorrupt(entry)) entry.corruption = CORRUPT_WRITING;
+  }
   const isDroppingReplica = wanted === null && copy !== null && law.deletion === null;
   if (isDroppingReplica) saveCounters(step.node, entry, copy);
   if (isDroppingReplica || (law.deletion !== null && entry.counted.length > 0))
     writes.push(countersWriteOf(entry));
   writes.push(...stagedWritesOf(entry, step.now));
   entry.flyingLawSeq = lawSeq;
+  entry.flyingPolicyVersion = versionOf(law);
   entry.writing = wanted;
   entry.flying.push(...entry.queued.splice(0));
   entry.storing = store(step, 'pods', writes);
@@ -184,6 +205,7 @@ export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isWrit
   const had = entry.copy !== null;
   const isDeleted = entry.law.deletion !== null;
   const tasks = entry.flying.splice(0);
+  if (entry.corruption === CORRUPT_WRITING) entry.corruption = isWritten ? NOT_CORRUPT : CORRUPT_KEPT;
   if (!isWritten) {
     // A replica that could not be written is dropped. Metadata still applies, and its write is retried.
     entry.wanted = isDeleted && entry.keys.length === 0 ? null : entry.copy;
@@ -193,6 +215,7 @@ export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isWrit
     return [...tasks, ...entry.queued.splice(0)];
   }
   entry.storedLawSeq = Math.max(entry.storedLawSeq, entry.flyingLawSeq);
+  entry.storedPolicyVersion = entry.flyingPolicyVersion;
   if (entry.writing !== entry.copy) {
     entry.copy = entry.writing;
     entry.revision++;
@@ -205,7 +228,7 @@ export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isWrit
   const isLeft = isDeleted && !isClean(pods, entry);
   if (isLeft) dropReplica(step, pods, entry);
   noteStored(step, entry, had, isDeletedOrExpired(entry, step.now), tasks);
-  if (entry.isChanged || entry.staged?.isChanged === true || (isLeft && entry.wanted !== entry.copy))
+  if (entry.isChanged || entry.staged?.isChanged === true || (isLeft && isReplicaUnsaved(entry)))
     save(step, entry);
   return tasks;
 }

@@ -5,7 +5,14 @@ import type { Envelope } from '../../kernel/envelope.ts';
 import { POD_CONSENTED } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { reply } from '../../base/send.ts';
-import { findLogFault, isEmptyLog, mergeLogs, pruneLog, visibleLog } from '../../consent/consent-log.ts';
+import {
+  findLogFault,
+  isEmptyLog,
+  mergeLogs,
+  pruneLog,
+  visibleLog,
+  withoutVoidPatterns,
+} from '../../consent/consent-log.ts';
 import {
   consentLogShape,
   EMPTY_CONSENT_LOG,
@@ -100,7 +107,7 @@ function findFault(
     if (request.proposal.terms.untilWallUs > now.wallUs + MAX_CONSENT_US)
       return fault(NO_ELIGIBLE_NODE, because('consent-too-long'));
   }
-  const log = pruneLog(entry.law.book, now.wallUs);
+  const log = pruneLog(withoutVoidPatterns(entry.law.book, node.config), now.wallUs);
   const full = findLogFault(log, told, mergeLogs(node.pure, owner, log, told));
   return full === null ? null : capacityFault(full);
 }

@@ -6,7 +6,14 @@ import type { Node, Step } from '../node.ts';
 import { noteDecision } from '../../base/send.ts';
 import { holdersFor, type PlacementHost } from '../base/placement.ts';
 import { isDamaged } from '../base/staging.ts';
-import { entriesInOrder, hurryRepair, knowsChunks, type PodEntry, type PodHost } from '../base/state.ts';
+import {
+  entriesInOrder,
+  hurryRepair,
+  knowsChunks,
+  type PodEntry,
+  type PodHost,
+  isCorrupt,
+} from '../base/state.ts';
 import { because } from '../../wording/reason.ts';
 import { majorityHolding } from '../../majority/reconfiguration.ts';
 import { reachedHosts } from '../metadata/majority.ts';
@@ -31,8 +38,10 @@ export function noteMovedBytes({ node, now }: Step, pods: PodHost, bytes: number
     noteHandoverProgress(node, now);
 }
 
-function isHeld({ copy, wanted, staged, keys, minting, destroying }: PodEntry): boolean {
+function isHeld(entry: PodEntry): boolean {
+  const { copy, wanted, staged, keys, minting, destroying } = entry;
   return (
+    isCorrupt(entry) ||
     copy !== null ||
     wanted !== null ||
     staged !== null ||
@@ -75,7 +84,8 @@ export function podHoldings(node: Node, now: Now): Holding[] {
     const isUnverifiable = holders.some(
       ({ peer }) => peer !== node.self && !knowsChunks(pods.peerHosts, peer),
     );
-    causes[isUnverifiable ? 'unverifiable-pods' : isDamaged(entry) ? 'damaged-pods' : 'unmoved-pods']++;
+    const isUnreadable = isDamaged(entry) || isCorrupt(entry);
+    causes[isUnverifiable ? 'unverifiable-pods' : isUnreadable ? 'damaged-pods' : 'unmoved-pods']++;
     if (holders.length > 0 && !isUnverifiable) needsOperator = false;
   }
   const claims: Claim[] = [[`pods ${pure.idOf(node.self)} ${node.bootCount}`, pods.lawSeq]];

@@ -3,7 +3,7 @@ import type { Envelope } from '../../kernel/envelope.ts';
 import type { KeysDestroyed } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { confirmedTime } from '../metadata/absence.ts';
-import { hasLease } from '../metadata/lease.ts';
+import { hasLease, lacksMetadata } from '../metadata/lease.ts';
 import { isDeletedOrExpired, dropReplica, isUnsaved, save } from '../metadata/metadata.ts';
 import { noteMisplaced, notePlacement } from '../base/notes.ts';
 import { holdersFor, type PlacementHost } from '../base/placement.ts';
@@ -15,11 +15,14 @@ import {
   hasLegalHold,
   type PodEntry,
   type PodHost,
+  isCorrupt,
+  releaseReplica,
 } from '../base/state.ts';
 import { currentVersionsOf } from '../../schema/pod-version.ts';
 import { proceedPulls } from './pulls.ts';
 import { pushEntry } from './replication.ts';
 import { mayDropReplica, releaseSurplus } from './surplus.ts';
+import { recheckDamage } from './verification.ts';
 
 /** A round acts on at most this many pods. It scans as many, or `MAX_SCANNED` after the hosts have changed. */
 const MAX_PER_ROUND = 256;
@@ -51,10 +54,11 @@ function repair(step: Step, pods: PodHost, entry: PodEntry): void {
   const holders = holdersFor(node, pods, entry, now);
   forgetFormerHolders(pods, entry, holders);
   reclaimStaged(step, pods, entry, isDeletedOrExpired(entry, confirmedTime(pods, now)));
-  const isHeld = entry.wanted !== null || entry.keys.length > 0;
+  const isHeld = entry.wanted !== null || entry.keys.length > 0 || isCorrupt(entry);
   if (isHeld && shouldErase(node, pods, entry, now)) dropReplica(step, pods, entry);
   else if (isHeld) {
-    if (!pods.isQuarantined) dropSuperseded(entry);
+    if (!mayLackPolicies(node, pods, now)) dropSuperseded(entry);
+    recheckDamage(step, pods, entry);
     pushEntry(step, pods, entry, holders);
     if (holders.every(({ peer }) => peer !== node.self)) releaseSurplus(step, pods, entry);
   }
@@ -65,13 +69,17 @@ function repair(step: Step, pods: PodHost, entry: PodEntry): void {
   if ((isUnsaved(entry) || isAwaited) && entry.storing === 0) save(step, entry);
 }
 
+/** Returns true if the host may have missed or lost a legal hold, so that nothing may expire (R6.1-12, R6.2-2). */
+function mayLackPolicies(node: Node, pods: PodHost, now: Now): boolean {
+  return pods.isQuarantined || lacksMetadata(node, pods, now);
+}
+
 /**
  * A deleted pod is erased at once. An expired one is erased when this host has a lease, because a newer policy may
- * extend retention (R6.1-5), or after waiting `podMoveUs` for one. Unconfirmed clock jumps do not count. Nothing
- * expires in quarantine, where the host may have missed a legal hold (R6.2-2).
+ * extend retention (R6.1-5), or after waiting `podMoveUs` for one. Unconfirmed clock jumps do not count.
  */
 function shouldErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): boolean {
-  if (pods.isQuarantined) return entry.law.deletion !== null;
+  if (mayLackPolicies(node, pods, clock)) return entry.law.deletion !== null;
   const now = confirmedTime(pods, clock);
   if (!isDeletedOrExpired(entry, now)) return false;
   if (entry.law.deletion !== null || hasLease(node, pods, now)) return true;
@@ -93,7 +101,7 @@ function forgetFormerHolders(pods: PodHost, entry: PodEntry, holders: readonly P
 /** Drops overwritten versions after a legal hold ends. The caller stores the change. */
 function dropSuperseded(entry: PodEntry): void {
   const { law, copy, wanted } = entry;
-  if (copy === null || wanted !== copy || hasLegalHold(law)) return;
+  if (copy === null || wanted !== copy || law.policy === null || hasLegalHold(law)) return;
   const versions = currentVersionsOf(copy.versions);
   if (versions.length < copy.versions.length) entry.wanted = { ...copy, versions };
 }
@@ -113,6 +121,6 @@ export function onKeysDestroyed(step: Step, pods: PodHost, envelope: Envelope): 
     isDeletedOrExpired(entry, confirmedTime(pods, step.now)) ||
     (isSettled && mayDropReplica(step.node, pods, entry, step.now));
   if (!isToGo) return;
-  entry.wanted = null;
+  releaseReplica(entry);
   save(step, entry);
 }

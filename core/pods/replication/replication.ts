@@ -34,6 +34,7 @@ import {
   type PodCopied,
   type PodKept,
   type PodOffer,
+  EMPTY_COPY,
 } from '../../schema/pod-records.ts';
 import { countOffers, isBusy } from '../base/pacing.ts';
 import { READING } from '../base/request-state.ts';
@@ -153,10 +154,11 @@ export function sendReplica(
   byWallUs: number,
   includesVersions = true,
 ): void {
-  const { versions } = entry.copy!;
+  const copy = entry.copy ?? EMPTY_COPY;
+  const { versions } = copy;
   const body: PodCopied = {
     policy: entry.law.policy!,
-    copy: { ...entry.copy!, versions: [] },
+    copy: { ...copy, versions: [] },
     revision: entry.revision,
     byWallUs,
     listing: null,

@@ -1,21 +1,33 @@
 /**
  * Erases a replica that this host should no longer hold (R6.1-9). Once the holders have acknowledged it, the host starts
- * a round of verification, in which each of them reads its own replica and keys from disk. Only those replies count.
+ * a round of verification, in which each of them reads its own chunks, keys and records from disk. Only those replies
+ * count. A replica whose record is corrupt cannot be compared, so it gives way to any replica that the holders verify.
  */
 import type { Now } from '../../kernel/time.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
 import { mayOffer } from '../access/exports.ts';
 import { keysOf } from '../access/keys.ts';
 import { holdersFor, isAlive, mayHaveKey, mayHold, ownPlace, type PlacementHost } from '../base/placement.ts';
-import { bytesOf, knowsChunks, replicaRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
+import {
+  bytesOf,
+  knowsChunks,
+  replicaRuleOf,
+  type PodEntry,
+  type PodHost,
+  createReplicaPeer,
+  isCorrupt,
+} from '../base/state.ts';
 import { isBusy } from '../base/pacing.ts';
 import { hasLease } from '../metadata/lease.ts';
 import { dropReplica, save } from '../metadata/metadata.ts';
 import type { Node, Step } from '../node.ts';
-import { sendOffer } from './replication.ts';
+import { sendOffer, sendReplica } from './replication.ts';
+import type { Peer } from '../../kernel/peers.ts';
 
 /** A round allows `podRepairAfterUs`, and the time to read the replica at 10 MB/s. */
 const BYTES_PER_US = 10;
+
+type Evidence = 'verified' | 'revision';
 
 /** Starts or continues a round of verification, if the replica could be erased after it. */
 export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void {
@@ -26,9 +38,9 @@ export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void
     !mayDropReplica(node, pods, entry, now, 'revision')
   )
     return;
-  if (entry.copy === null) return dropReplica(step, pods, entry);
-  const holders = holdersFor(node, pods, entry, now).filter(
-    ({ peer }) => entry.others.get(peer)?.revision === entry.revision,
+  if (hasOnlyKeys(entry)) return dropReplica(step, pods, entry);
+  const holders = holdersFor(node, pods, entry, now).filter(({ peer }) =>
+    hasConfirmed(pods, entry, peer, 'revision'),
   );
   // With many pods, a round expires before the next pass, so the other holders would read their replicas in vain.
   if (holders.some(({ peer }) => isBusy(pods, peer))) return;
@@ -39,18 +51,31 @@ export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void
       now.monoUs + node.config.parameters.podRepairAfterUs + Math.ceil(bytesOf(entry.copy) / BYTES_PER_US);
     for (const other of entry.others.values()) other.verified = 0;
   }
-  for (const place of holders)
-    if (
-      entry.others.get(place.peer)!.verified !== entry.revision &&
-      mayOffer(node, pods, entry, now, place, 0)
-    )
-      sendOffer(step, pods, entry, place.peer);
+  for (const place of holders) {
+    const { peer } = place;
+    if (hasConfirmed(pods, entry, peer, 'verified') || !mayOffer(node, pods, entry, now, place, 0)) continue;
+    if (!entry.others.has(peer)) entry.others.set(peer, createReplicaPeer());
+    // A replica without versions changes nothing at a holder that has one, and any other holder declines it.
+    if (isCorrupt(entry)) sendReplica(step, pods, entry, peer, 0, false);
+    else sendOffer(step, pods, entry, peer);
+  }
+}
+
+function hasOnlyKeys(entry: PodEntry): boolean {
+  return entry.copy === null && !isCorrupt(entry);
+}
+
+function hasConfirmed(pods: PodHost, entry: PodEntry, peer: Peer, evidence: Evidence): boolean {
+  if (!knowsChunks(pods.peerHosts, peer)) return false;
+  return (
+    (evidence === 'revision' && isCorrupt(entry)) || entry.others.get(peer)?.[evidence] === entry.revision
+  );
 }
 
 /** Handles a holder's acknowledgement: the last verified one erases the replica, and the last plain one starts a round. */
 export function onSurplusAck(step: Step, pods: PodHost, entry: PodEntry, isVerified: boolean): void {
   const { node, now } = step;
-  if (entry.copy === null || entry.wanted !== entry.copy) return;
+  if (hasOnlyKeys(entry) || entry.wanted !== entry.copy) return;
   if (now.monoUs >= entry.verifyUntilUs) releaseSurplus(step, pods, entry);
   else if (isVerified && mayDropReplica(node, pods, entry, now)) {
     dropReplica(step, pods, entry);
@@ -67,20 +92,20 @@ export function mayDropReplica(
   pods: PodHost,
   entry: PodEntry,
   now: Now,
-  evidence: 'verified' | 'revision' = 'verified',
+  evidence: Evidence = 'verified',
 ): boolean {
   const rule = replicaRuleOf(entry);
   if (rule === null || pods.isQuarantined) return false;
   const holders = holdersFor(node, pods, entry, now);
   if (holders.some(({ peer }) => peer === node.self)) return false;
   if (pods.works.entries().some(({ pod }) => pod === entry.pod) || entry.staged?.uploads.length) return false;
-  const needed = keysOf(entry.copy);
+  // Without a replica's record, any key may belong to chunks that are still on some disk (R6.1-12).
+  const needed = entry.copy === null ? entry.keys : keysOf(entry.copy);
   const hasKeys = ({ peer }: PlacementHost): boolean =>
     needed.every((key) => entry.others.get(peer)?.keys.includes(key) === true);
-  const hasReplica = ({ peer }: PlacementHost): boolean =>
-    entry.others.get(peer)?.[evidence] === entry.revision && knowsChunks(pods.peerHosts, peer);
+  const hasReplica = ({ peer }: PlacementHost): boolean => hasConfirmed(pods, entry, peer, evidence);
   const haveIt = holders.filter(
-    (place) => entry.copy === null || (hasReplica(place) && (hasKeys(place) || !mayHaveKey(place))),
+    (place) => hasOnlyKeys(entry) || (hasReplica(place) && (hasKeys(place) || !mayHaveKey(place))),
   );
   // At least one holder must be alive, because absent ones may return without their replicas.
   if (!haveIt.some((place) => hasKeys(place) && isAlive(node, place.peer))) return false;

@@ -1,6 +1,7 @@
 /**
  * Reads replicas and keys back from disk (R6.1-9): at once for a host that wants to erase its own replica, and slowly in
- * the background. Damage goes into the inventory, which makes the other holders offer the pod again.
+ * the background. Damage goes into the inventory, which makes the other holders offer the pod again. Damaged chunks
+ * are read again from time to time, because the cause may have been a missing mount, a permission or an I/O error.
  */
 import { noteDecision, send } from '../../base/send.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
@@ -9,13 +10,13 @@ import { DISK, KEYS } from '../../kernel/peers.ts';
 import { hexWord } from '../../kernel/digest.ts';
 import { mixInteger } from '../../kernel/rng.ts';
 import { MS_US, NEVER_US, SECOND_US } from '../../kernel/time.ts';
-import { NOTE_POD_DAMAGED, VERIFY, VERIFY_KEYS } from '../../schema/kinds.ts';
-import type { Verified, VerifyKeys } from '../../schema/pod-chunks.ts';
+import { NOTE_POD_DAMAGED, VERIFY, VERIFY_KEYS, VERIFY_RECORDS } from '../../schema/kinds.ts';
+import type { RecordsVerified, Verified, VerifyKeys } from '../../schema/pod-chunks.ts';
 import { KEPT, NOT_KEPT, VERIFYING, WANTED } from '../../schema/pod-records.ts';
-import { chunksOf } from '../../schema/pod-version.ts';
+import { chunksOf, totalBytesOf } from '../../schema/pod-version.ts';
 import { because } from '../../wording/reason.ts';
 import { mayHold, ownPlace } from '../base/placement.ts';
-import { addDamage, isDamaged } from '../base/staging.ts';
+import { addDamage, isDamaged, removeDamage } from '../base/staging.ts';
 import {
   entriesInOrder,
   knowsChunks,
@@ -33,16 +34,18 @@ import { answerOffer, type Offered } from './replies.ts';
 /** The minimum pause between two reads of the scrub, and the ratio of a pause between passes to the last pass. */
 const SCRUB_PAUSE_US = 20 * MS_US;
 const SCRUB_REST = 20;
+/** The pause before a pod's damaged chunks are read again. It grows by one second per MB of them. */
+const RECHECK_US = 10 * SECOND_US;
 
-function createVerification(pod: string): Verification {
-  return { pod, contents: '', index: 0, asking: 0, waiting: [] };
+function createVerification(pod: string, isRecheck = false): Verification {
+  return { pod, isRecheck, contents: '', index: 0, asking: 0, waiting: [] };
 }
 
 /** Verifies a replica, and then answers the offer. A repeated offer replaces the earlier one. */
 export function verifyFor(step: Step, pods: PodHost, offered: Offered): void {
   const { source, pod, revision } = offered;
   const { verifications } = pods;
-  const open = verifications.find((one) => one.pod === pod);
+  const open = verifications.find((one) => one.pod === pod && !one.isRecheck);
   const isFull = verifications.length >= MAX_VERIFICATIONS;
   if ((open !== undefined || isFull) && knowsChunks(pods.peerHosts, source.to))
     answerOffer(step, offered, VERIFYING);
@@ -56,6 +59,18 @@ export function verifyFor(step: Step, pods: PodHost, offered: Offered): void {
   proceedVerifications(step, pods);
 }
 
+/** Queues a read of the pod's damaged chunks, if one is due. Half of the queue is left for other hosts' requests. */
+export function recheckDamage(step: Step, pods: PodHost, entry: PodEntry): void {
+  const { pod, copy, staged } = entry;
+  const { verifications } = pods;
+  if (copy === null || !isDamaged(entry) || step.now.monoUs < staged!.recheckUs) return;
+  if (verifications.length >= MAX_VERIFICATIONS / 2 || verifications.some((one) => one.pod === pod)) return;
+  const chunks = copy.versions.flatMap(chunksOf).filter(({ hash }) => staged!.damaged.includes(hash));
+  staged!.recheckUs = step.now.monoUs + RECHECK_US + totalBytesOf(chunks);
+  verifications.push(createVerification(pod, true));
+  proceedVerifications(step, pods);
+}
+
 function proceedVerifications(step: Step, pods: PodHost): void {
   const { verifications } = pods;
   while (verifications.length > 0 && verifications[0].asking === 0) {
@@ -63,22 +78,32 @@ function proceedVerifications(step: Step, pods: PodHost): void {
   }
 }
 
-/** Asks a device for the next chunk, and after the last one for the keys. Returns the bytes asked for, or null at the end. */
+/** Asks a device for the next chunk, then the keys, then the records. Returns the bytes asked for, or null at the end. */
 function readNext(step: Step, pods: PodHost, verification: Verification): number | null {
-  const { pod } = verification;
-  const { copy, contents, keys } = pods.entries.get(pod)!;
+  const { pod, isRecheck, waiting } = verification;
+  const { copy, contents, keys, staged } = pods.entries.get(pod)!;
   if (copy === null) return null;
   if (verification.contents !== contents) Object.assign(verification, { contents, index: 0 });
   const chunks = copy.versions.flatMap(chunksOf);
-  const index = verification.index++;
-  if (index < chunks.length) verification.asking = send(step, VERIFY, DISK, { pod, chunk: chunks[index] });
-  else if (index === chunks.length && keys.length > 0)
+  while (verification.index < chunks.length) {
+    const chunk = chunks[verification.index++];
+    if (isRecheck && staged?.damaged.includes(chunk.hash) !== true) continue;
+    verification.asking = send(step, VERIFY, DISK, { pod, chunk });
+    return chunk.sizeBytes;
+  }
+  if (isRecheck) return null;
+  if (verification.index === chunks.length && keys.length > 0) {
+    verification.index = chunks.length + 1;
     verification.asking = send(step, VERIFY_KEYS, KEYS, { pod, keys: [...keys] });
-  else return null;
-  return chunks[index]?.sizeBytes ?? 0;
+  } else if (verification.index <= chunks.length + 1 && waiting.length > 0) {
+    verification.index = chunks.length + 2;
+    verification.asking = send(step, VERIFY_RECORDS, DISK, { pod });
+  } else return null;
+  return 0;
 }
 
 function answerWaiting(step: Step, pods: PodHost, { pod, waiting }: Verification): void {
+  if (waiting.length === 0) return;
   const entry = pods.entries.get(pod)!;
   const rule = placementRuleOf(entry.law);
   const isKept = entry.copy !== null && entry.wanted !== null && entry.destroying === 0;
@@ -93,8 +118,22 @@ function answerWaiting(step: Step, pods: PodHost, { pod, waiting }: Verification
 /** Handles the disk's verdict on a chunk. An unrequested one may concern several pods. */
 export function onVerified(step: Step, pods: PodHost, { n, body }: Envelope): void {
   const { pod, hash, isIntact } = body as Verified;
-  const suspects = isIntact ? [] : pod === '' ? entriesInOrder(pods) : [pods.entries.get(pod) ?? []].flat();
-  for (const entry of suspects) if (addDamage(step, pods, entry, hash)) save(step, entry);
+  const entries = pod === '' && !isIntact ? entriesInOrder(pods) : [pods.entries.get(pod) ?? []].flat();
+  const update = isIntact ? removeDamage : addDamage;
+  for (const entry of entries) if (update(step, pods, entry, hash)) save(step, entry);
+  continueAfter(step, pods, n);
+}
+
+/** Refuses the waiting hosts if this host would lack the replica's record or its metadata after a restart. */
+export function onRecordsVerified(step: Step, pods: PodHost, { n, body }: Envelope): void {
+  const verification = pods.verifications.at(0);
+  if (verification?.asking !== n) return;
+  const { pod, waiting } = verification;
+  const { storing, storedLawSeq, lawSeq } = pods.entries.get(pod)!;
+  const hasWriteFailed = storing === 0 && storedLawSeq < lawSeq;
+  if (!(body as RecordsVerified).isIntact || hasWriteFailed)
+    for (const { source, revision } of waiting.splice(0))
+      answerOffer(step, { source, pod, revision }, NOT_KEPT);
   continueAfter(step, pods, n);
 }
 
@@ -116,8 +155,12 @@ function continueAfter(step: Step, pods: PodHost, n: number): void {
   proceedVerifications(step, pods);
 }
 
-/** Schedules the first pass. It starts at a different pod in each boot, so that frequent restarts starve none. */
-export function startScrub({ node, now }: Step, { scrub }: PodHost): void {
+/** Rechecks the stored damage, and schedules the first pass. */
+export function startScrub(step: Step, pods: PodHost): void {
+  const { node, now } = step;
+  const { scrub } = pods;
+  for (const entry of entriesInOrder(pods)) recheckDamage(step, pods, entry);
+  // Each boot starts at a different pod, so that frequent restarts starve none.
   scrub.after = hexWord(mixInteger(0x5c2b, node.bootCount));
   scrub.nextUs = now.monoUs + node.config.parameters.podScrubUs;
 }

@@ -13,6 +13,8 @@ export const CONSENT = {
   'consent-proposal-replaced': 'a newer consent proposal replaces this one',
   'consent-withdrawn': 'the owner has withdrawn consent',
   'all-consent-withdrawn': 'the owner has withdrawn all consent',
+  'consent-void':
+    'the consent is void, because a host has since lost records; ask the owner to grant it again',
   'consent-not-understood': 'the owner has not confirmed understanding the proposal',
   'consent-not-authorised': 'the owner has not authorised this use',
   'consent-questioned': 'the owner has asked a question',

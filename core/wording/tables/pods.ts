@@ -93,6 +93,7 @@ export const PODS = {
   'replica-behind': 'the pod hosts are still exchanging the latest version',
   'replica-damaged': 'the stored replica is damaged, and no other host has repaired it yet',
   'replica-in-handover': 'this host is outside the pod’s regions, and keeps its replica only to hand it over',
+  'policy-lost': 'the host has the pod but has lost its policy; the owner must set the policy again',
   'chunk-damaged': 'a stored chunk is missing or does not match its hash',
   'key-damaged': 'a stored key is missing or damaged',
   'replica-repaired': 'the replica has no damaged chunks any more',

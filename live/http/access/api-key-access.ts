@@ -31,7 +31,7 @@ const DENIALS: Readonly<Record<Exclude<KeyStatus, 'active'>, ConstructorParamete
   revoked: [
     401,
     'INVALID_API_KEY',
-    'this API key has been revoked; create another with `watershed key create`',
+    'this API key has been revoked, by its owner or after a node lost records; create another with `watershed key create`',
   ],
   expired: [401, 'INVALID_API_KEY', 'this API key has expired; create another with `watershed key create`'],
   'no-account': [403, 'NOT_ADMITTED', 'the account of this API key has ended; ask an operator to renew it'],

@@ -24,6 +24,7 @@ export const STREAM_KEYS = {
   podSlots: 619,
   podTransfers: 620,
   chunkFaults: 621,
+  lostRecords: 627,
   podAbsences: 631,
   hostRemovals: 632,
   deciding: 602,

@@ -7,8 +7,8 @@ import { randomStream } from '../base/random-streams.ts';
 
 /**
  * Creates three API keys and revokes them early enough for a gateway's lease to expire within the run. Meanwhile, one
- * gateway may be isolated, and a key host may lose the revocation with its disk. Half of the seeds do this in a
- * cluster that bills, and an eighth elsewhere.
+ * gateway may be isolated, and a key host may lose the revocation with its disk and be salvaged. Half of the seeds
+ * do this in a cluster that bills, and an eighth elsewhere.
  */
 export function drawApiKeys(
   { clusters, nodes }: ResolvedScenario,
@@ -37,5 +37,6 @@ export function drawApiKeys(
   };
   const restore: ResolvedFault = { kind: 'restore', atUs, untilUs: lostUs, nodes: [host] };
   const faults = [[], isolate([gateway]), isolate([...new Set([gateway, host])]), [restore]];
-  return { orders, faults: faults[draw(3)] };
+  const drawn = faults[draw(3)];
+  return { orders, faults: drawn.length === 0 && draw(1) === 0 ? [{ ...restore, isSalvage: true }] : drawn };
 }

@@ -64,7 +64,7 @@ export class AgentAdmissionCheck extends InternalCheck {
     const { code } = body as Refused;
     const { wallUs } = world.stepper.clockOf(host);
     const isDoubtful =
-      (code === CONSENT_REQUIRED && agent.consentFlows.some((flow) => mayHaveEnded(flow, wallUs))) ||
+      (code === CONSENT_REQUIRED && agent.consentFlows.some((flow) => mayHaveEnded(world, flow, wallUs))) ||
       (code === NO_CAPABLE_NODE && host.node.models !== null);
     const isOfHost = code <= DEADLINE_EXCEEDED || code === CONSENT_REQUIRED;
     if (isOfHost && !isDoubtful && !causes.includes(code))

@@ -9,6 +9,7 @@ import { CLOCKS_APART_US, ownPeerOf } from '../support/node-conditions.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
 import { InternalCheck, labelOf } from '../support/invariant.ts';
 import { BEGUN, CONSENT_REQUIRED, FAILED } from '../support/constants.ts';
+import { mayBeVoid } from '../support/salvages.ts';
 
 /** Agent states, as encoded on the wire. */
 const DONE = 1;
@@ -155,8 +156,9 @@ function isUnheard(world: World, machine: Machine, { owner, ownerBoot, n }: Agen
   return agent !== undefined && agent.storing !== 0;
 }
 
-/** Returns true if the pod owner's consent may have been withdrawn, vetoed or limited, or may have expired. */
+/** Returns true if the pod owner's consent may have been withdrawn, vetoed, voided or limited, or may have expired. */
 export function mayHaveEnded(
+  world: World,
   { withdrawAskedUs, rounds, pattern, wanted }: ConsentFlow,
   wallUs: number,
 ): boolean {
@@ -164,6 +166,7 @@ export function mayHaveEnded(
   return (
     withdrawAskedUs < Infinity ||
     wanted.uses > 0 ||
+    rounds.some(({ decided }) => mayBeVoid(world, (pattern?.terms ?? decided)?.wallUs ?? Infinity)) ||
     rounds.some(({ veto }) => veto !== null) ||
     ends.some((untilWallUs) => untilWallUs !== undefined && wallUs + CLOCKS_APART_US >= untilWallUs)
   );
@@ -185,7 +188,7 @@ function findUnjustifiedState(
       return asked.isStopped ? null : 'the owner stopped the agent';
     case REVOKED: {
       const isOver = wallUs >= Math.min(consent?.untilWallUs ?? 0, plan.untilWallUs);
-      const isShut = consentFlows.some((flow) => mayHaveEnded(flow, wallUs));
+      const isShut = consentFlows.some((flow) => mayHaveEnded(world, flow, wallUs));
       if (code === CONSENT_REQUIRED && (isOver || isShut)) return null;
       return asked.isRevoked ? null : 'consent for the agent was withdrawn';
     }

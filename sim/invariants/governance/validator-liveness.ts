@@ -8,6 +8,7 @@ import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { isQuorum, delegationKeyOf, ballotKeyOf } from './recount.ts';
 import { findList, findStep, overOf, UNVOTED, type Duty } from './validator-duties.ts';
 import { flatMap } from '../support/lists.ts';
+import { isUndisturbed } from '../support/undisturbed.ts';
 
 /** Time to store and sign a vote, and time to wait for another validator's proposed entry. */
 const PROMPT_US = 2 * SECOND_US;
@@ -38,7 +39,13 @@ export class ValidatorLivenessCheck extends InternalCheck {
       // A validator that is waiting for a date does not notice a clock jump immediately.
       const isOff = hadNodeFault(world, machine.spec.name, ['clock']);
       this.check(world, holding, 'list', isAble && !isOff ? findList(world, holding, seat.operator) : null);
-      const what = isAble && machine.node.features.writes === null ? findDue(world, holding) : null;
+      // A sole validator that has lost its state must first hear from every member.
+      const mayWait =
+        chain.electorate.length === 1 &&
+        held.closing?.wholeFrom === null &&
+        !isUndisturbed(world, machine.cluster, world.nowUs);
+      const what =
+        isAble && !mayWait && machine.node.features.writes === null ? findDue(world, holding) : null;
       const hasVoted = documents.some(({ vote }) => vote?.operator === seat.operator);
       // Later rounds have longer timeouts, which the 'step' duty checks.
       const isLater = held.closing?.height === chain.height + 1 && held.closing.round > 0;

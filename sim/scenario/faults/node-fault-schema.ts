@@ -5,6 +5,7 @@ import {
   choiceField,
   countField,
   durationField,
+  flagField,
   mapField,
   shareField,
 } from '../../../formats/fields.ts';
@@ -63,8 +64,9 @@ export const nodeFaultFields = {
     ),
   }).optional(),
   wipe: nodesField('Crashes the nodes and erases their disks. They restart with the same id.').optional(),
-  restore: nodesField(
+  restore: nodesOrMap(
     'Backs up the disks when the fault starts. When it ends, the nodes crash and restart from that backup.',
+    { salvage: flagField('Also voids all earlier consents and API keys, as a salvage does.') },
   ).optional(),
   restart: nodesField('Restarts the nodes.').optional(),
   pause: nodesField('Freezes the nodes. Incoming messages are queued.').optional(),
@@ -87,6 +89,9 @@ export const nodeFaultFields = {
   damage: nodesOrMap('Silently damages the stored chunks of pods, or their keys.', {
     chunks: probabilityField('Share of the chunks. Default 100%, or 0% if keys is set.').optional(),
     keys: probabilityField('Share of the keys. Default 0%.').optional(),
+    untilRestart: flagField(
+      'Ends the damage at the next boot, as after a late mount. Default false.',
+    ).optional(),
   }).optional(),
   fullDisk: nodesField('Disks reject all writes.').optional(),
   stalledDisk: nodesOrMap('Delays disk operations, by default until the fault ends.', {

@@ -37,7 +37,16 @@ export const NODE_EFFECTS: ResolveEffects<ResolvedNodeFault> = {
       ? [{ kind: 'crash', nodes: resolveNodeNames(written, place, stage) }]
       : [{ kind: 'crash', point: written.point, nodes: nodesOf(written, place, stage) }],
   wipe: onNodes('wipe'),
-  restore: onNodes('restore'),
+  restore: (written, place, stage) =>
+    isList(written)
+      ? [{ kind: 'restore', nodes: resolveNodeNames(written, place, stage) }]
+      : [
+          {
+            kind: 'restore',
+            nodes: nodesOf(written, place, stage),
+            ...(written.salvage && { isSalvage: true }),
+          },
+        ],
   restart: onNodes('restart'),
   pause: onNodes('pause'),
   slowNode: (written, place, stage) => [
@@ -68,7 +77,15 @@ export const NODE_EFFECTS: ResolveEffects<ResolvedNodeFault> = {
         { kind: 'damage', chunksPpm: ALL_PPM, keysPpm: 0, nodes: resolveNodeNames(written, place, stage) },
       ];
     const { keys, chunks = keys === undefined ? ALL_PPM : 0 } = written;
-    return [{ kind: 'damage', chunksPpm: chunks, keysPpm: keys ?? 0, nodes: nodesOf(written, place, stage) }];
+    return [
+      {
+        kind: 'damage',
+        chunksPpm: chunks,
+        keysPpm: keys ?? 0,
+        nodes: nodesOf(written, place, stage),
+        ...(written.untilRestart === true && { endsAtRestart: true }),
+      },
+    ];
   },
   fullDisk: onNodes('fullDisk'),
   stalledDisk: (written, place, stage) =>

@@ -15,7 +15,11 @@ export type ResolvedNodeFault =
   /** A crash that also erases the disk. The node keeps only its name and keys. */
   | ({ readonly kind: 'wipe' } & OnNodes)
   /** Snapshots the disk when the fault starts, then crashes and restores it at the end. The snapshot excludes keys. */
-  | ({ readonly kind: 'restore' } & OnNodes)
+  | ({
+      readonly kind: 'restore';
+      /** Also voids all earlier consents and API keys, as `node salvage` does. */
+      readonly isSalvage?: true;
+    } & OnNodes)
   | ({ readonly kind: 'restart'; readonly nodes: readonly string[] } & InstantFault)
   /** Freezes the node. Incoming messages are queued. */
   | ({ readonly kind: 'pause' } & OnNodes)
@@ -44,6 +48,8 @@ export type ResolvedNodeFault =
       readonly nodes: readonly string[];
       readonly chunksPpm: number;
       readonly keysPpm: number;
+      /** They are readable again after the node's next boot, as after a late mount. */
+      readonly endsAtRestart?: true;
     } & InstantFault)
   | ({ readonly kind: 'fullDisk' } & OnNodes)
   /** Delays disk operations by `byUs`, or until the fault ends if `byUs` is null. */

@@ -123,7 +123,8 @@ const EFFECTS: Effects = {
       ? nodes(fault, harmed)
       : [{ nodes: writeNodes(fault.nodes, harmed), point: fault.point }],
   wipe: nodes,
-  restore: nodes,
+  restore: (fault, harmed) =>
+    fault.isSalvage ? [{ nodes: writeNodes(fault.nodes, harmed), salvage: true }] : nodes(fault, harmed),
   restart: nodes,
   pause: nodes,
   slowNode: nodesAnd(({ toPpm }) => ({ to: writeShare(toPpm) })),
@@ -136,9 +137,10 @@ const EFFECTS: Effects = {
   tornWrite: nodes,
   lostWrite: nodes,
   bitRot: nodes,
-  damage: nodesAnd(({ chunksPpm, keysPpm }) => ({
+  damage: nodesAnd(({ chunksPpm, keysPpm, endsAtRestart }) => ({
     chunks: writeShare(chunksPpm),
     keys: writeShare(keysPpm),
+    ...(endsAtRestart && { untilRestart: true }),
   })),
   fullDisk: nodes,
   stalledDisk: (fault, harmed) =>

@@ -18,6 +18,7 @@ import { envelopeOf, Rig, SECOND_US } from '../../support/rig.ts';
 import { ANN, subscriptionOf, useOf } from '../economy/fixtures.ts';
 import { GATEWAYS, startMetered } from '../economy/metered-rig.ts';
 import { Treasury } from '../economy/treasury.ts';
+import { KeyCluster } from '../economy/api-keys/key-cluster.ts';
 
 function order(rig: Rig, name: string, kind: number, body: object = {}): void {
   const operator = rig.peer(`operator 1 of ${rig.node(name).config.manifest.cluster}`);
@@ -48,6 +49,12 @@ function countOnDisks(rig: Rig, names: readonly string[], prefix: string): numbe
   return new Set(
     names.flatMap((name) => [...rig.station(name).disk.keys()].filter((key) => key.startsWith(prefix))),
   ).size;
+}
+
+function startWithKey(): Rig {
+  const rig = new KeyCluster();
+  rig.create('a');
+  return rig;
 }
 
 describe('the handover of a leaving node', function () {
@@ -101,6 +108,22 @@ describe('the handover of a leaving node', function () {
     rig.advance(15 * SECOND_US);
     expect(remainingAt(rig, 'gate-2')).to.deep.equal([]);
   });
+
+  for (const [state, start, leaver, remaining] of [
+    ['the ledger', startMetered, 'gate-2', 'unmoved-ledger'],
+    ['API keys', startWithKey, 'a', 'unmoved-keys'],
+  ] as const)
+    it(`waits until another member has read ${state} back from its disk`, () => {
+      const rig = start();
+      for (const { disk } of rig.stations.values()) rig.damage.unsound.add(disk);
+      order(rig, leaver, LEAVE);
+      rig.advance(10 * SECOND_US);
+      const open = rig.node(leaver).affiliation!.leaving!.remaining;
+      expect(open.map(({ what }) => (what as CodedReason).code)).to.include(remaining);
+      rig.damage.unsound.clear();
+      rig.advance(10 * SECOND_US);
+      expect(remainingAt(rig, leaver)).to.deep.equal([]);
+    });
 
   it('holds a departure until a second order, and then names the unconfirmed state', () => {
     const rig = startMetered({ parameters: { drainUs: SECOND_US, podMoveUs: 2 * SECOND_US } });

@@ -10,6 +10,7 @@ import { InternalCheck } from '../../support/invariant.ts';
 import { isAlive, isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { isBeyondModel, keyHostsOf } from './revocation.ts';
+import { mayBeVoid } from '../../support/salvages.ts';
 
 const [KEY_SUBMIT, KEY_SUBMITTED] = [kindOf('REQUEST', 30), kindOf('ANNOUNCE', 31)];
 const KEY_SPEND = kindOf('REQUEST', 31);
@@ -87,8 +88,9 @@ export class KeyLimitsCheck extends InternalCheck {
     if (counted < least || counted > most)
       return `counts ${counted} tokens for an API key instead of ${least} to ${most}`;
     if (revocation !== null && !isRevoking) return 'has a revocation that the owner never signed';
+    const hasVoided = grant.issuedWallUs <= (gateway.node.config.voidedWallUs ?? 0);
     const refusals = {
-      revoked: revocation !== null,
+      revoked: revocation !== null || (hasVoided && mayBeVoid(world, grant.issuedWallUs)),
       expired: world.stepper.clockOf(gateway).wallUs >= grant.untilWallUs,
       'no-account': !gateway.node.config.genesis.operators.includes(ownPeerOf(world, gateway, grant.owner)),
       'used-up': counted >= (grant.quotaTokens ?? Infinity),

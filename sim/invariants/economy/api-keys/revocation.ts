@@ -5,6 +5,7 @@ import type { World } from '../../../world/world.ts';
 import { hadAdversary } from '../../support/exemptions.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { mayBeUndone } from '../../support/confirmed-changes.ts';
+import { mustBeVoid } from '../../support/salvages.ts';
 
 /** The promised 30 seconds, plus the drift of a monotonic clock. */
 const LIMIT_US = 30_010_000;
@@ -13,16 +14,27 @@ const LIMIT_US = 30_010_000;
 export class KeyRevocationCheck extends Guarantee {
   readonly name = 'api-key-revocation';
   readonly promise =
-    'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup';
+    'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup, nor a key that a salvage has voided';
   readonly watches = { ticks: true } as const;
 
   override onTick(world: World): void {
     for (const key of world.orders.keyOwners.keys) {
+      if (world.faults.salvages.length > 0) this.checkVoided(world, key);
       const { grant, revokedUs, triedAt, acceptedAt } = key;
       if (revokedUs === null || world.nowUs < revokedUs + LIMIT_US || isBeyondModel(world, key)) continue;
       this.checked += triedAt.length;
       for (const { spec } of acceptedAt)
         this.violate(world, `${spec.name} still accepts the revoked API key "${grant.label}"`);
+    }
+  }
+
+  private checkVoided(world: World, { id, cluster, grant }: OwnedKey): void {
+    const hosts = keyHostsOf(world, cluster);
+    for (const gateway of hosts.filter(({ isUp, spec }) => isUp && spec.types.includes('gateway'))) {
+      if (!mustBeVoid(world, gateway, hosts, grant.issuedWallUs)) continue;
+      this.checked++;
+      if (world.orders.keyOwners.statusAt(gateway, id) === 'active')
+        this.violate(world, `${gateway.spec.name} accepts the API key "${grant.label}" after a salvage`);
     }
   }
 }

@@ -12,6 +12,7 @@ import type { Machine } from '../../../world/machine.ts';
 import { keyOf, isWithinNode, versionsIn } from '../support/envelopes.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
 import { mayBeUndone } from '../../support/confirmed-changes.ts';
+import { mustBeVoid } from '../../support/salvages.ts';
 
 /** Slack for one tick, plus the 0.1 % margin that a node adds when it waits for a lease to expire. */
 const MARGIN_US = 1_100_000;
@@ -24,10 +25,12 @@ export class PodConsentRequiredCheck extends Guarantee {
   readonly name = 'access-consented';
   override readonly subject = 'pods';
   readonly promise =
-    'a pod reaches another person or a model only while its owner’s consent is both understood and authorised, and never after a confirmed withdrawal';
+    'a pod reaches another person or a model only while its owner’s consent is both understood and authorised, and never after a confirmed withdrawal or a salvage';
   readonly watches = { sent: [POD_READ, POD_FOUND, INFER], ticks: true } as const;
   /** The signature of the proposal that each request relies on. */
   private readonly grounds = new Map<string, string>();
+  /** The date of the owner's authorisation in each request. */
+  private readonly signedWallUs = new Map<string, number>();
   /** Since when a majority of pod hosts have had each withdrawal on disk. */
   private readonly knownUs = new Map<number, number>();
 
@@ -35,8 +38,13 @@ export class PodConsentRequiredCheck extends Guarantee {
     if (envelope.kind === INFER) this.checkModel(world, envelope);
     else if (envelope.kind === POD_FOUND) this.checkServed(world, envelope);
     else {
-      const signature = (envelope.body as PodRead).permission?.proposal.signature;
-      if (signature !== undefined) this.grounds.set(keyOf(envelope), signature);
+      const { permission } = envelope.body as PodRead;
+      if (!permission) return;
+      this.grounds.set(keyOf(envelope), permission.proposal.signature);
+      this.signedWallUs.set(
+        keyOf(envelope),
+        (permission.pattern?.terms ?? permission.decided)?.wallUs ?? Infinity,
+      );
     }
   }
 
@@ -73,6 +81,7 @@ export class PodConsentRequiredCheck extends Guarantee {
     if (request === null && origin >= world.machines.length) return;
     this.checked++;
     if (request !== null && request.person === request.pod.owner) return;
+    this.checkVoided(world, envelope);
     if (request !== null && request.flow === null) {
       if (!request.isConsented)
         this.violate(world, `${nameOf(request.pod)}: it is served to a reader without consent`);
@@ -86,6 +95,13 @@ export class PodConsentRequiredCheck extends Guarantee {
       if (pod !== undefined)
         this.check(world, pod, world.consentFlows.flowOf(signature), signature, 'it is served');
     }
+  }
+
+  private checkVoided(world: World, envelope: Envelope): void {
+    const host = world.machines[envelope.from];
+    const signedWallUs = this.signedWallUs.get(keyOf(envelope)) ?? Infinity;
+    if (mustBeVoid(world, host, podHostsOf(world, host.cluster), signedWallUs))
+      this.violate(world, `${host.spec.name} serves a pod under a consent that a salvage has voided`);
   }
 
   /** A host must apply a withdrawal on its own disk without waiting for other hosts. */

@@ -9,6 +9,7 @@ import { isWithinNode, versionsIn } from '../support/envelopes.ts';
 import { InternalCheck, mayRegress } from '../../support/invariant.ts';
 import { copyOn, findLostFromPolicies, isSameDot, latestOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
+import { mayBeVoid } from '../../support/salvages.ts';
 
 /** Checks read results against the disk of the serving host (R6.1-6, R6.2-1). */
 export class ReadResultsCheck extends InternalCheck {
@@ -76,13 +77,14 @@ export class ReadResultsCheck extends InternalCheck {
         patterns.some(
           ({ terms: of }) =>
             of.untilWallUs > wallUs &&
+            !mayBeVoid(world, of.wallUs) &&
             of.delegate === asker &&
             of.use === terms.use &&
             of.purpose === terms.purpose,
         ),
     );
     const own = { ...known, book: { ...known.book, patterns, matters, withdrawals: [] } };
-    const lost = findLostFromPolicies(own, { ...known, book } as PodMetadata, wallUs);
+    const lost = findLostFromPolicies(world, own, { ...known, book } as PodMetadata, wallUs);
     if (lost !== null)
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} does not tell a participant about ${lost}`);
   }
@@ -139,7 +141,7 @@ export class ReadResultsCheck extends InternalCheck {
     if (!isTaken || !(held?.receipts ?? []).every(({ dot }) => isTold(dot)))
       this.violate(world, `${nameOf(pod)}: ${name} does not report every known use to the owner`);
     const { wallUs } = world.stepper.clockOf(machine);
-    const lost = findLostFromPolicies(known, { ...known, book } as PodMetadata, wallUs);
+    const lost = findLostFromPolicies(world, known, { ...known, book } as PodMetadata, wallUs);
     if (lost !== null) this.violate(world, `${nameOf(pod)}: ${name} does not tell the owner about ${lost}`);
   }
 }

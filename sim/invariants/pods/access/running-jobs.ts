@@ -23,6 +23,7 @@ import { endOf, mayBeExpired } from '../support/retention-period.ts';
 import { storesWithdrawal } from './consent.ts';
 import { knowsAlive } from '../support/host-views.ts';
 import type { Run } from '../../../../core/schema/request-spec.ts';
+import { mayBeVoid } from '../../support/salvages.ts';
 
 /** When the consent for one pod of a running job was last queried and confirmed, on the node's monotonic clock. */
 interface PodUse {
@@ -167,7 +168,8 @@ export class RunningJobsCheck extends Guarantee {
       return;
     }
     const isWithdrawn = withdrawAskedUs < Infinity || round.veto !== null || pod.revokedTo > 0;
-    if (!isExpired && !isWithdrawn && pod.deletedUs === Infinity && !mayBeExpired(world, pod))
+    const isVoid = mayBeVoid(world, (pattern?.terms ?? round.decided)?.wallUs ?? Infinity);
+    if (!isExpired && !isWithdrawn && !isVoid && pod.deletedUs === Infinity && !mayBeExpired(world, pod))
       report('refuses a running job whose consent is valid');
   }
 }

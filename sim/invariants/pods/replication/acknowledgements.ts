@@ -242,7 +242,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
     const { name } = machine.spec;
     const kept = policiesOn(machine, id);
     const { wallUs } = world.stepper.clockOf(machine);
-    const unknown = kept === null || told === null ? null : findLostFromPolicies(told, kept, wallUs);
+    const unknown = kept === null || told === null ? null : findLostFromPolicies(world, told, kept, wallUs);
     const lacking = kept === null ? 'all of it' : unknown;
     if (lacking !== null)
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges metadata, but its disk lacks ${lacking}`);
@@ -334,7 +334,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
       if (kept === null || kept.deletion !== null) return kept !== null;
       if (envelope.kind === kinds.POD_RULED)
         return (kept.policy?.terms.version ?? 0) >= (envelope.body as PodRuled).version;
-      return told === null || findLostFromPolicies(told, kept, wallUs) === null;
+      return told === null || findLostFromPolicies(world, told, kept, wallUs) === null;
     };
     const circle = circleOn(machine);
     if (envelope.kind === kinds.POD_RULED) {

@@ -92,7 +92,7 @@ export class RecordMergeCheck extends InternalCheck {
     this.checked++;
     const { wallUs } = world.stepper.clockOf(machine);
     const after = record?.podLaw ?? null;
-    const lost = after === null ? 'all of it' : findLostFromPolicies(before, after, wallUs);
+    const lost = after === null ? 'all of it' : findLostFromPolicies(world, before, after, wallUs);
     if (lost !== null)
       this.violate(world, `${labelOf(world, id)}: ${machine.spec.name} loses metadata: ${lost}`);
   }

@@ -1,6 +1,13 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { DESTROY_KEYS, STORE, VERIFY, VERIFY_KEYS, type Store } from '../../../../core/schema/kinds.ts';
-import type { Verify, VerifyKeys } from '../../../../core/schema/pod-chunks.ts';
+import {
+  DESTROY_KEYS,
+  STORE,
+  VERIFY,
+  VERIFY_KEYS,
+  type Store,
+  VERIFY_RECORDS,
+} from '../../../../core/schema/kinds.ts';
+import type { Verify, VerifyKeys, VerifyRecords } from '../../../../core/schema/pod-chunks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
@@ -15,15 +22,16 @@ export class VerifiedErasuresCheck extends Guarantee {
   readonly name = 'erasures-verified';
   override readonly subject = 'pods';
   readonly promise =
-    'unless a pod is deleted or expired, a host erases an intact chunk or key only if another host has it intact, or has just read it intact';
-  readonly watches = { sent: [STORE, DESTROY_KEYS, VERIFY, VERIFY_KEYS] } as const;
+    'unless a pod is deleted or expired, a host erases an intact chunk or key only if another host has it and the replica’s record intact, or has just read them';
+  readonly watches = { sent: [STORE, DESTROY_KEYS, VERIFY, VERIFY_KEYS, VERIFY_RECORDS] } as const;
   /** When each host last read each chunk or key intact. Damage may strike between that read and the erasure. */
   private readonly readUs = new Map<string, number>();
 
   override onSent(world: World, { kind, from, body }: Envelope): void {
     const host = world.machines[from];
     if (host.spec.podStorage === null) return;
-    if (kind === VERIFY || kind === VERIFY_KEYS) {
+    if (kind === VERIFY_RECORDS) this.readUs.set(`${from} pod/${(body as VerifyRecords).pod}`, world.nowUs);
+    else if (kind === VERIFY || kind === VERIFY_KEYS) {
       for (const part of kind === VERIFY ? [(body as Verify).chunk.hash] : (body as VerifyKeys).keys)
         if (storesIntact(host, part)) this.readUs.set(`${from} ${part}`, world.nowUs);
     } else if (kind === DESTROY_KEYS) this.check(world, host, (body as { pod: string }).pod, 'number');
@@ -35,19 +43,26 @@ export class VerifiedErasuresCheck extends Guarantee {
   /** `sort` is the type of the erased parts' names: a key has a number, and a chunk a hash. */
   private check(world: World, host: Machine, id: string, sort: 'number' | 'string'): void {
     const [pod, copy] = [world.podOwners.podOf(id), copyOn(host, id)];
-    if (pod === undefined || copy === null || host.adversary !== null || host.platter.isRotten(`pod/${id}`))
-      return;
+    if (pod === undefined || copy === null || host.adversary !== null) return;
     const others = podHostsOf(world, host.cluster).filter((other) => other !== host);
-    if (pod.deletedUs < Infinity || mayBeExpired(world, pod) || hadRecentDiskFault(world, others)) return;
+    if (pod.deletedUs < Infinity || mayBeExpired(world, pod)) return;
+    const sinceUs = world.nowUs - parameterRangesOf(world)[1].podRepairAfterUs;
+    const wasRead = (other: Machine, part: string | number): boolean =>
+      (this.readUs.get(`${other.index} ${part}`) ?? -Infinity) >= sinceUs;
+    const record = `pod/${id}`;
+    const hasRecord = ({ platter }: Machine): boolean =>
+      platter.records.has(record) && !platter.isRotten(record);
+    if (!others.some((other) => hasRecord(other) || wasRead(other, record)))
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${host.spec.name} erases it although no other host has an intact record of it`,
+      );
+    if (host.platter.isRotten(record) || hadRecentDiskFault(world, others)) return;
     this.checked++;
     const later = others.flatMap((other) => copyOn(other, id)?.versions ?? []);
     const needed = copy.versions.filter(({ dot }) => !later.some(({ context }) => isSeenBy(context, dot)));
-    const sinceUs = world.nowUs - parameterRangesOf(world)[1].podRepairAfterUs;
     const isSafe = (part: string | number): boolean =>
-      others.some(
-        (other) =>
-          storesIntact(other, part) || (this.readUs.get(`${other.index} ${part}`) ?? -Infinity) >= sinceUs,
-      );
+      others.some((other) => storesIntact(other, part) || wasRead(other, part));
     const last = partsOf(needed).find(
       (part) => typeof part === sort && storesIntact(host, part) && !isSafe(part),
     );

@@ -4,6 +4,7 @@ import type { PodCopy, PodMetadata } from '../../../../core/schema/pod-records.t
 import type { Dot, Vector, Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { mayBeVoid } from '../../support/salvages.ts';
 
 type Copy = Pick<PodCopy, 'versions' | 'receipts' | 'taken' | 'spent'>;
 
@@ -42,12 +43,18 @@ export function findLostFromCopy(before: Copy, after: Copy): string | null {
   return isCounted ? null : 'a use count';
 }
 
-/** Like `findLostFromCopy`, for policies and consent records. Expired records may be dropped. */
-export function findLostFromPolicies(before: PodMetadata, after: PodMetadata, wallUs: number): string | null {
+/** Like `findLostFromCopy`, for policies and consent records. Expired and void records may be dropped. */
+export function findLostFromPolicies(
+  world: World,
+  before: PodMetadata,
+  after: PodMetadata,
+  wallUs: number,
+): string | null {
   if (after.deletion !== null) return null;
   if (before.deletion !== null) return 'the deletion';
   if ((before.policy?.terms.version ?? 0) > (after.policy?.terms.version ?? 0)) return 'the newest policy';
-  return findLostConsent(before.book, after.book, after.policy?.terms.owner ?? -1, wallUs);
+  const patterns = before.book.patterns.filter(({ terms }) => !mayBeVoid(world, terms.wallUs));
+  return findLostConsent({ ...before.book, patterns }, after.book, after.policy?.terms.owner ?? -1, wallUs);
 }
 
 function findLostConsent(

@@ -40,11 +40,10 @@ function bootOthers({ rig, others }: Cluster): void {
 
 /** Boots the last host on a disk that cannot read one of its records. */
 function bootWithout({ rig, last }: Cluster, key: string): void {
+  const { disk } = rig.station(last);
+  expect([...disk.keys()]).to.include(key);
+  rig.damage.corrupt.add(disk.get(key)!);
   rig.boot(last);
-  const loaded = rig.wire.find(({ kind, to }) => kind === kinds.LOADED && to === rig.peer(last))!;
-  const { entries, ...rest } = loaded.body as kinds.Loaded;
-  expect(entries.map((entry) => entry.key)).to.include(key);
-  loaded.body = { ...rest, entries: entries.filter((entry) => entry.key !== key), corrupt: [key] };
   rig.pump();
 }
 

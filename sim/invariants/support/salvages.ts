@@ -1,0 +1,26 @@
+/** The consents and API keys that salvages have voided (R6.1-12), by the fault injector's own record. */
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { isInService, isUndisturbed } from './undisturbed.ts';
+
+/** Returns true if a node may treat a grant with this date as void. */
+export function mayBeVoid({ faults }: World, signedWallUs: number): boolean {
+  return faults.salvages.some(({ wallUs }) => signedWallUs <= wallUs);
+}
+
+/** Returns true if one of `hosts` has voided a grant. That binds itself at once, and the others once the cluster has settled. */
+export function mustBeVoid(
+  world: World,
+  at: Machine,
+  hosts: readonly Machine[],
+  signedWallUs: number,
+): boolean {
+  return world.faults.salvages.some(({ machine, atUs, wallUs }) => {
+    const salvaged = world.machines[machine];
+    if (signedWallUs > wallUs || !hosts.includes(salvaged) || salvaged.diskLostUs > atUs) return false;
+    if (at === salvaged) return true;
+    return (
+      isInService(world, salvaged) && isInService(world, at) && isUndisturbed(world, at.cluster, world.nowUs)
+    );
+  });
+}
