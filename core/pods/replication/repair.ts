@@ -23,6 +23,7 @@ import { proceedPulls } from './pulls.ts';
 import { pushEntry } from './replication.ts';
 import { mayDropReplica, releaseSurplus } from './surplus.ts';
 import { recheckDamage } from './verification.ts';
+import { hasLostDisk } from '../../majority/counting.ts';
 
 /** A round acts on at most this many pods. It scans as many, or `MAX_SCANNED` after the hosts have changed. */
 const MAX_PER_ROUND = 256;
@@ -71,7 +72,7 @@ function repair(step: Step, pods: PodHost, entry: PodEntry): void {
 
 /** Returns true if the host may have missed or lost a legal hold, so that nothing may expire (R6.1-12, R6.2-2). */
 function mayLackPolicies(node: Node, pods: PodHost, now: Now): boolean {
-  return pods.isQuarantined || lacksMetadata(node, pods, now);
+  return pods.isQuarantined || lacksMetadata(node, pods, now) || hasLostDisk(node, pods.majority, node.self);
 }
 
 /**

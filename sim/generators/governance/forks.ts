@@ -12,8 +12,8 @@ const MAX_NODES = 40;
 
 /**
  * In a quarter of the seeds, forks the decision log of a cluster with a single operator. Its only validator is restored
- * from a backup during a network partition, and makes a second decision at the same height. When the partition heals,
- * the nodes must detect the fork and follow the operator's resolution.
+ * from a backup during a network partition, and its impatient operator has it make a second decision at the same height.
+ * When the partition heals, the nodes must detect the fork and follow the operator's resolution.
  */
 export function drawFork(
   { clusters, nodes, seed, durationUs }: ResolvedScenario,

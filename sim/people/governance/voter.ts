@@ -2,7 +2,7 @@ import { findOtherSeat } from '../../../core/governance/log/appointments.ts';
 import { seatOf, scheduleOf, trackOf } from '../../../core/governance/log/chain.ts';
 import { isDeclaration } from '../../../core/governance/councils/rfcs.ts';
 import { SEATS_TRACK } from '../../../core/governance/documents/tracks.ts';
-import { EXTENDED, NO, YES, type Proposal } from '../../../core/governance/documents/documents.ts';
+import { EXTENDED, NO, YES, type Proposal, CLUSTER } from '../../../core/governance/documents/documents.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
@@ -21,6 +21,12 @@ import { Messenger, type OutgoingMessage } from './messenger.ts';
 import type { Opinions } from './opinions.ts';
 import { findSeatChanges } from './council-seats.ts';
 import type { VotingBody, Voters } from './voters.ts';
+import { awaitedMembersOf } from '../../../core/governance/sole-validator.ts';
+import type { Scopes } from '../../../core/governance/state.ts';
+import type { Machine } from '../../world/machine.ts';
+
+/** The number of polls after which an operator ends a sole validator's wait for absent members. */
+const PATIENCE_POLLS = 2;
 
 /** Salts for random sampling. */
 const FIRST_LOOK = 1;
@@ -52,6 +58,8 @@ export class Voter {
   private wakeUs = Infinity;
   /** The time at which the operator first saw its validator (teller) down. */
   private downSinceUs = Infinity;
+  /** The number of consecutive polls in which the validator was waiting for other members' logs. */
+  private waitingPolls = 0;
   private appointments = 0;
   private moves = 0;
   private delegations = 0;
@@ -117,6 +125,7 @@ export class Voter {
     const { chain, open } = this.read;
     if (chain === null) return;
     this.maintainValidator();
+    this.endValidatorWait();
     if (open.fork !== null) this.choose(open.fork.height, open.fork.rivals);
     this.takeSeats();
     if (seatOf(chain, this.operator) === undefined) return;
@@ -223,7 +232,7 @@ export class Voter {
   /** Appoints a new validator if the current one has long been down or serves another operator too, or on a periodic move. */
   private maintainValidator(): void {
     const { world } = this.voters;
-    const { nowUs, machines, identities } = world;
+    const { nowUs, machines } = world;
     const { fromUs, replaceUs } = this.deciding.scope.governance;
     const { movesUs = Infinity } = this.opinions.peopleOf(this.number);
     const moves = Math.floor((nowUs - fromUs) / movesUs);
@@ -249,11 +258,32 @@ export class Voter {
     );
     if (next === undefined) return;
     this.downSinceUs = nowUs;
+    this.appoint(next);
+  }
+
+  /** Follows the advice of `node status` if a sole validator keeps waiting for absent members. This may fork the log. */
+  private endValidatorWait(): void {
+    const { machines, stepper } = this.voters.world;
+    const chain = this.read.chain!;
+    const seat = seatOf(chain, this.operator);
+    if (seat === undefined) return;
+    const machine = machines[seat.teller];
+    const state = (machine.node.features['governance'] as Scopes | null)?.scopes.get(CLUSTER);
+    const isWaiting =
+      machine.isUp &&
+      state?.archive.chain.id === chain.id &&
+      awaitedMembersOf(machine.node, state, stepper.clockOf(machine).wallUs).length > 0;
+    this.waitingPolls = isWaiting ? this.waitingPolls + 1 : 0;
+    if (isWaiting && this.waitingPolls % PATIENCE_POLLS === 0) this.appoint(machine);
+  }
+
+  private appoint(validator: Machine): void {
+    const { identities, nowUs } = this.voters.world;
     const terms = {
-      chain: chain.id,
+      chain: this.read.chain!.id,
       operator: this.operator,
-      teller: next.peer,
-      boot: next.bootCount,
+      teller: validator.peer,
+      boot: validator.bootCount,
       version: ++this.appointments,
     };
     this.messenger.bring(signAppointment(identities, terms), nowUs, Infinity);

@@ -4,7 +4,7 @@ import { Encoder } from '../../../core/node/codec.ts';
 import { RULINGS_GOSSIP } from '../../../core/rulings/replication.ts';
 import { LEASED, POD_CHUNK_WANTED } from '../../../core/schema/kinds.ts';
 import { OWN_GREETING, readGreeting } from '../../../live/net/greeting.ts';
-import { downgrade, emitParcel } from '../../../live/net/downgrade.ts';
+import { downgrade, emitParcel, omitNewFields } from '../../../live/net/downgrade.ts';
 import { ANN, BEN, cast, documentOf, subscriptionOf } from '../../core/economy/fixtures.ts';
 import { envelopeOf } from '../../support/rig.ts';
 
@@ -58,6 +58,12 @@ describe('pod messages for a node of release 0.3.0', () => {
     for (const greeting of [earlier, { ...OWN_GREETING, release: '0.3.0' }])
       emitParcel({ emit: (_event, bytes) => sent.push(bytes) }, greeting, parcel);
     expect(sent).to.deep.equal([null, 7].map((seq) => Buffer.from(encode(seq)).toString('base64')));
+  });
+
+  it('lack the time of a voiding, as do those for release 0.4.0', () => {
+    const voided = envelopeOf(LEASED, ANN, BEN, { ...(leased(7).body as object), voidedWallUs: 9 }, { n: 1 });
+    expect(downgrade(voided, cast)).to.deep.equal(encode(null));
+    expect(omitNewFields(voided, cast)).to.deep.equal(encode(7));
   });
 
   it('are withheld if it cannot decode their kind', () => {
