@@ -197,7 +197,9 @@ for (const [previous, define] of [
             const status = JSON.parse((await CURRENT.run(`node status ${name} --json`, pilot)).out);
             // The test machine's free disk space has nothing to do with the upgrade.
             expect(status.problems.filter(({ area }: { area: string }) => area !== 'disk')).to.deep.equal([]);
-            const older = nodes.filter(({ release }) => release !== CURRENT).map((one) => one.name);
+            const older = nodes
+              .filter(({ release }) => release !== CURRENT)
+              .map((one) => `europe/${one.name}`);
             expect(status.olderHosts).to.have.members(older);
             expect(status.pods).to.include({ behind: 0, sole: 0, confined: 0 });
             const releases = new Map([...status.members, status].map((one) => [one.id, one.release]));
