@@ -114,9 +114,11 @@ export function reconfigure(
 function propose(node: Node, majority: Majority, reached: readonly Peer[]): void {
   const { pure, self } = node;
   let set = majority.current.set!;
-  for (const host of hostsIn(set)) if (isGoneHost(node, host)) set = proposeHost(pure, set, host, null);
+  // A host of an older release cannot propose its own departure, so it is assumed to agree after it has gone.
+  const agreeing = hostsIn(set).filter((host) => isGoneHost(node, host) && majority.heard.get(host)?.isOlder);
   // A proposal is always safe, but one that cannot be committed only makes majorities harder to reach.
-  if (formsMajority(node, majority, reached, set)) {
+  if (formsMajority(node, majority, [...reached, ...agreeing])) {
+    for (const host of hostsIn(set)) if (isGoneHost(node, host)) set = proposeHost(pure, set, host, null);
     for (const host of reached)
       if (majority.heard.get(host)?.isOlder === true) set = proposeHost(pure, set, host, OLDER_DISK);
     if (!isDeparting(node)) set = proposeHost(pure, set, self, majority.disk);

@@ -183,6 +183,7 @@ export class World extends EventLoop {
       ...this.populations,
       this.consentFlows,
       this.orders,
+      this.orders.majorityResets,
       this.treasurers,
       this.creditors,
       ...ofBoards,

@@ -72,7 +72,6 @@ export class Orders implements Actor {
   }
 
   start(): void {
-    this.majorityResets.start();
     this.tasks.forEach(({ order, cluster }, slot) => {
       // A publisher's order (cluster −1) runs in every part of a partitioned world.
       const isHere = cluster < 0 || this.world.owns({ cluster });

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { statusOf } from '../../../live/host/status.ts';
@@ -23,7 +23,7 @@ describe('a pilot that has lost two of three hosts', function () {
     writeFileSync(file, 'by the river');
     await asOwner('pod', 'create', 'note', '--home', 'eu/fr');
     await asOwner('pod', 'write', 'note', file);
-    await asOwner('key', 'create', '--region', 'eu');
+    await asOwner('key', 'create', 'before', '--region', 'eu');
     await eventually('all replicas', async () => (await statusOf(lost[1].folder)).stop?.isSafe === true);
 
     for (const host of lost) await host.stop('SIGKILL');
@@ -32,7 +32,8 @@ describe('a pilot that has lost two of three hosts', function () {
       expect(message).to.include('town/lyon').and.include('town/nice');
       expect(remedy).to.match(/may undo revocations.*: watershed node reset-majority DIR$/);
     }
-    expect((await asOwner('pod', 'read', 'note')).said).to.include('by the river');
+    await asOwner('pod', 'read', 'note', '--out', `${file}.read`);
+    expect(readFileSync(`${file}.read`, 'utf8')).to.equal('by the river');
 
     const preview = await cli('node', 'reset-majority', paris.folder);
     expect(preview.code).to.equal(1);
@@ -40,7 +41,7 @@ describe('a pilot that has lost two of three hosts', function () {
     expect(await lacking()).to.have.length(2);
     await must('node', 'reset-majority', paris.folder, '--yes');
     await asOwner('pod', 'unshare', 'note');
-    await asOwner('key', 'create', '--region', 'eu');
+    await asOwner('key', 'create', 'after', '--region', 'eu');
     expect(await lacking()).to.deep.equal([]);
   });
 });

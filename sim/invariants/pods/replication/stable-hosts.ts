@@ -4,6 +4,7 @@ import { healthyForUs, parameterRangesOf, READY } from '../../support/node-condi
 import { hadAdversary } from '../../support/exemptions.ts';
 import { isInService, isUndisturbed } from '../../support/undisturbed.ts';
 import { isLeaving, knowsAlive, refusesRequests, viewOf } from '../support/host-views.ts';
+import { mayLackMajority } from '../../support/confirmed-changes.ts';
 
 /** Faults that do not affect pod service. */
 const HARMLESS: readonly string[] = [
@@ -44,7 +45,7 @@ export function findStableHosts(
   }
   const hosts = own.filter(({ spec }) => spec.podStorage !== null);
   const up = hosts.filter(({ isUp }) => isUp);
-  if (2 * up.length <= hosts.length) return null;
+  if (2 * up.length <= hosts.length || mayLackMajority(world, cluster)) return null;
   if (!up.every((host) => isInTouch(world, host, hosts))) return null;
   const isSame = before?.up.length === up.length && up.every((host) => before.up.includes(host));
   const isWhole = own.every((machine) => machine.isUp && !isLeaving(machine));

@@ -3,6 +3,7 @@ import type { World } from '../../../world/world.ts';
 import { isLeaving } from './host-views.ts';
 import { ceilingKnownTo } from '../../trust/written-rulings.ts';
 import { COMMUNITY } from '../../support/constants.ts';
+import { mayLackMajority } from '../../support/confirmed-changes.ts';
 
 /** Time after the last fault by which a lost disk's data has been repaired from other replicas. */
 export const REPAIR_US = 60_000_000;
@@ -20,7 +21,8 @@ export class DiskLosses {
   /** Call this every simulated second. */
   onTick(world: World): void {
     const { nowUs, machines } = world;
-    if (isRepairBlocked(world)) this.blockedUs = nowUs;
+    const lacksMajority = machines.some((one) => one.diskLostUs >= 0 && mayLackMajority(world, one.cluster));
+    if (lacksMajority || isRepairBlocked(world)) this.blockedUs = nowUs;
     let lostUs = -1;
     for (const machine of machines) {
       lostUs = Math.max(lostUs, machine.diskLostUs);

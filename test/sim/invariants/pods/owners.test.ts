@@ -140,8 +140,8 @@ describe('invariants for pod owners', () => {
     expect(silent.breaches[0].what).to.match(/host-1 does not report a forbidden replica/);
   });
 
-  it('pods-at-home allows replication under an old policy only if disk loss broke the new one’s majority', () => {
-    const breachesWith = ({ knowing, wiped }: { knowing: number; wiped: number }): number => {
+  it('pods-at-home allows replication under an old policy only after an operator has reset the majority', () => {
+    const breachesWith = ({ knowing = 0, wiped = 0, isReset = false }): number => {
       const { world, lineage, pod, say } = setPods();
       const [{ document }] = pod.policies;
       const moved = { ...document, terms: { ...document.terms, version: 2, homeRegion: 'eu/de' } };
@@ -151,16 +151,17 @@ describe('invariants for pod owners', () => {
         const podLaw = { ...policiesOn(host, pod.id)!, policy: moved };
         host.platter.records.set(`pod-law/${pod.id}`, recordOf({ podLaw }));
       }
-      const nodes = [world.machines[HOST], ...others].slice(0, wiped).map(({ spec }) => spec.name);
-      const wipe = { kind: 'wipe', fault: { nodes }, fired: 1, endedUs: world.nowUs };
-      Object.assign(world.faults, { counts: [wipe] });
+      for (const host of [world.machines[HOST], ...others].slice(0, wiped))
+        Object.defineProperty(host, 'diskLostUs', { value: world.nowUs });
+      if (isReset) world.orders.majorityResets.order(world.machines[HOST]);
       const invariant = new DataResidencyCheck(lineage);
       invariant.onSent(world, say(POD_COPY, HOST, { copy: copyOn(world.machines[HOST], pod.id) }));
       return invariant.violated;
     };
     expect(breachesWith({ knowing: 2, wiped: 0 })).to.equal(1);
     expect(breachesWith({ knowing: 3, wiped: 1 })).to.equal(1);
-    expect(breachesWith({ knowing: 3, wiped: 2 })).to.equal(0);
+    expect(breachesWith({ knowing: 3, wiped: 2 })).to.equal(1);
+    expect(breachesWith({ knowing: 3, wiped: 2, isReset: true })).to.equal(0);
   });
 
   it('retention-kept detects an overwritten version that is kept without a legal hold', () => {
