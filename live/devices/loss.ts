@@ -86,11 +86,11 @@ export function describeLoss(folder: string, loss: Loss): LossReport[] {
     const parts = ALL_PARTS.filter((part) => loss[part] === cause).map((part) => PARTS[part]);
     return {
       message: `The node has lost records (${cause}). It may lack ${parts.join('; ')}.`,
-      remedy: `It fetches what other nodes have while it and they run. If none has the records, stop it. ${adviseSalvage(folder)}`,
+      remedy: `If other nodes have the records, run them and this node until it has caught up. Otherwise stop it. ${adviseSalvage(folder)}`,
     };
   });
 }
 
-export function adviseSalvage(folder: string): string {
-  return `Restore a backup with \`watershed node restore\`, or keep the intact records: watershed node salvage ${folder}`;
+export function adviseSalvage(folder: string, beforeCommand = ' '): string {
+  return `Restore a backup with \`watershed node restore\`, or keep the intact records:${beforeCommand}watershed node salvage ${folder}`;
 }

@@ -50,7 +50,7 @@ function checkSources(folder: string, loss: Loss, [own, ...others]: readonly (re
   if (cause)
     throw new Error(
       `The node has lost records (${cause}), and no other node has them. It does not run without them, because they may include revocations. ` +
-        `If its disk is not mounted, mount it and start again. ${adviseSalvage(folder)}`,
+        `If its disk is not mounted, mount it and start again. ${adviseSalvage(folder, '\n  ')}`,
     );
 }
 
