@@ -108,7 +108,7 @@ for (const commit of COMMITS)
       await must('decisions --verify decisions.json');
     });
 
-    itSlow('serve their published model', async () => {
+    it('serve their published model', async () => {
       expect(await said(`ask "${QUESTION.text}" --model ${QUESTION.model} --region eu`)).to.match(
         /0\.63737\d*, ?-0\.02451/,
       );
