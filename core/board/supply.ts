@@ -1,6 +1,6 @@
 /** Derives from the board what a node needs: its documents, its seeds, and the names and models of the other nodes. */
 import { MAX_ADMITTED, MAX_KNOWN_MODELS, type SuppliedDocuments } from '../documents/documents.ts';
-import { HOST_TYPES } from '../economy/api-keys/hosts.ts';
+import { HOST_TYPES } from '../economy/api-keys/state.ts';
 import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Certificate, Seed } from '../schema/admission-documents.ts';

@@ -1,12 +1,12 @@
 /** The rule that decides whether some hosts are a majority. reconfiguration.ts has its safety argument. */
 import type { Peer } from '../kernel/peers.ts';
 import { LEFT } from '../membership/member.ts';
-import { hasDeparted, memberStateOf } from '../membership/members.ts';
+import { hasDeparted } from '../membership/members.ts';
 import type { Node } from '../membership/node.ts';
 import type { HostSet } from '../schema/host-sets.ts';
 import { isRemoved } from '../trust/genesis.ts';
 import { attendanceOf, hostsIn, isRetired, type Attendance } from './host-set.ts';
-import { diskOf, type Majority } from './state.ts';
+import { diskOf, UNKNOWN_DISK, type Majority } from './state.ts';
 
 /** Returns true if these hosts, with the disks that they last reported, are a majority whichever pending changes take effect. */
 export function formsMajority(
@@ -22,7 +22,7 @@ export function countHosts(node: Node, majority: Majority, hosts: readonly Peer[
   return attendanceOf(set, ({ host, disk }) => hosts.includes(host) && disk === diskOf(node, majority, host));
 }
 
-/** Returns true if these hosts would be a majority once they all run, unless more disks are lost than this host knows. */
+/** Returns true if these hosts would be a majority if they all ran. A silent host is assumed to still have its disk. */
 export function mayFormMajority(node: Node, majority: Majority, hosts: readonly Peer[]): boolean {
   const { set } = majority.current;
   if (set === null) return true;
@@ -37,23 +37,29 @@ function isEnough(node: Node, majority: Majority, set: HostSet, { present, absen
   if (absent.length === 0) return !set.disks.every(isRetired);
   if (present.length !== absent.length) return present.length > absent.length;
   if (majority.breaksTies) return node.pure.rank(present[0]) < node.pure.rank(absent[0]);
-  // One half overlaps every earlier majority. If the other half's disks are lost, it is also part of every later one.
+  // Every earlier majority had more than half of the disks, so it includes a present one. If the absent disks are
+  // lost, they can never confirm anything again, so every later majority includes a present one too.
   return absent.every((host) => hasLostDisk(node, majority, host));
 }
 
-/** Returns true if the set still needs a disk of this host, but the host has replied with another one. */
+/** Returns true if the set still needs a disk that this host is known not to have. */
 export function hasLostDisk(node: Node, majority: Majority, host: Peer): boolean {
-  const disk = diskOf(node, majority, host);
-  const disks = majority.current.set?.disks ?? [];
-  return disk !== null && disks.some((one) => one.host === host && one.disk !== disk && !isRetired(one));
+  const disks = majority.current.set?.disks.filter((one) => one.host === host) ?? [];
+  const reported = diskOf(node, majority, host);
+  // Another host's last reply may be older than the replacement of its disk.
+  const isOutdated = host !== node.self && disks.some((one) => one.disk === reported && isRetired(one));
+  const isLost = (disk: number): boolean =>
+    disk === UNKNOWN_DISK || (reported !== null && !isOutdated && disk !== reported);
+  return disks.some((one) => !isRetired(one) && isLost(one.disk));
 }
 
-/** Returns true if another host has left the cluster or was removed from it. */
-export function isGoneHost(node: Node, host: Peer): boolean {
+/** Returns true if another host has left the cluster, was removed from it, or has given up its role. */
+export function isGoneHost(node: Node, { roles }: Majority, host: Peer): boolean {
   if (host === node.self) return false;
-  return (
-    isRemoved(node.config.genesis, host) || hasDeparted(node, host) || memberStateOf(node, host) === LEFT
-  );
+  if (isRemoved(node.config.genesis, host) || hasDeparted(node, host)) return true;
+  const table = node.membership?.table;
+  const row = table?.find(host) ?? -1;
+  return row >= 0 && (table!.stateAt(row) === LEFT || (table!.typesAt(row) & roles) === 0);
 }
 
 /** The hosts as one host sees them. Both lists include that host. */
@@ -83,7 +89,7 @@ export function findShortfall(
   if (formsMajority(node, majority, reached)) return null;
   const { set } = majority.current;
   const hosts = set === null ? known : hostsIn(set);
-  const lost = hosts.filter((host) => isGoneHost(node, host) || hasLostDisk(node, majority, host));
+  const lost = hosts.filter((host) => isGoneHost(node, majority, host) || hasLostDisk(node, majority, host));
   const intact = hosts.filter((host) => !lost.includes(host));
   const silent = intact.filter((host) => !reached.includes(host));
   if (set === null && silent.length === 0) return null;

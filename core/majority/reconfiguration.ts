@@ -17,18 +17,18 @@
  *   That disk's stored set only grows, so one proposal contains the other.
  * - Confirmed data reaches every later set. The majority that confirmed a change shares a disk with each majority read
  *   in step 2. If that disk stored the change before it was read, the reader copied it, so step 3 leaves it on a majority
- *   of the new set. Otherwise its confirmation carried the proposal, so the writer needed such a majority itself.
+ *   of the new set. Otherwise its confirmation carried the proposal, so the writer also waited for a majority of the new set.
  * - A host with an outdated set cannot use it. Each of its majorities includes a disk that stored the next proposal.
  *
  * The argument starts when a set is founded, and an operator's reset starts it again. It does not cover hosts of
- * releases up to 0.4.0, which store no set and are assumed to agree.
+ * releases up to 0.4.0, which store no set. Their replies count as if they had stored every proposal.
  */
 import type { Holding } from '../base/holding.ts';
 import { mark } from '../kernel/marks.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { isDeparting } from '../membership/affiliation.ts';
 import type { Node, Step } from '../membership/node.ts';
-import type { HostSet } from '../schema/host-sets.ts';
+import type { HostDisk, HostSet } from '../schema/host-sets.ts';
 import type { NodeType } from '../schema/manifest.ts';
 import { because } from '../wording/reason.ts';
 import { formsMajority, isGoneHost, mayFormMajority } from './counting.ts';
@@ -43,7 +43,20 @@ import {
   proposeHost,
   withDisks,
 } from './host-set.ts';
-import { adoptSet, diskOf, hasSentAll, isSetStored, OLDER_DISK, type Majority } from './state.ts';
+import {
+  adoptSet,
+  diskOf,
+  hasSentAll,
+  isSetStored,
+  OLDER_DISK,
+  UNKNOWN_DISK,
+  type Majority,
+} from './state.ts';
+import { SECOND_US } from '../kernel/time.ts';
+import { hasDeparted } from '../membership/members.ts';
+
+/** The time in which a leaving host learns which others are leaving too. */
+const LEAVERS_US = SECOND_US;
 
 /**
  * Chooses this host's disk number after its records are loaded. `olderHosts` is the list over which it counted before an
@@ -51,34 +64,46 @@ import { adoptSet, diskOf, hasSentAll, isSetStored, OLDER_DISK, type Majority } 
  */
 export function startMajority(step: Step, majority: Majority, olderHosts: readonly Peer[] | null): void {
   const { node } = step;
-  if (majority.epoch === 0 && olderHosts !== null && !majority.hasLostRecords)
-    foundSet(step, majority, olderHosts);
-  else if (majority.epoch !== node.epoch || node.manifestVersion === 1 || majority.hasLostRecords)
+  if (majority.epoch === 0 && olderHosts !== null && !majority.hasLostRecords) {
+    const hosts = olderHosts.filter((host) => !hasDeparted(node, host));
+    const disks = hosts.map((host) => ({ host, disk: OLDER_DISK, stage: COUNTED }));
+    replaceSet(node, majority, disks, step.now.wallUs, 0);
+  } else if (majority.epoch !== node.epoch || node.manifestVersion === 1 || majority.hasLostRecords)
     majority.disk = Math.max(node.bootCount, majority.disk + 1);
   majority.epoch = node.epoch;
 }
 
 /** Starts a set in which these hosts count at once. The caller must know that there is no earlier majority to learn from. */
-export function foundSet(step: Step, majority: Majority, hosts: readonly Peer[]): void {
-  replaceSet(step, majority, hosts, COUNTED, majority.current.set?.resetWallUs ?? 0);
-}
-
-/** Replaces the set on an operator's order. The reached hosts count once they all have each other's data. */
-export function resetSet(step: Step, majority: Majority, reached: readonly Peer[]): void {
-  mark('majority-reset');
-  const resetWallUs = Math.max(step.now.wallUs, (majority.current.set?.resetWallUs ?? 0) + 1);
-  replaceSet(step, majority, reached, JOINING, resetWallUs);
-}
-
-function replaceSet(
+export function foundSet(
   { node, now }: Step,
   majority: Majority,
   hosts: readonly Peer[],
-  stage: number,
+  wallUs = now.wallUs,
+): void {
+  const disks = hosts.map((host) => ({
+    host,
+    disk: diskOf(node, majority, host) ?? UNKNOWN_DISK,
+    stage: COUNTED,
+  }));
+  replaceSet(node, majority, disks, wallUs, majority.current.set?.resetWallUs ?? 0);
+}
+
+/** Replaces the set on an operator's order. The reached hosts count once they all have each other's data. */
+export function resetSet({ node, now }: Step, majority: Majority, reached: readonly Peer[]): void {
+  mark('majority-reset');
+  const disks = reached.map((host) => ({ host, disk: diskOf(node, majority, host)!, stage: JOINING }));
+  const resetWallUs = Math.max(now.wallUs, (majority.current.set?.resetWallUs ?? 0) + 1);
+  replaceSet(node, majority, disks, now.wallUs, resetWallUs);
+}
+
+function replaceSet(
+  node: Node,
+  majority: Majority,
+  disks: readonly HostDisk[],
+  foundedWallUs: number,
   resetWallUs: number,
 ): void {
-  const empty: HostSet = { resetWallUs, founder: node.self, foundedWallUs: now.wallUs, disks: [] };
-  const disks = hosts.map((host) => ({ host, disk: diskOf(node, majority, host) ?? OLDER_DISK, stage }));
+  const empty: HostSet = { resetWallUs, founder: node.self, foundedWallUs, disks: [] };
   adoptSet(node, majority, withDisks(node.pure, empty, disks));
 }
 
@@ -87,13 +112,15 @@ function replaceSet(
  * The caller then stores the set if it has changed, and tells the other hosts if `hasNews` is set.
  */
 export function reconfigure(
-  node: Node,
+  step: Step,
   majority: Majority,
   reached: readonly Peer[],
   isDataStored: () => boolean,
 ): void {
+  const { node, now } = step;
+  majority.leavingSinceUs = isDeparting(node) ? (majority.leavingSinceUs ?? now.monoUs) : null;
   if (majority.current.set === null) return;
-  propose(node, majority, reached);
+  propose(step, majority, reached);
   const { set, checksum } = majority.current;
   if (!set.disks.some(isChanging) || !set.disks.some(isStaying) || !isSetStored(majority)) return;
 
@@ -111,25 +138,33 @@ export function reconfigure(
     adoptSet(node, majority, commitChanges(set));
 }
 
-function propose(node: Node, majority: Majority, reached: readonly Peer[]): void {
+function propose({ node, now }: Step, majority: Majority, reached: readonly Peer[]): void {
   const { pure, self } = node;
   let set = majority.current.set!;
   // A host of an older release cannot propose its own departure, so it is assumed to agree after it has gone.
-  const agreeing = hostsIn(set).filter((host) => isGoneHost(node, host) && majority.heard.get(host)?.isOlder);
+  const agreeing = hostsIn(set).filter(
+    (host) => isGoneHost(node, majority, host) && majority.heard.get(host)?.isOlder,
+  );
   // A proposal is always safe, but one that cannot be committed only makes majorities harder to reach.
   if (formsMajority(node, majority, [...reached, ...agreeing])) {
-    for (const host of hostsIn(set)) if (isGoneHost(node, host)) set = proposeHost(pure, set, host, null);
+    for (const host of hostsIn(set))
+      if (isGoneHost(node, majority, host)) set = proposeHost(pure, set, host, null);
     for (const host of reached)
       if (majority.heard.get(host)?.isOlder === true) set = proposeHost(pure, set, host, OLDER_DISK);
+    // While a host is down, two departures that are each possible may be impossible together.
+    const knowsLeavers =
+      hostsIn(set).every((host) => reached.includes(host)) ||
+      now.monoUs >= (majority.leavingSinceUs ?? 0) + LEAVERS_US;
     if (!isDeparting(node)) set = proposeHost(pure, set, self, majority.disk);
-    else if (canRetire(node, majority, reached)) set = proposeHost(pure, set, self, null);
+    else if (knowsLeavers && canRetire(node, majority, reached)) set = proposeHost(pure, set, self, null);
   } else mark('host-uncounted', !set.disks.some(({ host, disk }) => host === self && disk === majority.disk));
   adoptSet(node, majority, set);
 }
 
-/** Returns true if the reached hosts can commit this host's departure, and are still a majority afterwards. */
+/** Returns true if the reached hosts can commit all known departures, and are still a majority afterwards. */
 function canRetire(node: Node, majority: Majority, reached: readonly Peer[]): boolean {
-  const set = proposeHost(node.pure, majority.current.set!, node.self, null);
+  let set = majority.current.set!;
+  for (const host of leaversOf(node)) set = proposeHost(node.pure, set, host, null);
   return set.disks.some(isCounted) && formsMajority(node, majority, reached, set);
 }
 
@@ -145,9 +180,8 @@ export function majorityHolding(
 
 function isNeeded(node: Node, majority: Majority, reached: readonly Peer[]): boolean {
   const { set, checksum } = majority.current;
-  const leavers = node.affiliation?.leaving?.leavers ?? [];
-  const stays = (host: Peer): boolean =>
-    host !== node.self && !isGoneHost(node, host) && !leavers.includes(host);
+  const leavers = leaversOf(node);
+  const stays = (host: Peer): boolean => !isGoneHost(node, majority, host) && !leavers.includes(host);
   const hosts = hostsIn(set);
   const staying = hosts.filter(stays);
   if (set === null || (staying.length === 0 && !reached.some(stays))) return false;
@@ -159,6 +193,15 @@ function isNeeded(node: Node, majority: Majority, reached: readonly Peer[]): boo
   if (canRetire(node, majority, reached)) return true;
   // Hosts that are down can retire this one later, unless they are too few without it.
   return (
-    !mayFormMajority(node, majority, staying) && mayFormMajority(node, majority, [node.self, ...staying])
+    !mayFormMajority(node, majority, staying) &&
+    mayFormMajority(node, majority, [
+      ...leavers.filter((host) => !isGoneHost(node, majority, host)),
+      ...staying,
+    ])
   );
+}
+
+/** Returns this leaving host, and the others that it knows to be leaving. */
+function leaversOf({ self, affiliation }: Node): Peer[] {
+  return [self, ...(affiliation?.leaving?.leavers ?? [])];
 }

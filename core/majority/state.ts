@@ -10,7 +10,9 @@ import {
   type HostSet,
   type StoredHostSet,
 } from '../schema/host-sets.ts';
+import type { NodeType } from '../schema/manifest.ts';
 import { checksumOf, mergeSets } from './host-set.ts';
+import { bitOfType } from '../membership/member.ts';
 
 /** The latest report of another host. */
 const heardShape = record({
@@ -25,6 +27,8 @@ const heardShape = record({
 const versionShape = record({ set: optional(shared(hostSetShape)), checksum: setChecksum });
 
 export const majorityShape = record({
+  /** The node types that make a member a host, as the bits of the member table. */
+  roles: integer,
   /** True if exactly half of the hosts are enough when they include the lowest-ranked one. */
   breaksTies: flag,
   disk: integer,
@@ -40,15 +44,20 @@ export const majorityShape = record({
   caughtUp: optional(setChecksum),
   /** True if this host's report has changed since it last told the others. */
   hasNews: flag,
+  /** The monotonic time since which this host has been leaving, or null. */
+  leavingSinceUs: optional(integer),
   heard: table(peer, heardShape),
 });
 export type Majority = Of<typeof majorityShape>;
 
 export const OLDER_DISK = 0;
+/** Stands for the disk of a host that was absent at the founding. No host reports it, so it never counts. */
+export const UNKNOWN_DISK = Number.MAX_SAFE_INTEGER;
 
-export function createMajority(breaksTies: boolean): Majority {
+export function createMajority(roles: readonly NodeType[], breaksTies: boolean): Majority {
   const none = { set: null, checksum: '' };
   return {
+    roles: roles.reduce((bits, role) => bits | bitOfType(role), 0),
     breaksTies,
     disk: OLDER_DISK,
     epoch: 0,
@@ -58,6 +67,7 @@ export function createMajority(breaksTies: boolean): Majority {
     stored: none,
     caughtUp: null,
     hasNews: false,
+    leavingSinceUs: null,
     heard: new Map(),
   };
 }

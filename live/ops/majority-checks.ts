@@ -7,7 +7,7 @@ import { error, listNames, type Problem } from './problem.ts';
 import { apiKeysIn } from '../../core/economy/api-keys/key-status.ts';
 
 export const NO_POD_MAJORITY =
-  'The pod hosts have no majority, so repairs, sharing, policy changes and deletions wait.';
+  'The pod hosts have no majority, so sharing, policy changes, deletions and most repairs wait.';
 const NO_KEY_MAJORITY = 'The key hosts have no majority, so API keys are refused.';
 const RESET =
   'continue without them, which may undo revocations, policies and deletions that only they stored: watershed node reset-majority DIR';
@@ -23,7 +23,9 @@ export function* checkMajorities({ node, now }: ClusterView, names: Names): Gene
     const sentences = [effect];
     if (silent.length > 0) sentences.push(`This node does not reach ${list(silent)}.`);
     if (lost.length > 0)
-      sentences.push(`The earlier records of ${list(lost)} are lost or outside the cluster.`);
+      sentences.push(
+        `These hosts do not count, because they lack earlier records or have left: ${list(lost)}.`,
+      );
     const remedy = needsReset
       ? `Start every host that still exists. If too many disks remain missing, ${RESET}`
       : `Start ${list(silent)}, or restore the connection. If those hosts are permanently gone, ${RESET}`;
@@ -36,8 +38,10 @@ export function* checkMajorities({ node, now }: ClusterView, names: Names): Gene
 /** Names the hosts that run release 0.4.0 or earlier, and so count majorities over their own lists. */
 export function listOlderHosts({ node }: ClusterView, names: Names): string[] {
   const older = [node.pods, apiKeysIn(node)]
-    .flatMap((state) => [...(state?.majority.heard ?? [])])
-    .filter(([host, { isOlder }]) => isOlder && !isGoneHost(node, host))
+    .flatMap((state) => state?.majority ?? [])
+    .flatMap((majority) =>
+      [...majority.heard].filter(([host, { isOlder }]) => isOlder && !isGoneHost(node, majority, host)),
+    )
     .map(([host]) => nameOf(node, names, host));
   return [...new Set(older)].sort();
 }

@@ -17,7 +17,7 @@ import { SECOND_US } from '../../kernel/time.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { CONTROL, REQUESTS } from '../../schema/message-classes.ts';
 import { findSignedKeyFault, idOfGrant, keyId, signedKeyShape, type SignedKey } from './documents.ts';
-import { HOST_TYPES, isCutOff, otherHostsOf, updateHosts } from './hosts.ts';
+import { isCutOff, isKeyHost, otherHostsOf, updateHosts } from './hosts.ts';
 import { mayOwnKeys } from './key-status.ts';
 import {
   KEYS_PAGE,
@@ -33,6 +33,7 @@ import {
   apiKeysShape,
   entryOfRecord,
   horizonOfEpoch,
+  HOST_TYPES,
   keysOf,
   loadingKeysOf,
   mergeKey,
@@ -127,6 +128,7 @@ export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
   holdings(keys, node, now) {
     const { entries, horizonWallUs, majority } = keys;
     const { pure } = node;
+    const { reached } = viewKeyHosts(node, keys, now);
     const claims = [...entries].flatMap(([id, { grant, revocation, spent }]): Claim[] => [
       // A key stays usable only if its new host can also rule out a lost revocation.
       [`key ${id}`, revocation === null ? Number(horizonWallUs <= grant.issuedWallUs) : 2],
@@ -134,7 +136,7 @@ export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
     ]);
     return [
       { what: because('unmoved-keys'), heirs: HOST_TYPES, claims },
-      majorityHolding(node, majority, viewKeyHosts(node, keys, now).reached, HOST_TYPES),
+      ...(isKeyHost(node) ? [majorityHolding(node, majority, reached, HOST_TYPES)] : []),
     ];
   },
 };

@@ -11,9 +11,14 @@ import { membersOf, memberStateOf } from '../../membership/members.ts';
 import { knownContactsOf } from '../../membership/push-pull.ts';
 import { hasType } from '../../schema/manifest.ts';
 import { isRemoved } from '../../trust/genesis.ts';
-import { MAX_KEY_HOSTS, writeOwnRecord, type ApiKeys, type HostList, type KeysStep } from './state.ts';
-
-export const HOST_TYPES = ['gateway', 'index', 'pod-host'] as const;
+import {
+  HOST_TYPES,
+  MAX_KEY_HOSTS,
+  writeOwnRecord,
+  type ApiKeys,
+  type HostList,
+  type KeysStep,
+} from './state.ts';
 
 export function isKeyHost({ config }: Node): boolean {
   return HOST_TYPES.some((type) => hasType(config.manifest, type));

@@ -6,14 +6,17 @@ import { formsMajority, hasLostDisk, isGoneHost, type HostView } from '../../maj
 import { hostsIn } from '../../majority/host-set.ts';
 import { foundSet, reconfigure } from '../../majority/reconfiguration.ts';
 import { isSetStored } from '../../majority/state.ts';
+import type { HostSet } from '../../schema/host-sets.ts';
 import { isCutOff, otherHostsOf } from './hosts.ts';
 import { writeOwnRecord, type ApiKeys, type KeysStep } from './state.ts';
 
 /** A host counts as reached for two rounds of replication and their delay. */
 const REACHED_US = 12 * SECOND_US;
+/** The time after a boot in which a node gets its board and its first list of members. */
+const DISCOVERY_US = 3 * SECOND_US;
 
 export function viewKeyHosts(node: Node, keys: ApiKeys, now: Now): HostView {
-  const others = otherHostsOf(node, keys).filter((host) => !isGoneHost(node, host));
+  const others = otherHostsOf(node, keys).filter((host) => !isGoneHost(node, keys.majority, host));
   const reached = others.filter(
     (host) => now.monoUs < (keys.links.get(host)?.synced?.askedUs ?? -Infinity) + REACHED_US,
   );
@@ -29,27 +32,41 @@ export function reconfigureKeyHosts(step: KeysStep, keys: ApiKeys): void {
   const { node, now } = step;
   const { majority } = keys;
   const view = viewKeyHosts(node, keys, now);
-  const founders = foundersOf(node, keys, view);
-  if (founders !== null) foundSet(step, majority, founders);
+  const { set } = majority.current;
+  if (set === null && mayFound(node, view)) foundSet(step, majority, view.known);
+  // The time is constant, so that a host which still reports the earlier set causes no further writes.
+  else if (set !== null && areAllRestored(step, keys, set, view))
+    foundSet(step, majority, hostsIn(set), keys.horizonWallUs);
   adoptHorizon(step, keys, view);
-  reconfigure(node, majority, view.reached, () => keys.storing.size === 0);
+  reconfigure(step, majority, view.reached, () => keys.storing.size === 0);
   if (!isSetStored(majority) && majority.writing.checksum !== majority.current.checksum) writeOwnRecord(step);
 }
 
-/**
- * Returns the hosts of a new set, or null. More than half of the known hosts found the first set. They may all be new
- * or wiped, but their horizons then keep them from accepting earlier keys. For the same reason, hosts that have all
- * been restored can start again.
- */
-function foundersOf(node: Node, { majority }: ApiKeys, { known, reached }: HostView): readonly Peer[] | null {
-  const { set } = majority.current;
-  if (set === null) return 2 * reached.length > known.length && !isCutOff(node) ? known : null;
-  const hosts = hostsIn(set);
-  const areAllLost = hosts.every((host) => hasLostDisk(node, majority, host));
-  return areAllLost && reached.length === known.length ? hosts : null;
+/** More than half of the known hosts found the first set. If they are all new or wiped, their horizons exclude earlier keys. */
+function mayFound(node: Node, { known, reached }: HostView): boolean {
+  return 2 * reached.length > known.length && !isCutOff(node);
 }
 
-/** Once this host has stored all the data of a majority, it can rule out what the hosts of that majority can. */
+/** Returns true if no disk of the set is left. The hosts can then start again, because their horizons exclude its keys. */
+function areAllRestored(
+  { node, now }: KeysStep,
+  keys: ApiKeys,
+  set: HostSet,
+  { known, reached }: HostView,
+): boolean {
+  const { majority } = keys;
+  const isRestored = (host: Peer): boolean =>
+    hasLostDisk(node, majority, host) && horizonOf(node, keys, host) > set.foundedWallUs;
+  // The backup may be older than other hosts, which only the board or the members name.
+  const possible = [...known, ...(node.config.keyHosts ?? [])];
+  return (
+    now.monoUs >= DISCOVERY_US &&
+    hostsIn(set).every(isRestored) &&
+    possible.every((host) => reached.includes(host) || isGoneHost(node, majority, host))
+  );
+}
+
+/** A majority has every confirmed revocation. A host that has stored all its data takes the earliest of its horizons. */
 function adoptHorizon(step: KeysStep, keys: ApiKeys, { reached }: HostView): void {
   const { node } = step;
   const { majority } = keys;

@@ -68,7 +68,7 @@ export type Page = Readonly<Of<typeof pageShape>>;
 export function runRound(step: KeysStep, keys: ApiKeys, hasNews = false): void {
   keys.nextRoundUs = step.now.monoUs + (step.now.monoUs < STARTING_US ? SECOND_US : ROUND_US);
   flushKeys(step, keys);
-  if (!isStarted(step.node)) return;
+  if (!isStarted(step.node) || !isKeyHost(step.node)) return;
   updateHosts(step, keys);
   reconfigureKeyHosts(step, keys);
   pullFromAll(step, keys, hasNews || keys.majority.hasNews);
@@ -81,7 +81,7 @@ function pullFromAll(step: KeysStep, keys: ApiKeys, hasNews: boolean): void {
 
 /** Advances any change of the set of hosts, and tells the other hosts. */
 function advanceMajority(step: KeysStep, keys: ApiKeys): void {
-  if (!isStarted(step.node)) return;
+  if (!isStarted(step.node) || !isKeyHost(step.node)) return;
   reconfigureKeyHosts(step, keys);
   if (keys.majority.hasNews) pullFromAll(step, keys, true);
 }

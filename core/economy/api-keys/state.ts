@@ -18,6 +18,7 @@ import { beginSetWrite, createMajority, majorityShape } from '../../majority/sta
 import { storedHostSetShape } from '../../schema/host-sets.ts';
 import { startMajority } from '../../majority/reconfiguration.ts';
 
+export const HOST_TYPES = ['gateway', 'index', 'pod-host'] as const;
 /** The limit on key hosts, including those that have left. A cluster that reaches it accepts no keys. */
 export const MAX_KEY_HOSTS = 256;
 const KEEP_EXPIRED_US = 7 * 24 * 3_600 * SECOND_US;
@@ -104,7 +105,7 @@ export function loadingKeysOf(step: KeysStep): ApiKeys {
     position: 0,
     storing: new Map(),
     hosts: [],
-    majority: createMajority(false),
+    majority: createMajority(HOST_TYPES, false),
     ownWrite: 0,
     links: new Map(),
     epoch,

@@ -264,7 +264,7 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
     index: new PodIndex(),
     peerHosts: new Map(),
     circle: [node.self],
-    majority: createMajority(true),
+    majority: createMajority(['pod-host'], true),
     unheard: [],
     absent: [],
     isCircleStored: false,

@@ -50,8 +50,8 @@ export function hasLease(node: Node, pods: PodHost, now: Now): boolean {
 
 /**
  * Returns true if this host may repair replicas within its own region. Besides a lease, it is enough that every host has
- * just sent all its metadata. Too many disks are then lost for a majority, and waiting would reveal no further policy.
- * It would only leave files with a single replica, e.g. after one of two hosts got a new disk (R6.1-11).
+ * just sent all its metadata. A majority can then be missing only because disks were lost, and what they stored will
+ * never return. Waiting would only leave files with one replica, e.g. after one of two hosts got a new disk (R6.1-11).
  */
 export function mayRepairInRegion(node: Node, pods: PodHost, now: Now): boolean {
   const granters = grantersOf(node, pods, now);

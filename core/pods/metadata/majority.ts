@@ -30,13 +30,13 @@ export function reachedHosts(node: Node, { peerHosts, majority }: PodHost, now: 
   const reached = [node.self];
   for (const [peer, { heardUs }] of peerHosts) {
     const isRecent = now.monoUs < heardUs + node.config.parameters.podLeaseUs;
-    if (isRecent && hasSentAll(majority, peer) && !isGoneHost(node, peer)) reached.push(peer);
+    if (isRecent && hasSentAll(majority, peer) && !isGoneHost(node, majority, peer)) reached.push(peer);
   }
   return reached;
 }
 
 /** Returns every node that may be a pod host. If neither a board nor a member lists them, any seed may be one. */
-function possibleHosts(node: Node, { circle, absent, unheard }: PodHost): Peer[] {
+function possibleHosts(node: Node, { circle, absent, unheard, majority }: PodHost): Peer[] {
   const { podHosts = [] } = node.config;
   const isInformed = podHosts.includes(node.self) || (node.membership?.table.liveCount ?? 0) > 1;
   const hosts = [
@@ -46,7 +46,7 @@ function possibleHosts(node: Node, { circle, absent, unheard }: PodHost): Peer[]
     ...podHosts,
     ...(isInformed ? [] : unheard),
   ];
-  return [...new Set(hosts)].filter((peer) => !isGoneHost(node, peer));
+  return [...new Set(hosts)].filter((peer) => !isGoneHost(node, majority, peer));
 }
 
 export function reconfigurePodHosts(step: Step, pods: PodHost): void {
@@ -54,7 +54,7 @@ export function reconfigurePodHosts(step: Step, pods: PodHost): void {
   if (!isStarted(node)) return;
   if (now.monoUs >= pods.readyUs && mayFound(node, pods))
     foundSet(step, pods.majority, possibleHosts(node, pods));
-  reconfigure(node, pods.majority, reachedHosts(node, pods, now), () =>
+  reconfigure(step, pods.majority, reachedHosts(node, pods, now), () =>
     [...pods.entries.values()].every(({ lawSeq, storedLawSeq }) => storedLawSeq >= lawSeq),
   );
 }

@@ -110,6 +110,58 @@ describe('majorities while the hosts change', () => {
   });
 });
 
+describe('majorities after unusual histories', () => {
+  it('keep a key revoked if its hosts are restored beside one that never heard of it', () => {
+    const cluster = new HostCluster().foundWith([first, second, third], [third]);
+    expect(cluster.revokeKey(first)).to.equal(true);
+    cluster.stop(first, second);
+    for (const name of [first, second]) cluster.restore(name);
+    cluster.restart(third);
+    cluster.wait(40);
+    expect(cluster.running.filter((name) => cluster.acceptsKey(name))).to.deep.equal([]);
+  });
+
+  it('do not let a founder confirm alone after it was restored from its first backup', () => {
+    const cluster = new HostCluster().found(first);
+    cluster.add(second, third);
+    cluster.wait(15);
+    cluster.cutOff = [first];
+    cluster.restore(first);
+    cluster.wait(15);
+    expect(cluster.revokeKey(first)).to.equal(false);
+  });
+
+  it('survive a departure while the host that missed the first key is still down', () => {
+    const cluster = new HostCluster().foundWith([first, second, third], [third]);
+    cluster.wait(40);
+    expect(cluster.leave(second)).to.equal(true);
+    cluster.restart(third);
+    cluster.wait(40);
+    expect(accessAt(cluster, third)).to.deep.equal(GRANTED);
+  });
+
+  it('stop counting a host that has given up its roles', () => {
+    const cluster = new HostCluster().found(first, second, third);
+    cluster.restartAs(first, ['bridge']);
+    cluster.wait(40);
+    expect(cluster.leave(second)).to.equal(true);
+    cluster.wait(40);
+    expect(accessAt(cluster, third)).to.deep.equal(GRANTED);
+  });
+
+  it('make two of four hosts postpone their departures until a third is back', () => {
+    const cluster = new HostCluster().found(first, second, third, fourth);
+    cluster.stop(fourth);
+    cluster.wait(40);
+    expect(cluster.leave(first, second)).to.equal(false);
+    expect(accessAt(cluster, third)).to.deep.equal(GRANTED);
+    cluster.restart(fourth);
+    expect(cluster.leave(first, second)).to.equal(true);
+    cluster.wait(40);
+    expect(accessAt(cluster, third)).to.deep.equal(GRANTED);
+  });
+});
+
 describe('the order to reset a majority', () => {
   const logged = ({ notes }: HostCluster) =>
     notes.filter(({ body }) => (body as Noted).note === NOTE_POD_OVERRIDE);

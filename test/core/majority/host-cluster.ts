@@ -48,10 +48,16 @@ export class HostCluster extends Rig {
   }
 
   found(...names: string[]): this {
+    return this.foundWith(names, []);
+  }
+
+  /** The `late` founders stop before the first key is created. */
+  foundWith(names: string[], late: string[]): this {
     this.add(...names);
     this.wait(10);
     this.ann.gateway = names[0];
     this.ann.write(signPolicy(this.cast, this.ann.peer, 1, 1), 'diary');
+    this.stop(...late);
     this.key = this.signKey();
     if (!this.submitKey(names[0], null)) throw new Error('the key was not confirmed');
     this.wait(6);
@@ -72,6 +78,13 @@ export class HostCluster extends Rig {
       this.pump();
       this.supplyBoard(name);
     }
+  }
+
+  restartAs(name: string, types: string[]): void {
+    const node = this.node(name);
+    const config = { ...node.given, manifest: { ...node.given.manifest, types } };
+    Object.assign(node, { given: config, config });
+    this.restart(name);
   }
 
   stop(...names: string[]): void {
