@@ -46,7 +46,7 @@ describe('a sole validator that has lost decisions', function () {
   this.timeout(120_000);
 
   itProperty(
-    'signs no second entry at their heights, however late the member that has them returns',
+    'R6.1-12: signs no second entry at their heights, however late the member that has them returns',
     fc.record({ kept: fc.nat(1), lost: fc.integer({ min: 1, max: 3 }), awaySeconds: fc.nat(90) }),
     ({ kept, lost, awaySeconds }) => {
       const assembly = loseDecisions([MEMBER], kept, lost);

@@ -53,7 +53,7 @@ describe('a salvaged node', function () {
   this.timeout(120_000);
 
   itProperty(
-    'and a host added later serve the owner and new grants but no old grant, whichever writes were lost',
+    'R6.1-12: serves the owner and new grants but no old grant, whichever writes were lost, as does a later host',
     fc.record({
       isLost: fc.array(fc.boolean(), { minLength: 12, maxLength: 12 }),
       isStanding: fc.boolean(),

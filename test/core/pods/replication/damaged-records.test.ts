@@ -50,7 +50,7 @@ describe('a pod host', function () {
         expect(download(ann)).to.deep.equal([['photo']]);
       });
 
-  it('keeps a key whose replica record is missing until another holder has the key', () => {
+  it('R6.1-12: keeps a key whose replica record is missing until another holder has the key', () => {
     const { rig, ann, home } = startHosts(['eu/fr', 'eu/fr'], IN_EUROPE);
     ann.write(home, 'photo');
     rig.drops = ({ kind }) => kind === POD_KEY_COPY;
@@ -66,7 +66,7 @@ describe('a pod host', function () {
   });
 
   itProperty(
-    'erases no chunk or key because of corrupt records, but all of them at a deletion',
+    'R6.1-12: erases no chunk or key because of corrupt records, but all of them at a deletion',
     fc.array(fc.subarray(['pod/', 'pod-law/']), { minLength: 1, maxLength: 3 }),
     (damage) => {
       const { rig, ann, home, hosts } = startHosts(

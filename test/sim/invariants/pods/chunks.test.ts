@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
-import { POD_CHUNK, POD_FOUND, STORE, VERIFY } from '../../../../core/schema/kinds.ts';
+import { POD_CHUNK, POD_FOUND, STORE, VERIFY, VERIFY_RECORDS } from '../../../../core/schema/kinds.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import { admitPodData } from '../../../../sim/devices/pod-buffer.ts';
 import { FreshReadsCheck } from '../../../../sim/invariants/pods/access/fresh-reads.ts';
@@ -94,6 +94,21 @@ describe('invariants of chunked pods', () => {
     expect(erase()).to.equal('');
     world.nowUs += 60 * SECOND_US;
     expect(erase()).to.match(/host-1 erases the last intact copy/);
+  });
+
+  it('erasures-verified detects an erasure while the other records are corrupt, unless one was just read back', () => {
+    const { world, lineage, pod, say } = setUp();
+    const invariant = new VerifiedErasuresCheck(lineage);
+    const key = `pod/${pod.id}`;
+    const erase = (): string => {
+      invariant.onSent(world, say(STORE, HOST, DISK, { writes: [{ key, record: null }] }));
+      return breachesOf(invariant);
+    };
+    invariant.onSent(world, say(VERIFY_RECORDS, HOST + 1, DISK, { pod: pod.id }));
+    for (const other of [HOST + 1, HOST + 2]) world.machines[other].platter.rotten.add(key);
+    expect(erase()).to.equal('');
+    world.nowUs += 60 * SECOND_US;
+    expect(erase()).to.match(/no other host has an intact record/);
   });
 
   it('repair-bounded detects pulled chunks that overflow the buffer', () => {
