@@ -1,5 +1,5 @@
 # The only validator of a cluster is restored from a backup while no node can send it its later decisions.
-# This is outside the protocol's guarantees, so no random fault schedule generates it.
+# Its operator appoints it again without waiting for those nodes, which forks the log.
 
 scenario: decided-twice
 about: A lone validator loses a decision and makes a conflicting one. The fork is detected when the partition heals.
