@@ -128,10 +128,10 @@ export class KeyOwners {
     return open.length > 0;
   }
 
-  /** Tries each revoked key at every running gateway, as a thief would. This sends no message and changes no node. */
+  /** Tries each revoked or voided key at every running gateway, as a thief would. This sends no message and changes no node. */
   tryRevoked(): void {
     for (const key of this.keys) {
-      if (key.revokedUs === null) continue;
+      if (key.revokedUs === null && this.world.faults.salvages.length === 0) continue;
       key.triedAt = this.gatewaysOf(key.cluster).filter(({ isUp }) => isUp);
       key.acceptedAt = key.triedAt.filter((gateway) => this.statusAt(gateway, key.id) === 'active');
     }

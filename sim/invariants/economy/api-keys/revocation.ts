@@ -19,7 +19,7 @@ export class KeyRevocationCheck extends Guarantee {
 
   override onTick(world: World): void {
     for (const key of world.orders.keyOwners.keys) {
-      if (world.faults.salvages.length > 0) this.checkVoided(world, key);
+      this.checkVoided(world, key);
       const { grant, revokedUs, triedAt, acceptedAt } = key;
       if (revokedUs === null || world.nowUs < revokedUs + LIMIT_US || isBeyondModel(world, key)) continue;
       this.checked += triedAt.length;
@@ -28,14 +28,10 @@ export class KeyRevocationCheck extends Guarantee {
     }
   }
 
-  private checkVoided(world: World, { id, cluster, grant }: OwnedKey): void {
-    const hosts = keyHostsOf(world, cluster);
-    for (const gateway of hosts.filter(({ isUp, spec }) => isUp && spec.types.includes('gateway'))) {
-      if (!mustBeVoid(world, gateway, hosts, grant.issuedWallUs)) continue;
-      this.checked++;
-      if (world.orders.keyOwners.statusAt(gateway, id) === 'active')
+  private checkVoided(world: World, { cluster, grant, acceptedAt }: OwnedKey): void {
+    for (const gateway of acceptedAt)
+      if (mustBeVoid(world, gateway, keyHostsOf(world, cluster), grant.issuedWallUs))
         this.violate(world, `${gateway.spec.name} accepts the API key "${grant.label}" after a salvage`);
-    }
   }
 }
 
