@@ -1,6 +1,7 @@
 /** The majorities of pod hosts and of key hosts together: their state, and the operator's order that resets them (R6.1-11). */
 import { CHECK_US, type Message } from '../base/message.ts';
 import { noteDecision, reply } from '../base/send.ts';
+import { isKeyHost } from '../economy/api-keys/hosts.ts';
 import { apiKeysIn } from '../economy/api-keys/key-status.ts';
 import { viewKeyHosts } from '../economy/api-keys/majority.ts';
 import { forgetNextWake } from '../feature/node.ts';
@@ -50,7 +51,7 @@ export const MAJORITY_MESSAGES: readonly Message<Step>[] = [
   },
 ];
 
-export interface MajorityState {
+interface MajorityState {
   readonly majority: Majority;
   readonly view: HostView;
   readonly shortfall: Shortfall | null;
@@ -66,7 +67,7 @@ export interface Majorities {
 export function majoritiesOf(node: Node, now: Now): Majorities | null {
   if (!isStarted(node) || now.monoUs < (node.membership?.startedUs ?? 0) + CONTACT_US) return null;
   const { pods } = node;
-  const keys = apiKeysIn(node);
+  const keys = isKeyHost(node) ? apiKeysIn(node) : null;
   const stateOf = (majority: Majority, view: HostView): MajorityState => ({
     majority,
     view,

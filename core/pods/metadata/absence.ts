@@ -136,7 +136,7 @@ export function onPodOverride(step: Step, pods: PodHost, envelope: Envelope): vo
 }
 
 /** Schedules a write of the host's record at the next alarm. A write that is already under way does not count. */
-export function markChanged(pods: PodHost, now: Now): void {
+function markChanged(pods: PodHost, now: Now): void {
   pods.isCircleStored = false;
   pods.circleFlying = 0;
   pods.nextRenewUs = now.monoUs;
