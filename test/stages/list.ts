@@ -36,6 +36,7 @@ export const STAGES: readonly Stage[] = [
       'fuzz/{coverage,guarantees,malformed-input,marks,membership,scenarios}.long.ts',
       'live/**/{agent-pods,full-disk,model-sync,restore,stalled}.long.ts',
       'live/conform/conform.long.ts',
+      'live/damage/all-rows.long.ts',
       'live/models/{distribution,heterogeneous-rollout,interrupted-download}.long.ts',
       'live/pilot/{lost-pod-hosts,outages,restart,trust}.long.ts',
       'mutation/runners.long.ts',

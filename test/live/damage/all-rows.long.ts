@@ -1,0 +1,4 @@
+import { describeRows } from './rows.ts';
+
+describeRows(1);
+describeRows(3);
