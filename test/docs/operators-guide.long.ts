@@ -185,6 +185,17 @@ describe("a cooperative's first 400 days @browser", function () {
     await year.expectHealthy();
   });
 
+  it('a lost majority is reported, and returns with its hosts', async () => {
+    for (const name of ['lyon', 'berlin']) await year.stop(name);
+    await year.skip(1);
+    year.open('Lost majority');
+    await year.expectProblem('paris', /majority/);
+    expect((await year.run('Host A', 'watershed node reset-majority ./paris', 1)).said).to.contain('undone');
+    await year.run('Host B', 'watershed node start ./lyon');
+    await year.run('Host C', 'watershed node start ./berlin');
+    await year.expectHealthy();
+  });
+
   it('a host with a full disk says so, and resumes without a restart', async () => {
     const pid = String(year.nodes.get('lyon')!.job.child.pid);
     // A limit on the size of files makes the node's writes fail.
