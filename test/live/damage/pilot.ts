@@ -1,9 +1,10 @@
 /** A cluster with a history of files, payments and revocations, which can be rolled back for each row of the table. */
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { readIdentity } from '../../../live/base/identity.ts';
+import { keepersOf } from '../../../core/economy/usage/state.ts';
+import { LiveIds, readIdentity } from '../../../live/base/identity.ts';
 import { AccountClient } from '../../../live/client/account-client.ts';
 import { connect, type Client } from '../../../live/client/client.ts';
 import { GatewayRefused } from '../../../live/client/gateway-calls.ts';
@@ -19,7 +20,7 @@ import { writeModel } from '../support/model-cluster.ts';
 import { reportOf } from '../support/pod-cluster.ts';
 import { Snapshot } from './snapshot.ts';
 
-export const WAIT_MS = 60_000;
+export const WAIT_MS = 40_000;
 const ROLES = 'gateway,index,bridge,pod-host';
 const MODEL = 'town/built-in';
 const SOURCES = { [MODEL]: 'built-in', 'town/published': 'published', 'town/hub': 'hf:town/hub' };
@@ -122,6 +123,7 @@ export class Pilot {
       `HF_HOME=${join(hosts.root, 'hub')}`,
     ];
     for (const name of ['lyon', 'nantes'].slice(0, size - 1)) nodes.push(await hosts.init(name, ROLES));
+    while (!this.storesUsageOf(hosts.key('ann'))) rmSync(hosts.key('ann'), { recursive: true });
     await hosts.form('town', nodes, { set: ['podScrub=2s'] });
     const charter = join(hosts.root, 'charter.json');
     const model = join(hosts.root, 'model.onnx');
@@ -133,6 +135,14 @@ export class Pilot {
     await this.asOperator('charter', charter, '--sign');
     await this.asOperator('model', 'publish', model, '--name', 'town/published', '--regions', 'eu');
     await eventually('a pull', () => must('model', 'pull', 'town/published', '--node', this.victim.folder));
+  }
+
+  /** Only two gateways store an account's usage records, and the victim must be one of them. */
+  private storesUsageOf(key: string): boolean {
+    const ids = new LiveIds([]);
+    const gateways = this.nodes.map(({ id }) => ids.peerOf(id));
+    const keepers = keepersOf({ node: { pure: ids } as never }, gateways, ids.peerOf(readIdentity(key).id));
+    return keepers.includes(gateways[0]);
   }
 
   private async addPods({ pods }: Client): Promise<() => Promise<unknown>> {

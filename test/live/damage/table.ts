@@ -27,7 +27,7 @@ const ANYTHING = /./;
 const PODS = ifDestroyed(/^pod|grant/);
 /** Only the damaged node has the published model. */
 const MODEL = ifDestroyed(/published/);
-/** The operator may delete the pins, so the node reports damage to them but keeps no spare copy. */
+/** Damage by a test changes the file's ctime, so the node takes it for the operator's edit, and only reports it. */
 const HUB_MODEL = ifDestroyed(/hub/);
 /** A salvage voids grants and API keys. */
 const ACCESS = /grant|API key/;
