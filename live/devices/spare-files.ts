@@ -109,7 +109,18 @@ function isDamaged(name: Name, copy: Copy | null, spare: Copy | null): boolean {
   if (copy === null) return !isDeletable;
   if (copy.bytes.equals(spare.bytes)) return false;
   // UTF-16 text has single zero bytes, but no text has a run of them.
-  return !isEditable || copy.stamp === spare.stamp || copy.bytes.includes('\0\0\0\0');
+  return (
+    !isEditable ||
+    copy.stamp === spare.stamp ||
+    copy.bytes.includes('\0\0\0\0') ||
+    isCutShort(copy.bytes, spare.bytes)
+  );
+}
+
+/** Half of node.yaml is often valid YAML. An operator may remove the last lines, but would not also cut one in two. */
+function isCutShort(bytes: Buffer, original: Buffer): boolean {
+  if (!original.subarray(0, bytes.length).equals(bytes)) return false;
+  return bytes.length === 0 || /^[^\r\n]{2,}\r?\n\s*\S/.test(original.toString('latin1', bytes.length - 1));
 }
 
 /** A symbolic link is left alone, because the operator has chosen to store that file elsewhere. */

@@ -10,7 +10,8 @@ const UNDONE: Partial<Record<Revoked, RegExp>> = { 'revoked grant': /revocations
 /** Returns the words that report an asset's loss. */
 function reportOf(asset: Asset): RegExp {
   if (asset === 'payments') return /may be missing:.* Payments/;
-  if (asset === 'receipts') return /Usage records, so|bills may be incomplete|changes to accounts/;
+  if (asset === 'receipts')
+    return /Usage records, so|may lack usage records|bills may be incomplete|changes to accounts/;
   if (asset === 'API key') return /API keys (are|from before)|refuses \d+ API key/;
   if (asset === 'grant') return new RegExp(`grants and API keys are (now )?void|${reportOf('pod 1').source}`);
   if (asset.startsWith('model ')) return new RegExp(`${asset.slice(6)}|published models`);

@@ -72,6 +72,8 @@ class Row {
     if (kind.after !== undefined) {
       damageAll(folder, kind.after, 'flipped bit');
       if (!(await this.start())) await this.salvage();
+      // Deleting the loss report ends the reporting, so the operator has only this earlier status.
+      else if (kind.name === 'loss report' && fault === 'deletion') this.told += await readProblems(pilot);
       await pilot.kill();
     }
     await (BACKUP_FILES.includes(kind) ? this.restore(kind, fault) : this.damageNode(kind, fault));

@@ -60,7 +60,8 @@ export const NODE_FILES: readonly FileKind[] = [
   { name: 'usage commits', path: /^usage\.commits$/ },
   { name: 'node key', path: /^key\.pem$/ },
   { name: 'default user key', path: /^user\/key\.pem$/ },
-  { name: 'settings', path: /^node\.yaml$/ },
+  // A changed value or a cut between lines would be the operator's edit, so the damage hits a comment.
+  { name: 'settings', path: /^node\.yaml$/, aim: (text) => text.lastIndexOf('# ', text.length >> 1) + 3 },
   { name: 'documents', path: /^documents\.json$/ },
   { name: 'board', path: /^cluster\.json$/ },
   { name: 'boot count', path: /^boot-count\.json$/ },

@@ -171,6 +171,16 @@ describe("R6.1-12: damage in a node's folder", () => {
       expect(readFileSync(at('node.yaml'), 'utf8')).to.equal('name: lyon\n');
     });
 
+    it('are restored after a cut inside a line, but not after the removal of whole lines', async () => {
+      writeFileSync(at('node.yaml'), 'name: lyon\nregion: eu/fr\nusers: {}\n');
+      await readBack();
+      const repairs = [0, 21, 25, 24].map((size) => {
+        truncateSync(at('node.yaml'), size);
+        return repairFiles(folder).length;
+      });
+      expect(repairs).to.deep.equal([1, 1, 0, 0]);
+    });
+
     it('fail the read-back if both copies are gone', async () => {
       await readBack();
       for (const file of ['key.pem', 'spare/key.pem']) rmSync(at(file));
