@@ -85,6 +85,8 @@ const OPEN: Readonly<Record<string, string>> = {
   'REQUEST/drain': 'only the operator of the node may send it',
   'REQUEST/pod-override': 'only the operator of the node may send it',
   'ANNOUNCE/pod-override': 'only operators receive it',
+  'REQUEST/reset-majority': 'only the operator of the node may send it',
+  'RESPONSE/reset-majority': 'only operators receive it',
   'REQUEST/approve': 'an operator must have signed it',
   'RESPONSE/found': 'it must match a pending request',
   'RESPONSE/working': 'it must match a pending request',
