@@ -9,6 +9,7 @@ import type { OwnedAgent } from '../people/agents/owned-agent.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';
+import { AGENT_BEGUN } from '../../core/schema/agent-plan.ts';
 
 const BUSY: readonly number[] = [OVERLOADED, DEADLINE_EXCEEDED];
 
@@ -171,6 +172,11 @@ function isServed(
   const isAtWork = ({ state, endedUs, host }: OwnedAgent): boolean =>
     machines[host]?.cluster === cluster && endedUs > askedUs && state !== null && state.step > 0;
   if (owners.agents.some(isAtWork)) return true;
+  // A long agent may not have ended yet. A job for one of its later steps shows that the earlier ones were served.
+  const runsLaterStep = ({ node }: Machine): boolean =>
+    (node.compute?.jobs.length ?? 0) > 0 &&
+    node.agents?.agents.entries().some(({ state, step }) => state === AGENT_BEGUN && step > 0) === true;
+  if (machines.some((one) => one.cluster === cluster && runsLaterStep(one))) return true;
   return users.requests.some(
     ({ answer, endedUs, cluster: of, want: { model } }) =>
       answer !== null &&

@@ -62,6 +62,8 @@ export function startPull({ node, now }: Step, pods: PodHost, entry: PodEntry, t
   const fresh = { asked: [], dueUs: NEVER_US, silences: 0, timeouts: 0 };
   const pull: Pull = { ...(isSameSource ? open : fresh), pod: entry.pod, source, replica, missing };
   pull.asked = pull.asked.filter((asked) => missing.some(({ hash }) => hash === asked.hash));
+  // A source does not send a damaged chunk. Its timeouts say nothing about the link once it has repaired its replica.
+  if (open?.replica.revision !== replica.revision) pull.timeouts = 0;
   pods.pulls.set(entry.pod, pull);
 
   const pulled = entry.staged?.pulled ?? [];

@@ -10,6 +10,7 @@ import { COMMUNITY, PEER } from '../support/constants.ts';
 import { Guarantee, isCovered, OK } from '../support/invariant.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
 import { surelyHasTrust } from '../trust/attested-trust.ts';
+import { REJECTED_REFUSED } from '../../../core/schema/outcomes.ts';
 
 /** Judges the final audit. A task is excused only if the disks and the nodes still in service cannot fulfil it. */
 export class FinalAuditCheck extends Guarantee {
@@ -64,8 +65,21 @@ function findModelFault(world: World, task: ModelTask): Fault {
   // `debtors-warned` judges whether a refusal for debts is justified.
   if (server === undefined || citesDebts(last?.refused?.reason)) return undefined;
   if (last?.refused?.reason?.code === 'guest-quota' && hasLostLedger(world, gateway)) return undefined;
+  if (metDefectiveVersion(world, task)) return undefined;
   const outcome = last?.refused?.detail ?? 'no answer';
   return `${gateway.spec.name} does not serve model ${ask.model}, although ${server.spec.name} can run it (${outcome})`;
+}
+
+/**
+ * Returns true if every attempt failed at a node, and the publisher has released a version that always fails. Nodes keep
+ * running it if no copy of the stable version is left. The recovery conditions judge which version they should run.
+ */
+function metDefectiveVersion({ scenario }: World, { ask, last }: ModelTask): boolean {
+  const versions = scenario.models.find(({ name }) => name === ask.model)?.moves?.versions ?? [];
+  const failures = last?.refused?.struck.filter(({ reason }) => reason === REJECTED_REFUSED) ?? [];
+  return (
+    failures.length > scenario.parameters.retries && versions.some(({ failsPpm }) => failsPpm === 1_000_000)
+  );
 }
 
 /** Accounts are stored only on the cluster's gateways. */
