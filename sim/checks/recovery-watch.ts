@@ -175,7 +175,9 @@ function isServed(
   // A long agent may not have ended yet. A job for one of its later steps shows that the earlier ones were served.
   const runsLaterStep = ({ node }: Machine): boolean =>
     (node.compute?.jobs.length ?? 0) > 0 &&
-    node.agents?.agents.entries().some(({ state, step }) => state === AGENT_BEGUN && step > 0) === true;
+    node.agents?.agents
+      .entries()
+      .some(({ state, results }) => state === AGENT_BEGUN && results.length > 0) === true;
   if (machines.some((one) => one.cluster === cluster && runsLaterStep(one))) return true;
   return users.requests.some(
     ({ answer, endedUs, cluster: of, want: { model } }) =>

@@ -99,8 +99,7 @@ export class FinalAudit implements Actor {
   /** Reads take turns at a full gateway. Those of lost pods last until their deadline, and would crowd out the others. */
   private mustWait(task: ModelTask | PodTask | BillTask): boolean {
     if (!('pod' in task) || isOpen(task)) return false;
-    // A refused read moves on to the other gateways, so it can fill any of them.
-    const isHere = ({ gateway }: Task): boolean => gateway.cluster === task.gateway.cluster;
+    const isHere = ({ gateway }: Task): boolean => gateway === task.gateway;
     const ahead = [...this.queue.add(task)].filter(isHere).indexOf(task);
     const open = this.pods.filter((one) => isHere(one) && isOpen(one)).length;
     const room = Math.max(1, task.gateway.node.config.parameters.maxPodRequests);

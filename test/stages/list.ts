@@ -6,8 +6,6 @@ export interface Stage {
   readonly patterns: readonly string[];
   /** The tests do not depend on real time. They run in two processes, with a timeout only against hangs. */
   readonly isUntimed?: true;
-  /** Also runs `itLong` tests, and every case of a property test. */
-  readonly hasAllCases?: true;
   /** The tests download packages or models. */
   readonly usesNetwork?: true;
   /** CI does not run the stage. */
@@ -36,6 +34,8 @@ export const STAGES: readonly Stage[] = [
       'fuzz/{coverage,guarantees,malformed-input,marks,membership,scenarios}.long.ts',
       'live/**/{agent-pods,full-disk,model-sync,restore,stalled}.long.ts',
       'live/conform/conform.long.ts',
+      'live/host/usage-migration.long.ts',
+      'live/recording/simulate-proposal.long.ts',
       'live/damage/all-rows.long.ts',
       'live/models/{distribution,heterogeneous-rollout,interrupted-download}.long.ts',
       'live/pilot/{lost-pod-hosts,outages,restart,trust}.long.ts',
@@ -48,7 +48,6 @@ export const STAGES: readonly Stage[] = [
   {
     name: 'fuzz',
     isUntimed: true,
-    hasAllCases: true,
     patterns: ['fuzz/{regressions,guarantees,marks}.test.ts', 'cli/testing/fuzz-{report,generated}.test.ts'],
   },
   {

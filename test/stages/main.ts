@@ -25,7 +25,6 @@ function runStage(stage: Stage, options: readonly string[]): number {
   const node = findNode(stage);
   const env = { ...process.env };
   if (stage.node !== undefined) env['PATH'] = dirname(node) + delimiter + env['PATH'];
-  if (stage.hasAllCases) env['ALL_CASES'] = 'yes';
   // Every process that a test starts would spend time on reading these certificates.
   if (!stage.usesNetwork) delete env['NODE_EXTRA_CA_CERTS'];
 

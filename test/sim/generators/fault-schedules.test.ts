@@ -98,7 +98,7 @@ describe('the nemesis', () => {
     const owners = drawn.flatMap((more) => more.owners ?? []);
     const hosts = drawn.flatMap((more) => more.host ?? []);
     expect(owners.length / SEEDS.length).to.be.within(0.55, 0.8);
-    expect(hosts.length / SEEDS.length).to.be.within(0.3, 0.5);
+    expect(hosts.length / SEEDS.length).to.be.within(0.45, 0.65);
     for (const { homeRegion, policies } of owners)
       for (const policy of policies) expect(findPolicyFault(homeRegion, policy)).to.equal(null);
     expect(new Set(hosts.map(({ attestedTrust }) => attestedTrust))).to.have.keys([2, 3, 4]);

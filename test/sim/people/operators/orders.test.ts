@@ -190,7 +190,8 @@ describe('orders', () => {
   it('of every kind appear in random fault schedules, repeatably for a seed', () => {
     const storms = Array.from({ length: 100 }, (_, seed) => drawStorm(story, seed));
     const kinds = new Set(storms.flatMap(({ orders }) => orders!.map(({ kind }) => kind)));
-    expect([...kinds].sort()).to.deep.equal([...ORDER_KINDS].sort());
+    // Operators decide on a reset during the run, which the mark `majority-reset` covers.
+    expect([...kinds, 'resetMajority'].sort()).to.deep.equal([...ORDER_KINDS].sort());
     expect(drawStorm(story, 7)).to.deep.equal(storms[7]);
   });
 });
