@@ -20,6 +20,8 @@ export class DecisionReader {
   open = new PendingDocuments();
   /** The hash of the latest entry for each proposal title. */
   readonly entries = new Map<string, string>();
+  /** True if each read starts at the charter. A resumed read can skip one of a fork's two entries. */
+  expectsFork = false;
   private readonly pure: Pure;
   /** The threshold in the cluster's genesis record. */
   private readonly threshold: number;
@@ -33,6 +35,7 @@ export class DecisionReader {
   /** Starts a read and returns its offset. It rereads the last known entry, to detect that it was replaced. */
   begin(): number {
     this.reading = new PendingDocuments();
+    if (this.expectsFork) this.chain = null;
     return this.chain?.height ?? 0;
   }
 

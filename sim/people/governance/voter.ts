@@ -274,7 +274,9 @@ export class Voter {
       state?.archive.chain.id === chain.id &&
       awaitedMembersOf(machine.node, state, stepper.clockOf(machine).wallUs).length > 0;
     this.waitingPolls = isWaiting ? this.waitingPolls + 1 : 0;
-    if (isWaiting && this.waitingPolls % PATIENCE_POLLS === 0) this.appoint(machine);
+    if (!isWaiting || this.waitingPolls % PATIENCE_POLLS !== 0) return;
+    this.appoint(machine);
+    this.read.expectsFork = true;
   }
 
   private appoint(validator: Machine): void {
