@@ -2,7 +2,7 @@
 import { readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 
 export const SECTOR_BYTES = 4_096;
-const FAULTS = ['flipped bit', 'zeroed sector', 'truncation', 'deletion', 'late mount'] as const;
+export const FAULTS = ['flipped bit', 'zeroed sector', 'truncation', 'deletion', 'late mount'] as const;
 export type Fault = (typeof FAULTS)[number];
 
 /** Damages a file at an offset, by default its middle. After a late mount, the caller must put the file back. */
