@@ -315,7 +315,8 @@ describe("the operator's guide", function () {
 
   it('tells the owner of the removed node', async () => {
     const status = () => machines.run('Host C', 'watershed node status ./berlin', {}, 2);
-    expect((await eventually('the status', status, 90_000)).said).to.contain('removed');
+    // The node loses its majority a few seconds before it can tell why.
+    await eventually('the status', async () => (await status()).said.includes('removed'), 90_000);
   });
 
   it('has sent no prompt, answer, API key or pod content in the clear', async function () {
