@@ -10,7 +10,9 @@ import { COMMUNITY, PEER } from '../support/constants.ts';
 import { Guarantee, isCovered, OK } from '../support/invariant.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
 import { surelyHasTrust } from '../trust/attested-trust.ts';
-import { REJECTED_REFUSED } from '../../../core/schema/outcomes.ts';
+
+/** The reason for rejecting a candidate that was tried and failed. */
+const REJECTED_REFUSED = 8;
 
 /** Judges the final audit. A task is excused only if the disks and the nodes still in service cannot fulfil it. */
 export class FinalAuditCheck extends Guarantee {

@@ -1,7 +1,7 @@
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hadNodeFault } from './exemptions.ts';
-import { isCounted, isRetired } from '../../../core/majority/host-set.ts';
+import { isCounted, isRetired } from './host-sets.ts';
 
 /**
  * Returns true if a change that these hosts confirmed at `sinceUs` need not hold (R6.1-11). Added, removed, wiped and

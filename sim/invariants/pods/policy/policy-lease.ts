@@ -25,6 +25,7 @@ import type {
   PodWrite,
   PodChecked,
 } from '../../../../core/schema/pod-records.ts';
+import type { HostDisk } from '../../../../core/schema/host-sets.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../support/envelopes.ts';
@@ -35,8 +36,7 @@ import { OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { KEPT } from '../../support/constants.ts';
 import { mayBeUndone } from '../../support/confirmed-changes.ts';
-import { hasLease } from '../../../../core/pods/metadata/lease.ts';
-import { hostsIn, isCounted } from '../../../../core/majority/host-set.ts';
+import { isCounted, isRetired } from '../../support/host-sets.ts';
 
 /** Maximum drift between monotonic clocks over the longest lease. */
 const LATE_US = 10_000;
@@ -160,11 +160,11 @@ export class PolicyLeaseCheck extends InternalCheck {
     const { node } = machine;
     const now = world.stepper.clockOf(machine);
     if (world.machines[to]?.node.config.manifest.region !== machine.spec.region) return false;
-    if (hasLease(node, node.pods!, now)) return false;
+    if (isSurelyMajority(world, machine, this.grantersOf(world, machine, now.monoUs))) return false;
     const heard = this.grantersOf(world, machine, now.monoUs).map(({ peer }) =>
       ownPeerOf(world, machine, peer),
     );
-    const hosts = hostsIn(node.pods!.majority.current.set);
+    const hosts = listedDisksOf(machine).map(({ host }) => host);
     return hosts.length > 0 && hosts.every((host) => host === node.self || heard.includes(host));
   }
 
@@ -257,8 +257,9 @@ export class PolicyLeaseCheck extends InternalCheck {
       const law = host.node.pods?.entries.get(pod)?.law;
       if (!host.isUp || host.adversary !== null || law === undefined || law.deletion !== null) return false;
       if ((law.policy?.terms.version ?? 0) >= version) return false;
-      const { monoUs, wallUs } = world.stepper.clockOf(host);
-      return hasLease(host.node, host.node.pods!, { monoUs: monoUs + LATE_US, wallUs });
+      const { monoUs } = world.stepper.clockOf(host);
+      const granters = this.grantersOf(world, host, monoUs + LATE_US);
+      return granters.length > 0 && isSurelyMajority(world, host, granters);
     });
     if (unaware !== undefined)
       this.violate(
@@ -304,4 +305,22 @@ function isMajority(world: World, machine: Machine, granters: readonly Machine[]
   const hosts = [...new Set(set.disks.filter(isCounted).map(({ host }) => host))];
   const count = hosts.filter((host) => agreeing.includes(host)).length;
   return count === hosts.length || 2 * count + Number(agreeing.includes(hosts[0])) > hosts.length;
+}
+
+function listedDisksOf({ node }: Machine): HostDisk[] {
+  return node.pods!.majority.current.set?.disks.filter((one) => !isRetired(one)) ?? [];
+}
+
+/** Like `isMajority`, but a host counts only with the disk that it really has, and pending changes count against it. */
+function isSurelyMajority(world: World, machine: Machine, granters: readonly Machine[]): boolean {
+  const listed = listedDisksOf(machine);
+  const isAgreeing = (one: HostDisk): boolean =>
+    isCounted(one) &&
+    [machine, ...granters].some(
+      ({ peer, node }) =>
+        ownPeerOf(world, machine, peer) === one.host && node.pods?.majority.disk === one.disk,
+    );
+  return (
+    listed.length > 0 && 2 * listed.filter(isAgreeing).length + Number(isAgreeing(listed[0])) > listed.length
+  );
 }

@@ -1,4 +1,4 @@
-import { isCounted } from '../../../../core/majority/host-set.ts';
+import { isCounted } from '../../support/host-sets.ts';
 import type { PodDeleted } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
