@@ -16,6 +16,7 @@ import type { World } from '../world/world.ts';
 import type { OwnedPod, PodRequest } from './pods/owned-pod.ts';
 import type { Actor } from './population.ts';
 import type { UserRequest } from './users/user-request.ts';
+import { drawKeyed } from '../engine/seeds.ts';
 
 /** The least time between the end of the faults and the audit. Earlier attempts would mostly have to be repeated. */
 const SETTLE_US = 15 * SECOND_US;
@@ -92,7 +93,9 @@ export class FinalAudit implements Actor {
       if (nowUs < this.untilUs) this.plan(nowUs + QUEUE_POLL_US, slot);
     } else if (this.attempt(this.tasks[slot - 1])) {
       const gapUs = Math.min(Math.max(MIN_GAP_US, Math.floor((nowUs - this.fromUs) / 2)), MAX_GAP_US);
-      if (nowUs + gapUs < this.untilUs) this.plan(nowUs + gapUs, slot);
+      // With equal gaps, a task would meet the same competitors for a gateway's slots at every attempt.
+      const jitterUs = gapUs === MAX_GAP_US ? drawKeyed(slot, nowUs, 0) % (MAX_GAP_US / 2) : 0;
+      if (nowUs + gapUs < this.untilUs) this.plan(nowUs + gapUs - jitterUs, slot);
     }
   }
 
