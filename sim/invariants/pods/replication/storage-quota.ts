@@ -22,7 +22,9 @@ export class StorageQuotaCheck extends Guarantee {
       const ownerBytes = new Map<number, number>();
       for (const pod of pods) {
         const copy = copyOn(machine, pod.id);
-        if (copy === null) continue;
+        // The limits cover the replicas that a host has loaded. It keeps the others' chunks in addition (R6.1-12).
+        const { platter } = machine;
+        if (copy === null || (platter.hasRotten && platter.unloaded.has(`pod/${pod.id}`))) continue;
         this.checked++;
         const sizes = copy.versions.map(sizeOf);
         const bytes = sizes.reduce((sum, size) => sum + size, 0);

@@ -93,6 +93,12 @@ describe('invariants for pod owners', () => {
     expect(offer(allBytes, Math.max(...sizes))).to.equal('');
     expect(offer(allBytes, Math.max(...sizes) - 1)).to.match(/host-1 stores \d+ bytes of it, but its limit/);
     expect(offer(allBytes - 1, allBytes)).to.match(/host-1 stores \d+ bytes of pods, but its limit/);
+    const { platter } = world.machines[HOST];
+    const key = platter.records.keys().find((one) => one.startsWith('pod/'))!;
+    platter.rotten.add(key);
+    expect(offer(allBytes - 1, allBytes), 'with a damaged record').to.include('but its limit');
+    platter.unloaded.add(key);
+    expect(offer(allBytes - 1, allBytes), 'with a record that did not load').to.equal('');
   });
 
   it('uses-limited detects more serving hosts than authorised uses, even after a policy change', () => {
