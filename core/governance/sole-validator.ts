@@ -3,7 +3,8 @@
  * member stores the decisions that those votes made. It therefore signs nothing until its log is as long as each
  * member's. Its next entry then conflicts with none that the cluster has.
  *
- * A member may never return, and removing it takes a vote. The operator ends the wait by appointing the validator again.
+ * A member may never return, and a cluster of one node has none. The operator then accepts the loss of the decisions, and
+ * ends the wait, by appointing the validator again.
  */
 import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
@@ -38,6 +39,13 @@ export function awaitedMembersOf(node: Node, state: Governance, wallUs: number):
     (state.logLengths.get(peer) ?? Infinity) > state.archive.chain.names.length;
   return [...new Set([...members, ...listed, ...contacts])].filter(
     (peer) => peer !== node.self && !isGone(peer) && mayBeAhead(peer),
+  );
+}
+
+/** Returns true after a salvage, while no other node has said how long the log was. A full restore needs no such witness. */
+export function lacksWitness(node: Node, state: Governance): boolean {
+  return (
+    isRecoveringAlone(node, state) && node.config.voidedWallUs !== undefined && state.logLengths.size === 0
   );
 }
 

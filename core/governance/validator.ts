@@ -35,7 +35,7 @@ import { isElectionProven, isSeating } from './councils/seating.ts';
 import { isCertainToPass } from './voting/tally.ts';
 import type { Track } from './documents/tracks.ts';
 import { askForLogs } from './gossip.ts';
-import { awaitedMembersOf, isRecoveringAlone } from './sole-validator.ts';
+import { awaitedMembersOf, isRecoveringAlone, lacksWitness } from './sole-validator.ts';
 
 /** The duties of a validator (teller): the node that counts ballots and runs consensus for one operator. */
 
@@ -70,7 +70,8 @@ function waitForLogs(step: GovernanceStep, state: Governance): number | null {
   if (!isRecoveringAlone(step.node, state)) return null;
   const members = awaitedMembersOf(step.node, state, step.now.wallUs);
   // The list of members may be lost too, so wait for one interval, in which the node's owner supplies the board.
-  if (members.length === 0 && state.nextAskUs > 0 && step.now.monoUs >= state.nextAskUs) return null;
+  const hasWaited = state.nextAskUs > 0 && step.now.monoUs >= state.nextAskUs;
+  if (members.length === 0 && hasWaited && !lacksWitness(step.node, state)) return null;
   if (step.now.monoUs >= state.nextAskUs) {
     state.nextAskUs = step.now.monoUs + ASK_US;
     askForLogs(step, state, members);

@@ -20,7 +20,7 @@ import { peeredClustersOf } from '../node/peered-clusters.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
 import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 import { isOfCouncil } from '../../core/governance/rules/scopes.ts';
-import { awaitedMembersOf } from '../../core/governance/sole-validator.ts';
+import { awaitedMembersOf, lacksWitness } from '../../core/governance/sole-validator.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 
 export interface OpenVote {
@@ -113,6 +113,13 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
 
 function* checkSoleValidator(live: LiveNode, { scopes }: Scopes): Generator<GovernanceWarning> {
   const awaited = awaitedMembersOf(live.driver.node, scopes.get(CLUSTER)!, Date.now() * 1_000);
+  if (awaited.length === 0 && lacksWitness(live.driver.node, scopes.get(CLUSTER)!))
+    yield {
+      code: 'validator-recovering',
+      message:
+        'This validator counts no votes, because the salvage may have lost decisions that no other node has.',
+      remedy: `Check \`watershed decisions\`, and continue without any that it lacks: watershed appoint ${live.config.name}`,
+    };
   if (awaited.length === 0) return;
   const ids = awaited.map((peer) => live.ids.idOf(peer).slice(0, 12)).join(', ');
   yield {

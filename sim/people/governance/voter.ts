@@ -21,7 +21,7 @@ import { Messenger, type OutgoingMessage } from './messenger.ts';
 import type { Opinions } from './opinions.ts';
 import { findSeatChanges } from './council-seats.ts';
 import type { VotingBody, Voters } from './voters.ts';
-import { awaitedMembersOf } from '../../../core/governance/sole-validator.ts';
+import { awaitedMembersOf, lacksWitness } from '../../../core/governance/sole-validator.ts';
 import type { Scopes } from '../../../core/governance/state.ts';
 import type { Machine } from '../../world/machine.ts';
 
@@ -272,7 +272,8 @@ export class Voter {
     const isWaiting =
       machine.isUp &&
       state?.archive.chain.id === chain.id &&
-      awaitedMembersOf(machine.node, state, stepper.clockOf(machine).wallUs).length > 0;
+      (lacksWitness(machine.node, state) ||
+        awaitedMembersOf(machine.node, state, stepper.clockOf(machine).wallUs).length > 0);
     this.waitingPolls = isWaiting ? this.waitingPolls + 1 : 0;
     if (!isWaiting || this.waitingPolls % PATIENCE_POLLS !== 0) return;
     this.appoint(machine);

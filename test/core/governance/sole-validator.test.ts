@@ -5,6 +5,7 @@ import { itProperty } from '../../support/property.ts';
 import { envelopeOf, type NodeSpec, type Rig } from '../../support/rig.ts';
 import { Assembly, change } from './assembly.ts';
 import { DOCUMENTS } from '../../../core/documents/documents.ts';
+import { NODE_KEY } from '../../../core/schema/disk-records.ts';
 
 const MEMBER: NodeSpec = { name: 'member', cluster: 'home', region: 'eu/fr', types: ['compute'] };
 
@@ -27,7 +28,12 @@ function supplyBoard(rig: Rig): void {
 }
 
 /** Makes decisions, and rolls the validator's disk back to before the last `lost` of them. */
-function loseDecisions(members: readonly NodeSpec[], kept: number, lost: number): Assembly {
+function loseDecisions(
+  members: readonly NodeSpec[],
+  kept: number,
+  lost: number,
+  recover = salvage,
+): Assembly {
   const assembly = new Assembly(1, members).found();
   const { disk } = assembly.rig.station('n1');
   for (let i = 0; i < kept; i++) decide(assembly);
@@ -37,7 +43,7 @@ function loseDecisions(members: readonly NodeSpec[], kept: number, lost: number)
   for (const { name } of members) assembly.rig.crash(name);
   disk.clear();
   for (const [key, record] of backup) disk.set(key, record);
-  salvage(assembly.rig, 'n1');
+  recover(assembly.rig, 'n1');
   supplyBoard(assembly.rig);
   return assembly;
 }
@@ -71,8 +77,20 @@ describe('a sole validator that has lost decisions', function () {
     expect(assembly.heights()).to.deep.equal([3]);
   });
 
-  it('continues by itself if the cluster has no other node', () => {
+  it('signs nothing after a salvage until it is appointed, if no other node could have its decisions', () => {
     const assembly = loseDecisions([], 1, 1);
+    decide(assembly);
+    expect(assembly.heights()).to.deep.equal([1]);
+    assembly.appoint(1, 'n1');
+    assembly.advance(30);
+    expect(assembly.heights()).to.deep.equal([3]);
+  });
+
+  it('continues by itself after a full restore, if the cluster has no other node', () => {
+    const assembly = loseDecisions([], 1, 1, (rig, name) => {
+      rig.station(name).disk.delete(NODE_KEY);
+      restart(rig, name);
+    });
     decide(assembly);
     expect(assembly.heights()).to.deep.equal([2]);
   });
