@@ -73,7 +73,8 @@ function measureMesa(python: string | undefined, seeds: number): BenchmarkResult
     if (process.stderr.isTTY) process.stderr.write(`seed ${i + 1} of ${seeds}\r`);
     return { mesa: runMesa(python, scenario), own: run(scenario) };
   });
-  const [own, mesa] = [pairs.map((pair) => pair.own), pairs.map((pair) => pair.mesa)];
+  const own = pairs.map((pair) => pair.own);
+  const mesa = pairs.map((pair) => pair.mesa);
   return { peer: pairs[0].mesa.version, seeds, ...compareRuns(own, mesa) };
 }
 

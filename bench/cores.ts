@@ -19,7 +19,8 @@ const OPTIONS = {
 /** Each core simulates one continent. */
 const CONTINENTS = ['africa', 'americas', 'asia-pac', 'eu'];
 /** The 95th percentile of the one-way delay between continents and within one. */
-const [FAR_US, NEAR_US] = [45_000, 2_000];
+const FAR_US = 45_000;
+const NEAR_US = 2_000;
 
 /** Returns the `heartbeats` scenario with its clusters spread round-robin over one continent per core. */
 function scattered(nodes: number, cores: number, seconds: number): ResolvedScenario {

@@ -97,7 +97,8 @@ async function run(hosts: Hosts, plan: Plan, stop: AbortController): Promise<Ben
   load.catch(() => stop.abort());
   const countWrites = (): number => writers.reduce((sum, { acknowledged }) => sum + acknowledged.length, 0);
   const awaitProgress = async (): Promise<void> => {
-    const [writes, answers] = [countWrites(), subscriber.counts.answeredRequests];
+    const writes = countWrites();
+    const answers = subscriber.counts.answeredRequests;
     const hasProgressed = (): boolean =>
       countWrites() > writes && subscriber.counts.answeredRequests > answers;
     await eventually('progress after a restart', () => stop.signal.aborted || hasProgressed(), PATIENCE_MS);
@@ -164,13 +165,12 @@ async function formCluster(hosts: Hosts, user: string): Promise<Host[]> {
 
 /** Makes the nodes that start from now on record their syncs. The module is compiled once, so that they start quickly. */
 function preloadFileLayer(root: string, isControl: boolean): SyncedState {
-  const [store, outfile] = [join(root, 'synced'), join(root, 'preload.mjs')];
+  const store = join(root, 'synced');
+  const outfile = join(root, 'preload.mjs');
   const entryPoints = [fileURLToPath(new URL('crashes/preload.ts', import.meta.url))];
   buildSync({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm' });
-  const [source, library] = [
-    fileURLToPath(new URL('crashes/native-syncs.c', import.meta.url)),
-    join(root, 'native-syncs.so'),
-  ];
+  const source = fileURLToPath(new URL('crashes/native-syncs.c', import.meta.url));
+  const library = join(root, 'native-syncs.so');
   execFileSync('cc', ['-shared', '-fPIC', '-o', library, source]);
   process.env['LD_PRELOAD'] = library;
   process.env['NODE_OPTIONS'] = `--import=${pathToFileURL(outfile).href}`;

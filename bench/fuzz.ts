@@ -28,7 +28,8 @@ export function measure(args: string[]): BenchmarkResults {
   const seeds = Number(values.seeds ?? 50);
   const rounds = Number(values.rounds ?? 4);
   const cold = secondsOf(seeds, (seed) => runSeed(scenario, seed));
-  let [judged, bare] = [Infinity, Infinity];
+  let judged = Infinity;
+  let bare = Infinity;
   for (let round = 0; round < rounds; round++) {
     bare = Math.min(
       bare,

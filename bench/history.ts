@@ -77,10 +77,12 @@ async function migrate(gateway: AgedGateway, hasFaults: boolean): Promise<Benchm
 async function runRound(gateway: AgedGateway, requests: number): Promise<Round> {
   const beganMs = performance.now();
   await gateway.start();
-  const [startMs, startCpuMs] = [Math.round(performance.now() - beganMs), cpuMsOf(gateway)];
+  const startMs = Math.round(performance.now() - beganMs);
+  const startCpuMs = cpuMsOf(gateway);
   for (let i = 0; i < requests; i++) await gateway.ask(i % gateway.users.length);
   const requestCpuMs = (cpuMsOf(gateway) - startCpuMs) / requests;
-  const [residentMiB, anonymousMiB] = [memoryOf(gateway, 'VmRSS'), memoryOf(gateway, 'RssAnon')];
+  const residentMiB = memoryOf(gateway, 'VmRSS');
+  const anonymousMiB = memoryOf(gateway, 'RssAnon');
   await gateway.host.stop();
   return { startMs, startCpuMs, requestCpuMs, residentMiB, anonymousMiB };
 }

@@ -22,10 +22,8 @@ import { describeReplay, replay, type TimedRequest } from './servers/replay.ts';
 const CLI = fileURLToPath(new URL('../cli/watershed.js', import.meta.url));
 const SLOTS = 4;
 /** The ranges of the prompts and answers. The profile's own requests all start together, and have other lengths. */
-const [PROMPTS, ANSWERS] = [
-  [64, 256],
-  [16, 96],
-];
+const PROMPTS = [64, 256];
+const ANSWERS = [16, 96];
 /** Offered work, as a percentage of the capacity that the profile predicts. */
 const LOADS = [40, 80];
 

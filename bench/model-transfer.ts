@@ -150,12 +150,10 @@ function writeLookupModel(folder: string, sizeMiB: number): string {
     );
   const table = message(
     5,
-    ...[
-      encodeInt(1, (sizeMiB * MIB) / 4 / WIDTH),
-      encodeInt(1, WIDTH),
-      encodeInt(2, 1),
-      encodeString(8, 'table'),
-    ],
+    encodeInt(1, (sizeMiB * MIB) / 4 / WIDTH),
+    encodeInt(1, WIDTH),
+    encodeInt(2, 1),
+    encodeString(8, 'table'),
     message(13, encodeString(1, 'location'), encodeString(2, 'model.onnx_data')),
     encodeInt(14, 1),
   );

@@ -14,8 +14,14 @@ import type { BenchmarkResults } from './main.ts';
 import { rounded } from './cpu-time.ts';
 
 const REGIONS = [
-  ...['eu/fr', 'eu/de', 'americas/us-east', 'americas/us-west'],
-  ...['americas/brazil', 'asia-pac/japan', 'asia-pac/korea', 'asia-pac/australia'],
+  'eu/fr',
+  'eu/de',
+  'americas/us-east',
+  'americas/us-west',
+  'americas/brazil',
+  'asia-pac/japan',
+  'asia-pac/korea',
+  'asia-pac/australia',
 ];
 /** The gateways, index nodes and bridges of a cluster. All other nodes are compute nodes. */
 const INFRASTRUCTURE = 6;

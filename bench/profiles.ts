@@ -13,7 +13,8 @@ import { World } from '../sim/world/world.ts';
 import type { BenchmarkResults } from './main.ts';
 
 /** The table varies the batch size only with these lengths. */
-const [PROMPT_TOKENS, ANSWER_TOKENS] = [512, 128];
+const PROMPT_TOKENS = 512;
+const ANSWER_TOKENS = 128;
 const BATCHES = [1, 2, 4, 8, 16, 32, 64];
 
 /** Each design lists the groups of batch sizes that it holds out together. */

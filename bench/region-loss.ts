@@ -138,7 +138,8 @@ function placePod(world: World, hosts: readonly Machine[], number: number): stri
 export function measure(args: string[]): BenchmarkResults {
   const { values } = parseArgs({ args, options: OPTIONS });
   if (globalThis.gc === undefined) return inProcess(args);
-  const [pods, nodes] = [Number(values.pods), Number(values.nodes)];
+  const pods = Number(values.pods);
+  const nodes = Number(values.nodes);
   if (!(nodes >= HOSTS) || nodes % HOSTS !== 0)
     throw new Error(`--nodes is ${values.nodes}, but must be a multiple of ${HOSTS}, e.g. 100 or 1000`);
   if (!(pods >= 1)) throw new Error(`--pods is ${values.pods}, but must be at least 1`);

@@ -17,7 +17,8 @@ const OVERLOADS = [
   { like: 'a100', slots: 64, model: LARGE_MODEL, capacity: CAPACITY.a100, deadline: '30s' },
 ];
 /** The period in which answers under overload are counted. The queue has filled before it. */
-const [FROM_US, UNTIL_US] = [120e6, 420e6];
+const FROM_US = 120e6;
+const UNTIL_US = 420e6;
 
 const mean = (values: readonly number[]): number => values.reduce((sum, one) => sum + one, 0) / values.length;
 const round = (value: number): number => Number(value.toFixed(2));
@@ -98,7 +99,8 @@ export function measure(args: string[]): BenchmarkResults {
 
 function compareWithIdeal(first: number, length: number): BenchmarkResults {
   const results = Array.from({ length }, (_, i) => compareFederation(first + i));
-  const [lost, ratios] = [results.map((one) => one.lostPoints), results.map((one) => one.latencyRatio)];
+  const lost = results.map((one) => one.lostPoints);
+  const ratios = results.map((one) => one.latencyRatio);
   return {
     answeredBelowIdealPoints: { mean: round(mean(lost)), worst: round(Math.max(...lost)) },
     meanLatencyRatio: { mean: round(mean(ratios)), worst: round(Math.max(...ratios)) },

@@ -149,7 +149,9 @@ function describe(name: string, played: Played, heard: JournalTimings): Benchmar
 function storyOf(scenario: ResolvedScenario, untilUs: number): ResolvedScenario {
   const workloads = scenario.workloads.map((workload) => ({
     ...workload,
-    ...{ fromUs: 0, untilUs, meanGapUs: GAP_US },
+    fromUs: 0,
+    untilUs,
+    meanGapUs: GAP_US,
   }));
   return { ...scenario, start: 'settled', durationUs: untilUs + 25 * S_US, workloads, faults: [] };
 }

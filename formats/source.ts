@@ -78,7 +78,8 @@ function findRange(source: Source, path: Path, onKey: boolean): [number, number]
     if (isMap(node)) {
       const pair = pairsOf(node).get(String(step));
       if (pair === undefined) break;
-      [key, next] = [pair.key, pair.value];
+      key = pair.key;
+      next = pair.value;
     } else if (isSeq(node)) next = node.items[step as number];
     else break;
     const isLast = i === path.length - 1;

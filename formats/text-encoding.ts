@@ -62,7 +62,8 @@ export function decodeWindows1252(bytes: Uint8Array): string | null {
 
 /** Reports the first invalid UTF-8 byte, and the character that it represents in Windows-1252. */
 function faultOfBytes(bytes: Uint8Array): EncodingFault {
-  let [whole, broken] = [0, bytes.length];
+  let whole = 0;
+  let broken = bytes.length;
   // Binary search between the longest prefix known to be valid and the shortest known to be invalid.
   while (broken - whole > 1) {
     const middle = (whole + broken) >> 1;

@@ -30,7 +30,10 @@ await inheritExtensions();
 extensionsOf(scenario);
 const collector = new SequenceCollector(plan);
 const digest = retrace(scenario, {
-  ...{ fromUs: plan.fromUs, untilUs: plan.untilUs, endUs, events },
+  fromUs: plan.fromUs,
+  untilUs: plan.untilUs,
+  endUs,
+  events,
   onLine: (line) => collector.take(line),
   onProgress: (share) => send({ share }),
 });

@@ -72,10 +72,8 @@ function runWorker(
 /** On Node 20, tsx registers itself only in the main thread. A thread that runs from sources must register it first. */
 function startWorker(workerData: RerunOrder): Worker {
   if (!import.meta.url.endsWith('.ts')) return new Worker(findEntryPoint('viz/rerun-worker'), { workerData });
-  const [tsx, entry] = [
-    import.meta.resolve('tsx/esm/api'),
-    new URL('./rerun-worker.ts', import.meta.url).href,
-  ];
+  const tsx = import.meta.resolve('tsx/esm/api');
+  const entry = new URL('./rerun-worker.ts', import.meta.url).href;
   const script = `import(${JSON.stringify(tsx)}).then((tsx) => (tsx.register(), import(${JSON.stringify(entry)})));`;
   return new Worker(script, { workerData, eval: true, execArgv: [] });
 }

@@ -63,7 +63,8 @@ export class Subscriber {
 
   /** Sends a new request, and returns true if it was answered. */
   ask(): Promise<boolean> {
-    const [words, sentMs] = [1 + (this.requests.length % LENGTHS), Date.now()];
+    const words = 1 + (this.requests.length % LENGTHS);
+    const sentMs = Date.now();
     const expiry = this.sendsExpiry ? { untilMs: sentMs + LIFETIME_MS } : {};
     const body = Buffer.from(JSON.stringify({ model: MODEL, text: 'water '.repeat(words), ...expiry }));
     const call: Call = { method: 'POST', path: '/v1/ask', body, key: randomUUID(), patienceMs: PATIENCE_MS };

@@ -69,7 +69,8 @@ export class SyncedState {
   }
 
   private revertBytes(path: string, id: string, dice: RandomInteger | null): number {
-    const [synced, current] = [this.read(id) ?? Buffer.alloc(0), fs.readFileSync(path)];
+    const synced = this.read(id) ?? Buffer.alloc(0);
+    const current = fs.readFileSync(path);
     if (current.equals(synced)) return 0;
     const isAppended = current.subarray(0, synced.length).equals(synced);
     const keptBytes = isAppended && dice !== null ? dice(current.length - synced.length - 1) : 0;

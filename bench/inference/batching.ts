@@ -26,7 +26,8 @@ export async function measureBatching(settings: Settings): Promise<BenchmarkResu
   const lengths = sampleLengths(trace, settings.requests);
   const context = Math.max(...lengths.map((one) => one.prompt_tokens + one.completion_tokens)) + 1;
   const options = `--parallel ${CLIENTS} --ctx-size ${CLIENTS * context} ${settings.llamaOptions}`.trim();
-  const [alone, llama]: Round[][] = [[], []];
+  const alone: Round[] = [];
+  const llama: Round[] = [];
   await withCluster({ provider, cpuThreads: threads, modelFiles: { [MODEL]: model } }, async (cluster) => {
     for (let round = 0; round < rounds; round++) {
       const ours = await send(cluster, lengths, CLIENTS);

@@ -58,7 +58,8 @@ export class Endpoint {
   ): Promise<Cost & { answers: string[] }> {
     const answers: string[] = [];
     const queue = bodies.entries();
-    const [startCpuMs, startMs] = [cpuMsOf(this.pids), performance.now()];
+    const startCpuMs = cpuMsOf(this.pids);
+    const startMs = performance.now();
     const client = async (): Promise<void> => {
       for (const [i, body] of queue) answers[i] = await this.post(path, body);
     };

@@ -21,7 +21,8 @@ export async function measurePrefixReuse(settings: Settings): Promise<BenchmarkR
   const options = { provider, cpuThreads: threads, modelFiles: { [MODEL]: model }, isSingleUser: true };
   return withCluster(options, async (cluster) => {
     const request = { model: MODEL, temperature: 0, max_tokens: 1 };
-    let [reply, promptTokens] = ['', 0];
+    let reply = '';
+    let promptTokens = 0;
     // A new `user` has an empty cache.
     const secondTurn = async (user = randomUUID()): Promise<Cost> => {
       const messages = [FIRST, { role: 'assistant', content: reply }, SECOND];

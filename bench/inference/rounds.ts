@@ -47,7 +47,8 @@ export function throughput(rounds: readonly Round[], items: number): Record<stri
 
 /** Measures work that runs in this process. */
 export async function costOf(work: () => Promise<void>): Promise<Cost> {
-  const [startCpu, startMs] = [process.cpuUsage(), performance.now()];
+  const startCpu = process.cpuUsage();
+  const startMs = performance.now();
   await work();
   const { user, system } = process.cpuUsage(startCpu);
   return { wallMs: performance.now() - startMs, cpuMs: (user + system) / 1_000 };

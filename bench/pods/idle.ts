@@ -32,7 +32,9 @@ export async function measureIdle(pods: number, seconds: number) {
       };
     });
     return {
-      ...{ pods, few, many },
+      pods,
+      few,
+      many,
       trafficRatio: rounded(many.receivedBytesPerS / few.receivedBytesPerS),
       diskRatio: rounded(many.diskBytesPerS / few.diskBytesPerS),
     };

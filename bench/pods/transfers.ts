@@ -156,7 +156,9 @@ async function chatDuringRepair(cluster: PodCluster, pods: number) {
   );
   const countFailures = ({ failures, wrongAnswers }: Chat): number => failures.length + wrongAnswers.length;
   return {
-    ...{ idleP95Ms, repairP95Ms, ratio: rounded(repairP95Ms / idleP95Ms) },
+    idleP95Ms,
+    repairP95Ms,
+    ratio: rounded(repairP95Ms / idleP95Ms),
     addedMs: rounded(repairP95Ms - idleP95Ms),
     answersDuringRepair: during.firstTokenMs.length,
     failuresDuringRepair: countFailures(during),

@@ -54,7 +54,9 @@ export class DelayedNetwork {
 
   /** The path is: eth0, the host's own bridge, the inner tap, wirefilter, the outer tap, the switch. */
   private async connect(host: number, delayMs: number): Promise<void> {
-    const [inner, outer, socket] = [`inner${host}`, `outer${host}`, join(this.folder, `${host}`)];
+    const inner = `inner${host}`;
+    const outer = `outer${host}`;
+    const socket = join(this.folder, `${host}`);
     this.ip(0, `link add own${host} up type bridge`);
     this.ip(0, `link add port${host} type veth peer name eth0 netns ${this.name}-${host}`);
     for (const tap of [inner, outer]) this.ip(0, `tuntap add ${tap} mode tap`);

@@ -13,7 +13,8 @@ import { Endpoint } from '../inference/endpoint.ts';
 import type { BenchmarkResults } from '../main.ts';
 import { addressOf, runOn } from './network.ts';
 
-const [NEAR, FAR] = ['bench/near-v1', 'bench/far-v1'];
+const NEAR = 'bench/near-v1';
+const FAR = 'bench/far-v1';
 /** One node for each host. The first is the gateway, and the last forms the peered cluster. */
 export const NODES = [
   { name: 'paris', region: 'eu/fr', roles: 'gateway,index,bridge', model: `${NEAR}=remote` },
@@ -87,7 +88,8 @@ async function formFederation(hosts: Hosts, network: string) {
   const france = await hosts.form('france', nodes.slice(0, -1), { set: DEFAULT_PERIODS });
   const germany = await hosts.form('germany', nodes.slice(-1), { set: DEFAULT_PERIODS });
   await peer(france, germany, '--import', 'all');
-  const [operator, user] = [[...gateway.gateway, '--key', france.keys[0]!], hosts.key('user')];
+  const operator = [...gateway.gateway, '--key', france.keys[0]!];
+  const user = hosts.key('user');
   await must('ledger', 'tariff', '--fixed', '1EUR', '--lifeline', '20', '--block', '0.01EUR', ...operator);
   await must('ledger', 'subscribe', readIdentity(user).id, ...operator);
   const limits = ['--region', 'eu', '--rate', '6000'];
@@ -108,7 +110,8 @@ async function sendTraffic(
   const samples: Promise<Sample>[] = [];
   for (const endMs = performance.now() + plan.seconds * 1_000; performance.now() < endMs;) {
     await sleep(-MEAN_GAP_MS * Math.log((1 + dice(9_999)) / 10_000), null, plan);
-    const [model, startMs] = [dice(3) === 0 ? FAR : NEAR, performance.now()];
+    const model = dice(3) === 0 ? FAR : NEAR;
+    const startMs = performance.now();
     samples.push(
       endpoint.post('/embeddings', { model, input: 'water '.repeat(1 + dice(60)) }).then(
         () => ({ model, ms: performance.now() - startMs }),

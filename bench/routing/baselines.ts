@@ -44,7 +44,9 @@ interface Figures {
 }
 
 /** Requests are counted after the warm-up, and the run continues until they have ended. */
-const [WARM_UP_S, COUNTED_S, DRAIN_S] = [40, 160, 100];
+const WARM_UP_S = 40;
+const COUNTED_S = 160;
+const DRAIN_S = 100;
 
 function writeScenario({ fleet, workload, gateways, loadPercent }: Setting, policy: string): string {
   const { users, capacity, objective } = WORKLOADS[workload];
@@ -69,7 +71,8 @@ users:
 function measurePolicy(setting: Setting, policy: string, seeds: readonly number[]): Figures {
   const firstTokensUs: number[] = [];
   const latenciesUs: number[] = [];
-  let [total, good] = [0, 0];
+  let total = 0;
+  let good = 0;
   for (const seed of seeds) {
     const scenario = loadScenarioText(writeScenario(setting, policy), 'baselines.yaml', { seed });
     for (const request of simulate(scenario, { fast: true }).world.users.requests) {

@@ -9,7 +9,8 @@ const REGIONS = [
   'asia-pac/korea',
 ];
 export const INCLUDES = 'include: [regions.yaml, models.yaml, machines.yaml, gpus.yaml, llm-demand.yaml]';
-export const [SMALL_MODEL, LARGE_MODEL] = ['lifeos/memory-retriever-v1', 'meta/llama-2-70b'];
+export const SMALL_MODEL = 'lifeos/memory-retriever-v1';
+export const LARGE_MODEL = 'meta/llama-2-70b';
 /** Requests a second under the Azure conversation demand: of a `helper`'s slot, and of the batching servers. */
 export const CAPACITY = { slot: 0.545, a100: 2.3, h100: 3.7 };
 
@@ -20,7 +21,8 @@ function drawNode(draw: Draw, isBatched: boolean): { fields: string; capacity: n
     const like = draw(1) === 0 ? 'a100' : 'h100';
     return { fields: `like: ${like}`, capacity: CAPACITY[like] };
   }
-  const [speed, slots] = [[25, 50, 100, 200][draw(3)], 1 + draw(3)];
+  const speed = [25, 50, 100, 200][draw(3)];
+  const slots = 1 + draw(3);
   const fields = `like: ${draw(4) === 0 ? 'front' : 'helper'}, speed: ${speed}%, slots: ${slots}`;
   return { fields, capacity: (CAPACITY.slot * slots * speed) / 100 };
 }

@@ -78,7 +78,8 @@ export function replayIdeally(world: World, hasDeadlines = true): { atUs: number
     .map((node) => new Server(node, model));
   const meanTokens = requests.reduce((sum, { outputTokens }) => sum + outputTokens, 0) / requests.length;
   const tripUs = ({ cluster }: UserRequest, { node }: Server): number => {
-    const [home, away] = [world.regionOf(clusters[cluster].region), world.regionOf(node.region)];
+    const home = world.regionOf(clusters[cluster].region);
+    const away = world.regionOf(node.region);
     return (
       2 * network.oneWayP95Us[home][home] + network.oneWayP95Us[home][away] + network.oneWayP95Us[away][home]
     );

@@ -14,7 +14,11 @@ import {
 } from '../../viz/figures/svg.ts';
 import { TIMINGS, type Replay } from './replay.ts';
 
-const [WIDTH, SIDE, COLUMN, ROW, MARGIN] = [780, 190, 255, 290, 16];
+const WIDTH = 780;
+const SIDE = 190;
+const COLUMN = 255;
+const ROW = 290;
+const MARGIN = 16;
 
 export function plotReplays(runs: readonly Replay[]): string {
   const panels = runs.flatMap((run, row) => [
@@ -41,8 +45,11 @@ export function plotReplays(runs: readonly Replay[]): string {
 
 function drawPanel(run: Replay, name: string, left: number, top: number): SvgNode[] {
   const [measured, predicted] = [run.measured, run.predicted].map((all) => all.map(TIMINGS[name]));
-  const [right, bottom, values] = [left + SIDE, top + SIDE, [0, ...measured, ...predicted]];
-  const [x, y] = [linearScale(values, left, right, 50), linearScale(values, bottom, top, 50)];
+  const right = left + SIDE;
+  const bottom = top + SIDE;
+  const values = [0, ...measured, ...predicted];
+  const x = linearScale(values, left, right, 50);
+  const y = linearScale(values, bottom, top, 50);
   return [
     text(left - 34, top - 12, `Predicted ${name}`, { fill: MUTED }),
     ...leftAxis(y, left, right),

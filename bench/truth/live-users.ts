@@ -36,7 +36,10 @@ export function createRequestSchedule({ world }: Simulation): RequestSchedule[] 
       askedUs: request.askedUs,
       gateway: world.users.gatewayOf(request).spec.name,
       question: {
-        ...{ model, minTrust, regions: allowedRegions, deadlineMs: timeLeftUs / 1_000 },
+        model,
+        minTrust,
+        regions: allowedRegions,
+        deadlineMs: timeLeftUs / 1_000,
         text: createUniqueText(prompt.sizeBytes, i),
       },
     };

@@ -32,7 +32,8 @@ const STEP_US = 90;
 const FRAMING_BYTES = 250;
 
 /** Median and 90th percentile of the sum of two exponential waits, as multiples of the mean of one. */
-const [TWO_MEDIAN, TWO_P90] = [1.678, 3.89];
+const TWO_MEDIAN = 1.678;
+const TWO_P90 = 3.89;
 
 /**
  * Fits the costs to the measurements. A probe is two hops, each a fixed time plus an exponential wait, which are
@@ -56,7 +57,8 @@ export function calibrateFrom(
       some.map((work) => work[field]),
       0.5,
     );
-  const [short, long] = [sorted.slice(0, half), sorted.slice(half)];
+  const short = sorted.slice(0, half);
+  const long = sorted.slice(half);
   const moreUs = medianOf(long, 'tookUs') - medianOf(short, 'tookUs');
   const moreBytes = medianOf(long, 'bytes') - medianOf(short, 'bytes');
   const modelUsPerByte = Math.max(0, moreUs / Math.max(1, moreBytes));

@@ -88,7 +88,8 @@ function printPeriods({ months, currency }: AggregateResult): void {
   const last = months.at(-1)!.month;
   const length = last <= MOST_ROWS ? 1 : 12 * Math.ceil(last / 12 / MOST_ROWS);
   const rows = Array.from({ length: Math.ceil(last / length) }, (_, i) => {
-    const [from, to] = [i * length + 1, Math.min(last, (i + 1) * length)];
+    const from = i * length + 1;
+    const to = Math.min(last, (i + 1) * length);
     const sum = sumsOver(months.filter(({ month }) => month >= from && month <= to));
     const closing = sumsOver(months.filter(({ month }) => month === to));
     const period = from === to ? String(from) : `${from}-${to}`;
@@ -173,7 +174,8 @@ function printPeople({ quintiles, cohorts, currency }: AggregateResult, scenario
 }
 
 function printMetrics({ measurements }: AggregateResult): void {
-  const [whole, partial]: string[][][] = [[], []];
+  const whole: string[][] = [];
+  const partial: string[][] = [];
   for (const { metric, value } of measurements.filter((one) => !one.metric.isDetail)) {
     const label = isSurplus(metric) ? `${labelOf(metric)} ${SURPLUS_BASIS}` : labelOf(metric);
     const row = [label, value === null ? '-' : figure(value)];

@@ -63,7 +63,8 @@ export async function zoomRun(run: string, options: ZoomCommandOptions): Promise
 }
 
 function describeOffset(us: number): string {
-  const [days, restUs] = [Math.floor(us / DAY_US), us % DAY_US];
+  const days = Math.floor(us / DAY_US);
+  const restUs = us % DAY_US;
   return days === 0 ? formatDuration(us) : `${days}d and ${formatDuration(restUs)}`;
 }
 

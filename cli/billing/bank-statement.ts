@@ -83,12 +83,10 @@ export function readStatement(
     const cellsOf = (field: Field): string[] => at[field].map((column) => cells[column]);
     const ignore = (reason: string): OtherRow => ({ line, state: 'ignored', reason });
     const flag = (reason: string): OtherRow => ({ line, state: 'flagged', reason });
-    const [[date], [amount], stamp, { micros, named }] = [
-      cellsOf('date'),
-      cellsOf('amount'),
-      stamps[i],
-      amounts[i],
-    ];
+    const [date] = cellsOf('date');
+    const [amount] = cellsOf('amount');
+    const stamp = stamps[i];
+    const { micros, named } = amounts[i];
     const payer = [...cellsOf('firstName'), ...cellsOf('name')].join(' ').trim();
     if ((payer === '' || stamp === null ? cells : [payer]).some((cell) => BALANCE.test(cell)))
       return ignore('balance');

@@ -148,7 +148,9 @@ function describeBooks(ledger: LedgerReport, books: Books, records: Records, ids
     { debit: 0, credit: 0 },
   );
   const rowOf = ([name, { debit, credit }]: readonly [string, Sums]): string[] => [
-    ...[escapeControls(name), formatAmount(debit, ''), formatAmount(credit, '')],
+    escapeControls(name),
+    formatAmount(debit, ''),
+    formatAmount(credit, ''),
     formatAmount(debit - credit, ''),
   ];
   const rows = [...others, ['subscribers', all] as const].map(rowOf);
@@ -218,8 +220,14 @@ function journalOf(ledger: LedgerReport, { transactions }: Books, textOf: (about
   const currency = currencyOf(ledger);
   const rows = transactions.flatMap(({ wallUs, about, entries }: Transaction, i) =>
     entries.map(({ account, micros }) => [
-      ...[i + 1, dateOf(wallUs), textOf(about), account],
-      ...[micros > 0 ? amountOf(micros) : '', micros < 0 ? amountOf(-micros) : '', currency, about],
+      i + 1,
+      dateOf(wallUs),
+      textOf(about),
+      account,
+      micros > 0 ? amountOf(micros) : '',
+      micros < 0 ? amountOf(-micros) : '',
+      currency,
+      about,
     ]),
   );
   return [['transaction', 'date', 'text', 'account', 'debit', 'credit', 'currency', 'document'], ...rows];
@@ -228,7 +236,11 @@ function journalOf(ledger: LedgerReport, { transactions }: Books, textOf: (about
 function accountsOf(ledger: LedgerReport, books: Books): Rows {
   const currency = currencyOf(ledger);
   const rows = [...sumsOf(books)].map(([account, { debit, credit }]) => [
-    ...[account, amountOf(debit), amountOf(credit), amountOf(debit - credit), currency],
+    account,
+    amountOf(debit),
+    amountOf(credit),
+    amountOf(debit - credit),
+    currency,
   ]);
   return [['account', 'debit', 'credit', 'balance', 'currency'], ...rows];
 }

@@ -17,7 +17,8 @@ import { createMatcher } from './payer-matching.ts';
 
 const REFERENCE = 'bank import';
 /** A manual entry is dated when it is typed, which may be weeks after the bank's date. */
-const [MANUAL_BEFORE_US, MANUAL_AFTER_US] = [7 * DAY_US, 45 * DAY_US];
+const MANUAL_BEFORE_US = 7 * DAY_US;
+const MANUAL_AFTER_US = 45 * DAY_US;
 
 type Terms = Omit<Payment, 'genesis' | 'signatures'>;
 type Books = NamedAccounts & { readonly ledger: Pick<LedgerReport, 'documents' | 'records' | 'memos'> };
@@ -112,7 +113,8 @@ function describeCandidates(books: Books, { candidates }: PlannedRow): string {
 function createDuplicateFinder(books: Books, claimed: ReadonlySet<string>): (row: PlannedRow) => string {
   const { ledger, ids } = books;
   const assigned = new Set(memosOf(ledger, 'assignment').map(({ subject }) => subject));
-  const [named, renamed] = [new Set<string>(), new Set<string>()];
+  const named = new Set<string>();
+  const renamed = new Set<string>();
   for (const { subscription } of ledger.documents.values())
     if (subscription?.redemption?.voucher.invitee) named.add(ids.idOf(subscription.subscriber));
   for (const { subject } of memosOf(ledger, 'name')) (named.has(subject) ? renamed : named).add(subject);

@@ -48,9 +48,14 @@ export function inviteMember(name: string | undefined, options: InviteOptions): 
       );
     const wallUs = gateway.wallMs * 1_000;
     const terms = {
-      ...{ genesis: ledger.genesis, operator: treasurer.operator, gateway: ids.peerOf(gateway.id) },
-      ...{ epoch: gateway.epoch, nonce: randomBytes(12).toString('base64url') },
-      ...{ invitee, untilWallUs: wallUs + lastsUs, prepaidTokens },
+      genesis: ledger.genesis,
+      operator: treasurer.operator,
+      gateway: ids.peerOf(gateway.id),
+      epoch: gateway.epoch,
+      nonce: randomBytes(12).toString('base64url'),
+      invitee,
+      untilWallUs: wallUs + lastsUs,
+      prepaidTokens,
     };
     const signature = signHash(caller.identity, nameOf(ids, 'voucher', terms));
     await recordInvitation(session, terms);

@@ -44,7 +44,8 @@ export function listAccounts(options: AccountsOptions): Promise<number> {
     const { ledger } = session;
     requireMemos(session);
     if (startUs > ledger.wallUs) throw new UsageError(`--as-of ${asOf}: the date is in the future`);
-    const [wallUs, currency] = [Math.min(endUs, ledger.wallUs), currencyOf(ledger)];
+    const wallUs = Math.min(endUs, ledger.wallUs);
+    const currency = currencyOf(ledger);
     const accounts = rowsOf(session, wallUs).filter(
       ({ state, balanceMicros }) => asOf === undefined || state !== 'not started' || balanceMicros !== 0,
     );
@@ -59,7 +60,9 @@ export function listAccounts(options: AccountsOptions): Promise<number> {
     const incomplete = gap ?? ledger.incomplete;
     if (csv !== undefined) {
       const rows = accounts.map(({ id, name, state, balanceMicros, overdueMicros }) => [
-        ...[id, name, state],
+        id,
+        name,
+        state,
         ...[balanceMicros, overdueMicros].map((micros) => (micros === null ? '' : amountOf(micros))),
         currency,
       ]);
@@ -87,7 +90,8 @@ function rowsOf({ ledger, ids, names }: Session, wallUs: number): AccountRow[] {
   for (const one of [...records.payments, ...records.spendings])
     if (one.wallUs <= wallUs) credits.set(one.subscriber, (credits.get(one.subscriber) ?? 0) + one.micros);
   const rows = [...names].map(([peer, name]): AccountRow => {
-    const [id, paid] = [ids.idOf(peer), credits.get(peer) ?? 0];
+    const id = ids.idOf(peer);
+    const paid = credits.get(peer) ?? 0;
     const charges = ledger.charges.get(id);
     const late = (charges?.dueMicros ?? 0) - paid;
     const isOverdue = late >= minorUnitOf(currencyOf(ledger));

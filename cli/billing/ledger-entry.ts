@@ -63,7 +63,8 @@ export async function withLedger(
   try {
     // Read the getter first, so that "not an operator's key" is reported before any other error.
     void treasurer.operator;
-    const [names, parameters] = [namesOf(ledger, ids), told['inForce'] as Parameters];
+    const names = namesOf(ledger, ids);
+    const parameters = told['inForce'] as Parameters;
     return (await act({ log, ids, names, caller, ledger, treasurer, gatewayUrls, parameters })) ?? 0;
   } finally {
     caller.close();
@@ -124,10 +125,8 @@ export async function signAndSubmit(
   printLine(`Not entered yet in ${escapeControls(ledger.cluster)}:`);
   for (const line of describeDocument(session, document)) printLine(`  ${line}`);
   const code = out === undefined && caller.card.isGuarded ? await postDraft(session, drafted, basis) : null;
-  const [must, byFile] = [
-    `${counted(lacking, 'more operator')} must sign it:`,
-    `watershed ledger sign ${path} --key KEY`,
-  ];
+  const must = `${counted(lacking, 'more operator')} must sign it:`;
+  const byFile = `watershed ledger sign ${path} --key KEY`;
   printLine(
     code === null
       ? `${must} ${byFile}`

@@ -190,7 +190,8 @@ export function enterPayment(
   return withLedger(options, async (session) => {
     const { ledger, log, treasurer } = session;
     const terms = {
-      ...{ subscriber: findSubscriber(session, who), micros: readPositive(amount, ledger) },
+      subscriber: findSubscriber(session, who),
+      micros: readPositive(amount, ledger),
       ...readBankLine(options, log.wallUs),
     };
     checkIsNew(ledger.records!.payments, terms, options.on !== undefined, (one) =>
@@ -226,8 +227,11 @@ export function enterSpending(amount: string, purpose: string, options: SpendOpt
     const { ledger, log, treasurer } = session;
     const subscriber = purpose === 'rebate' ? findSubscriber(session, to) : null;
     const terms = {
-      ...{ purpose: place, micros: readPositive(amount, ledger), subscriber },
-      ...{ payee: subscriber === null ? to : '', isImport: options.import === true },
+      purpose: place,
+      micros: readPositive(amount, ledger),
+      subscriber,
+      payee: subscriber === null ? to : '',
+      isImport: options.import === true,
       ...readBankLine(options, log.wallUs),
     };
     checkIsNew(ledger.records!.spendings, terms, options.on !== undefined, (one) =>

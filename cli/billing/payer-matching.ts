@@ -25,7 +25,8 @@ export function createMatcher({ ids, names }: NamedAccounts): (row: BankPayment)
     ...new Set(keys.flatMap((key) => index.get(key) ?? [])),
   ];
   return (row) => {
-    const [payer, text] = [spellingsOf(row.payer), spellingsOf(row.text)];
+    const payer = spellingsOf(row.payer);
+    const text = spellingsOf(row.text);
     const identified = lookUp(byId, [...payer[0], ...text[0]]);
     if (identified.length > 0) return { candidates: identified, isCertain: identified.length === 1 };
     const named = lookUp(byName, [...payer.map(keyOf), ...text.flatMap(phrasesOf)]);

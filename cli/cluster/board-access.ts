@@ -82,7 +82,8 @@ async function callFolder(folder: string, route: string, body?: object): Promise
 /** Serves the board from the folder of a founding node that has never been a member. Returns null for other nodes. */
 function callFounder(folder: string, body?: object): Fields | null {
   const ids = new LiveIds([]);
-  const [documents, state] = [readDocuments(folder, ids), readState(folder, ids)];
+  const documents = readDocuments(folder, ids);
+  const state = readState(folder, ids);
   if (state === null || documents?.certificate !== null || documents.seeds.length > 0) return null;
   const { genesis, parameters } = documents;
   const board = liveBoard(ids, () => genesis).adopt(state.board);

@@ -104,7 +104,8 @@ function readTerms(options: PeerOptions): {
   const currencies = new Set([ours, theirs].flatMap((one) => (one ? [one.currency] : [])));
   if (currencies.size > 1 || currencies.has(''))
     throw new UsageError('both prices need the same currency, e.g. --price 0.002EUR');
-  const [leftMicros, rightMicros] = [ours?.micros ?? 0, theirs?.micros ?? 0];
+  const leftMicros = ours?.micros ?? 0;
+  const rightMicros = theirs?.micros ?? 0;
   if ([leftMicros, rightMicros].some((micros) => micros < 0 || micros > MAX_PRICE_MICROS))
     throw new UsageError('a price must be between 0 and 1,000,000 per 1,000 tokens');
   const [currency] = currencies;

@@ -73,7 +73,8 @@ export async function select(
   const { items, drafts }: Selection = { items: [], drafts: [] };
   for (const [code, { typed, trust }] of approvals) {
     const isNamed = (one: { readonly code: string }): boolean => plain(one.code) === code;
-    const [item, draft] = [listed.find(isNamed), view.drafts.find(isNamed)];
+    const item = listed.find(isNamed);
+    const draft = view.drafts.find(isNamed);
     const member = [...board.grants.values()].find(({ subject }) =>
       isNamed({ code: fingerprintOf(board.ids.idOf(subject)) }),
     );

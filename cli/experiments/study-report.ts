@@ -118,7 +118,8 @@ function designReport({ variants }: Analysis, metrics: readonly Metric[]): Repor
         measures[metric.name] === null ? [] : [{ row: i + 1, mean: measures[metric.name]!.mean }],
       )
       .sort((left, right) => left.mean - right.mean);
-    const [least, most] = [sorted[0], sorted.at(-1)!];
+    const least = sorted[0];
+    const most = sorted.at(-1)!;
     const rowOf = ({ row }: typeof least): string => (least.mean === most.mean ? '' : String(row));
     return [
       labelOf(metric),

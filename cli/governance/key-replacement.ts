@@ -47,7 +47,8 @@ function readReplacement(text: string, log: DecisionLog): Change[] {
     throw new UsageError(
       `--replace-key ${text}: expected OPERATOR=KEY, with the whole line that \`watershed cluster key FOLDER\` prints`,
     );
-  const [old, subject] = [findOperator(log, text.slice(0, at)), log.ids.peerOf(id)];
+  const old = findOperator(log, text.slice(0, at));
+  const subject = log.ids.peerOf(id);
   if (log.operators.includes(subject))
     throw new UsageError(
       `--replace-key: ${log.callOperator(subject)} has already used this key; create a new one`,

@@ -20,7 +20,8 @@ export function describeProposedTariff(log: DecisionLog, name: string): string[]
         left.fromWallUs! - right.fromWallUs! || left.tariff.fromWallUs - right.tariff.fromWallUs,
     )
     .at(-1)?.tariff;
-  const [terms, oldTerms] = [describeTariff(proposed), before === undefined ? [] : describeTariff(before)];
+  const terms = describeTariff(proposed);
+  const oldTerms = before === undefined ? [] : describeTariff(before);
   const notice = noticeUs === 0 ? 'the decision' : `${describeDuration(noticeUs)} after the decision`;
   const adoptedUs = tariffs.get(name)!.fromWallUs;
   const start = formatTime(adoptedUs ?? Math.max(fromWallUs, expectDecision(log, name) + noticeUs), wallUs);

@@ -28,8 +28,11 @@ export function reportAssessment(assessment: Assessment, occasion: Occasion): Ve
   const { pods, hosts, hasLostRecords, lostBlobs } = assessment;
   const { command, hasKeyFile, isSalvage = false, say } = occasion;
   const inState = (state: PodState): ArchivedPod[] => pods.filter((pod) => pod.state === state);
-  const [whole, deleted, damaged] = [inState('whole'), inState('deleted'), inState('damaged')];
-  const [keyless, dependent] = [inState('no-key'), inState('key-elsewhere')];
+  const whole = inState('whole');
+  const deleted = inState('deleted');
+  const damaged = inState('damaged');
+  const keyless = inState('no-key');
+  const dependent = inState('key-elsewhere');
   const total = pods.length - deleted.length;
   const verb = command === 'restore' ? 'restored' : 'can be restored';
   if (total > 0) say(`${formatNumber(whole.length)} of ${counted(total, 'pod')} ${verb}.`);

@@ -12,7 +12,9 @@ import { fingerprintOf } from '../../core/board/shapes.ts';
 import { listNames } from '../../live/ops/problem.ts';
 
 /** The exit codes of monitoring plugins for "warning" and "critical", and the LSB code for a service that is not running. */
-const [WARNINGS, ERRORS, DOWN] = [1, 2, 3];
+const WARNINGS = 1;
+const ERRORS = 2;
+const DOWN = 3;
 
 /** `watershed node status`. Returns the exit code. */
 export async function status(folder: string, isJson: boolean): Promise<number> {

@@ -102,7 +102,8 @@ function isSameRun(earlier: string, later: string): boolean {
     statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
   const hasMore = readdirSync(earlier).some((name) => !(RUN_FILES as readonly string[]).includes(name));
   if (hasMore || read(earlier, 'scenario.json') !== read(later, 'scenario.json')) return false;
-  const [before, after] = [readSummary(earlier), readSummary(later)];
+  const before = readSummary(earlier);
+  const after = readSummary(later);
   // An interrupted run is a prefix of the complete run of the same scenario.
   if (before === null) return sizeOf(earlier, 'trace.jsonl') <= sizeOf(later, 'trace.jsonl');
   const timeless = (summary: Summary | null): string =>

@@ -58,8 +58,21 @@ export function createReport(
   return {
     file,
     verdict: findings.length > 0 ? 'violated' : completed === null ? 'unknown' : passed,
-    ...{ seeds, completed, events, findings, checks, unevaluated, unchecked, guarantees, internalChecks },
-    ...{ witnesses, unseen, marks, faultKinds, faultPairs, maliciousRoles },
+    seeds,
+    completed,
+    events,
+    findings,
+    checks,
+    unevaluated,
+    unchecked,
+    guarantees,
+    internalChecks,
+    witnesses,
+    unseen,
+    marks,
+    faultKinds,
+    faultPairs,
+    maliciousRoles,
   };
 }
 

@@ -138,12 +138,15 @@ export async function rule(
       // Use the node's clock, because the local one may be wrong. The time must be later than every known ruling.
       const wallUs = Math.max(view.wallUs, ...node.rulings.map((one) => one.wallUs + 1));
       const terms = {
-        ...{
-          genesis: genesisHash(ids, log.genesis),
-          subject: ids.peerOf(node.id),
-          issuer: ids.peerOf(identity.id),
-        },
-        ...{ wallUs, level, untilWallUs: wallUs + lastsUs, ceiling, runBy, audit },
+        genesis: genesisHash(ids, log.genesis),
+        subject: ids.peerOf(node.id),
+        issuer: ids.peerOf(identity.id),
+        wallUs,
+        level,
+        untilWallUs: wallUs + lastsUs,
+        ceiling,
+        runBy,
+        audit,
       };
       const ruling = { ...terms, signature: signHash(identity, hashRuling(ids, terms)) };
       const { fault } = await caller.ask<TrustResult>(RULE, { ruling }, TRUST_RESULT);

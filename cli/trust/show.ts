@@ -93,7 +93,10 @@ function describeNode(log: DecisionLog, view: TrustView, node: NodeTrust) {
   ].filter((note) => note !== false);
   const known = ceiling === EXPERIMENTAL ? ceiling : listed === null ? null : Math.min(listed.level, ceiling);
   return {
-    ...{ id, name, level: known === null ? null : TRUST_LEVELS[known], ceiling: TRUST_LEVELS[ceiling] },
+    id,
+    name,
+    level: known === null ? null : TRUST_LEVELS[known],
+    ceiling: TRUST_LEVELS[ceiling],
     expires: isAttested ? new Date(untilWallUs / 1_000).toISOString() : null,
     attestedBy: isAttested ? issuers.map((key) => nameOfKey(log, key)) : [],
     audit: audit && {

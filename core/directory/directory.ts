@@ -312,7 +312,10 @@ export class Directory implements Own {
     let high = this.prints[2 * slot];
     let low = this.prints[2 * slot + 1];
     if (this.isQuarantinedAt(slot)) [high, low] = [mixWord(high, QUARANTINED), mixWord(low, QUARANTINED)];
-    if (sign < 0) [high, low] = [negatedHigh(high, low), -low | 0];
+    if (sign < 0) {
+      high = negatedHigh(high, low);
+      low = -low | 0;
+    }
     const sum = new Digest();
     sum.high = this.sums[2 * part];
     sum.low = this.sums[2 * part + 1];

@@ -94,13 +94,14 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
   disk: governanceRecordShape,
   messages: [
     {
-      ...{
-        kind: GOVERNANCE_SUBMIT,
-        operation: 'governance',
-        direction: 'operator → node',
-        section: 'R8.2-2',
-      },
-      ...{ body: documentBatchShape, class: CONTROL, costUs: 200, saidBy: 'anybody' },
+      kind: GOVERNANCE_SUBMIT,
+      operation: 'governance',
+      direction: 'operator → node',
+      section: 'R8.2-2',
+      body: documentBatchShape,
+      class: CONTROL,
+      costUs: 200,
+      saidBy: 'anybody',
       on: (step, { documents }: DocumentBatch, envelope) => {
         const faults = documents.map((document) => routeDocument(step, document) ?? '');
         step.reply(envelope, GOVERNANCE_SUBMITTED, { faults });
@@ -108,23 +109,36 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
       },
     },
     {
-      ...{
-        kind: GOVERNANCE_SUBMITTED,
-        operation: 'governance',
-        direction: 'node → operator',
-        section: 'R8.2-2',
-      },
-      ...{ body: submittedShape, class: CONTROL, costUs: 10 },
+      kind: GOVERNANCE_SUBMITTED,
+      operation: 'governance',
+      direction: 'node → operator',
+      section: 'R8.2-2',
+      body: submittedShape,
+      class: CONTROL,
+      costUs: 10,
     },
     {
-      ...{ kind: GOVERNANCE_QUERY, operation: 'governance', direction: 'anybody → node', section: 'R8.2-2' },
-      ...{ body: queryShape, class: CONTROL, costUs: 50, saidBy: 'anybody' },
+      kind: GOVERNANCE_QUERY,
+      operation: 'governance',
+      direction: 'anybody → node',
+      section: 'R8.2-2',
+      body: queryShape,
+      class: CONTROL,
+      costUs: 50,
+      saidBy: 'anybody',
       on: (step, asked: GovernanceQuery, envelope) =>
         step.reply(envelope, GOVERNANCE_PAGE, pageFrom(step, asked)),
     },
     {
-      ...{ kind: GOVERNANCE_PAGE, operation: 'decisions', direction: 'node → anybody', section: 'R8.2-2' },
-      ...{ body: pageShape, class: CONTROL, costUs: 10, saidBy: 'anybody', allowsStrangers: true },
+      kind: GOVERNANCE_PAGE,
+      operation: 'decisions',
+      direction: 'node → anybody',
+      section: 'R8.2-2',
+      body: pageShape,
+      class: CONTROL,
+      costUs: 10,
+      saidBy: 'anybody',
+      allowsStrangers: true,
       on: (step, { documents, next }: Page, { from }) => {
         // Ignore pages from members, which use gossip instead.
         if ((step.node.membership?.table.find(from) ?? -1) >= 0) return;
@@ -134,26 +148,28 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
       },
     },
     {
-      ...{
-        kind: GOVERNANCE_GOSSIP,
-        operation: 'governance',
-        direction: 'member → member',
-        section: 'R8.2-5',
-      },
-      ...{ body: documentBatchShape, class: REPLICATION, costUs: 300, saidBy: 'bridges' },
+      kind: GOVERNANCE_GOSSIP,
+      operation: 'governance',
+      direction: 'member → member',
+      section: 'R8.2-5',
+      body: documentBatchShape,
+      class: REPLICATION,
+      costUs: 300,
+      saidBy: 'bridges',
       on: (step, { documents }: DocumentBatch) => {
         for (const document of documents) routeDocument(step, document);
         runDueWork(step);
       },
     },
     {
-      ...{
-        kind: GOVERNANCE_SYNC,
-        operation: 'governance-held',
-        direction: 'member → member',
-        section: 'R8.2-5',
-      },
-      ...{ body: governanceSyncShape, class: REPLICATION, costUs: 100, saidBy: 'bridges' },
+      kind: GOVERNANCE_SYNC,
+      operation: 'governance-held',
+      direction: 'member → member',
+      section: 'R8.2-5',
+      body: governanceSyncShape,
+      class: REPLICATION,
+      costUs: 100,
+      saidBy: 'bridges',
       on: (step, held: GovernanceSync, { from }) => {
         const state = findChain(step, held.chain);
         if (state !== null) onGovernanceSync(step, state, from, held);

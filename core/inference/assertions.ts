@@ -40,7 +40,8 @@ export function assertLoad({ compute, config, affiliation }: Node, load: Load): 
 
 /** Returns true if two queued jobs are in the right order: by priority, then by arrival (R2-5). */
 function isBefore(one: Job, next: Job): boolean {
-  const [rank, nextRank] = [one.priority ?? PAID, next.priority ?? PAID];
+  const rank = one.priority ?? PAID;
+  const nextRank = next.priority ?? PAID;
   // A started job may be out of order: it passed a job that waits for pods, or began before a higher-priority job came.
   if (rank !== nextRank)
     return one.isStarted || (next.isStarted ? next.number < one.number : rank < nextRank);

@@ -49,15 +49,35 @@ export function startTrialJob(step: Step, compute: Compute, job: Job): void {
 
 function createTrialJob({ node, now }: Step, number: number, model: string, version: string): Job {
   return {
-    ...{ number, asker: NOBODY, origin: NOBODY, originBoot: 0, n: 0, attempt: 0 },
+    number,
+    asker: NOBODY,
+    origin: NOBODY,
+    originBoot: 0,
+    n: 0,
+    attempt: 0,
     want: {
-      ...{ model, prompt: TRIAL_PROMPT, contextTokens: TRIAL_TOKENS, maxTokens: TRIAL_TOKENS },
-      ...{ minTrust: EXPERIMENTAL, allowedRegions: [node.config.manifest.region], pods: [] },
-      ...{ timeLeftUs: MAX_DEADLINE_US, notAfterWallUs: now.wallUs + MAX_DEADLINE_US },
+      model,
+      prompt: TRIAL_PROMPT,
+      contextTokens: TRIAL_TOKENS,
+      maxTokens: TRIAL_TOKENS,
+      minTrust: EXPERIMENTAL,
+      allowedRegions: [node.config.manifest.region],
+      pods: [],
+      timeLeftUs: MAX_DEADLINE_US,
+      notAfterWallUs: now.wallUs + MAX_DEADLINE_US,
     },
-    ...{ acceptedUs: now.monoUs, deadlineUs: now.monoUs + MAX_DEADLINE_US },
-    ...{ isStarted: false, version, startedUs: 0, busyUsAtStart: 0, fetches: [], priority: null },
-    ...{ budgetTokens: null, resultKey: null, pieces: null, stop: STOP_AND_DISCARD },
+    acceptedUs: now.monoUs,
+    deadlineUs: now.monoUs + MAX_DEADLINE_US,
+    isStarted: false,
+    version,
+    startedUs: 0,
+    busyUsAtStart: 0,
+    fetches: [],
+    priority: null,
+    budgetTokens: null,
+    resultKey: null,
+    pieces: null,
+    stop: STOP_AND_DISCARD,
   };
 }
 

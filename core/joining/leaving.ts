@@ -58,7 +58,11 @@ export function onLeaveCommand(step: Step, envelope: Envelope): void {
 
   affiliation.leaving = {
     ...alreadyLeft(),
-    ...{ order: replyAddressOf(envelope), stage: DRAINING, isLate: false, isHeld, firstN: node.nextN },
+    order: replyAddressOf(envelope),
+    stage: DRAINING,
+    isLate: false,
+    isHeld,
+    firstN: node.nextN,
     untilUs: now.monoUs + drainUs,
     podsUntilUs: isHeld ? NEVER_US : now.monoUs + Math.max(drainUs, podMoveUs),
   };

@@ -5,7 +5,10 @@ export function nearestSpelling(word: string, candidates: readonly string[]): st
   for (const candidate of candidates) {
     if (candidate === word) continue;
     const distance = isSameWord(word, candidate) ? 0 : editDistance(word, candidate, bestDistance);
-    if (distance < bestDistance) [best, bestDistance] = [candidate, distance];
+    if (distance < bestDistance) {
+      best = candidate;
+      bestDistance = distance;
+    }
   }
   return best ?? onlyCompletion(word, candidates);
 }

@@ -76,7 +76,8 @@ export function nthNameAfter({ parts }: NameSet, name: string, n: number): strin
 
 /** Returns the index of the first name in a sorted bucket that is greater than `name`. */
 function placeAfter(part: readonly string[], name: string): number {
-  let [low, high] = [0, part.length];
+  let low = 0;
+  let high = part.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (part[middle] > name) high = middle;

@@ -192,7 +192,8 @@ function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Em
       else if (left !== null) diff(shape.item, left, right, path, say);
       return;
     case 'list': {
-      const [leftItems, rightItems] = [left as unknown[], right as unknown[]];
+      const leftItems = left as unknown[];
+      const rightItems = right as unknown[];
       if (leftItems.length !== rightItems.length)
         emitDifference(`${path}.length`, leftItems.length, rightItems.length, say);
       const common = Math.min(leftItems.length, rightItems.length);
@@ -207,7 +208,8 @@ function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Em
       }
       return;
     case 'table': {
-      const [leftMap, rightMap] = [left as Map<unknown, unknown>, right as Map<unknown, unknown>];
+      const leftMap = left as Map<unknown, unknown>;
+      const rightMap = right as Map<unknown, unknown>;
       for (const [key, item] of leftMap) {
         if (!rightMap.has(key)) say(`${path}{${String(key)}}: only on the left`);
         else diff(shape.value, item, rightMap.get(key), `${path}{${String(key)}}`, say);
@@ -224,7 +226,8 @@ function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Em
       return;
     case 'own': {
       const identity = (number: Peer): number => number;
-      const [leftDigest, rightDigest] = [new Digest(), new Digest()];
+      const leftDigest = new Digest();
+      const rightDigest = new Digest();
       (left as Own).fold(leftDigest, identity);
       (right as Own).fold(rightDigest, identity);
       if (leftDigest.hex() !== rightDigest.hex())
@@ -232,7 +235,8 @@ function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Em
       return;
     }
     case 'ref': {
-      const [leftRef, rightRef] = [left as Ref, right as Ref];
+      const leftRef = left as Ref;
+      const rightRef = right as Ref;
       assert(
         leftRef !== undefined && rightRef !== undefined,
         'a content reference is missing from one of the compared values',

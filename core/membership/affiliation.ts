@@ -112,9 +112,22 @@ export type Leaving = Of<typeof leavingShape>;
 /** Returns the state of a node that has already left, such as after a restart. */
 export function alreadyLeft(): Leaving {
   return {
-    ...{ order: null, stage: GONE, untilUs: NEVER_US, podsUntilUs: 0, isLate: true },
-    ...{ staying: [], stayingCount: 0, isHeld: false, remaining: [], confirmed: new Map(), leavers: [] },
-    ...{ firstN: 0, nextAskUs: 0, leastCount: Number.MAX_SAFE_INTEGER, progressUs: 0, movedBytes: 0 },
+    order: null,
+    stage: GONE,
+    untilUs: NEVER_US,
+    podsUntilUs: 0,
+    isLate: true,
+    staying: [],
+    stayingCount: 0,
+    isHeld: false,
+    remaining: [],
+    confirmed: new Map(),
+    leavers: [],
+    firstN: 0,
+    nextAskUs: 0,
+    leastCount: Number.MAX_SAFE_INTEGER,
+    progressUs: 0,
+    movedBytes: 0,
   };
 }
 

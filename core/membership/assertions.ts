@@ -4,9 +4,14 @@ import type { Membership } from './membership-state.ts';
 
 /** Recomputes the counters and lists that are derived from the member table. */
 export function assertMembership({ table, departed, suspicions, indexNodes }: Membership): void {
-  let [live, suspects, gone, indexes, expiryWallUs] = [0, 0, 0, 0, Infinity];
+  let live = 0;
+  let suspects = 0;
+  let gone = 0;
+  let indexes = 0;
+  let expiryWallUs = Infinity;
   for (let row = 0; row < table.count; row++) {
-    const [peer, certificate] = [table.peerAt(row), table.certificateAt(row)];
+    const peer = table.peerAt(row);
+    const certificate = table.certificateAt(row);
     check?.('counts-true', table.find(peer) === row && certificate?.subject === peer, 'members are mixed up');
     expiryWallUs = Math.min(expiryWallUs, certificate?.untilWallUs ?? -1);
     if (table.stateAt(row) === SUSPECT) suspects++;

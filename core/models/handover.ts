@@ -42,7 +42,8 @@ function isNeeded(host: ModelHost, id: string, now: Now): boolean {
   const isAbandoned = (one: string): boolean => isBad(host, one) || isWithdrawn(host, one, now);
   if (isAbandoned(id)) return false;
   const { name, version } = entryOf(host, id)!;
-  const [stable, current] = [stableVersionOf(host, name), host.currents.get(name)];
+  const stable = stableVersionOf(host, name);
+  const current = host.currents.get(name);
   if (stable === null || id === stable) return true;
   if (id === current?.id) return isAbandoned(stable);
   return id !== current?.previous && version > entryOf(host, stable)!.version;

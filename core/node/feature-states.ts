@@ -5,8 +5,17 @@ import { FEATURES } from './features.ts';
 
 /** The disk key prefixes that other subsystems use; see `disk-records.ts`. */
 const ON_DISKS = [
-  ...['node', 'membership', 'affiliation', 'agent', 'pods', 'pod', 'pod-law', 'pod-past'],
-  ...['model', 'evidence', 'conduct'],
+  'node',
+  'membership',
+  'affiliation',
+  'agent',
+  'pods',
+  'pod',
+  'pod-law',
+  'pod-past',
+  'model',
+  'evidence',
+  'conduct',
 ];
 
 /** Asserts that feature names are valid and unique, because a collision would overwrite state or disk records. */

@@ -7,7 +7,9 @@ import type { Target, Targets } from './breaker.ts';
 import type { Search, Searcher } from './search-state.ts';
 
 export function assertSearcher({ searches, inFlight, retriesInFlight }: Searcher, monoUs: number): void {
-  let [calls, retries, dueUs] = [0, 0, Infinity];
+  let calls = 0;
+  let retries = 0;
+  let dueUs = Infinity;
   for (const { asked, isFinding, isRetrying, held, silentAtUs, deadlineUs } of searches.entries()) {
     dueUs = Math.min(dueUs, deadlineUs, held === null ? silentAtUs : Infinity);
     if (asked === NOBODY || isFinding) continue;
@@ -90,7 +92,8 @@ export function assertEjections(
 ): void {
   const isOpen = ({ peer }: { readonly peer: Peer }): boolean =>
     (targets.get(peer)?.ejectedUntilUs ?? 0) > monoUs;
-  const [size, open] = [skipped.length + kept.length, skipped.length + kept.filter(isOpen).length];
+  const size = skipped.length + kept.length;
+  const open = skipped.length + kept.filter(isOpen).length;
   const most =
     open === size ? 0 : size < breakerPool ? Math.floor((size * breakerSharePpm) / 1_000_000) : size;
   check?.('breakers-bounded', skipped.length <= most, 'breakers eject too much of a pool');

@@ -99,6 +99,7 @@ type Question = Pick<RequestSpec, 'model' | 'minTrust' | 'allowedRegions'>;
 
 function isSameQuestion(left: Question, right: Question): boolean {
   if (left.model !== right.model || left.minTrust !== right.minTrust) return false;
-  const [here, there] = [left.allowedRegions, right.allowedRegions];
+  const here = left.allowedRegions;
+  const there = right.allowedRegions;
   return here === there || (here.length === there.length && here.every((region, i) => region === there[i]));
 }

@@ -231,7 +231,9 @@ function lostBridges(node: Node): RejectedCandidate[] {
 function askBridge(step: Step, searcher: Searcher, search: Search): boolean {
   const { node, now } = step;
   const { manifest, parameters } = node.config;
-  const [{ cluster }, { targets }, { monoUs }] = [manifest, searcher, now];
+  const { cluster } = manifest;
+  const { targets } = searcher;
+  const { monoUs } = now;
   const pool = search.bridges
     .filter(
       (peer) => !search.crossed.includes(peer) && isStillMember(node, search, peer, REJECTED_UNREACHABLE),

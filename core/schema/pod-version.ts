@@ -179,7 +179,8 @@ export function mergeVersions(
   const ordered = (isHeld ? all : currentVersionsOf(all)).sort((one, other) => {
     const difference = compareDots(pure, one.dot, other.dot);
     if (difference !== 0) return difference;
-    const [oneId, otherId] = [contentIdOf(one), contentIdOf(other)];
+    const oneId = contentIdOf(one);
+    const otherId = contentIdOf(other);
     if (oneId !== otherId) return oneId < otherId ? -1 : 1;
     // A host that lost a write may accept the same write again under the same dot. The earlier one wins. A version
     // that passed through a host of an earlier release has lost its details.

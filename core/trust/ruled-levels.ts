@@ -6,7 +6,8 @@ import type { Attestation } from '../schema/manifest.ts';
 import { isAttestor } from './authority.ts';
 
 // attestation.ts, which exports the levels, imports this file.
-const [COMMUNITY, VERIFIED] = [3, 4];
+const COMMUNITY = 3;
+const VERIFIED = 4;
 const NO_CEILING = VERIFIED;
 /** The longest time for which an attestation that predates the audit requirement stays exempt. It bounds backdating. */
 const EXEMPTION_US = 366 * 24 * HOUR_US;

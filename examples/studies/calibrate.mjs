@@ -38,7 +38,9 @@ function costsCovered(row) {
 
 /** Uses the secant method. Starting below the solution, it finds the lowest price that covers the costs. */
 function breakEven(rowAt) {
-  let [before, coveredBefore, x] = [1, costsCovered(rowAt(1)), 1.2];
+  let before = 1;
+  let coveredBefore = costsCovered(rowAt(1));
+  let x = 1.2;
   for (let step = 0; step < 12; step++) {
     const covered = costsCovered(rowAt(x));
     if (Math.abs(covered - 100) < 0.15) return rowAt(x);

@@ -27,6 +27,7 @@ export function readToken(token: string): { id: string; secret: string } | null 
 }
 
 export function isSecretOf(secret: string, secretHash: string): boolean {
-  const [found, expected] = [Buffer.from(hashBytes(secret)), Buffer.from(secretHash)];
+  const found = Buffer.from(hashBytes(secret));
+  const expected = Buffer.from(secretHash);
   return found.length === expected.length && timingSafeEqual(found, expected);
 }

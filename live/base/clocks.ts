@@ -14,10 +14,12 @@ export class Clocks {
   private wallMs = Date.now();
 
   read(now: Now): void {
-    const [steadyMs, wallMs] = [performance.now(), Date.now()];
+    const steadyMs = performance.now();
+    const wallMs = Date.now();
     const sleptMs = wallMs - this.wallMs - (steadyMs - this.steadyMs);
     if (sleptMs > MOST_APART_MS) this.startedMs -= sleptMs;
-    [this.steadyMs, this.wallMs] = [steadyMs, wallMs];
+    this.steadyMs = steadyMs;
+    this.wallMs = wallMs;
     now.monoUs = Math.floor((steadyMs - this.startedMs) * 1_000);
     now.wallUs = wallMs * 1_000;
   }

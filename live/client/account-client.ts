@@ -32,8 +32,12 @@ export class AccountClient {
     const { deadlineMs } = question;
     let body: Uint8Array | undefined;
     const call: Call = {
-      ...{ method: 'POST', path: '/v1/ask', key: randomUUID() },
-      ...{ patienceMs: deadlineMs, waitMs: deadlineMs, isRefusalCached: true },
+      method: 'POST',
+      path: '/v1/ask',
+      key: randomUUID(),
+      patienceMs: deadlineMs,
+      waitMs: deadlineMs,
+      isRefusalCached: true,
       bodyAt: (nowMs) => (body ??= Buffer.from(JSON.stringify({ ...question, untilMs: nowMs + deadlineMs }))),
       ...options,
     };

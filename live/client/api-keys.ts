@@ -53,8 +53,13 @@ export class ApiKeyClient {
     const { secret, secretHash } = createSecret();
     const issuedWallUs = wallMs * 1_000;
     const terms = {
-      ...{ genesis, owner: this.ids.peerOf(this.owner.id), secretHash, ...limits },
-      ...{ regions: [...(regions ?? defaultRegions)], issuedWallUs, untilWallUs: issuedWallUs + lifetimeUs },
+      genesis,
+      owner: this.ids.peerOf(this.owner.id),
+      secretHash,
+      ...limits,
+      regions: [...(regions ?? defaultRegions)],
+      issuedWallUs,
+      untilWallUs: issuedWallUs + lifetimeUs,
     };
     const id = idOfGrant(this.ids, terms);
     const grant = { ...terms, signature: signHash(this.owner, id) };
@@ -83,14 +88,12 @@ export class ApiKeyClient {
   private async submit(key: SignedKey): Promise<void> {
     const body = Buffer.from(JSON.stringify(toJson(signedKeyShape, key, (peer) => this.ids.idOf(peer))));
     await this.calls.ask({
-      ...{
-        method: 'POST',
-        path: '/v1/keys',
-        key: randomUUID(),
-        body,
-        patienceMs: PATIENCE_MS,
-        waitMs: 4_000,
-      },
+      method: 'POST',
+      path: '/v1/keys',
+      key: randomUUID(),
+      body,
+      patienceMs: PATIENCE_MS,
+      waitMs: 4_000,
       findFault: ({ cluster }) =>
         cluster === (this.cluster ?? cluster) ? null : `the key belongs to ${this.cluster}`,
     });

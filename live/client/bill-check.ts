@@ -138,7 +138,8 @@ function compare({ lines }: Bill, told: ReportedBill | null): Difference[] {
   const others = new Map(told?.lines.map((line) => [line.id, line]));
   const differences: Difference[] = [];
   for (const [id, line] of new Map([...own, ...others])) {
-    const [mine, theirs] = [own.get(id) ?? null, others.get(id) ?? null];
+    const mine = own.get(id) ?? null;
+    const theirs = others.get(id) ?? null;
     const what = nameDifference(mine, theirs);
     if (what !== null) differences.push({ wallUs: line.wallUs, what, own: mine, told: theirs });
   }

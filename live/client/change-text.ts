@@ -125,7 +125,10 @@ export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
   return [
     ...(wanted.admit ?? []).map(({ name, operator, teller, boot }) =>
       changeOf('admit-operator', {
-        ...{ name, subject: ids.peerOf(operator), teller: ids.peerOf(teller), value: boot },
+        name,
+        subject: ids.peerOf(operator),
+        teller: ids.peerOf(teller),
+        value: boot,
       }),
     ),
     ...(wanted.remove ?? []).map((word) => changeOf('remove-operator', { subject: findOperator(log, word) })),

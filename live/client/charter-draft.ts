@@ -41,7 +41,11 @@ export class CharterDraft {
   ): CharterDraft {
     const { node, wallMs, genesis, names } = told;
     const charter = {
-      ...{ scope: CLUSTER, genesis: genesisHash(ids, founding), wallUs, tracks: [...tracks], signatures: [] },
+      scope: CLUSTER,
+      genesis: genesisHash(ids, founding),
+      wallUs,
+      tracks: [...tracks],
+      signatures: [],
       council: null,
       tellers: founding.operators.map((operator, i) => {
         const { id, bootNumber: boot } = tellers[i]!;

@@ -93,9 +93,14 @@ export class Client {
     // Gateways do not share idempotency keys, so a retry at another one could be billed twice.
     const { url } = await this.#calls.first(CONNECT_MS);
     const call = {
-      ...({ method: 'POST', path: '/v1/ask', headers: { 'Content-Type': 'application/json' } } as const),
+      method: 'POST' as const,
+      path: '/v1/ask',
+      headers: { 'Content-Type': 'application/json' },
       body: Buffer.from(JSON.stringify({ ...question, stream: true })),
-      ...{ key: randomUUID(), patienceMs: waitMs, waitMs, isRefusalCached: true },
+      key: randomUUID(),
+      patienceMs: waitMs,
+      waitMs,
+      isRefusalCached: true,
     };
     return (await askStreamed(new GatewayCalls(this.#identity, [url]), call, onText)) as unknown as Answer;
   }

@@ -47,7 +47,8 @@ export function dayOf(ms: number): string {
 
 /** Returns two sentences: the deadline and its remedy. */
 export function describeExpiry(expiry: Expiry, nowMs = Date.now()): [message: string, remedy: string] {
-  const [days, date] = [daysLeft(expiry, nowMs), dayOf(expiry.untilMs)];
+  const days = daysLeft(expiry, nowMs);
+  const date = dayOf(expiry.untilMs);
   const when =
     days < 0 ? `expired on ${date}` : `expires on ${date}, in ${days} ${days === 1 ? 'day' : 'days'}`;
   return [sentenceOf(`${expiry.what} ${when}`), sentenceOf(expiry.remedy)];

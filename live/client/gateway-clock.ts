@@ -16,7 +16,8 @@ const measured = new Map<string, { readonly offsetMs: number; readonly epochMs: 
 export function adoptTime(url: string, wallMs: unknown, sentMs: number): boolean {
   // A relayed node does not speak for its gateway.
   if (memberIdIn(url) !== null) return true;
-  const [nowMs, monotonicMs] = [Date.now(), performance.now()];
+  const nowMs = Date.now();
+  const monotonicMs = performance.now();
   const aheadMs = Number.isSafeInteger(wallMs) ? (wallMs as number) - nowMs : 0;
   // The gateway read its clock during the round trip. The smallest correction that fits leaves a right clock unchanged.
   const offsetMs = aheadMs >= 0 ? aheadMs : Math.min(0, Math.ceil(aheadMs + monotonicMs - sentMs));

@@ -22,7 +22,11 @@ import { resolveUrl } from './members.ts';
 const WAIT_MS = 5_000;
 
 export const NO_LEDGER_DOCUMENT: LedgerDocument = {
-  ...{ tariff: null, subscription: null, payment: null, spending: null, reversal: null },
+  tariff: null,
+  subscription: null,
+  payment: null,
+  spending: null,
+  reversal: null,
 };
 
 /** The fields that all billing responses share. */
@@ -44,15 +48,18 @@ export function readBillingInfo(json: unknown, ids: Ids, place: string): Billing
     throw new JsonError(`${place}: expected billing data, as returned by GET /v1/ledger`);
   const { billingDayUs, billingMonthUs } = fieldsOf(billing, `${place}: billing`);
   return {
-    ...{ node: String(node), wallUs: Math.floor(wallMs) * 1_000 },
-    ...{ cluster: String(cluster), genesis: String(genesis) },
+    node: String(node),
+    wallUs: Math.floor(wallMs) * 1_000,
+    cluster: String(cluster),
+    genesis: String(genesis),
     incomplete: typeof incomplete === 'string' ? incomplete : null,
     billing: { billingDayUs: Number(billingDayUs), billingMonthUs: Number(billingMonthUs) },
     tariffs: tariffs.map((one, i) => {
       const at = `${place}: tariffs[${i}]`;
       const { name, fromWallUs, tariff } = fieldsOf(one, at);
       return {
-        ...{ name: String(name), fromWallUs: Number(fromWallUs) },
+        name: String(name),
+        fromWallUs: Number(fromWallUs),
         tariff: fromJson(tariffShape, tariff, ids, at) as Tariff,
       };
     }),

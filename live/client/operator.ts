@@ -58,7 +58,11 @@ export class Operator {
   ): Promise<{ name: string; proposal: Proposal }> {
     const { chain } = this;
     const terms = {
-      ...{ chain: chain.id, author: this.peer, track: this.findTrack(changes, track).name, title, changes },
+      chain: chain.id,
+      author: this.peer,
+      track: this.findTrack(changes, track).name,
+      title,
+      changes,
       // Use the node's clock, which is checked against its peers. The local clock may be hours off.
       wallUs: this.log.wallUs,
     };
@@ -125,7 +129,10 @@ export class Operator {
     const { appointed } = this.chain;
     const known = [...this.all('appointment'), ...appointed.values()].map(({ version }) => version);
     const terms = {
-      ...{ chain: this.chain.id, operator: this.peer, teller: this.caller.ids.peerOf(id), boot: bootNumber },
+      chain: this.chain.id,
+      operator: this.peer,
+      teller: this.caller.ids.peerOf(id),
+      boot: bootNumber,
       version: this.nextVersion(known),
     };
     await this.submit({ appointment: { ...terms, signature: this.sign('appointment', terms) } });

@@ -52,7 +52,8 @@ export class PodCalls {
 
   /** Makes one call of a transfer in chunks. While its outcome is unknown, it is repeated for `extraMs` longer. */
   async persist(call: Call, extraMs = 0): Promise<Uint8Array> {
-    let [isDoubtful, pendingMs] = [false, 0];
+    let isDoubtful = false;
+    let pendingMs = 0;
     for (let sinceMs = Infinity; ; await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))) {
       try {
         const { answer, url } = await this.gateways.askAny({

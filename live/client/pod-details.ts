@@ -61,7 +61,8 @@ export class DetailsCipher {
     const [key] = await (this.keys ??= this.deriveKeys());
     try {
       const bytes = Buffer.from(details, 'base64');
-      const [iv, additionalData] = [bytes.subarray(0, NONCE_BYTES), Buffer.from(`pod ${number}`)];
+      const iv = bytes.subarray(0, NONCE_BYTES);
+      const additionalData = Buffer.from(`pod ${number}`);
       const plain = await crypto.subtle.decrypt(
         { name: 'AES-GCM', iv, additionalData },
         key,

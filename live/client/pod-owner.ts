@@ -246,8 +246,18 @@ export class PodOwner {
   readingUnder(pattern: Pattern, regions: readonly string[]): Permission {
     const { purpose, pods, untilWallUs } = pattern.terms;
     const terms = {
-      ...{ proposer: this.peer, number: 1, round: 1, use: READING_USE, plan: '', purpose, pods },
-      ...{ writtenByWallUs: untilWallUs, regions: [...regions], untilWallUs, uses: 0, answer: '' },
+      proposer: this.peer,
+      number: 1,
+      round: 1,
+      use: READING_USE,
+      plan: '',
+      purpose,
+      pods,
+      writtenByWallUs: untilWallUs,
+      regions: [...regions],
+      untilWallUs,
+      uses: 0,
+      answer: '',
     };
     const proposal: Proposal = { terms, signature: signHash(this.identity, proposedHash(this.ids, terms)) };
     return { proposal, pattern, understood: null, decided: null } as Permission;

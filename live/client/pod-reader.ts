@@ -57,7 +57,10 @@ export class PodReader {
     const found = this.parse(head);
     const { versions, isGatewayOld: _, ...state } = await this.describe(head, found);
     return {
-      ...{ pod: String(head['pod']), ...state, receipts: found.copy.receipts, taken: found.copy.taken },
+      pod: String(head['pod']),
+      ...state,
+      receipts: found.copy.receipts,
+      taken: found.copy.taken,
       versions: onePerWrite(versions).map(({ stored: _, ...version }) => version),
       names: head['names'] as Record<string, string>,
     };

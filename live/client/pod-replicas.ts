@@ -40,7 +40,12 @@ export class PodReplicas {
     return said.map(({ host, told }) => {
       if (told === null)
         return {
-          ...{ host, isSilent: true, region: '', sizes: [], hashes: [], isOpen: false },
+          host,
+          isSilent: true,
+          region: '',
+          sizes: [],
+          hashes: [],
+          isOpen: false,
           policyVersion: 0,
           isDeleted: false,
         };
@@ -49,7 +54,14 @@ export class PodReplicas {
       const isOpen = versions.some(({ isSealed }) => isSealed !== true);
       const hashes = versions.map(({ hash }) => hash);
       return {
-        ...{ host, isSilent: false, region, sizes, hashes, isOpen, policyVersion, isDeleted },
+        host,
+        isSilent: false,
+        region,
+        sizes,
+        hashes,
+        isOpen,
+        policyVersion,
+        isDeleted,
         ...(maxPodBytes !== undefined && { maxPodBytes }),
         ...(isDamaged && { isDamaged }),
         ...(isQuarantined && { isQuarantined }),

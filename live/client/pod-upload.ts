@@ -89,7 +89,9 @@ async function uploadOnce(
   const key = givenKey ?? hashBytes(JSON.stringify([head, details, sha256]) + '+'.repeat(generation));
   const rule = compilePolicy(homeRegion, places);
   const callFor = async (part: string, fields: object, index: number): Promise<Call> => ({
-    ...{ method: 'PUT', path: `${calls.pathOf(number)}/${part}`, patienceMs: calls.patienceMs },
+    method: 'PUT',
+    path: `${calls.pathOf(number)}/${part}`,
+    patienceMs: calls.patienceMs,
     body: packParcel(fields, [await readChunk(index)]),
     ...(index === count && { key }),
     ...(signal && { signal }),
@@ -160,7 +162,8 @@ async function hashChunks(source: ByteSource, bounds: readonly number[], onChunk
   const whole = createHash('sha256');
   const hashes: string[] = [];
   const readChunk = async (index: number): Promise<Uint8Array> => {
-    const [start, end] = [bounds[index]!, bounds[index + 1]!];
+    const start = bounds[index]!;
+    const end = bounds[index + 1]!;
     const bytes = await source.read(start, end);
     const hash = hashBytes(bytes);
     if (bytes.length !== end - start || hash !== (hashes[index] ??= hash))

@@ -137,7 +137,8 @@ export class TrustView {
     reports: readonly NodeTrustReport[],
   ): NodeTrust {
     const { ids } = this;
-    const [subject, cluster] = [ids.peerOf(id), genesisHash(ids, this.genesis)];
+    const subject = ids.peerOf(id);
+    const cluster = genesisHash(ids, this.genesis);
     const listings = reports.flatMap(({ listed }) => listed ?? []);
     // Anyone could pose as a former attestor, so accept such rulings only from the user's chosen node.
     const rulings = reports.flatMap((report, i) =>

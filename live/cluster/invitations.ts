@@ -60,7 +60,9 @@ export function parseInvitation(line: string, purpose: Purpose): Invitation {
       `the invitation is incomplete or mistyped; copy the whole line, which starts with watershed-${purpose}:`,
     );
   const hex = bytes.toString('hex');
-  const [sponsor, genesis, secret] = [hex.slice(0, 64), hex.slice(64, 128), hex.slice(128)];
+  const sponsor = hex.slice(0, 64);
+  const genesis = hex.slice(64, 128);
+  const secret = hex.slice(128);
   return { purpose, address: `https://${host}`, sponsor, genesis, secret };
 }
 

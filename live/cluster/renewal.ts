@@ -96,7 +96,8 @@ export class RenewalAgenda extends Agenda {
 
   /** A renewal may omit a promotion, because the ruling then stays in force. */
   protected override keepsLevel({ subject, trust, runBy }: Admission): boolean {
-    const [held, due] = [this.board.grants.get(subject)!, this.levelOf(subject)];
+    const held = this.board.grants.get(subject)!;
+    const due = this.levelOf(subject);
     return (
       Math.min(held.trust, due.trust) <= trust &&
       trust <= due.trust &&

@@ -38,7 +38,9 @@ export interface TesterInvitation {
 }
 
 export function inviteTester(node: Contact, genesis: string, operator: Identity): TesterInvitation {
-  const [ids, key, issuedMs] = [new LiveIds([]), ephemeralIdentity(), Date.now()];
+  const ids = new LiveIds([]);
+  const key = ephemeralIdentity();
+  const issuedMs = Date.now();
   const terms = testerTerms(genesis, ids.peerOf(key.id), issuedMs * 1_000);
   return { node, genesis, key, issuedMs, signature: signHash(operator, admissionHash(ids, terms)) };
 }

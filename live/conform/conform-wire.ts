@@ -190,7 +190,11 @@ class LiveEndpoint implements Endpoint {
     this.address = address;
     this.peer = ids.peerOf(identity.id);
     this.transport = new Transport({
-      ...{ http, identity, ids, contents, address },
+      http,
+      identity,
+      ids,
+      contents,
+      address,
       tls: { standingOf: (id) => (this.known.has(id) ? 'member' : 'stranger'), members: () => [] },
       addressOf: () => '',
       deliver: ({ kind, from, origin, originBoot, n, attempt, body }) => {

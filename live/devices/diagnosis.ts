@@ -115,7 +115,9 @@ async function measure(
   const { decoder, pieceTokens } = parts;
   const sequence = decoder.start(contextTokens + TIMED_TOKENS);
   const sampler = new Sampler(resolveSampling({}, {}), []);
-  let [nextId, memoryBytes, promptMs] = [0, 0, 0];
+  let nextId = 0;
+  let memoryBytes = 0;
+  let promptMs = 0;
   const timeRun = async (ids: Int32Array): Promise<number> => {
     onRun();
     const startMs = performance.now();

@@ -256,7 +256,8 @@ export class Disk implements Device {
         : [...records.keys()].filter((key) => key > after).sort((left, right) => (left < right ? 1 : -1));
     const entries: DiskEntry[] = [];
     const damaged: string[] = [];
-    let [last, pageBytes] = ['', 0];
+    let last = '';
+    let pageBytes = 0;
     while (keys.length > 0 && entries.length + damaged.length < MAX_DISK_PAGE) {
       const key = keys.at(-1)!;
       const record = records.get(key)?.record;

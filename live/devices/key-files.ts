@@ -79,7 +79,8 @@ export class KeyFiles {
   /** Returns up to `most` ids of held keys above `after`, in ascending order. */
   list(after: number, most: number): number[] {
     const sorted = (this.sorted ??= [...this.held.keys()].sort((left, right) => left - right));
-    let [from, to] = [0, sorted.length];
+    let from = 0;
+    let to = sorted.length;
     while (from < to) {
       const middle = (from + to) >>> 1;
       if (sorted[middle]! > after) to = middle;

@@ -86,7 +86,8 @@ export class PodStore {
   findStrays(names: readonly string[]): string[] {
     const known = new Map<string, Map<string, Ref>>();
     return names.filter((name) => {
-      const [pod, hash] = [name.slice(0, name.indexOf('-')), name.slice(name.indexOf('-') + 1)];
+      const pod = name.slice(0, name.indexOf('-'));
+      const hash = name.slice(name.indexOf('-') + 1);
       if (!known.has(pod)) known.set(pod, this.chunksOf(pod));
       return !known.get(pod)!.has(hash);
     });
@@ -170,9 +171,11 @@ export class PodStore {
   private async write(pods: readonly string[], writes: readonly DiskWrite[]): Promise<number> {
     const { contents } = this.options;
     const fresh: (Chunk & { readonly bytes: Uint8Array })[] = [];
-    const [added, dropped]: Chunk[][] = [[], []];
+    const added: Chunk[] = [];
+    const dropped: Chunk[] = [];
     for (const pod of pods) {
-      const [before, after] = [this.chunksOf(pod), this.chunksOf(pod, writes)];
+      const before = this.chunksOf(pod);
+      const after = this.chunksOf(pod, writes);
       const wereRepairs = repairsIn(this.recordOf(stagedKey(pod)));
       const repairs = repairsIn(this.recordOf(stagedKey(pod), writes));
       for (const [hash, chunk] of after) {

@@ -31,7 +31,8 @@ export class UnknownFormat extends Error {
 
 /** Throws UnknownFormat if a later release has used this node's folder. It writes nothing. */
 export function checkStoredFormat(folder: string): void {
-  const [boots, log] = [join(folder, BOOT_FILE), join(folder, RECORDS_FILE)];
+  const boots = join(folder, BOOT_FILE);
+  const log = join(folder, RECORDS_FILE);
   if (existsSync(boots)) {
     const { format, version } = readLeniently(boots);
     if (typeof format === 'number') refuseLater(boots, format, typeof version === 'string' ? version : null);

@@ -63,7 +63,8 @@ export class UsageDatabase implements WritableTables {
   }
 
   scan(table: string, { from, before, limit, isReversed = false }: KeyRange): string[] {
-    const [low, high] = [Buffer.from(`${table}/${from}`), Buffer.from(`${table}/${before}`)];
+    const low = Buffer.from(`${table}/${from}`);
+    const high = Buffer.from(`${table}/${before}`);
     const range = isReversed
       ? { start: high, end: low, reverse: true, exclusiveStart: true, inclusiveEnd: true, limit }
       : { start: low, end: high, limit };

@@ -37,7 +37,8 @@ function keepLock(): void {
 
 /** Reads a folder's record log. On return, the database durably holds all usage records that the log contains. */
 export function readAndMigrate(folder: string, ids: Ids, report: (progress: string) => void): RecordLog {
-  const [logPath, path] = [join(folder, RECORDS_FILE), join(folder, USAGE_FILE)];
+  const logPath = join(folder, RECORDS_FILE);
+  const path = join(folder, USAGE_FILE);
   // After a crash between the rename and the log's compaction, applying the same writes again changes nothing.
   const isDraft = !existsSync(path);
   const database = isDraft ? openDraft(path) : new UsageDatabase(path);

@@ -36,7 +36,9 @@ export interface ReadOptions {
 }
 
 /** The first byte of each message in an archive: its summary, a file's name, or a piece of that file. */
-export const [SUMMARY, NAME, DATA] = [1, 2, 3];
+export const SUMMARY = 1;
+export const NAME = 2;
+export const DATA = 3;
 /** The size of each piece of a file but the last. */
 export const PIECE_BYTES = MAX_MESSAGE_BYTES - 1;
 

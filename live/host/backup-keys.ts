@@ -16,7 +16,8 @@ import type { BackupSummary, Condition, ReadOptions } from './backup-format.ts';
 import { streamFile } from './backup-input.ts';
 
 /** After the summary, each message is one of these types, a pod's id and the entry's data. */
-const [KEY, TOMBSTONE] = [2, 3];
+const KEY = 2;
+const TOMBSTONE = 3;
 const POD_BYTES = 32;
 const KEY_ID_BYTES = 8;
 

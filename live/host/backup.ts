@@ -127,7 +127,8 @@ export class Backup {
    */
   private *records(): Generator<Buffer> {
     const path = join(this.folder, RECORDS_FILE);
-    let [listed, missedBefore] = [new Set<string>(), new Set<string>()];
+    let listed = new Set<string>();
+    let missedBefore = new Set<string>();
     for (let round = 0; round < MAX_ROUNDS; round++) {
       const bytes = readFileSync(path);
       const names = this.list(CONTENTS_FOLDER).filter((name) => !this.written.has(name));

@@ -2,7 +2,9 @@
 import { existsSync, readdirSync, statSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
 
-const [READ, WRITE, SEARCH] = [4, 2, 1];
+const READ = 4;
+const WRITE = 2;
+const SEARCH = 1;
 /** The entries that a node changes in place, and those that it reads or replaces. Other files are the owner's business. */
 const CHANGED =
   /^(records\.(log|length)|usage\.(mdb|mdb-lock|commits)|spare|heard-requests|contents|keys|loaded|dashboard)$/;

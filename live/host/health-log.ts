@@ -84,7 +84,8 @@ export class HealthLog {
   private logTrust(): void {
     const { driver } = this.live;
     if (!isStarted(driver.node)) return;
-    const [before, level] = [this.level, ownTrust(driver.node, driver.readClocks())];
+    const before = this.level;
+    const level = ownTrust(driver.node, driver.readClocks());
     this.level = level;
     if (before === null || before === level) return;
     const change = `the trust level changed from ${TRUST_LEVELS[before]} to ${TRUST_LEVELS[level]}`;

@@ -91,8 +91,17 @@ export interface NodeReport {
 }
 
 const NO_CLUSTER: NodeReport = {
-  ...{ release: VERSION, pid: null, cluster: null, readiness: null, admittedMs: null, standing: null },
-  ...{ name: null, members: [], expiries: [], isDiskFull: false, staleSettings: [] },
+  release: VERSION,
+  pid: null,
+  cluster: null,
+  readiness: null,
+  admittedMs: null,
+  standing: null,
+  name: null,
+  members: [],
+  expiries: [],
+  isDiskFull: false,
+  staleSettings: [],
 };
 
 export async function reportRunning(host: AdminHost): Promise<NodeReport> {

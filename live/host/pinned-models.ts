@@ -77,7 +77,10 @@ export class PinnedModels {
 
   report(): ModelReport[] {
     return this.entries.map(({ name, source, loaded, failure }) => ({
-      ...{ name, source, commit: loaded?.commit ?? null, problem: null },
+      name,
+      source,
+      commit: loaded?.commit ?? null,
+      problem: null,
       ...(loaded === null ? (failure ?? { state: 'loading' }) : { state: 'loaded' }),
     }));
   }

@@ -13,10 +13,17 @@ const FOLDER = new URL(
 
 const HEADERS = {
   'Content-Security-Policy': [
-    ...["default-src 'none'", "script-src 'self'", "style-src 'self'", "connect-src 'self'", 'img-src data:'],
-    ...["base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"],
+    "default-src 'none'",
+    "script-src 'self'",
+    "style-src 'self'",
+    "connect-src 'self'",
+    'img-src data:',
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
     // These forbid every API that would parse a string as markup.
-    ...["require-trusted-types-for 'script'", "trusted-types 'none'"],
+    "require-trusted-types-for 'script'",
+    "trusted-types 'none'",
   ].join('; '),
   'Cross-Origin-Opener-Policy': 'same-origin',
   // Under `no-referrer`, some browsers send `Origin: null`, which the guard refuses.

@@ -136,7 +136,8 @@ function viewAs({ type, dims: [, heads, , size] }: Tensor, buffer: ArrayBuffer, 
 /** Copies a row's first tokens to a position in `target`. The last head goes first, so that the tensors may share a buffer. */
 function copyTokens(source: Tensor, row: number, count: number, target: Tensor, position: number): void {
   const [, heads, width, size] = source.dims;
-  const [from, to] = [source.data, target.data] as (Float32Array | Uint16Array)[];
+  const from = source.data as Float32Array | Uint16Array;
+  const to = target.data as Float32Array | Uint16Array;
   for (let head = heads - 1; head >= 0; head--) {
     const start = (row * heads + head) * width * size;
     to.set(from.subarray(start, start + count * size), (head * target.dims[2] + position) * size);

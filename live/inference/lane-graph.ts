@@ -56,7 +56,8 @@ export async function addLanes(path: string, { nodes, inputs }: GraphParts): Pro
   }
   const head = findHead(nodes);
   if (head !== undefined) {
-    const [index, state] = [`${ADDED}lastIndex`, `${ADDED}lastState`];
+    const index = `${ADDED}lastIndex`;
+    const state = `${ADDED}lastState`;
     added.push(encodeIndex(index, -1), encodeOnAxis('Gather', -2, [head.inputs[0], index], state));
     added.push(take(head)(head.inputs.with(0, state), head.outputs));
   }
@@ -90,7 +91,8 @@ function encodeLanes(
   // Key and value are absent if the query holds all three.
   const rows = three('row').map((name, i) => node.inputs[i] && name);
   const caches = node.inputs.slice(3, 5).map((name) => cacheInLane(lane, name));
-  const [whole, own] = [three('whole'), isLast ? results : three('own')];
+  const whole = three('whole');
+  const own = isLast ? results : three('own');
   const nodes = [
     ...rows.flatMap((row, i) =>
       row === '' ? [] : encodeOnAxis('Gather', 0, [node.inputs[i], input('row')], row),
@@ -99,7 +101,9 @@ function encodeLanes(
     ...[1, 2].map((i) => encodeOnAxis('Gather', 2, [whole[i], input('positions')], own[i])),
   ];
   if (isLast) return nodes;
-  const [later, joined, alone] = [three('later'), three('joined'), three('alone')];
+  const later = three('later');
+  const joined = three('joined');
+  const alone = three('alone');
   const branches = [
     encodeBranch('then_branch', joined, [
       ...encodeLanes(node, copy, lane + 1, later),

@@ -96,8 +96,12 @@ function keyForm(client: ApiKeyClient, onCreated: () => void): HTMLElement {
     if (label === '' || Buffer.byteLength(label) > MAX_LABEL_BYTES)
       throw new Error('Give the key a short name, such as “laptop”.');
     const { token } = await client.create({
-      ...{ label, regions: null, minTrust: COMMUNITY, requestsPerMinute: 60 },
-      ...{ quotaTokens: Number(quota.value) || null, lifetimeUs: Number(days.value) * DAY_US },
+      label,
+      regions: null,
+      minTrust: COMMUNITY,
+      requestsPerMinute: 60,
+      quotaTokens: Number(quota.value) || null,
+      lifetimeUs: Number(days.value) * DAY_US,
     });
     created.replaceChildren(
       paragraph('Copy the key now. It cannot be shown again.', 'good'),

@@ -51,7 +51,8 @@ export async function askTrimming<T>(
 
 function buildPrompt(earlier: readonly Exchange[], text: string, limitBytes: number): Prompt {
   const history: string[] = [];
-  let [room, isTrimmed] = [limitBytes - sizeOf(text), false];
+  let room = limitBytes - sizeOf(text);
+  let isTrimmed = false;
   for (const exchange of earlier.toReversed()) {
     const pair = [exchange.question, splitReasoning(exchange.answer).answer || NO_ANSWER];
     isTrimmed = sizeOf(pair) > room;

@@ -97,8 +97,11 @@ async function createForm(session: Session, log: ChatLog): Promise<HTMLElement> 
   const buttons = element('div', { className: 'buttons' }, submit, stop, again);
 
   function showButtons(): void {
-    const [isBusy, last] = [log.active !== null, log.conversation.turns.at(-1)];
-    [submit.hidden, stop.hidden, again.hidden] = [isBusy, !isBusy, last === undefined];
+    const isBusy = log.active !== null;
+    const last = log.conversation.turns.at(-1);
+    submit.hidden = isBusy;
+    stop.hidden = !isBusy;
+    again.hidden = last === undefined;
     resume.hidden = isBusy || last === undefined || last.state === 'complete' || isRefused(last);
   }
 
@@ -125,7 +128,8 @@ async function createForm(session: Session, log: ChatLog): Promise<HTMLElement> 
     void update();
     buttons.scrollIntoView({ block: 'nearest' });
     const beganMs = performance.now();
-    let [activity, drawn] = ['Waiting for the model', ''];
+    let activity = 'Waiting for the model';
+    let drawn = '';
     const draw = (): void => {
       const seconds = Math.floor((performance.now() - beganMs) / 1_000);
       status.replaceChildren(

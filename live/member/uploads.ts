@@ -76,7 +76,10 @@ async function beginPod(
     return earlier;
   }
   const policy = {
-    ...{ allowedRegions, crossBorderAllowed, requiredRegion: null, encryptionRequired: true },
+    allowedRegions,
+    crossBorderAllowed,
+    requiredRegion: null,
+    encryptionRequired: true,
     retention: { maxDays: null, legalHold: false },
   };
   const { pod } = records.begin(name, (number) => owner.signPolicy(number, 1, home, policy));

@@ -191,7 +191,10 @@ export class CachedRepository {
       let at = offset;
       if (at < file.size) {
         const { status, body } = await this.client.download(this.listing.commit, file.name, offset);
-        if (status !== 206) [hash, at] = [await this.hashStart(target, file, 0), 0];
+        if (status !== 206) {
+          hash = await this.hashStart(target, file, 0);
+          at = 0;
+        }
         for await (const piece of body) {
           if (at + piece.length > file.size) return false;
           for (let done = 0; done < piece.length;)
@@ -232,7 +235,8 @@ function rebuildListing(folder: string, commit: string): Listing | null {
   const files = fs.readdirSync(snapshot, { recursive: true, encoding: 'utf8' }).flatMap((name) => {
     const path = join(snapshot, name);
     if (!fs.lstatSync(path).isSymbolicLink()) return [];
-    const [hash, size] = [basename(fs.readlinkSync(path)), sizeOf(path)];
+    const hash = basename(fs.readlinkSync(path));
+    const size = sizeOf(path);
     return BLOB_HASH.test(hash) && size !== undefined
       ? [{ name: name.replaceAll(sep, '/'), size, hash }]
       : [];

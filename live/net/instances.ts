@@ -57,7 +57,8 @@ export class Instances {
 
   /** Resolves to a conflict if a new connection must be refused. */
   async check(id: string, socket: Socket): Promise<KeyConflict | null> {
-    const [first, second] = [this.connected.get(id), instanceOf(socket)];
+    const first = this.connected.get(id);
+    const second = instanceOf(socket);
     if (first === undefined || second === null || first.run === second.run) return null;
     const conflict = { id, accepted: first.address, refused: second.address };
     return new Promise((resolve) => {

@@ -354,6 +354,8 @@ function greetingIn(error: Error): PeerGreeting | null {
 
 /** Connects once. The caller handles reconnection. A one-off dial has no `instance`. */
 function connect(address: string, agent: PeerAgent, instance?: Instance): Socket {
+  // socket.io passes this option to `ws`, but does not declare it.
+  const wsOptions = { maxPayload: MAX_FRAME_BYTES };
   return io(withHttps(urlOf(address)).href, {
     auth: {
       nonce: instance === undefined ? '' : LINK_NONCE.toString('hex'),
@@ -366,6 +368,6 @@ function connect(address: string, agent: PeerAgent, instance?: Instance): Socket
     reconnection: false,
     forceNew: true,
     perMessageDeflate: false as never,
-    ...{ maxPayload: MAX_FRAME_BYTES },
+    ...wsOptions,
   });
 }

@@ -260,7 +260,8 @@ export class Transport {
       bytesWithoutNewFields: omitNewFields(envelope, ids),
     };
     const emit = (blobs: FrameContent[]): string | null => this.emit(to, { ...head, contents: blobs });
-    const [isMember, isUpgraded] = [this.standingOf(to) === 'member', knowsChunks(this.greetings.get(to))];
+    const isMember = this.standingOf(to) === 'member';
+    const isUpgraded = knowsChunks(this.greetings.get(to));
     if (!carriesPodData(envelope.kind)) {
       const promptBytes = inlinePromptBytes(isUpgraded, isMember);
       const packed = this.carrier.pack(envelope.kind, refsOf(envelope), address !== NO_ADDRESS, promptBytes);

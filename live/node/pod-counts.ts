@@ -87,8 +87,19 @@ export function describeAbsence(node: Node, names: ReadonlyMap<string, string>):
 type Tally = { -readonly [Name in Exclude<keyof ReplicaCounts, 'missing'>]: number };
 
 const NO_PODS: ReplicaCounts = {
-  ...{ held: 0, bytes: 0, short: 0, damaged: 0, keyless: 0, unrepairable: 0, behind: 0, unknown: 0 },
-  ...{ unconfirmed: 0, sole: 0, confined: 0, deleting: 0, missing: [] },
+  held: 0,
+  bytes: 0,
+  short: 0,
+  damaged: 0,
+  keyless: 0,
+  unrepairable: 0,
+  behind: 0,
+  unknown: 0,
+  unconfirmed: 0,
+  sole: 0,
+  confined: 0,
+  deleting: 0,
+  missing: [],
 };
 
 const recent = new WeakMap<PodHost, { readonly counts: ReplicaCounts; readonly untilMs: number }>();
@@ -102,7 +113,8 @@ export function countPods(node: Node, names: ReadonlyMap<string, string>, now: N
 /** Like `countReplicasNow`, but may return the previous result. It is a few seconds old on a host with many pods. */
 export function countReplicas(node: Node, names: ReadonlyMap<string, string>, now: Now): ReplicaCounts {
   if (node.pods === null) return NO_PODS;
-  const [last, startMs] = [recent.get(node.pods), performance.now()];
+  const last = recent.get(node.pods);
+  const startMs = performance.now();
   if (last !== undefined && startMs < last.untilMs) return last.counts;
   const counts = countReplicasNow(node, node.pods, names, now);
   recent.set(node.pods, { counts, untilMs: startMs + REUSE_FACTOR * (performance.now() - startMs) });

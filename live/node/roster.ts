@@ -41,7 +41,8 @@ export function rosterOf({ driver: { node }, board, departed, ids, names }: Live
   add(node.self, node.config.manifest.types, node.config.address, { state: 'alive' });
   const table = node.membership?.table;
   for (let row = 1; table !== undefined && row < table.count; row++) {
-    const [peer, state] = [table.peerAt(row), MEMBER_STATES[table.stateAt(row)]!];
+    const peer = table.peerAt(row);
+    const state = MEMBER_STATES[table.stateAt(row)]!;
     const hasLeft = state === 'left' || (state === 'dead' && departed.has(peer));
     if (hasLeft || isRemoved(node.config.genesis, peer)) continue;
     const roles = NODE_TYPES.filter((type) => (table.typesAt(row) & bitOfType(type)) !== 0);

@@ -97,7 +97,8 @@ export function* checkPeerings(view: ClusterView): Generator<Problem> {
 export function* checkValidators({ members }: ClusterView, { electorate }: Chain): Generator<Problem> {
   const validators = members.filter(({ peer }) => electorate.some(({ teller }) => teller === peer));
   const down = validators.filter((one) => !isUp(one));
-  const [count, quorum] = [validators.length - down.length, quorumOf(electorate.length)];
+  const count = validators.length - down.length;
+  const quorum = quorumOf(electorate.length);
   if (count < quorum)
     yield error(
       'governance',

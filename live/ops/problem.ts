@@ -1,9 +1,23 @@
 /** One finding of the diagnosis. `node status`, the metrics and the dashboard show the same findings. */
 
 export const AREAS = [
-  ...(['process', 'settings', 'membership', 'reachability', 'port', 'clock', 'disk', 'data'] as const),
-  ...(['model', 'billing', 'expiry', 'release', 'routing', 'replicas', 'peering', 'governance'] as const),
-];
+  'process',
+  'settings',
+  'membership',
+  'reachability',
+  'port',
+  'clock',
+  'disk',
+  'data',
+  'model',
+  'billing',
+  'expiry',
+  'release',
+  'routing',
+  'replicas',
+  'peering',
+  'governance',
+] as const;
 
 export interface Problem {
   /** An error stops the node or its cluster from doing its work. A warning needs attention before it becomes an error. */

@@ -70,7 +70,8 @@ export class ServiceCheck {
     if (!isStarted(live.driver.node) || live.isRefused) return { routes: [], problems: [] };
     const view = await viewCluster(live, reportService(live, this.readSettings()));
     const routes = routeModels(view);
-    const [cluster, council] = [archiveOf(live)?.chain, councilArchiveOf(live)?.chain];
+    const cluster = archiveOf(live)?.chain;
+    const council = councilArchiveOf(live)?.chain;
     const problems = [
       ...checkRoutes(view, routes),
       ...this.checkRefusals(view, routes),

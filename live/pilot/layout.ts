@@ -163,7 +163,8 @@ function openKeys(
     if (spec.types.includes('gateway')) add(openUser(folder), `user of ${spec.name}`, spec.cluster);
   const publishers = [add(openIdentity(join(federation, PUBLISHER_FOLDER)), 'publisher of models', '')];
   const geneses = nodes.flatMap(({ stored }) => stored.documents?.genesis ?? []);
-  const [attestors, operators] = [new Map<string, number>(), new Map<string, number[]>()];
+  const attestors = new Map<string, number>();
+  const operators = new Map<string, number[]>();
   for (const cluster of clusters) {
     const { name } = cluster;
     attestors.set(name, add(openIdentity(attestorFolder(federation, name)), `attestor of ${name}`, name));

@@ -86,7 +86,10 @@ export function signBatch(federation: string, board: LiveBoard, contents: Partia
     // The start is a day back in case the clock is corrected, but within the current term and after every earlier batch.
     fromWallUs: Math.max(wallUs() - DAY_US, presentSinceWallUs(authority), lastUs + 1),
     untilWallUs: wallUs() + ADMISSION_US,
-    ...{ admissions: [], record: null, peerings: [], revocations: [] },
+    admissions: [],
+    record: null,
+    peerings: [],
+    revocations: [],
     ...contents,
   };
   // Every operator signs, so that the nodes keep their trust levels if one is removed.

@@ -63,8 +63,11 @@ export function settingsTextOf(
     }),
     ...(compute && {
       compute: {
-        ...{ memory: `${compute.gpuMemoryBytes}B`, provider, threads: cpuThreads },
-        ...{ slots: spec.slots, supports: compute.supportedModels },
+        memory: `${compute.gpuMemoryBytes}B`,
+        provider,
+        threads: cpuThreads,
+        slots: spec.slots,
+        supports: compute.supportedModels,
         ...(spec.isQueueElastic === true ? {} : { queue: spec.queueLimit }),
         disk: modelDiskBytes === undefined ? UNLIMITED_DISK : `${modelDiskBytes}B`,
       },

@@ -5,7 +5,8 @@ import type { StoredNode } from './stored-node.ts';
 
 export const HOST = '127.0.0.1';
 /** A new port is unused until its node starts, so it lies below the ports that systems give to other sockets. */
-const [FIRST_PORT, PORT_COUNT] = [11_000, 21_000];
+const FIRST_PORT = 11_000;
+const PORT_COUNT = 21_000;
 
 export type Ports = Pick<StoredNode, 'userPort' | 'peerPort'>;
 

@@ -76,7 +76,8 @@ export function signBoards(
     }
   }
   for (const terms of peerings) {
-    const [left, right] = [boards.get(terms.left.cluster)!, boards.get(terms.right.cluster)!];
+    const left = boards.get(terms.left.cluster)!;
+    const right = boards.get(terms.right.cluster)!;
     introduce(left, right, terms, nodes);
     introduce(right, left, terms, nodes);
   }
@@ -137,8 +138,14 @@ function introduce(from: LiveBoard, to: LiveBoard, terms: PeeringTerms, nodes: r
   if (sender === undefined) return;
   const side = { offers: [findOffer(from, terms)!], revocations: [] };
   const report = {
-    ...{ to: to.genesis, bridge: sender.draft.manifest.id, record, ...side },
-    ...{ decisions: '', models: [], names: [], issuedWallUs: wallUs() },
+    to: to.genesis,
+    bridge: sender.draft.manifest.id,
+    record,
+    ...side,
+    decisions: '',
+    models: [],
+    names: [],
+    issuedWallUs: wallUs(),
   };
   to.partners.set(from.genesis, {
     report: { ...report, signature: signHash(sender.key, hashOf('report', reportTermsShape, report, ids)) },

@@ -23,7 +23,9 @@ import { packFiles, STRAY_BYTES, tooLarge, WHOLE_ARCHIVE, type Files } from './p
 
 const FILE = `tree/${OWN_BYTES}`;
 /** The sizes of a local file header, a central directory header and the directory's end, without file names. */
-const [LOCAL_BYTES, CENTRAL_BYTES, END_BYTES] = [30, 46, 22];
+const LOCAL_BYTES = 30;
+const CENTRAL_BYTES = 46;
+const END_BYTES = 22;
 
 export async function hashPieces(
   pieces: AsyncIterable<Uint8Array>,
@@ -91,7 +93,8 @@ export async function openArchive(
 
 /** Rebuilds an archive from its manifest, its signature and its contents. Returns null if they do not match. */
 export async function restoreLarge(own: Files, source: ByteSource, ids: LiveIds, options: TransferOptions) {
-  const [frame, large] = [frameOf(own), await measureLarge(source, options)];
+  const frame = frameOf(own);
+  const large = await measureLarge(source, options);
   try {
     await readArchive(frame, ids, large);
     return fill(frame, large);
@@ -119,7 +122,9 @@ function splitAt(frame: Uint8Array): number {
 }
 
 function completeFrame(frame: Uint8Array, { source: { size }, crc32 }: LargeContents): Buffer {
-  const [bytes, start, end] = [Buffer.from(frame), splitAt(frame), frame.length - END_BYTES];
+  const bytes = Buffer.from(frame);
+  const start = splitAt(frame);
+  const end = frame.length - END_BYTES;
   for (const at of [start - FILE.length - LOCAL_BYTES + 14, end - FILE.length - CENTRAL_BYTES + 16])
     for (const [i, value] of [crc32, size, size].entries()) bytes.writeUInt32LE(value >>> 0, at + 4 * i);
   bytes.writeUInt32LE((start + size) >>> 0, end + 16);
@@ -127,7 +132,8 @@ function completeFrame(frame: Uint8Array, { source: { size }, crc32 }: LargeCont
 }
 
 async function* fill(frame: Uint8Array, large: LargeContents): AsyncGenerator<Uint8Array> {
-  const [bytes, start] = [completeFrame(frame, large), splitAt(frame)];
+  const bytes = completeFrame(frame, large);
+  const start = splitAt(frame);
   yield bytes.subarray(0, start);
   yield* piecesOf(large.source);
   yield bytes.subarray(start);

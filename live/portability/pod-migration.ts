@@ -64,7 +64,9 @@ export async function exportPod(
   const file = cleanDetails(version.file ?? {});
   const uses = (options.usesWith?.(receipts) ?? receipts).slice(-MAX_RECEIPTS);
   const documents = {
-    ...{ policy: found.policy, deletion: null, consent },
+    policy: found.policy,
+    deletion: null,
+    consent,
     receipts: uses,
   } as PodArchive['documents'];
   return { ...common, contents, documents, ...(Object.keys(file).length > 0 && { file }) };

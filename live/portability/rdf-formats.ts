@@ -39,8 +39,13 @@ export const RDF_FORMAT_NAMES = Object.keys(RDF_FORMATS) as RdfFormatName[];
 
 /** Unsupported RDF types. They cannot be stored as bytes, because a Solid server would parse them as triples. */
 const UNSUPPORTED_RDF_TYPES = [
-  ...['application/rdf+xml', 'application/trig', 'application/n-triples', 'text/n3', 'text/n-quads'],
-  ...['application/xhtml+xml+rdfa', 'application/hal+json'],
+  'application/rdf+xml',
+  'application/trig',
+  'application/n-triples',
+  'text/n3',
+  'text/n-quads',
+  'application/xhtml+xml+rdfa',
+  'application/hal+json',
 ];
 /** The top-level types of RFC 6838 and later additions: https://www.iana.org/assignments/media-types */
 const MEDIA_TYPE =

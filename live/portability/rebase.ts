@@ -1,6 +1,7 @@
 /** Replaces the root of IRIs in N-Quads when a pod moves. The result is no longer canonical. */
 export function rebase(quads: string, from: string, to: string): string {
-  const [old, fresh] = [`<${from}`, `<${to}`];
+  const old = `<${from}`;
+  const fresh = `<${to}`;
   return quads
     .split('\n')
     .map((line) => {

@@ -110,7 +110,8 @@ export async function readResources(place: SolidLocation, form: RdfFormatName): 
 
 /** Rebuilds a pod's original archive. Returns null if the pod no longer matches it. */
 async function restore(tree: ResourceTree, own: ReadonlyMap<string, Uint8Array>, ids: LiveIds) {
-  const [manifest, signature] = [own.get(MANIFEST), own.get(SIGNATURE)];
+  const manifest = own.get(MANIFEST);
+  const signature = own.get(SIGNATURE);
   if (manifest === undefined || signature === undefined) return null;
   try {
     const files = await filesForManifest(manifest, tree);
@@ -137,7 +138,8 @@ async function listContainer(place: SolidLocation, container: string): Promise<s
 }
 
 function pathBelow({ url }: SolidLocation, iri: string): string {
-  const [root, whole] = [normalizeIri(url), normalizeIri(iri)];
+  const root = normalizeIri(url);
+  const whole = normalizeIri(iri);
   if (!whole.startsWith(root) || whole === root)
     throw new SolidError(`${url}: contains ${iri}, which is outside it`);
   return whole.slice(root.length);

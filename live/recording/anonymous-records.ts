@@ -30,7 +30,12 @@ export class AnonymousTraces {
     // A user can type any text as the model. A name is stored only if a node has that model.
     if (outcome === 'OK') this.models.add(model);
     return {
-      ...{ askedUs, endedUs, cluster, gateway, outcome, servedBy },
+      askedUs,
+      endedUs,
+      cluster,
+      gateway,
+      outcome,
+      servedBy,
       ...(story.firstTokenUs !== undefined && { firstTokenUs: story.firstTokenUs }),
       ...(story.waitedUs !== undefined && { waitedUs: story.waitedUs }),
       id: `r${++this.count}`,
@@ -39,7 +44,10 @@ export class AnonymousTraces {
       // The text of a refusal can name a user or a pod.
       detail: '',
       steps: steps.map(({ timeUs, node, what, stage, about, refusal, struck }) => ({
-        ...{ timeUs, what, stage, refusal },
+        timeUs,
+        what,
+        stage,
+        refusal,
         node: named(node),
         about: about === null ? null : named(about),
         struck: struck.map((one) => ({

@@ -52,7 +52,9 @@ export class DecisionReports {
       ? [manifest.cluster, archiveOf]
       : [charter.scope, councilArchiveOf];
     return new ProposalHistories({
-      ...{ cluster, pure: live.ids, parameters },
+      cluster,
+      pure: live.ids,
+      parameters,
       operatorOf: (operator) =>
         operatorLabel({ ids: live.ids, genesis, archive: findArchive(live) }, operator),
       nodeOf: (node) => nameOf(live, node),

@@ -38,7 +38,8 @@ export class LiveDecisions {
       const other = all.get(one.id);
       if (other === undefined || extentOf(one) > extentOf(other)) all.set(one.id, one);
     }
-    const [last, now] = [known.rules.at(-1), rules.at(-1)];
+    const last = known.rules.at(-1);
+    const now = rules.at(-1);
     const isNew = now !== undefined && textOf(now) !== (last === undefined ? '' : textOf(last));
     // Ignore the rules of a lagging node, which are out of date.
     const isLate = this.heights.some(

@@ -49,7 +49,8 @@ export class LiveLifelines {
       const name = new Date(startUs / 1_000).toISOString().slice(0, 10);
       return {
         ...(this.clusters.get(cluster)?.get(first + i) ?? NONE),
-        ...{ cluster, fromUs: startUs - startedWallUs },
+        cluster,
+        fromUs: startUs - startedWallUs,
         ...(billing.billingDayUs === 0 ? { name } : {}),
       };
     });

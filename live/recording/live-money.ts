@@ -152,7 +152,8 @@ function summarizeMonths(
   }
   for (const { micros, ...one } of transfers.filter(isOver))
     sumsOf(one.wallUs)[micros > 0 ? 'fromOthersMicros' : 'toOthersMicros'] += Math.abs(micros);
-  let [reserveMicros, cashMicros] = [0, 0];
+  let reserveMicros = 0;
+  let cashMicros = 0;
   return [...months]
     .sort(([left], [right]) => left - right)
     .map(([month, { putMicros, ...sums }]) => {
@@ -169,8 +170,13 @@ function summarizeMonths(
 function emptySums(): Sums {
   const none = { operations: 0, infrastructure: 0, jobs: 0, levy: 0, rebate: 0 };
   return {
-    ...{ chargedMicros: 0, fixedMicros: 0, incomeMicros: 0, putMicros: 0 },
-    ...{ fromOthersMicros: 0, toOthersMicros: 0 },
-    ...{ spentMicros: { ...none }, leakedMicros: { ...none } },
+    chargedMicros: 0,
+    fixedMicros: 0,
+    incomeMicros: 0,
+    putMicros: 0,
+    fromOthersMicros: 0,
+    toOthersMicros: 0,
+    spentMicros: { ...none },
+    leakedMicros: { ...none },
   };
 }

@@ -26,7 +26,8 @@ import type { WhatIf } from './what-if.ts';
 const MEDIAN_SHARE = 0.93;
 /** The run lasts for about this many requests, within a minimum and a maximum duration. */
 const REQUESTS = 2_000;
-const [MIN_MINUTES, MAX_MINUTES] = [3, 15];
+const MIN_MINUTES = 3;
+const MAX_MINUTES = 15;
 const ASSUMED_SLOTS = 4;
 const ASSUMED_MODEL_BYTES = 1e6;
 const ASSUMED_TIME: ServiceTime = { fixedUs: 0, contextTokenUs: 1_000, generatedTokenUs: 50_000 };

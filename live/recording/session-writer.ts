@@ -92,7 +92,8 @@ export class SessionWriter {
   flush(): void {
     const { frames, stories } = this;
     if (frames.length === 0 && !existsSync(this.session)) return;
-    [this.frames, this.stories] = [[], []];
+    this.frames = [];
+    this.stories = [];
     try {
       this.write(frames, stories);
       this.isFailing = false;

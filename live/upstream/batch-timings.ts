@@ -27,7 +27,8 @@ const MIN_EVENTS = 4;
 
 /** Returns the settings of one round, cheapest first. Batches double, and prompts quadruple. */
 export function planSettings(maxBatch: number, maxPromptTokens: number): BatchSetting[] {
-  const [batches, prompts] = [[maxBatch], [maxPromptTokens]];
+  const batches = [maxBatch];
+  const prompts = [maxPromptTokens];
   for (let batch = 1; batch < maxBatch; batch *= 2) batches.push(batch);
   for (let tokens = maxPromptTokens / 4; tokens >= MIN_PROMPT_TOKENS; tokens /= 4)
     prompts.push(Math.round(tokens));

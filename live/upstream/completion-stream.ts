@@ -143,7 +143,9 @@ export class CompletionStream {
   private addToolCall(delta: unknown): void {
     if (!isObject(delta)) throw malformed('a tool call is not an object');
     const fields = isObject(delta['function']) ? delta['function'] : {};
-    const [id, name, part] = [stringOf(delta['id']), stringOf(fields['name']), stringOf(fields['arguments'])];
+    const id = stringOf(delta['id']);
+    const name = stringOf(fields['name']);
+    const part = stringOf(fields['arguments']);
     const { index = null } = delta;
     const candidates = this.calls.filter((call) => index === null || call.index === index);
     let call = candidates.findLast((one) => id !== '' && one.id === id) ?? candidates.at(-1);

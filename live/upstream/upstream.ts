@@ -265,7 +265,8 @@ export class Upstream implements Backend {
   private async generate(task: GenerateTask, job: InferenceJob): Promise<Result> {
     const { maxTokens, signal, onText, cachePartition } = job;
     const { config, connection } = this;
-    const [isOllama, isChat] = [config.server === 'ollama', task.kind === 'chat'];
+    const isOllama = config.server === 'ollama';
+    const isChat = task.kind === 'chat';
     const stream = new (isOllama ? OllamaStream : CompletionStream)(task, onText);
     const path = isOllama
       ? `${connection.rootPath}/api/${isChat ? 'chat' : 'generate'}`

@@ -14,12 +14,15 @@ export function withBatching(node: ResolvedNode, { workloads, models }: Resolved
   if (profile === undefined) return node;
   const all = workloads.filter(({ asks }) => asks.some((ask) => canServe(node, ask)));
   const own = all.filter(({ cluster }) => cluster === node.cluster);
-  let [nominalUs, aloneUs, fullUs] = [0, 0, 0];
+  let nominalUs = 0;
+  let aloneUs = 0;
+  let fullUs = 0;
   for (const workload of own.length > 0 ? own : all) {
     const { asks, contextTokens, generatedTokens, fromUs, untilUs, meanGapUs } = workload;
     const prompts = sampleOf(contextTokens);
     const passUs = sumOf(prompts, (tokens) => prefillUs(profile.prefill, tokens)) / prompts.length;
-    const [read, written] = [meanOf(contextTokens), meanOf(generatedTokens)];
+    const read = meanOf(contextTokens);
+    const written = meanOf(generatedTokens);
     for (const ask of asks.filter((one) => canServe(node, one))) {
       const model = models.find(({ name }) => name === ask.model)!;
       const requests = (((untilUs - fromUs) / meanGapUs) * ask.weight) / sumOf(asks, ({ weight }) => weight);

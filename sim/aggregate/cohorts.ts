@@ -41,11 +41,14 @@ export function reportCohorts(
   const quintileOf = (i: number): number => QUINTILES[Math.floor(i / 5) % 5];
   return {
     quintiles: QUINTILES.map((quintile) => ({
-      ...{ cluster, quintile },
+      cluster,
+      quintile,
       ...sumOutcomes(cohorts.filter((_, i) => quintileOf(i) === quintile)),
     })),
     cohorts: cohorts.flatMap((one, i) => {
-      const [group, quintile, useQuintile] = [groups[Math.floor(i / 25)], quintileOf(i), QUINTILES[i % 5]];
+      const group = groups[Math.floor(i / 25)];
+      const quintile = quintileOf(i);
+      const useQuintile = QUINTILES[i % 5];
       return one.people === 0 ? [] : { cluster, group, quintile, useQuintile, ...sumOutcomes([one]) };
     }),
   };

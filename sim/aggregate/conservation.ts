@@ -19,7 +19,8 @@ export function findLostMoney(
     if (!(Math.abs(gap) <= TOLERANCE + RELATIVE_TOLERANCE * sumOf(terms, Math.abs)))
       violations.push(`${account} is out of balance by ${gap.toFixed(6)}`);
   };
-  const [fund, trade]: number[][] = [[], []];
+  const fund: number[] = [];
+  const trade: number[] = [];
   after.forEach((one, i) => {
     const { cash = 0, levyFund = 0 } = before.at(i) ?? {};
     balance(`the cash of ${one.cluster}`, [

@@ -62,9 +62,15 @@ const DECISIONS = 'admit-operator remove-operator export peering node confirm st
 
 /** The keys that are not the resolved name without its prefix and unit. */
 const KEYS: Readonly<Record<string, string>> = {
-  ...{ lookUs: 'looks', replaceUs: 'replaces', signers: 'by', maxInFlight: 'inFlight' },
-  ...{ publishedModels: 'publishes', attestor: 'attestors', publisher: 'publishers' },
-  ...{ auditor: 'auditors', join: 'seat' },
+  lookUs: 'looks',
+  replaceUs: 'replaces',
+  signers: 'by',
+  maxInFlight: 'inFlight',
+  publishedModels: 'publishes',
+  attestor: 'attestors',
+  publisher: 'publishers',
+  auditor: 'auditors',
+  join: 'seat',
 };
 
 /** The queueing model has no network delay, which matters if a round trip exceeds this share of a deadline. */

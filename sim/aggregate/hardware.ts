@@ -37,7 +37,8 @@ export class Hardware {
 
   /** Returns the nodes of the new month. A node whose accelerator was sold keeps its other roles. */
   beginMonth(): ResolvedNode[] {
-    [this.nodesBought, this.nodesSold] = [0, 0];
+    this.nodesBought = 0;
+    this.nodesSold = 0;
     if (this.cluster.status === 'insolvent') return [];
     const nodes = [
       ...this.listed.filter(

@@ -88,7 +88,8 @@ function lowestCash(months: readonly MonthRecord[], currency: string): Measureme
 /** Transfers between clusters are neither receipts nor costs of the federation. */
 function measureFederation({ scenario, settings }: RunContext, { months }: RunRecords): Measurement[] {
   const { currency } = settings;
-  const [sum, closing] = [sumsOver(months), sumsOver(months.slice(-scenario.clusters.length))];
+  const sum = sumsOver(months);
+  const closing = sumsOver(months.slice(-scenario.clusters.length));
   const costs = sum('spent') - sum('levy') - sum('toOthers');
   const covered = 'Cost recovery: revenue as a share of spending, without transfers between clusters';
   const clustersThat = (status: MonthRecord['status'], name: string, meaning: string): Measurement => {
@@ -126,7 +127,8 @@ function measureCluster(
   const quintiles = all.quintiles.filter(({ cluster }) => cluster === name);
   const cohorts = all.cohorts.filter(({ cluster }) => cluster === name);
   const workloads = scenario.workloads.filter(({ cluster }) => cluster === name);
-  const [sum, closing] = [sumsOver(months), sumsOver(months.slice(-1))];
+  const sum = sumsOver(months);
+  const closing = sumsOver(months.slice(-1));
   const fromLevy = sum('levyReceived') + sum('levyRefund');
   const earned = sum('revenue') + sum('fromOthers') - fromLevy;
   const costs = sum('spent') - sum('levy') + closing('owed') - (history[warmUp - 1]?.owed ?? 0);
@@ -195,7 +197,9 @@ function measureDecisions(votes: readonly VoteRecord[], founders: number): Measu
 
 /** Measures how well the decisions of a cluster, its region and the council suit the cluster's operators. */
 function measureRepresentation(decided: readonly DecidedProposal[], cluster: string): Measurement[] {
-  let [all, agreeing, gained] = [0, 0, 0];
+  let all = 0;
+  let agreeing = 0;
+  let gained = 0;
   for (const { record, interests } of decided) {
     const { operators = 0, wantedBy = 0, utility = 0 } = interests.get(cluster) ?? {};
     all += operators;

@@ -41,22 +41,27 @@ export function measurePeople(
   currency: string,
   hasUnequalUse: boolean,
 ): Measurement[] {
-  const [sum, atEnd] = [sumsOver(months), sumsOver(quintiles)];
+  const sum = sumsOver(months);
+  const atEnd = sumsOver(quintiles);
   const closing = sumsOver(months.filter(({ month }) => month === months.at(-1)!.month));
   const everyone: Population = {
-    ...{ prefix: '', who: 'all people' },
+    prefix: '',
+    who: 'all people',
     sum: (field) => (field === 'personMonths' || field === 'subscriberMonths' ? atEnd(field) : sum(field)),
   };
   const byIncome = ['poorest', 'richest'].map((name, i) => ({
-    ...{ prefix: `${name} `, who: `the ${name} quintile` },
+    prefix: `${name} `,
+    who: `the ${name} quintile`,
     sum: sumsOver(quintiles.filter(({ quintile }) => quintile === 1 + 4 * i)),
   }));
   const byUse = (hasUnequalUse ? ['light', 'heavy'] : []).map((name, i) => ({
-    ...{ prefix: `${name}-use `, who: `the quintile with the ${i === 0 ? 'lowest' : 'highest'} demand` },
+    prefix: `${name}-use `,
+    who: `the quintile with the ${i === 0 ? 'lowest' : 'highest'} demand`,
     sum: sumsOver(cohorts.filter(({ useQuintile }) => useQuintile === 1 + 4 * i)),
   }));
   const byGroup = [...new Set(cohorts.flatMap(({ group }) => group || []))].map((name) => ({
-    ...{ prefix: `${name}: `, who: `the group ${name}` },
+    prefix: `${name}: `,
+    who: `the group ${name}`,
     sum: sumsOver(cohorts.filter(({ group }) => group === name)),
   }));
   // A rate over many people varies little between seeds, so it does not need the interval for rare events.

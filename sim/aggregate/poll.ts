@@ -193,7 +193,10 @@ export class Poll {
     );
     return {
       outcome: hasQuorum(track, turnout, electorate) ? (passed ? 'passed' : 'rejected') : 'no quorum',
-      ...{ yes, no, turnout: turnout / units, electorate: electorate / units },
+      yes,
+      no,
+      turnout: turnout / units,
+      electorate: electorate / units,
       ...this.interestOf(represented),
     };
   }
@@ -210,8 +213,15 @@ export class Poll {
     const { outcome, yes, no } = countElection(electorate, track, { weightedBallots, stands });
     return {
       outcome: OUTCOMES[outcome] as VoteRecord['outcome'],
-      ...{ yes: yes / units, no: no / units, turnout: turnout / units, electorate: electorate / units },
-      ...{ operators: this.setup.electorate.length, wantedBy: null, utility: null, weightedBallots, stands },
+      yes: yes / units,
+      no: no / units,
+      turnout: turnout / units,
+      electorate: electorate / units,
+      operators: this.setup.electorate.length,
+      wantedBy: null,
+      utility: null,
+      weightedBallots,
+      stands,
     };
   }
 }

@@ -26,7 +26,10 @@ const LARGE = 1e100;
 export function answeredShare({ slots, queue, times, deadline, contention = 0 }: Pool, load: number): number {
   if (slots === 0) return 0;
   const arrivals = load * slots;
-  let [probability, total, answered, wait] = [1, 0, 0, 0];
+  let probability = 1;
+  let total = 0;
+  let answered = 0;
+  let wait = 0;
   // `inTime` service times fit into the time that is left, and `work` is their sum.
   let inTime = times.length;
   let work = times.length;

@@ -51,8 +51,10 @@ export function serveMonth(context: RunContext, clusters: readonly Cluster[], ou
     ...scenario.nodes.flatMap(({ joinsUs = 0, leavesUs = 0 }) => [joinsUs, leavesUs]),
   ];
   const starts = [nowUs, ...new Set(changes.filter((us) => us > nowUs && us < endUs))].sort((a, b) => a - b);
-  for (const group of clusters.flatMap(({ groups }) => groups))
-    [group.answered, group.elsewhere] = [[0, 0, 0], 0];
+  for (const group of clusters.flatMap(({ groups }) => groups)) {
+    group.answered = [0, 0, 0];
+    group.elsewhere = 0;
+  }
   return starts.map((fromUs, i) => {
     const active = faults.filter(({ fault, untilUs }) => fault.atUs <= fromUs && fromUs < untilUs);
     const conditions = new Conditions(active.map(({ fault }) => fault));

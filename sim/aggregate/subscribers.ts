@@ -259,7 +259,8 @@ export class Subscribers {
 
   /** Returns this month's charges and consumer surplus under a tariff, if every request is answered and nobody leaves. */
   forecast(tariff: TariffTerms): { readonly charged: number; readonly surplus: number } {
-    let [charged, value] = [0, 0];
+    let charged = 0;
+    let value = 0;
     for (const span of this.activeSpans)
       this.planSpan(span, tariff, (i, _, plan) => {
         if (this.status[i] !== SUBSCRIBED) return;
@@ -351,7 +352,8 @@ export class Subscribers {
   /** Closes every account at the end of the month. */
   closeAll(totals: MonthTotals): void {
     this.status.fill(CLOSED);
-    [totals.left, totals.returned] = [totals.subscribers, 0];
+    totals.left = totals.subscribers;
+    totals.returned = 0;
   }
 
   private listSubscribed({ from, until }: Span): number[] {

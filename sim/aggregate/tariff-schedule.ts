@@ -27,8 +27,18 @@ export class TariffSchedule {
     const { name, fixedMicros, lifelineRequests, blocks, renewalPpm, jobsPpm, levyPpm } = terms;
     const fromWallUs = month * this.monthUs;
     const tariff = {
-      ...{ genesis: '', currency: this.currency, fromWallUs, noticeUs, signatures: [], storageMicros: null },
-      ...{ fixedMicros, lifelineRequests, blocks, renewalPpm, jobsPpm, levyPpm },
+      genesis: '',
+      currency: this.currency,
+      fromWallUs,
+      noticeUs,
+      signatures: [],
+      storageMicros: null,
+      fixedMicros,
+      lifelineRequests,
+      blocks,
+      renewalPpm,
+      jobsPpm,
+      levyPpm,
     };
     return { name, tariff, fromWallUs };
   }

@@ -59,7 +59,8 @@ export class Treasury {
       else if (microsPerThousand !== undefined)
         this.pay(purpose, priceOfTokens(one.tokens, microsPerThousand));
       else this.pay(purpose, shareOf(one.paidMicros, sharePpm ?? 0));
-      [one.paidMicros, one.tokens] = [0, 0];
+      one.paidMicros = 0;
+      one.tokens = 0;
     }
   }
 

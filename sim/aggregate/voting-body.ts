@@ -30,8 +30,14 @@ import { scalePrices, type NamedTariff } from './tariff-schedule.ts';
 /** The number of months behind the `experience` of voter behaviours. */
 const MEMORY = 12;
 const NOT_COUNTED: PollResult = {
-  ...{ outcome: 'not counted', yes: 0, no: 0, turnout: 0, electorate: 0, operators: 0 },
-  ...{ wantedBy: null, utility: null },
+  outcome: 'not counted',
+  yes: 0,
+  no: 0,
+  turnout: 0,
+  electorate: 0,
+  operators: 0,
+  wantedBy: null,
+  utility: null,
 };
 const expectShift = expectNumber();
 
@@ -344,7 +350,9 @@ export class VotingBody {
     if (result.outcome !== 'passed') return this.recordOf(vote, result, '');
     const method = this.effects.valueAt(fromUs, 'election', 'method') ?? TRANSFERABLE;
     const returns = {
-      ...{ weightedBallots, stands, candidates: poll.candidates.map((operator) => this.nameOf(operator)) },
+      weightedBallots,
+      stands,
+      candidates: poll.candidates.map((operator) => this.nameOf(operator)),
       rules: { method, seatsOfController: SEATS_OF_REGION },
       lot: drawKeyed(
         createRoots(this.context.scenario.seed).users,

@@ -242,7 +242,9 @@ class Hour {
       demand,
       deadline: writeDuration(deadlineUs),
       asks: asks.map(({ model, weight, minTrust, allowedRegions }) => ({
-        ...{ model, weight, minTrust: TRUST_LEVELS[minTrust - 1] },
+        model,
+        weight,
+        minTrust: TRUST_LEVELS[minTrust - 1],
         regions: [...allowedRegions],
       })),
     };

@@ -91,7 +91,8 @@ export function mintPeering(
   version = 1,
 ): Peering {
   const { pure, geneses, startWallUs } = registrar;
-  const [left, right] = [geneses.get(between[0])!, geneses.get(between[1])!];
+  const left = geneses.get(between[0])!;
+  const right = geneses.get(between[1])!;
   const terms: PeeringTerms = {
     left: { cluster: between[0], genesis: genesisHash(pure, left), exports: [...exports[0]] },
     right: { cluster: between[1], genesis: genesisHash(pure, right), exports: [...exports[1]] },

@@ -21,7 +21,8 @@ export function seriesMean(series: ResolvedSeries, fromUs: number, untilUs: numb
 }
 
 function indexAt({ atUs }: ResolvedSeries, us: number): number {
-  let [low, high] = [0, atUs.length];
+  let low = 0;
+  let high = atUs.length;
   while (high - low > 1) {
     const middle = (low + high) >> 1;
     if (atUs[middle] <= us) low = middle;

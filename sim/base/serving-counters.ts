@@ -2,8 +2,17 @@
 
 /** In the order of `Frame.serving`. */
 const COUNTERS = [
-  ...['gpuMs', 'busyGpuMs', 'slotMs', 'busySlotMs', 'promptTokens', 'cachedTokens', 'outputTokens'],
-  ...['judged', 'good', 'joules', 'micrograms'],
+  'gpuMs',
+  'busyGpuMs',
+  'slotMs',
+  'busySlotMs',
+  'promptTokens',
+  'cachedTokens',
+  'outputTokens',
+  'judged',
+  'good',
+  'joules',
+  'micrograms',
 ] as const;
 
 export type ServingCounters = Record<(typeof COUNTERS)[number], number>;

@@ -21,7 +21,10 @@ export interface TraceRow {
 export const BLOCK_ROWS = 256;
 
 /** Flags for a row's optional fields. They share an integer with `ask`. */
-const [USER, SESSION, PREFIX, ASK] = [1, 2, 4, 8];
+const USER = 1;
+const SESSION = 2;
+const PREFIX = 4;
+const ASK = 8;
 
 export function isTraced({ trace, packedTrace }: ResolvedWorkload): boolean {
   return (trace ?? packedTrace) !== undefined;
@@ -49,7 +52,8 @@ export function packRows(rows: readonly TraceRow[]): string {
 
 export function unpackRows(block: string): TraceRow[] {
   const bytes = atob(block);
-  let [position, atUs] = [0, 0];
+  let position = 0;
+  let atUs = 0;
   const read = (): number => {
     const byte = bytes.charCodeAt(position++);
     return byte >= 128 ? byte - 128 + 128 * read() : byte;

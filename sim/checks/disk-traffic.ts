@@ -13,8 +13,14 @@ const KEY =
 
 function recordsOf(machine: Machine): WrittenRecords {
   const written = writtenBy(machine) ?? {
-    ...{ life: machine.lives, ledger: new Map(), logs: new Map(), rulings: new Map() },
-    ...{ settlement: new Map(), proposals: new Map(), settlementWrites: 0, affiliation: null },
+    life: machine.lives,
+    ledger: new Map(),
+    logs: new Map(),
+    rulings: new Map(),
+    settlement: new Map(),
+    proposals: new Map(),
+    settlementWrites: 0,
+    affiliation: null,
   };
   writtenRecords.set(machine, written);
   return written;
@@ -68,7 +74,8 @@ export class DiskTraffic {
       }
       // A failed write is repeated later.
       if (log.chain.names.includes(id)) continue;
-      const [names, decisions] = [log.chain.names.slice(0, +height), log.decisions.slice(0, +height - 1)];
+      const names = log.chain.names.slice(0, +height);
+      const decisions = log.decisions.slice(0, +height - 1);
       if (document?.decision && document.decision.entry.before === names.at(-1)) {
         names.push(id);
         decisions.push(document.decision);

@@ -98,7 +98,9 @@ export function membershipViewOf(
 /** Scans only each member's suspected and departed lists, so it stays fast in large clusters. */
 function countVotes(world: World, viewers: readonly Machine[]): Votes {
   const votes = () => new Float64Array(world.machines.length);
-  const [suspect, dead, left] = [votes(), votes(), votes()];
+  const suspect = votes();
+  const dead = votes();
+  const left = votes();
   for (const by of viewers) {
     const { suspicions, departed, table } = by.node.membership!;
     for (const { peer } of suspicions) suspect[worldPeerOf(world, by, peer)]++;
@@ -127,7 +129,8 @@ export function findLostSessions(world: World): [number, number][] {
   const indexOf = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   return peerings.allInForce(nowUs).flatMap(({ between: [left, right] }) => {
     if (!arePeered(world, left, right)) return [];
-    const [a, b] = [indexOf.get(left)!, indexOf.get(right)!];
+    const a = indexOf.get(left)!;
+    const b = indexOf.get(right)!;
     const silent: [number, number][] = [];
     if (!heard.has(`${a} ${right}`)) silent.push([a, b]);
     if (!heard.has(`${b} ${left}`)) silent.push([b, a]);

@@ -135,7 +135,8 @@ function reportMonths(world: World, treasurer: Treasurer): MoneyReport[] {
   const known = billing.accounts.map((account) => accountHistoryOf(world, cluster, account));
   const lifelines = [...findLifelines(world, treasurer)];
   const told: MoneyReport[] = [];
-  let [reserveMicros, cashMicros] = [0, clusters[cluster].economy!.cashMicros ?? 0];
+  let reserveMicros = 0;
+  let cashMicros = clusters[cluster].economy!.cashMicros ?? 0;
   for (const month of monthsOf(world)) {
     const fromUs = startOfMonth(parameters, month) - WALL_EPOCH_US;
     const endUs = Math.min(world.nowUs, startOfMonth(parameters, month + 1) - WALL_EPOCH_US);

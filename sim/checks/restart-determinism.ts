@@ -49,9 +49,11 @@ export class RestartConsistency extends InternalCheck {
     const again = bootFromDisk(world, machine);
     if (again === null) return;
     this.checked++;
-    const [now, then] = [persistentFacts(machine.node), persistentFacts(again)];
+    const now = persistentFacts(machine.node);
+    const then = persistentFacts(again);
     for (const what of [...new Set([...now.keys(), ...then.keys()])].sort(compareTexts)) {
-      const [known, remembered] = [now.get(what), then.get(what)];
+      const known = now.get(what);
+      const remembered = then.get(what);
       if (known === remembered || known === null || remembered === null) continue;
       if (known === PARTLY_DOWNLOADED || (known === undefined && remembered === PARTLY_DOWNLOADED)) continue;
       this.violate(

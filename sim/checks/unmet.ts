@@ -129,7 +129,8 @@ function unmetByIndexPairs(world: World, machines: readonly Machine[]): string[]
         (other) => other.cluster === first.cluster && other.index > first.index && other.node.index !== null,
       );
       if (twin === undefined) return [];
-      const [here, there] = [versionsOf(world, first), versionsOf(world, twin)];
+      const here = versionsOf(world, first);
+      const there = versionsOf(world, twin);
       return flatMap(live, ({ peer, cluster, spec }) => {
         if (cluster !== first.cluster || here.get(peer) === there.get(peer)) return [];
         const say = (versions: Map<Peer, string>): string => versions.get(peer) ?? 'not at all';

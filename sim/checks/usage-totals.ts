@@ -93,10 +93,8 @@ function findCacheFault(machine: Machine, cache: RecordCache): string | null {
 }
 
 function findFault({ node }: Machine, wallUs: number, subscriber: Peer): string | null {
-  const [history, uses] = [
-    historyOf(node, subscriber),
-    mergeUses(node.pure, usesAt(node, subscriber).values()),
-  ];
+  const history = historyOf(node, subscriber);
+  const uses = mergeUses(node.pure, usesAt(node, subscriber).values());
   const listed = history.list(keyRangeBetween(0, END_US));
   if (listed.length !== uses.length || listed.some(({ signature }, i) => signature !== uses[i].signature))
     return `lists ${listed.length} receipts of an account, which differ from its ${uses.length} usage records`;

@@ -37,7 +37,8 @@ function hashOfAnswer(promptHash: string, model: string, contexts: readonly Ref[
   const digest = new Digest().text(promptHash).text(model);
   for (const { hash } of contexts) digest.text(hash);
   // With 32 bits, answers would collide in a long run, and look as if they had left their regions.
-  const [high, low] = [digest.high >>> 0, digest.low >>> 0];
+  const high = digest.high >>> 0;
+  const low = digest.low >>> 0;
   return `a-${(high >>> 1).toString(36).padStart(6, '0')}${low.toString(36).padStart(7, '0')}`;
 }
 

@@ -31,7 +31,8 @@ export class SimulatedArchive implements Archive, WritableTables {
     const table = this.tables.get(name);
     if (table === undefined) return [];
     const keys = (table.keys ??= [...table.rows.keys()].sort(compareTexts));
-    const [first, end] = [countBelow(keys, from), countBelow(keys, before)];
+    const first = countBelow(keys, from);
+    const end = countBelow(keys, before);
     const found =
       isReversed === true
         ? keys.slice(Math.max(first, end - limit), end).reverse()
@@ -55,7 +56,8 @@ export class SimulatedArchive implements Archive, WritableTables {
   apply(ids: Ids, writes: readonly DiskWrite[]): this {
     applyUsageWrites(this, ids, writes);
     for (const write of writes) {
-      const [id, use] = [idInKey(write.key), usageRecordIn(ids, write)];
+      const id = idInKey(write.key);
+      const use = usageRecordIn(ids, write);
       this.uses.get(this.subscribers.get(id) ?? -1)?.delete(id);
       if (use === null) continue;
       this.subscribers.set(id, use.subscriber);
@@ -68,7 +70,8 @@ export class SimulatedArchive implements Archive, WritableTables {
 }
 
 function countBelow(sorted: readonly string[], key: string): number {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (sorted[middle] < key) low = middle + 1;

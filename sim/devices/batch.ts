@@ -211,7 +211,8 @@ function splitByModel(sequences: Sequence[]): Sequence[][] {
 /** Returns the largest number from 1 to `most` that passes a monotonic test, or 0. */
 function findLargest(most: number, passes: (count: number) => boolean): number {
   if (passes(most)) return most;
-  let [good, bad] = [0, most];
+  let good = 0;
+  let bad = most;
   while (bad - good > 1) {
     const middle = Math.floor((good + bad) / 2);
     if (passes(middle)) good = middle;

@@ -23,7 +23,8 @@ export const USE_BEHAVIOURS: Readonly<Record<string, UseBehaviour>> = {
   'constant-elasticity': {
     parameters: { elasticity: 0.5, floor: 0.01, ceiling: 10 },
     use({ price, worth }, { parameters: { elasticity, floor, ceiling } }) {
-      const [least, most] = [floor * worth, Math.max(floor, ceiling) * worth];
+      const least = floor * worth;
+      const most = Math.max(floor, ceiling) * worth;
       if (price > most || least === 0) return { share: price === 0 ? 1 : 0, value: 0 };
       const from = Math.max(price, least);
       const rest = 1 - elasticity;
@@ -64,7 +65,8 @@ export const DIVESTMENT_BEHAVIOURS: Readonly<Record<string, DivestmentBehaviour>
     parameters: { target: 0.9, keep: 1 },
     sell({ months, resale, shares }, { parameters: { target, keep } }) {
       const { cash, load } = months.at(-1)!;
-      let [count, capacity] = [0, 1];
+      let count = 0;
+      let capacity = 1;
       while (count + 1 <= shares.length - keep && cash + count * resale < 0) {
         capacity -= shares[count];
         if (load > target * Math.max(0, capacity)) break;
@@ -145,7 +147,12 @@ export const VOTING_RULES: Readonly<Record<string, VotingRule>> = {
 
 /** Returns the share of requests that failed, of spending that was not covered, and of subscribers who left. */
 export function experienceOf(months: readonly MonthRecord[]): Experience {
-  let [sent, answered, spent, received, left, most] = [0, 0, 0, 0, 0, 0];
+  let sent = 0;
+  let answered = 0;
+  let spent = 0;
+  let received = 0;
+  let left = 0;
+  let most = 0;
   for (const month of months) {
     sent += month.sent;
     answered += month.answered;

@@ -48,7 +48,8 @@ export const LINK_HANDLERS: FaultHandlers<ResolvedLinkFault> = {
 function labelOf({ kind, from, to, bothWays, more, only }: LinkFault): string {
   const arrow = bothWays ? '↔' : '→';
   const sides = [{ from, to }, ...(more ?? [])].map((one) => {
-    const [left, right] = [one.from.join(', '), one.to.join(', ')];
+    const left = one.from.join(', ');
+    const right = one.to.join(', ');
     return left === right ? `within ${left}` : `${left} ${arrow} ${right}`;
   });
   return `${kind} ${sides.join('; ')}${only === undefined ? '' : ` (${only.join(', ')})`}`;
@@ -73,7 +74,8 @@ function linkStatesOf(world: World, armed: ArmedFault<LinkFault>): AppliedFaults
     else known.push(pair);
   };
   for (const pair of [fault, ...(fault.more ?? [])]) {
-    const [lefts, rights] = [sideOf(pair.from), sideOf(pair.to)];
+    const lefts = sideOf(pair.from);
+    const rights = sideOf(pair.to);
     for (const left of lefts) {
       for (const right of rights) {
         add(left, right);

@@ -80,7 +80,8 @@ export class MetricsRecorder {
       const kept = figures[name] ?? [0, 0, 0, 0, 0, 0, 0, 0];
       let mostSignificant: Deviation | null = null;
       for (let place = 0; place < 4; place++) {
-        const [bound, usually] = [kept[2 * place], kept[2 * place + 1]];
+        const bound = kept[2 * place];
+        const usually = kept[2 * place + 1];
         const beyond = order.filter((seed) => isBeyond(this.runs.get(seed)![name] ?? 0, bound, place));
         const errors = squaredZScore(beyond.length, order.length, usually, seeds);
         if (errors < MIN_Z_SQUARED || errors <= (mostSignificant?.errors ?? 0)) continue;

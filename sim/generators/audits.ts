@@ -43,7 +43,9 @@ export function withAudits(
   const eligible = own.filter(({ attestedTrust }) => attestedTrust === COMMUNITY);
   const subjects = [pick(own), pick(eligible.length > 0 ? eligible : own)];
   const orders = Array.from({ length: ORDERS }, (): ResolvedOrder => ({
-    ...{ kind: 'verify', atUs: drawTime(1), nodes: [pick(subjects).name] },
+    kind: 'verify',
+    atUs: drawTime(1),
+    nodes: [pick(subjects).name],
     auditor: pick([auditor, auditor, auditor, pick(own).name, null, null]),
     uptimePpm: pick([999_000, 999_000, 995_000, 994_000]),
     forUs: pick([0, 10, 3_600, 3_600]) * SECOND_US,

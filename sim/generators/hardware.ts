@@ -18,7 +18,11 @@ export interface Hardware {
 }
 
 /** Keys of the random streams. */
-const [STARTS, COMPUTERS, COSTS, ROOM, DOUBLES] = [401, 402, 403, 404, 405];
+const STARTS = 401;
+const COMPUTERS = 402;
+const COSTS = 403;
+const ROOM = 404;
+const DOUBLES = 405;
 /** Each property is randomized with a probability of one in this number. */
 const ONE_IN = 4;
 

@@ -20,28 +20,37 @@ export interface Profile {
 
 /** Seeds take these profiles in turn, so that even a short campaign has all of them. */
 const CYCLE = [
-  ...['long', 'mixed', 'focused', 'quiet', 'focused', 'mixed', 'focused', 'mixed', 'quiet', 'focused'],
-  ...[
-    'long and quiet',
-    'mixed',
-    'focused',
-    'quiet',
-    'focused',
-    'mixed',
-    'focused',
-    'mixed',
-    'focused',
-    'mixed',
-  ],
+  'long',
+  'mixed',
+  'focused',
+  'quiet',
+  'focused',
+  'mixed',
+  'focused',
+  'mixed',
+  'quiet',
+  'focused',
+  'long and quiet',
+  'mixed',
+  'focused',
+  'quiet',
+  'focused',
+  'mixed',
+  'focused',
+  'mixed',
+  'focused',
+  'mixed',
 ];
 
 /** Keys of the random streams. */
-const [PROFILE, RETRIES] = [303, 304];
+const PROFILE = 303;
+const RETRIES = 304;
 const MAX_TRIES = 24;
 
 export function profileOf(scenario: ResolvedScenario, seed: number): Profile {
   const name = CYCLE[seed % CYCLE.length];
-  const [isQuiet, isLong] = [name.includes('quiet'), name.includes('long')];
+  const isQuiet = name.includes('quiet');
+  const isLong = name.includes('long');
   if (name !== 'focused') return { isQuiet, isLong, feature: null, hasAdversaries: !isQuiet };
   const draw = (key: number, count: number): number =>
     drawKeyed(createRoots(seed).nemesis, PROFILE, key) % count;

@@ -99,7 +99,8 @@ const ORDERS_OF: readonly (readonly [FuzzFeature, readonly ResolvedOrder['kind']
 
 /** Returns the fault schedule of a seed, including its start mode, workload and hardware. */
 export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
-  const [scenario, bounds] = [withoutSwarm(loaded), namedBounds(loaded)];
+  const scenario = withoutSwarm(loaded);
+  const bounds = namedBounds(loaded);
   const profile = profileOf(scenario, seed);
   const { feature, isQuiet } = profile;
   const isWindowed = (bounds.fromUs ?? bounds.untilUs) !== undefined;

@@ -29,7 +29,11 @@ function listInvalidFields(node: Peer): Partial<Record<ChangeName, readonly Fiel
       { name: `${track}.endsEarly`, value: 2 },
       { name: `${track}.name`, value: 1 },
     ]),
-    ...{ export: notSwitch, peering: notSwitch, model: notSwitch, ready: notSwitch, objection: notSwitch },
+    export: notSwitch,
+    peering: notSwitch,
+    model: notSwitch,
+    ready: notSwitch,
+    objection: notSwitch,
     join: [{ name: `region eu@${UNKNOWN}`, value: 2 }, ...notSwitch],
     limit: [{ name: 'retries.most', value: HUGE }, { name: 'retries' }, { name: `${UNKNOWN}.least` }],
     node: [{ subject: node, value: 2 }],
@@ -101,7 +105,11 @@ function makeInvalidProposal(
 ): Omit<Proposal, 'signature'> {
   const track = pick(choices, charter.tracks);
   const makeChange = (what: number): Change => ({
-    ...{ what, name: '', value: null, subject: null, teller: null },
+    what,
+    name: '',
+    value: null,
+    subject: null,
+    teller: null,
     ...pick(choices, [{}, ...(listInvalidFields(scene.self)[CHANGES[what]] ?? [])]),
   });
   const anyChange = (): Change => makeChange(choices.draw(CHANGES.length - 1));

@@ -41,8 +41,14 @@ export function makeInvalidEntry(
     microsPerThousand,
   });
   const spending = {
-    ...{ genesis, purpose: PURPOSES.indexOf('rebate'), micros: 1, wallUs },
-    ...{ payee: 'thief', subscriber: null, isImport: false, reference: 'invalid' },
+    genesis,
+    purpose: PURPOSES.indexOf('rebate'),
+    micros: 1,
+    wallUs,
+    payee: 'thief',
+    subscriber: null,
+    isImport: false,
+    reference: 'invalid',
   };
   const subscription = {
     genesis,

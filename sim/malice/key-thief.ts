@@ -37,7 +37,8 @@ export class KeyThief implements MaliciousBehaviour {
     const choices = randomChoicesOf(scene, this.ticks);
     const { self: from } = scene;
     const submit = (kind: number, document: unknown): void => {
-      const [to, body] = [pick(choices, scene.neighbours), { documents: [document] }];
+      const to = pick(choices, scene.neighbours);
+      const body = { documents: [document] };
       scene.send({ kind, from, to, origin: from, originBoot: 1, n: this.ticks, attempt: 0, body });
       scene.touch();
     };

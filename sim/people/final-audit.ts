@@ -23,7 +23,8 @@ const SETTLE_US = 15 * SECOND_US;
 /** The time between two tasks, so that they do not compete for a few slots. */
 const APART_US = 20_000;
 /** Bounds of the interval between a task's attempts, which grows with the time since the first. */
-const [MIN_GAP_US, MAX_GAP_US] = [4 * SECOND_US, 20 * SECOND_US];
+const MIN_GAP_US = 4 * SECOND_US;
+const MAX_GAP_US = 20 * SECOND_US;
 const QUEUE_POLL_US = 250_000;
 /** Requests are numbered from 1, so a reply with this number cannot be mistaken for the reply to one. */
 const NO_REQUEST = 0;

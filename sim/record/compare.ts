@@ -101,7 +101,8 @@ const STEP_US = 100_000;
 function firstDifference([left, right]: Pair<InputLog>): string | null {
   const count = Math.max(left.inputs.length, right.inputs.length);
   for (let i = 0; i < count; i++) {
-    const [one, other] = [left.inputs[i], right.inputs[i]];
+    const one = left.inputs[i];
+    const other = right.inputs[i];
     if (one?.what !== other?.what)
       return `${describeInput(one)}\n  in the other run: ${describeInput(other)}`;
   }

@@ -11,23 +11,20 @@ const MAX_SIMILAR = 4;
 const SIMILAR_WINDOW_US = 10_000_000;
 
 const OF_NODES: readonly number[] = [
-  ...[
-    kinds.NOTE_CORRUPT,
-    kinds.NOTE_UNSTORED,
-    kinds.NOTE_ALONE,
-    kinds.NOTE_SUSPECTED,
-    kinds.NOTE_DEAD,
-    kinds.NOTE_LEFT,
-  ],
-  ...[
-    kinds.NOTE_REFUTED,
-    kinds.NOTE_EJECTED,
-    kinds.NOTE_QUARANTINED,
-    kinds.NOTE_LIED,
-    kinds.NOTE_LEVEL,
-    kinds.NOTE_EXPIRED,
-  ],
-  ...[kinds.NOTE_JOINED, kinds.NOTE_REMOVED],
+  kinds.NOTE_CORRUPT,
+  kinds.NOTE_UNSTORED,
+  kinds.NOTE_ALONE,
+  kinds.NOTE_SUSPECTED,
+  kinds.NOTE_DEAD,
+  kinds.NOTE_LEFT,
+  kinds.NOTE_REFUTED,
+  kinds.NOTE_EJECTED,
+  kinds.NOTE_QUARANTINED,
+  kinds.NOTE_LIED,
+  kinds.NOTE_LEVEL,
+  kinds.NOTE_EXPIRED,
+  kinds.NOTE_JOINED,
+  kinds.NOTE_REMOVED,
 ];
 /** Nodes repeat these notes, so they are emitted only when they change. */
 const REPEATED: readonly number[] = [kinds.NOTE_POD_DECLINED, kinds.NOTE_POD_PENDING, kinds.NOTE_UNSTORED];

@@ -17,10 +17,8 @@ export function collectRunMetrics(world: World, witnesses: Readonly<Record<strin
   world.tally.sent.forEach((count, kind) => add(`messages ${KINDS[kind]?.name ?? kind}`, count));
   for (const [witness, count] of Object.entries(witnesses)) add(witness, count);
   const ended = world.users.requests.filter(({ code }) => code >= 0);
-  const [answered, refused] = [
-    ended.filter(({ code }) => code === OK),
-    ended.filter(({ code }) => code !== OK),
-  ];
+  const answered = ended.filter(({ code }) => code === OK);
+  const refused = ended.filter(({ code }) => code !== OK);
   addTimes(add, 'answers', answered);
   addTimes(add, 'refusals', refused);
   for (const act of ['write', 'read', 'rule', 'delete'] as const)

@@ -35,9 +35,19 @@ export interface LineCounts {
 
 /** The files of a run. The summary is written last. */
 export const RUN_FILES = [
-  ...['scenario.json', 'frames.jsonl', 'requests.jsonl', 'pod-requests.jsonl', 'facts.jsonl', 'trace.jsonl'],
-  ...['proposals.jsonl', 'rules.jsonl', 'metrics.csv'],
-  ...['months.csv', 'votes.csv', 'quintiles.csv', 'cohorts.csv'],
+  'scenario.json',
+  'frames.jsonl',
+  'requests.jsonl',
+  'pod-requests.jsonl',
+  'facts.jsonl',
+  'trace.jsonl',
+  'proposals.jsonl',
+  'rules.jsonl',
+  'metrics.csv',
+  'months.csv',
+  'votes.csv',
+  'quintiles.csv',
+  'cohorts.csv',
   'summary.json',
 ] as const;
 

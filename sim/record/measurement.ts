@@ -82,7 +82,8 @@ export function mean(name: string, value: number | null, details: MeanDetails = 
 
 function checked(measurement: Measurement): Measurement {
   const { metric, value } = measurement;
-  const [low, high] = [metric.range[0] ?? -Infinity, metric.range[1] ?? Infinity];
+  const low = metric.range[0] ?? -Infinity;
+  const high = metric.range[1] ?? Infinity;
   if (value !== null && !(Number.isFinite(value) && value >= low && value <= high))
     throw new RangeError(
       `metric "${metric.name}": expected a finite number from ${low} to ${high}, got ${value}`,

@@ -85,7 +85,8 @@ export function listServingInputs({
     new Set(
       nodes.filter(({ accelerator }) => accelerator?.[key] !== undefined).map(({ cluster }) => cluster),
     );
-  const [powered, cached] = [clustersWith('power'), clustersWith('prefixCache')];
+  const powered = clustersWith('power');
+  const cached = clustersWith('prefixCache');
   const judged = new Set(workloads.filter((one) => one.objective).map(({ cluster }) => cluster));
   return clusters.map(({ name, carbon }) => {
     const inputs: ServingInput[] = objective !== undefined || judged.has(name) ? ['objective'] : [];

@@ -7,7 +7,8 @@ import { simulate } from './simulate.ts';
  */
 export function compareObservers(scenario: ResolvedScenario): string | null {
   if (scenario.metrics === undefined && scenario.invariants === undefined) return null;
-  const [first, second] = [observe(scenario), observe(scenario)];
+  const first = observe(scenario);
+  const second = observe(scenario);
   const name = [...first.keys()].find((key) => first.get(key) !== second.get(key));
   return name === undefined ? null : `${name}: ${first.get(name)}\n  in the other run: ${second.get(name)}`;
 }

@@ -58,7 +58,8 @@ export function* replayToDivergence(
   const [a, b] = scenarios.map((scenario) => new Replay(scenario, untilUs));
   let equalEvents = 0;
   for (let nowUs = 0; nowUs < untilUs && !a.simulation.isDone && !b.simulation.isDone;) {
-    const [left, right] = [a.nextSecond(), b.nextSecond()];
+    const left = a.nextSecond();
+    const right = b.nextSecond();
     nowUs = Math.min(a.simulation.world.nowUs, b.simulation.world.nowUs);
     yield { nowUs, frames: [a.frame, b.frame] };
     for (let i = 0; i < Math.max(left.length, right.length); i++, equalEvents++) {

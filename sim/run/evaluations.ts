@@ -8,8 +8,12 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 export type Evaluations = Readonly<Record<Tier, Record<string, boolean>>>;
 
 const NEED_SEVERAL_CLUSTERS: readonly InvariantName[] = [
-  ...(['exports-honoured', 'one-crossing', 'records-authentic'] as const),
-  ...(['settlements-true', 'settlements-whole', 'debtors-warned'] as const),
+  'exports-honoured',
+  'one-crossing',
+  'records-authentic',
+  'settlements-true',
+  'settlements-whole',
+  'debtors-warned',
 ];
 const NEED_COUNCIL: readonly InvariantName[] = ['seats-filled', 'seats-appointed'];
 

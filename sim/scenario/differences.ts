@@ -51,7 +51,8 @@ function compare(a: unknown, b: unknown, path: string, key: string, found: Setti
   if (lists.every((list) => Array.isArray(list) && list.every(isMap))) {
     const [left, right] = (lists as Fields[][]).map(byName);
     for (const name of new Set([...left.keys(), ...right.keys()])) {
-      const [one, other] = [left.get(name), right.get(name)];
+      const one = left.get(name);
+      const other = right.get(name);
       const setting = `${path}[${name}]`;
       if (one !== undefined && other !== undefined) compare(one, other, setting, key, found);
       else found.push({ setting, a: describeEntry(one), b: describeEntry(other) });

@@ -104,7 +104,9 @@ function tableOf<Row>(name: string, run: string, columns: Columns<Row>, rows: re
     return {
       name: field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
       ...(type === 'money' ? { type: 'number' as const, unit: 'units of the currency' } : { type }),
-      ...{ meaning, empty, of: (row: Row) => row[field] as Cell },
+      meaning,
+      empty,
+      of: (row: Row) => row[field] as Cell,
     };
   });
   return customTable(name, run, described, rows);
@@ -119,16 +121,21 @@ export function storedAggregateRun(scenario: ResolvedScenario, result: Aggregate
     months.reduce((sum, one) => sum + one[field], 0),
   );
   const runs = runsTable({
-    ...{ run, scenario: scenario.name, scenario_hash: `x${hash.slice(0, 16)}`, seed, version },
-    ...{ digest: `x${digest}`, verdict, planned_us: scenario.durationUs, simulated_us: simulatedUs },
-    ...{
-      nodes: scenario.nodes.length,
-      clusters: scenario.clusters.length,
-      asked,
-      ok,
-      failed: asked - ok,
-      open: 0,
-    },
+    run,
+    scenario: scenario.name,
+    scenario_hash: `x${hash.slice(0, 16)}`,
+    seed,
+    version,
+    digest: `x${digest}`,
+    verdict,
+    planned_us: scenario.durationUs,
+    simulated_us: simulatedUs,
+    nodes: scenario.nodes.length,
+    clusters: scenario.clusters.length,
+    asked,
+    ok,
+    failed: asked - ok,
+    open: 0,
   });
   const tables = [
     runs,

@@ -50,7 +50,8 @@ export class Batches {
 
   /** Returns null if every run has been handed out. */
   take(): Batch | null {
-    const [first, size] = [this.next, Math.min(this.size, this.scenarios.length - this.next)];
+    const first = this.next;
+    const size = Math.min(this.size, this.scenarios.length - this.next);
     this.next += size;
     return size === 0 ? null : { first, size };
   }

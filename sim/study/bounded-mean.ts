@@ -35,7 +35,8 @@ function upperLimit(points: readonly number[], probability: number): number {
   const variance = points.reduce((sum, point) => sum + (point - mean) ** 2, 0) / length / (length + 1);
   const tail = tailOf(points);
   // Chebyshev's inequality bounds the search.
-  let [low, high] = [mean, Math.min(largest, mean + Math.sqrt(variance / probability))];
+  let low = mean;
+  let high = Math.min(largest, mean + Math.sqrt(variance / probability));
   for (let i = 0; i < 26; i++) {
     const middle = (low + high) / 2;
     if (tail(middle) > probability) low = middle;
@@ -52,7 +53,8 @@ function tailOf(points: readonly number[]): (limit: number) => number {
   if (points.length <= MAX_EXACT + 1) return (limit) => exactTail(points.map((point) => point - limit));
   const counts = new Map<number, number>();
   for (const point of points) counts.set(point, (counts.get(point) ?? 0) + 1);
-  const [distinct, repeats] = [[...counts.keys()], [...counts.values()]];
+  const distinct = [...counts.keys()];
+  const repeats = [...counts.values()];
   return (limit) =>
     saddlepointTail(
       distinct.map((point) => point - limit),
@@ -75,10 +77,14 @@ function exactTail(terms: readonly number[]): number {
 
 /** Barndorff-Nielsen's saddlepoint approximation of the same probability. `repeats` counts each term. */
 function saddlepointTail(terms: readonly number[], repeats: readonly number[]): number {
-  const [least, most] = [terms.reduce((a, b) => Math.min(a, b)), terms.reduce((a, b) => Math.max(a, b))];
+  const least = terms.reduce((a, b) => Math.min(a, b));
+  const most = terms.reduce((a, b) => Math.max(a, b));
   if (least >= 0 || most <= 0) return least >= 0 ? 1 : 0;
   // Newton's method, with bisection as a fallback, finds the minimum of the cumulant generating function.
-  let [low, high, s, curvature] = [1 / least, 1 / most, 0, 0];
+  let low = 1 / least;
+  let high = 1 / most;
+  let s = 0;
+  let curvature = 0;
   for (let i = 0; i < 200; i++) {
     let slope = 0;
     curvature = 0;

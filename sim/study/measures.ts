@@ -194,7 +194,8 @@ function measureMoney({ money = [], fifths = [] }: Pick<Summary, 'money' | 'fift
   const clusters = [...new Set(money.map(({ cluster }) => cluster))];
   return clusters.flatMap((cluster) => {
     const own = fifths.filter((one) => one.cluster === cluster);
-    const [poorest, richest] = [own.slice(0, 1), own.slice(-1)];
+    const poorest = own.slice(0, 1);
+    const richest = own.slice(-1);
     return [
       served('served, %', own, 'all subscribers'),
       served('poorest served, %', poorest, 'the poorest quintile'),

@@ -70,7 +70,11 @@ export function reportStudy(study: StudyOutcome, analysis: Analysis): StudyRepor
     ...reportPieces(variant.scenario),
   }));
   return {
-    ...{ version: VERSION, build, seeds, done, total },
+    version: VERSION,
+    build,
+    seeds,
+    done,
+    total,
     ...(precision === null ? {} : { precision }),
     ...reportResults(labels, results, analysis),
   };

@@ -76,7 +76,8 @@ export function measuresTable(labels: readonly RunLabel[], results: readonly Var
   const metrics = listMetrics(results);
   const names = nameColumns(metrics);
   const figures = metrics.flatMap((metric) => {
-    const [name, label] = [names.get(metric.name)!, labelOf(metric)];
+    const name = names.get(metric.name)!;
+    const label = labelOf(metric);
     const meaning = metric.meaning === '' ? label : `${label}: ${metric.meaning}`;
     const absent = 'the run does not report this metric';
     const empty = metric.kind === 'count' ? '' : 'the run had nothing to measure';

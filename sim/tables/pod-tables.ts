@@ -63,7 +63,8 @@ function copiesOf({ facts }: RunRecord): Copy[] {
   const end = (key: string, timeUs: number, why: string): void => {
     const copy = there.get(key);
     if (copy === undefined) return;
-    [copy.untilUs, copy.whyEnded] = [timeUs, why];
+    copy.untilUs = timeUs;
+    copy.whyEnded = why;
     there.delete(key);
   };
   for (const { what, subject, node, timeUs, about, why, isWiped } of facts) {

@@ -241,7 +241,8 @@ export class RunRecord implements Reel, Watcher {
   }
 
   private countTraffic(world: World, envelope: Envelope, fate: Traffic['fate']): void {
-    const [from, to] = [world.machines[envelope.from], world.machines[envelope.to]];
+    const from = world.machines[envelope.from];
+    const to = world.machines[envelope.to];
     // Count only envelopes between different nodes, after the warm-up.
     if (from === undefined || to === undefined || from === to || world.nowUs < 0) return;
     const { fromUs, traffic: counts } = this.spanAt(world.nowUs);
@@ -252,7 +253,8 @@ export class RunRecord implements Reel, Watcher {
     const key = (link * KINDS.length + kind) * FATE_COUNT + FATE_NUMBERS[fate];
     let traffic = counts.get(key);
     if (traffic === undefined) {
-      const [left, right] = [from.spec.cluster, to.spec.cluster];
+      const left = from.spec.cluster;
+      const right = to.spec.cluster;
       traffic = { fromUs, from: left, to: right, kind: nameOfKind(kind), fate, count: 0, bytes: 0 };
       counts.set(key, traffic);
     }

@@ -104,6 +104,9 @@ export class Pilot implements Shell {
 
 /** A pod policy that allows replicas anywhere in the EU. */
 export const IN_THE_EU = {
-  ...{ allowedRegions: ['eu'], requiredRegion: null, crossBorderAllowed: true, encryptionRequired: false },
+  allowedRegions: ['eu'],
+  requiredRegion: null,
+  crossBorderAllowed: true,
+  encryptionRequired: false,
   retention: { maxDays: null, legalHold: false },
 };

@@ -33,22 +33,34 @@ const FAR = 'watershed/hashed-ngrams-b-v1';
 const CASES: readonly Case[] = [
   {
     title: 'R5.3-1: the local cluster serves a model that it has',
-    ...{ cluster: 'france', model: NEAR, regions: ['eu'], minTrust: 4 },
+    cluster: 'france',
+    model: NEAR,
+    regions: ['eu'],
+    minTrust: 4,
     ended: served('cluster', 'france/compute-1'),
   },
   {
     title: 'R5.3-1: another cluster serves a model that the local cluster lacks',
-    ...{ cluster: 'france', model: FAR, regions: ['eu', 'americas'], minTrust: 3 },
+    cluster: 'france',
+    model: FAR,
+    regions: ['eu', 'americas'],
+    minTrust: 3,
     ended: served('federation', 'us-east/compute-1'),
   },
   {
     title: 'R5.3-1: a cluster that exports one model can import another',
-    ...{ cluster: 'us-east', model: NEAR, regions: ['asia-pac'], minTrust: 4 },
+    cluster: 'us-east',
+    model: NEAR,
+    regions: ['asia-pac'],
+    minTrust: 4,
     ended: served('federation', 'japan/compute-1'),
   },
   {
     title: 'R5.3-4: a prompt stays in its allowed regions, and the refusal lists each rejected candidate',
-    ...{ cluster: 'france', model: FAR, regions: ['eu', 'asia-pac'], minTrust: 1 },
+    cluster: 'france',
+    model: FAR,
+    regions: ['eu', 'asia-pac'],
+    minTrust: 1,
     ended: refused(
       'NO_ELIGIBLE_NODE',
       'france/compute-1: does not offer the model',
@@ -57,7 +69,10 @@ const CASES: readonly Case[] = [
   },
   {
     title: 'R4-4: trust that is claimed and not attested does not count',
-    ...{ cluster: 'japan', model: FAR, regions: ['americas'], minTrust: 4 },
+    cluster: 'japan',
+    model: FAR,
+    regions: ['americas'],
+    minTrust: 4,
     ended: refused(
       'TRUST_TOO_LOW',
       'japan/compute-1: region not allowed',
@@ -66,7 +81,10 @@ const CASES: readonly Case[] = [
   },
   {
     title: 'R5.3-1: a request for an unknown model fails with UNKNOWN_MODEL',
-    ...{ cluster: 'france', model: 'unheard-of', regions: ['eu'], minTrust: 1 },
+    cluster: 'france',
+    model: 'unheard-of',
+    regions: ['eu'],
+    minTrust: 1,
     ended: refused('UNKNOWN_MODEL'),
   },
 ];
@@ -142,9 +160,16 @@ describeRouting('live', async () => {
 function simulate(scenario: ResolvedScenario, { cluster, model, regions, minTrust }: Question): Ended {
   const fromUs = 10_000_000;
   const workload: ResolvedWorkload = {
-    ...{ cluster, users: 1, fromUs, untilUs: fromUs + 1_500_000 },
-    ...{ meanGapUs: 1_000_000, gapQuantiles: [1_000_000, 1_000_000] },
-    ...{ contextTokens: [10, 10], generatedTokens: [10, 10], bytesPerToken: 4, deadlineUs: 20_000_000 },
+    cluster,
+    users: 1,
+    fromUs,
+    untilUs: fromUs + 1_500_000,
+    meanGapUs: 1_000_000,
+    gapQuantiles: [1_000_000, 1_000_000],
+    contextTokens: [10, 10],
+    generatedTokens: [10, 10],
+    bytesPerToken: 4,
+    deadlineUs: 20_000_000,
     asks: [{ model, weight: 1, minTrust, allowedRegions: regions }],
   };
   const world = new World({ ...scenario, workloads: [workload] });

@@ -5,7 +5,8 @@ import type { Wire } from '../../sim/conform/wire.ts';
 describe('a timeout of the conformance tester', () => {
   /** Waits one second for a reply that is read at the given poll. The first poll takes `firstUs`. */
   function isReadInTime(poll: number, firstUs: number): Promise<boolean> {
-    let [nowUs, polls] = [0, 0];
+    let nowUs = 0;
+    let polls = 0;
     const pass = (us: number) => Promise.resolve(void (nowUs += polls++ === 0 ? firstUs : us));
     return until({ lookUs: 10_000, wallUs: () => nowUs, pass } as Wire, () => polls >= poll, 1_000_000);
   }

@@ -101,7 +101,8 @@ describe('a checkpoint', function () {
   });
 
   it('replays the same events and causes to a new watcher, without calling the original one', () => {
-    const [log, later] = [new Log(), new Log()];
+    const log = new Log();
+    const later = new Log();
     const world = begin(faultyScenario(), log);
     world.run(30 * SECOND_US);
     const checkpoint = world.checkpoint();

@@ -42,7 +42,8 @@ describe('a simulation divided into parts', function () {
     it(`gives the same result as an undivided one: ${title}`, () => {
       for (let seed = 1; seed <= caseCount(2); seed++) {
         const scenario = faultyScenario({ seed });
-        const [whole, parts] = [runWhole(scenario), runParts(scenario, partOf)];
+        const whole = runWhole(scenario);
+        const parts = runParts(scenario, partOf);
         expect(parts.lookaheadUs).to.equal(lookaheadUs);
         expect(parts.windows).to.deep.equal(whole.windows);
         expect(parts.digest()).to.equal(whole.digest());

@@ -15,7 +15,11 @@ const [BACK_UP, UPGRADE, GO_BACK, OLD_BACK_UP, OLD_GO_BACK] = [
 const MODEL = 'watershed/hashed-ngrams-v1';
 const OPTIONS = `--region eu/fr --roles gateway,index,compute,pod-host --pod-storage 100MB --model ${MODEL}=built-in`;
 /** Pod numbers. The first three exist before the upgrade. */
-const [UNTOUCHED, EDITED, DELETED, ADDED, LARGE] = [1, 2, 3, 4, 5];
+const UNTOUCHED = 1;
+const EDITED = 2;
+const DELETED = 3;
+const ADDED = 4;
+const LARGE = 5;
 const ENCRYPTED = { ...IN_THE_EU, encryptionRequired: true };
 const PAID = /balance 1,?09\d\./;
 /** The library saves no receipt, so `bill` reports a usage record as a difference. */

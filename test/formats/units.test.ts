@@ -23,11 +23,8 @@ describe('the quantity parser', () => {
       ...['40/min', '2/s', '600/h', '7/min', '0.5/s'].map(parseGap),
     ];
     expect(read).to.deep.equal([
-      ...[7, 250_000, 30e6, 1_110e6, 7_200e6, 86_400e6, 0, 1],
-      ...[15_000, 1, 1_000_000, 0],
-      ...[1, 1_000, 24e9, 1.5e12, 4_194_304],
-      ...[1e9, 8e8],
-      ...[1_500_000, 500_000, 6_000_000, 8_571_429, 2_000_000],
+      7, 250_000, 30e6, 1_110e6, 7_200e6, 86_400e6, 0, 1, 15_000, 1, 1_000_000, 0, 1, 1_000, 24e9, 1.5e12,
+      4_194_304, 1e9, 8e8, 1_500_000, 500_000, 6_000_000, 8_571_429, 2_000_000,
     ]);
   });
 
@@ -70,7 +67,10 @@ describe('the quantity parser', () => {
     expect(suggestQuantity(DURATION, '250')).to.deep.equal(['250ms', '250s', '250min']);
     expect(suggestQuantity(SHARE, '1.5')).to.deep.equal(['1.5%']);
     expect(['0.99', '.5', '0.015', '0'].map((text) => suggestQuantity(SHARE, text))).to.deep.equal([
-      ...[['99%'], [], ['1.5%'], ['0%']],
+      ['99%'],
+      [],
+      ['1.5%'],
+      ['0%'],
     ]);
     expect(suggestQuantity(SHARE, '1')).to.deep.equal(['100%', '1%']);
     expect(suggestQuantity(SIZE, '24 gb')).to.deep.equal(['24GB']);

@@ -37,8 +37,12 @@ async function untakenAfter(calls: string) {
 describe('branch coverage', () => {
   it('reports source lines, a missing else, and each branch of a function that never ran', async () => {
     expect(await untakenAfter("classify(0, 'a'); classify(9);")).to.deep.equal([
-      ...['3 then', '4 else', '7 operand', '9 else'],
-      ...['12 function', '13 operand'],
+      '3 then',
+      '4 else',
+      '7 operand',
+      '9 else',
+      '12 function',
+      '13 operand',
     ]);
   });
 

@@ -23,9 +23,18 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const WIDTH = 80;
 /** The default campaign has scenarios for every feature of the core, and takes a few minutes on one core. */
 const CAMPAIGN = [
-  ...['pilot-three-clusters', 'streaming', 'sovereign-pod', 'consent-revoked', 'agents-at-work'],
-  ...['model-rollout', 'small-world', 'seat-recalled', 'protocol-change-waits'],
-  ...['neighbour-owes', 'pods-paid', 'overpaid-supplier'],
+  'pilot-three-clusters',
+  'streaming',
+  'sovereign-pod',
+  'consent-revoked',
+  'agents-at-work',
+  'model-rollout',
+  'small-world',
+  'seat-recalled',
+  'protocol-change-waits',
+  'neighbour-owes',
+  'pods-paid',
+  'overpaid-supplier',
 ].map((name) => join(ROOT, 'scenarios', `${name}.yaml`));
 
 const command = new Command('npm run fuzz:coverage --')

@@ -4,16 +4,19 @@ import type { MalformedInputReport } from './malformed-input.ts';
 
 /** The reasons for rejecting input. A run must trigger each of them. */
 const REFUSALS = [
-  ...[
-    'truncated',
-    'trailing-bytes',
-    'too-large',
-    'bad-magic',
-    'bad-version',
-    'unknown-type',
-    'unknown-operation',
-  ],
-  ...['out-of-range', 'too-many-items', 'bad-text', 'bad-peer', 'not-canonical', 'sent by a remote device'],
+  'truncated',
+  'trailing-bytes',
+  'too-large',
+  'bad-magic',
+  'bad-version',
+  'unknown-type',
+  'unknown-operation',
+  'out-of-range',
+  'too-many-items',
+  'bad-text',
+  'bad-peer',
+  'not-canonical',
+  'sent by a remote device',
 ];
 const STATES = [
   'loading',

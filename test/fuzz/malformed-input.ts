@@ -195,8 +195,15 @@ class BorderStorm {
 const CHECKS = new Set(['checks', 'checksSinceUs']);
 /** Message kinds whose items are accepted or refused individually. */
 const ITEMIZED = new Set([
-  ...[kinds.CLUSTER_NEWS, kinds.ROWS, kinds.FIND_MEMBERS, kinds.MEMBERS],
-  ...[kinds.PING, kinds.PING_REQ, kinds.ACK, kinds.NACK, kinds.GOSSIP],
+  kinds.CLUSTER_NEWS,
+  kinds.ROWS,
+  kinds.FIND_MEMBERS,
+  kinds.MEMBERS,
+  kinds.PING,
+  kinds.PING_REQ,
+  kinds.ACK,
+  kinds.NACK,
+  kinds.GOSSIP,
 ]);
 
 function foldWithoutCounts(node: Node): string {

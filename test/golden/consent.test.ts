@@ -21,8 +21,13 @@ import { Transcript } from './transcript.ts';
 const SAID = [kinds.POD_CONSENT, kinds.POD_CONSENTED, kinds.REFUSED];
 const DONE = [
   ...SAID,
-  ...[kinds.AGENT, kinds.AGENT_STATE, kinds.STEP_RESULT, kinds.RUN, kinds.INFER],
-  ...[kinds.POD_READ, kinds.POD_FOUND],
+  kinds.AGENT,
+  kinds.AGENT_STATE,
+  kinds.STEP_RESULT,
+  kinds.RUN,
+  kinds.INFER,
+  kinds.POD_READ,
+  kinds.POD_FOUND,
 ];
 
 describe('golden transcripts of consent', () => {
@@ -75,9 +80,13 @@ describe('golden transcripts of consent', () => {
     play.act('The agent starts, and its first step reads the diary', DONE);
     const target = proposedHash(rig.cast, second.terms);
     const n = ann.send(kinds.POD_CONSENT, {
-      ...{ owner: ann.peer, number: 1, taken: [] },
+      owner: ann.peer,
+      number: 1,
+      taken: [],
       told: {
-        ...{ matters: [], patterns: [], all: null },
+        matters: [],
+        patterns: [],
+        all: null,
         withdrawals: [signWithdrawal(rig.cast, ann.peer, ann.podId(), target, wallUs())],
       },
     });

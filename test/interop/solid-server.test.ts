@@ -43,7 +43,8 @@ for (const language of LANGUAGES)
   describe(`a pod on a Community Solid Server with ${language.toUpperCase()}`, function () {
     this.timeout(180_000);
     const owners = new Owners();
-    const [ann, bob] = [owners.of('ann'), owners.of('bob')];
+    const ann = owners.of('ann');
+    const bob = owners.of('bob');
     let server: SolidServer;
     let pods = 0;
 

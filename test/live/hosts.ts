@@ -171,15 +171,21 @@ export class Hosts {
     const host = Object.assign(new Host(), { name, ports, folder: join(this.root, name) });
     const users = roles.includes('gateway') ? `127.0.0.1:${ports.users}` : 'none';
     await must(
-      ...['node', 'init', host.folder, '--name', name, '--roles', roles, '--region', 'eu/fr'],
-      ...[
-        '--address',
-        `127.0.0.1:${ports.peers}`,
-        '--users',
-        users,
-        '--metrics',
-        `127.0.0.1:${ports.metrics}`,
-      ],
+      'node',
+      'init',
+      host.folder,
+      '--name',
+      name,
+      '--roles',
+      roles,
+      '--region',
+      'eu/fr',
+      '--address',
+      `127.0.0.1:${ports.peers}`,
+      '--users',
+      users,
+      '--metrics',
+      `127.0.0.1:${ports.metrics}`,
       ...more,
     );
     this.all.push(host);
@@ -196,17 +202,15 @@ export class Hosts {
     const [first, ...others] = hosts as [Host, ...Host[]];
     const cluster = { name, hosts: [first], keys, threshold };
     await must(
-      ...[
-        'cluster',
-        'found',
-        first.folder,
-        '--name',
-        name,
-        '--threshold',
-        `${threshold}`,
-        '--operators',
-        ...keys,
-      ],
+      'cluster',
+      'found',
+      first.folder,
+      '--name',
+      name,
+      '--threshold',
+      `${threshold}`,
+      '--operators',
+      ...keys,
       ...[...QUICK, ...set].flatMap((pair) => ['--set', pair]),
     );
     await approve(cluster, first.fingerprint, '--trust', 'verified');

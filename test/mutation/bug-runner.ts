@@ -49,7 +49,8 @@ export class BugRunner {
     const isShared = this.switchable.some(({ id }) => id === bug.id);
     const pool = await (isShared ? this.shared(first) : this.openPool(first, mutateSources(bug.mutations)));
     const warnings: string[] = [];
-    let [count, usedSeconds] = [0, 0];
+    let count = 0;
+    let usedSeconds = 0;
     const effort = (): string => `seeds run: ${count}, CPU: ${usedSeconds.toFixed(1)} s`;
     try {
       for (const seed of seedOrder(firstSeed)) {

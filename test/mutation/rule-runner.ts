@@ -26,7 +26,8 @@ export class RuleRunner {
 
   /** A mutation is detected if it was executed and a test failed. Throws if the mutation cannot be tested. */
   async run(rule: Rule, mutation: Mutation): Promise<Outcome> {
-    const [source, mark] = [join(this.scratch, 'source'), join(this.scratch, 'executed')];
+    const source = join(this.scratch, 'source');
+    const mark = join(this.scratch, 'executed');
     writeFileSync(source, addExecutionMark(applyMutation(readSource(mutation.file), mutation)));
     rmSync(mark, { force: true });
     if (!this.verified.has(rule.id)) await this.verify(rule);

@@ -129,7 +129,8 @@ describe('applications with default settings', function () {
   for (const [client, start] of Object.entries(CLIENTS))
     for (const model of MODELS)
       it(`${client} streams three turns and a tool loop with ${model}`, async () => {
-        const [turn, name] = [start(access, model), `${client} ${model}`];
+        const turn = start(access, model);
+        const name = `${client} ${model}`;
         const answers = [];
         for (const i of [0, 1, 2]) answers.push(await turn(`${name} ${i}`, i === 2));
         expectConversation(name, answers);

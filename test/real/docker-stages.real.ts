@@ -44,7 +44,8 @@ describe("the Dockerfile's stages", function () {
   after(() => hosts.close());
 
   it('build from the admitted files, and give a node that is healthy and runs a model', async () => {
-    const [build, image] = [join(hosts.root, 'build'), join(hosts.root, 'image')];
+    const build = join(hosts.root, 'build');
+    const image = join(hosts.root, 'image');
     const dockerfile = read('deploy/Dockerfile');
     expect(dockerfile).to.include('npm ci --ignore-scripts && npm run build && npm prune --omit=dev');
     for (const path of listContext()) cpSync(join(ROOT, path), join(build, path));

@@ -62,7 +62,8 @@ describe(`a folder of watershed live ${RELEASE_0_2.version}`, function () {
   after(() => removeFolder(cwd));
 
   it("runs with its earlier documents while the operators' keys are elsewhere", async () => {
-    const [keys, safe] = [join(cwd, 'live/operators'), join(cwd, 'safe')];
+    const keys = join(cwd, 'live/operators');
+    const safe = join(cwd, 'safe');
     renameSync(keys, safe);
     expect(await visit(CURRENT).finally(() => renameSync(safe, keys))).to.deep.equal(first);
     expect(existsSync(pathOf('cluster.json'))).to.equal(false);

@@ -165,10 +165,8 @@ describe('llama-server as an upstream @llama', function () {
 
   it("returns the server's embeddings, and refuses dimensions that it would ignore", async () => {
     const request = { model: 'embed', input: ['river', 'sea'] };
-    const [ours, expected] = [
-      await client.embeddings.create(request),
-      await direct.embeddings.create(request),
-    ];
+    const ours = await client.embeddings.create(request);
+    const expected = await direct.embeddings.create(request);
     expect(ours.usage.prompt_tokens).to.equal(8);
     expected.data.forEach(({ embedding }, i) => {
       expect(ours.data[i].embedding).to.have.length(64);
@@ -218,8 +216,8 @@ describe('llama-server as an upstream @llama', function () {
   it("returns the server's logprobs, applies top_k, and refuses an image for a text model", async () => {
     const request = { ...CHAT, max_tokens: 8, logprobs: true, top_logprobs: 2 };
     const [expected] = (await direct.chat.completions.create(request)).choices;
-    const [ours] = (await client.chat.completions.create({ ...request, temperature: 2, ...{ top_k: 1 } }))
-      .choices;
+    const greedy = { ...request, temperature: 2, top_k: 1 };
+    const [ours] = (await client.chat.completions.create(greedy)).choices;
     expect(ours.message.content).to.equal(expected.message.content);
     expected.logprobs!.content!.forEach(({ logprob }, i) =>
       expect(ours.logprobs!.content![i].logprob).to.be.closeTo(logprob, 0.05),

@@ -331,11 +331,13 @@ describe('the member page @browser', function () {
 
   it('saves a recovery file that the command line can use', async () => {
     await visit(ann, 'Account');
-    const [owner, out] = [join(hosts.root, 'ann'), join(hosts.root, 'diary')];
+    const owner = join(hosts.root, 'ann');
+    const out = join(hosts.root, 'diary');
     await must('recover', await download(ann, 'Save recovery file'), '--owner', owner);
     await must('pod', 'read', NAME, '--out', out, '--owner', owner, ...gate.gateway);
     expect(readFileSync(out)).to.deep.equal(DIARY);
-    const [reader, shared] = [asOperator[1], join(hosts.root, 'shared')];
+    const reader = asOperator[1];
+    const shared = join(hosts.root, 'shared');
     const grant = await must(
       'pod',
       'grant',
@@ -407,7 +409,8 @@ describe('the member page @browser', function () {
   });
 
   it('renames and exports a pod that holds RDF', async () => {
-    const [folder, packed] = [join(hosts.root, 'tree'), join(hosts.root, 'tree.zip')];
+    const folder = join(hosts.root, 'tree');
+    const packed = join(hosts.root, 'tree.zip');
     mkdirSync(folder);
     writeFileSync(join(folder, 'a.ttl'), '<#a> <http://x.example/p> [ <http://x.example/q> "é" ] .');
     await must('pod', 'pack', folder, packed, '--owner', hosts.key('other'));
@@ -454,7 +457,8 @@ describe('the member page @browser', function () {
   });
 
   it("reaches every pod host of the guide's example under watershed live", async () => {
-    const [folder, file] = [join(hosts.root, 'live'), join(hosts.root, 'upstreams.json')];
+    const folder = join(hosts.root, 'live');
+    const file = join(hosts.root, 'upstreams.json');
     writeFileSync(file, JSON.stringify([{ model: MODEL, url: model.url }]));
     const scenario = loadScenario(join(import.meta.dirname, '../../examples/members/village.yaml'));
     const federation = await startFederation(scenario, {

@@ -26,7 +26,8 @@ describe('a live federation', () => {
     this.timeout(180_000);
     const folder = makeFolder();
     try {
-      const [home, trace] = [join(folder, 'home'), join(folder, 'trace')];
+      const home = join(folder, 'home');
+      const trace = join(folder, 'trace');
       mkdirSync(home);
       const traced = ['-e', 'trace=connect,sendto,sendmsg,sendmmsg', '-o', trace];
       const command = [process.execPath, '--import', 'tsx/esm', SCRIPT, join(folder, 'live')];

@@ -135,7 +135,7 @@ describe('Ollama as an upstream @ollama', function () {
       .stream({
         ...CHAT,
         temperature: 2,
-        ...{ top_k: 1 },
+        top_k: 1,
         logprobs: true,
         stream_options: { include_usage: true },
       })
@@ -175,10 +175,8 @@ describe('Ollama as an upstream @ollama', function () {
 
   it("returns the server's embeddings, and truncates only on request", async () => {
     const request = { model: 'a/embed', input: ['river', 'sea'], dimensions: 8 };
-    const [ours, expected] = [
-      await client.embeddings.create(request),
-      await direct.embeddings.create(request),
-    ];
+    const ours = await client.embeddings.create(request);
+    const expected = await direct.embeddings.create(request);
     expect(ours.usage.prompt_tokens).to.equal(8);
     expect(ours.data[1].embedding).to.have.length(8);
     expected.data[1].embedding.forEach((value, i) =>
@@ -186,7 +184,8 @@ describe('Ollama as an upstream @ollama', function () {
     );
     const long = { model: 'a/embed', input: DOCUMENT };
     expect(await errorOf(client.embeddings.create(long))).to.include(TOO_LONG);
-    const { usage } = await client.embeddings.create({ ...long, ...{ truncate: true } });
+    const truncated = { ...long, truncate: true };
+    const { usage } = await client.embeddings.create(truncated);
     expect(usage.prompt_tokens).to.be.within(CONTEXT_TOKENS - 2, CONTEXT_TOKENS);
   });
 

@@ -148,7 +148,8 @@ describe("the operator's guide", function () {
   it('reports that members cannot reach a model until its node is promoted', async () => {
     cpSync(join(ROOT, 'test/tiny-models/tiny-chat'), machines.path('Ann', 'chat-model'), { recursive: true });
     await steps('model publish', 'model pull');
-    const [promote, status] = [take('trust attest berlin'), take('node status')];
+    const promote = take('trust attest berlin');
+    const status = take('node status');
     await until(status, /trust attest europe\/berlin/, 2);
     await promote();
     await until(status, /No problems/);

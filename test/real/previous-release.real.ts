@@ -363,7 +363,8 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     after(() => pilot.close());
 
     itServesUsers(RELEASE_0_2, CURRENT, 1, async () => {
-      const [shell, client] = [pilot.at(node), await pilot.connect(RELEASE_0_2, node)];
+      const shell = pilot.at(node);
+      const client = await pilot.connect(RELEASE_0_2, node);
       return { shell, atCurrent: shell, client, url: node.url, region: 'eu/fr' };
     });
   });

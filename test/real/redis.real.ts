@@ -73,7 +73,8 @@ describe('a Redis server', function () {
 
   it('serves a user who may not run INFO', async () => {
     const url = userWith('-@dangerous');
-    const [one, asker] = [worker(url), study(url)];
+    const one = worker(url);
+    const asker = study(url);
     expect(await asker.status, asker.text()).to.equal(0);
     expect(runsWritten()).to.equal(3);
     one.child.kill('SIGTERM');
@@ -132,7 +133,8 @@ describe('a Redis server', function () {
     });
     await once(proxy.listen(0, '127.0.0.1').unref(), 'listening');
     const url = server.url.replace(/\d+$/, `${(proxy.address() as AddressInfo).port}`);
-    const [staying, leaving] = [worker(url), worker(url)];
+    const staying = worker(url);
+    const leaving = worker(url);
     for (const one of [staying, leaving]) await one.prints('waiting for runs');
     // Paused workers cannot finish the study before the failover.
     for (const { child } of [staying, leaving]) child.kill('SIGSTOP');

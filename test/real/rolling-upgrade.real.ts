@@ -23,7 +23,8 @@ const REGIONS = { paris: 'eu/fr', lyon: 'eu/fr', berlin: 'eu/de' };
 /** Number of further writes and answers that each client must get before the next node is upgraded. */
 const PROGRESS = 6;
 /** A file of several chunks, and the number of its pod. */
-const [LARGE, LARGE_POD] = [Buffer.alloc(5_000_000, 'river'), 900_000];
+const LARGE = Buffer.alloc(5_000_000, 'river');
+const LARGE_POD = 900_000;
 
 interface Receipt {
   readonly id: string;
@@ -49,9 +50,11 @@ class Load {
 
   constructor(connect: () => Promise<Client>, firstPod: number) {
     const write = async (n: number): Promise<void> => {
-      const [number, terms] = [firstPod + n, { ...IN_THE_EU, encryptionRequired: n % 4 === 3 }];
+      const number = firstPod + n;
+      const terms = { ...IN_THE_EU, encryptionRequired: n % 4 === 3 };
       const { pods } = await connect();
-      const [policy, bytes] = [pods.signPolicy(number, 1, 'eu/fr', terms), Buffer.from(`page ${number}`)];
+      const policy = pods.signPolicy(number, 1, 'eu/fr', terms);
+      const bytes = Buffer.from(`page ${number}`);
       // Clients up to 0.3.0 cannot store a file's name.
       if (pods.upload === undefined) await pods.write(policy, bytes);
       else if ((await pods.upload(policy, bytes, { file: { name: `${number}.txt` } })).hasDetails)
@@ -71,7 +74,8 @@ class Load {
   }
 
   async makeProgress(): Promise<void> {
-    const [writes, answers] = [this.written.size + PROGRESS, this.receipts.length + PROGRESS];
+    const writes = this.written.size + PROGRESS;
+    const answers = this.receipts.length + PROGRESS;
     const check = (): void => {
       expect(this.written.size, `writes; ${this.failedWrites.at(-1)}`).to.be.at.least(writes);
       expect(this.receipts.length, `answers; ${this.failedAsks.at(-1)}`).to.be.at.least(answers);

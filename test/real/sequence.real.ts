@@ -83,7 +83,8 @@ describe('sequence charts', function () {
     // The second rerun stops early.
     expect(await chart('small', 'request:r2')).to.deep.equal(await chart('traced', 'request:r2'));
     const story = await get('small', 'requests/r1');
-    const [first, last] = [causal(rerun)[0], causal(rerun).at(-1)!];
+    const first = causal(rerun)[0];
+    const last = causal(rerun).at(-1)!;
     expect(first).to.include({ label: 'REQUEST/ask', timeUs: story.askedUs, to: story.gateway });
     expect(last).to.include({ label: 'RESPONSE/answer', to: first.from });
     expect(last.timeUs + last.spanUs!).to.equal(story.endedUs);

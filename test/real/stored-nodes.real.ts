@@ -24,7 +24,8 @@ import { eventually } from '../live/hosts.ts';
 
 const NODES = ['paris', 'lyon', 'berlin'];
 /** The stored pilot's ports are fixed, because its documents name them. */
-const [GATEWAY, METRICS] = ['https://127.0.0.1:27441', 'http://127.0.0.1:27491'];
+const GATEWAY = 'https://127.0.0.1:27441';
+const METRICS = 'http://127.0.0.1:27491';
 const DIARY = 'And what I wrote later.\n';
 const QUESTION = { model: 'village/tiny-v1', text: 'Where does the water go?', regions: ['eu'] };
 const BOOKS = {

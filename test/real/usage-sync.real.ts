@@ -19,7 +19,8 @@ describe(`a gateway that shares an account with one of ${RELEASE_0_2.version}`, 
 
   /** Adds the records numbered `first` to `last` to a stopped node's log. They span about two months. */
   function addUsage({ name }: PilotNode, first: number, last: number): void {
-    const [ids, path] = [new LiveIds([]), join(pilot.cwd, name, 'records.log')];
+    const ids = new LiveIds([]);
+    const path = join(pilot.cwd, name, 'records.log');
     const [signer, user] = ['paris', 'user'].map((folder) => readIdentity(join(pilot.cwd, folder)));
     const log = new RecordLog(path, ids);
     for (let i = first; i <= last; i++) {

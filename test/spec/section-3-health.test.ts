@@ -39,7 +39,8 @@ describe('§3.2 Health monitoring', () => {
 
   it('R3-5: packet loss in either single direction is reported as a one-way link', () => {
     const rig = new Rig(FOUR).start();
-    const [b, c] = [rig.peer('b'), rig.peer('c')];
+    const b = rig.peer('b');
+    const c = rig.peer('c');
     rig.drops = ({ from, to }) => from === b && to === c;
     rig.advance(20 * SECOND_US);
     expect(health(rig, 'b', 'c')).to.include({ state: 'alive', sign: 'one-way' });
@@ -51,7 +52,8 @@ describe('§3.2 Health monitoring', () => {
 
   it('R3-5: a member that replies late is reported as slow', () => {
     const rig = new Rig(FOUR).start();
-    const [b, c] = [rig.peer('b'), rig.peer('c')];
+    const b = rig.peer('b');
+    const c = rig.peer('c');
     for (let i = 0; i < 60 && health(rig, 'b', 'c').sign !== 'slow'; i++) {
       const held: (typeof rig.wire)[number][] = [];
       rig.drops = (envelope) => envelope.from === c && envelope.to === b && held.push(envelope) > 0;

@@ -130,7 +130,8 @@ describe('§4 Nodes', () => {
 
     it('R4-3: index node accepts a manifest from any sender, but only with its subject’s signature', () => {
       const rig = new Rig([{ ...FEDERATION[0], peered: [] }, FEDERATION[1]]).start();
-      const [mallory, subject] = [rig.peer('mallory'), rig.peer('compute-1')];
+      const mallory = rig.peer('mallory');
+      const subject = rig.peer('compute-1');
       announce(rig, { region: 'asia' }, { signer: mallory, from: subject });
       expect(entryOf(rig).manifest.region).to.equal('eu/fr');
       expect(countRefusals(rig.node('front'), 'forged')).to.equal(1);

@@ -63,7 +63,8 @@ describe('§5.1 Clusters', () => {
 
   it('R5.1-5: bridge rejects a cluster record that lacks its operators’ signatures', () => {
     const rig = new Rig().start();
-    const [mallory, self] = [rig.peer('mallory'), rig.peer('front')];
+    const mallory = rig.peer('mallory');
+    const self = rig.peer('front');
     const bridges = [{ peer: mallory, region: 'americas/br', address: 'there' }];
     const changes = { bridges, version: { epoch: 9, version: 9 }, signatures: [] };
     const forged = recordFor(rig.cast, FEDERATION, 'brazil', changes);

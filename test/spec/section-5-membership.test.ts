@@ -129,7 +129,8 @@ describe('§5.1 and §5.2 Membership', () => {
 
   it('R5.2-2: indirect probes prevent suspicion when the direct link fails', () => {
     const rig = new Rig(FIVE).start();
-    const [b, c] = [rig.peer('b'), rig.peer('c')];
+    const b = rig.peer('b');
+    const c = rig.peer('c');
     rig.drops = ({ from, to }) => from === b && to === c;
     rig.advance(60 * SECOND_US);
     expect(countSent(rig, kinds.PING_REQ)).to.be.greaterThan(0);
@@ -260,7 +261,8 @@ describe('§5.1 and §5.2 Membership', () => {
     rig.advance(35 * SECOND_US);
     const lastOf = (kind: number) =>
       rig.sent.findLast((envelope) => envelope.kind === kind && envelope.from === rig.peer('c'))!;
-    const [beat, question] = [lastOf(kinds.BEAT), { ...lastOf(kinds.FIND_MEMBERS), to: rig.peer('a') }];
+    const beat = lastOf(kinds.BEAT);
+    const question = { ...lastOf(kinds.FIND_MEMBERS), to: rig.peer('a') };
     const told = (envelope: typeof beat) =>
       rig.deliver(envelope).filter(({ to }) => to === rig.peer('c')).length;
     expect([told(beat), told(question)], 'no reply while the member is not suspected').to.deep.equal([0, 0]);

@@ -39,7 +39,8 @@ describe('§5.2 More newcomers than gossip can carry', () => {
 
   it('R5.2-2: existing members discover the newcomers, and anti-entropy returns to its normal rate', () => {
     const rig = createRig();
-    const [before, newcomers] = [NAMES.slice(0, 20), NAMES.slice(20)];
+    const before = NAMES.slice(0, 20);
+    const newcomers = NAMES.slice(20);
     start(rig, before);
     rig.advance(35 * SECOND_US);
     start(rig, newcomers);

@@ -139,7 +139,8 @@ describe('§5.2 Messages', () => {
         [['france', 'brazil'], kinds.REFUSED],
       ] as const) {
         const body = { want: rig.want(), path: [...path], waitUs: null };
-        const [from, to] = [rig.peer('brazil-front'), rig.peer('front')];
+        const from = rig.peer('brazil-front');
+        const to = rig.peer('front');
         const [told] = rig.deliver(envelopeOf(kinds.CROSS, from, to, body, { n: path[0].length }));
         expect(nameOfKind(told.kind), path.join()).to.equal(nameOfKind(kind));
       }
@@ -316,7 +317,8 @@ describe('§5.3 Requests', () => {
       ['CANCELLED', 14, true, false],
     ];
     for (const [name, code, isDefinite, isRetryable] of errors) {
-      const [effect, again] = [isDefinite ? 'definite' : 'indefinite', isRetryable ? 'retryable' : 'final'];
+      const effect = isDefinite ? 'definite' : 'indefinite';
+      const again = isRetryable ? 'retryable' : 'final';
       it(`R5.3-1: ${name} is ${effect} and ${again}`, () => {
         expect(outcomes.ERROR_CODES[code]).to.equal(name);
         expect(outcomes.isDefinite(code)).to.equal(isDefinite);
@@ -518,7 +520,8 @@ describe('§5.3 Requests', () => {
       const wallUs = rig.nowUs + rig.wallOffsetUs;
       const ask = (n: number, timeLeftUs: number, notAfterWallUs: number): string[] => {
         const body = rig.want({ timeLeftUs, notAfterWallUs });
-        const [asker, asked] = [rig.peer('front'), rig.peer('compute-1')];
+        const asker = rig.peer('front');
+        const asked = rig.peer('compute-1');
         return rig.deliver(envelopeOf(kinds.RUN, asker, asked, body, { n })).map(({ kind, body }) => {
           if (kind !== kinds.REFUSED) return nameOfKind(kind);
           return outcomes.ERROR_CODES[(body as kinds.Refused).code];

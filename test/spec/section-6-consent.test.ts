@@ -180,7 +180,9 @@ describe('§6.2 Consent to use pods', () => {
       ben.consent({ matters: [matter(propose(cast, ben.peer, [ann.podId()], { number }))] }, ann.peer);
     const over = propose(cast, ben.peer, [ann.podId()], { number: 20 });
     const n = ben.send(kinds.POD_CONSENT, {
-      ...{ owner: ann.peer, number: 1, taken: [] },
+      owner: ann.peer,
+      number: 1,
+      taken: [],
       told: { matters: [matter(over)], patterns: [], withdrawals: [], all: null },
     });
     rig.pump();
@@ -491,7 +493,8 @@ describe('§6.2 Consent to use pods', () => {
     // Delay the replication of use counts: hosts reach only the third host, which replicates only while it serves a
     // read.
     rig.drops = ({ kind, from, to }) => {
-      const [sender, third] = [names.find((name) => rig.peer(name) === from), names[2]!];
+      const sender = names.find((name) => rig.peer(name) === from);
+      const third = names[2]!;
       if (sender === undefined || (kind !== kinds.POD_OFFER && kind !== kinds.POD_COPY)) return false;
       return sender === third ? rig.node(third).pods!.works.size === 0 : to !== rig.peer(third);
     };
@@ -630,7 +633,9 @@ describe('§6.2 Consent to use pods', () => {
     const { rig, ann, ben, matter } = stage();
     const proposal = propose(rig.cast, ben.peer, [ann.podId(7)]);
     const n = ben.send(kinds.POD_CONSENT, {
-      ...{ owner: ann.peer, number: 7, taken: [] },
+      owner: ann.peer,
+      number: 7,
+      taken: [],
       told: { matters: [matter(proposal)], patterns: [], withdrawals: [], all: null },
     });
     rig.pump();

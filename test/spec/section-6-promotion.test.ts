@@ -11,7 +11,8 @@ describe('a pod host that is promoted', () => {
     const rig = new Rig(
       specs.map((spec) => (spec.name === 'host-2' ? { ...spec, attestedTrust: 2 } : spec)),
     ).start();
-    const [ann, ben] = [new PodOwner(rig), new PodOwner(rig, 'ben')];
+    const ann = new PodOwner(rig);
+    const ben = new PodOwner(rig, 'ben');
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'diary', [], 6 * SECOND_US);
     const pattern = signPattern(rig.cast, patternOf(ann.peer, ben.peer, [ann.podId()], { uses: 4 }));
     const permission = permissionWith(propose(rig.cast, ben.peer, [ann.podId()]), { pattern });

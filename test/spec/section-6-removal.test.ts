@@ -153,7 +153,8 @@ describe('pod hosts that the operators have removed', () => {
     ([fates, isReadmitted]) => {
       const { hosts, crash, start, remove, readmit, erase, read, holders } = stage(fates.length + 1);
       const having = (fate: RegExp): string[] => hosts.filter((_, i) => fate.test(fates[i] ?? 'up'));
-      const [removed, off] = [having(/removed/), having(/down|lost/)];
+      const removed = having(/removed/);
+      const off = having(/down|lost/);
       if (removed.length === 0) return false;
       crash(...off);
       remove(...removed);

@@ -249,7 +249,8 @@ describe('§6.1 Encryption', () => {
         lost,
       ]);
       rig.advance(6 * SECOND_US);
-      const [from, to] = [rig.peer('host-1'), rig.peer('host-2')];
+      const from = rig.peer('host-1');
+      const to = rig.peer('host-2');
       const offer = { pod: ann.podId(), revision: 1, print: 'x', contents: 'y', writes: [lost] };
       rig.deliver(envelopeOf(kinds.POD_OFFER, from, to, offer, { n: 77, originBoot: 1 }));
       rig.pump();

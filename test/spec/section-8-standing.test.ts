@@ -116,8 +116,14 @@ describe('§8.1 Earned trust', () => {
     const parameters = { risePeerUs: 20 * SECOND_US, riseCommunityUs: 60 * SECOND_US };
     const at = (seconds: number): number => WALL_START_US + seconds * SECOND_US;
     const steward = (name: string, runBy: string, ...vouches: NodeSpec['vouches'] & {}): NodeSpec => ({
-      ...{ name, cluster: 'france', region: 'eu/fr', types: ['pod-host'], attestedTrust: 3 },
-      ...{ runBy, vouches, parameters },
+      name,
+      cluster: 'france',
+      region: 'eu/fr',
+      types: ['pod-host'],
+      attestedTrust: 3,
+      runBy,
+      vouches,
+      parameters,
     });
     const newcomer = { ...FEDERATION[1], attestedTrust: 0, parameters };
     const front = { ...FEDERATION[0], peered: [], parameters };

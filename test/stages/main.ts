@@ -30,7 +30,9 @@ function runStage(stage: Stage, options: readonly string[]): number {
 
   const files = filesOf(stage).filter((file) => !IMPORTED.test(file));
   const words = [
-    ...['node_modules/mocha/bin/mocha.js', '--exit', '--forbid-only'],
+    'node_modules/mocha/bin/mocha.js',
+    '--exit',
+    '--forbid-only',
     // In parallel mode, --fail-zero applies to each file, and would fail one that has only long tests.
     ...(stage.isUntimed
       ? ['--parallel', '--jobs', '2', '--require', './test/stages/hang-limit.ts']

@@ -4,7 +4,8 @@ import { probePort } from '../../live/host/probes.ts';
 
 const HOST = '127.0.0.1';
 /** These lie below the ports that the system and `watershed live` assign, and below a node's default ports. */
-const [FIRST_PORT, PORT_COUNT] = [2_100, 3_900];
+const FIRST_PORT = 2_100;
+const PORT_COUNT = 3_900;
 /** `fetch` and browsers refuse to connect to these. */
 const BLOCKED = [3659, 4045, 4190, 5060, 5061];
 

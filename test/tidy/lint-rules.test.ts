@@ -168,7 +168,15 @@ describe('the linter refuses', function () {
 
   it('floating promises, and promises used as conditions', () => {
     const folder = mkdtempSync(join(tmpdir(), 'watershed-lint-'));
-    const lines = ['Promise.resolve(1);', 'export const a = (b: Promise<number>) => (b ? 1 : 2);', 'void a;'];
+    const lines = [
+      'Promise.resolve(1);',
+      'export const a = (b: Promise<number>) => (b ? 1 : 2);',
+      'void a;',
+      'export const c = { ...{ a } };',
+      'export const d = [...([a] as const)];',
+      'export const [e, f] = [1, 2];',
+      'export const [g] = [...d, ...(e ? [f] : [])];',
+    ];
     writeFileSync(join(folder, 'bad.ts'), lines.join('\n'));
     const oxlint = join(ROOT, 'node_modules/oxlint/bin/oxlint');
     const { stdout } = spawnSync(process.execPath, [oxlint, '-f', 'json', folder], {
@@ -178,6 +186,9 @@ describe('the linter refuses', function () {
     rmSync(folder, { recursive: true });
     const { diagnostics } = JSON.parse(stdout) as { diagnostics: { code: string }[] };
     expect(diagnostics.map(({ code }) => code).sort()).to.deep.equal([
+      'plain-code(no-packing)',
+      'plain-code(no-packing)',
+      'plain-code(no-packing)',
       'typescript(no-floating-promises)',
       'typescript(no-misused-promises)',
     ]);

@@ -109,7 +109,8 @@ describe('the dashboard server', () => {
     const idsWhere = (test: (story: RequestStory) => boolean): string[] =>
       newestFirst.filter(test).map(({ id }) => id);
     expect(await rows('limit=1000')).to.deep.equal(idsWhere(() => true));
-    const [from, until] = [20 * SECOND_US, 26 * SECOND_US];
+    const from = 20 * SECOND_US;
+    const until = 26 * SECOND_US;
     const within = idsWhere(({ endedUs }) => endedUs >= from && endedUs <= until);
     expect(within.length).to.be.within(2, stories.length - 1);
     expect(await rows(`from=${from}&until=${until}`)).to.deep.equal(within);
@@ -136,7 +137,9 @@ describe('the dashboard server', () => {
   });
 
   it('returns the median latency and the slowest request of each time bucket', async () => {
-    const [from, until, parts] = [10 * SECOND_US, 30 * SECOND_US, 4];
+    const from = 10 * SECOND_US;
+    const until = 30 * SECOND_US;
+    const parts = 4;
     const told = (
       await get<LatencyBucket[]>(`api/latencies/parts?from=${from}&until=${until}&parts=${parts}`)
     ).body;

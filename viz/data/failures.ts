@@ -82,9 +82,15 @@ function count(
 ): FailureGroup {
   const key = `${outcome} ${reason}`;
   const group = groups.get(key) ?? {
-    ...{ outcome, reason, count: 0, example: id, firstUs: endedUs, lastUs: endedUs },
+    outcome,
+    reason,
+    count: 0,
+    example: id,
+    firstUs: endedUs,
+    lastUs: endedUs,
     ...(code !== undefined && { code }),
-    ...{ clusters: [], models: [] },
+    clusters: [],
+    models: [],
   };
   groups.set(key, group);
   group.count++;

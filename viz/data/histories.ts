@@ -91,8 +91,15 @@ export class Histories {
     let pod = this.pods.get(name);
     if (pod === undefined) {
       pod = {
-        ...{ name, copies: new Map(), gone: [], given: [], placed: null, declined: new Map() },
-        ...{ pending: null, deletionSinceUs: null, deletedUs: null },
+        name,
+        copies: new Map(),
+        gone: [],
+        given: [],
+        placed: null,
+        declined: new Map(),
+        pending: null,
+        deletionSinceUs: null,
+        deletedUs: null,
       };
       this.pods.set(name, pod);
     }

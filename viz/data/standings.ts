@@ -21,7 +21,8 @@ export function modelsOfNode(
 export function viewStandings(header: FrameHeader, standings: Standings | null): StatusView {
   const running = header.nodes.flatMap(({ name: node }, i) =>
     modelsOfNode(header, standings, i).map(([model, version]) => ({
-      ...{ model, node },
+      model,
+      node,
       version: version === null ? null : String(version),
     })),
   );
@@ -54,7 +55,9 @@ function listReleases(header: FrameHeader, standings: Standings | null): Release
     for (const { model, version, isStable, hasFailed, withdrawnWallMs } of registry ?? []) {
       const known = merged.get(`${version} ${model}`);
       merged.set(`${version} ${model}`, {
-        ...{ model, version, isStable: isStable || known?.isStable === true },
+        model,
+        version,
+        isStable: isStable || known?.isStable === true,
         withdrawnWallMs: known?.withdrawnWallMs ?? withdrawnWallMs,
         failedIn: [...(known?.failedIn ?? []), ...(hasFailed ? [header.clusters[i].label] : [])],
       });
@@ -99,7 +102,8 @@ export function findChanges(
       add('withdrawal', model, `version ${version} is ${describeWithdrawal(withdrawnWallMs)}`);
   }
   header.nodes.forEach(({ name }, i) => {
-    const [old, now] = [before.nodes[i], after.nodes[i]];
+    const old = before.nodes[i];
+    const now = after.nodes[i];
     if (old === null || now === null) return;
     if (old.level !== now.level) events.push(trustEvent(atUs, name, now.level, now.why));
     if (old.models === null || now.models === null) return;

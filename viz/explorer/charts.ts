@@ -138,7 +138,8 @@ const VERDICTS = [
 export function gainsChart(by: string, subtitle: string, gains: readonly Gain[], currency: string): Chart {
   const draw = (width: number): Drawing => {
     const left = Math.min(0.45 * width, Math.max(...gains.map(({ label }) => widthOf(label))) + 8);
-    const [right, bottom] = [width - 50, gains.length * ROW];
+    const right = width - 50;
+    const bottom = gains.length * ROW;
     const x = linearScale([0, ...gains.flatMap(({ band }) => band)], left, right, 40);
     const nodes = gains.flatMap(({ label, band }, i): SvgNode[] => {
       const y = (i + 0.5) * ROW;
@@ -167,7 +168,8 @@ export function gainsChart(by: string, subtitle: string, gains: readonly Gain[],
   };
 }
 
-const [TOP, BOTTOM] = [26, 190];
+const TOP = 26;
+const BOTTOM = 190;
 
 /** `position` is that of the scanned slider. Positions are evenly spaced, as on the slider. */
 export function rangeChart({ control, runs }: Scan, name: string, position: number): Chart {
@@ -179,7 +181,8 @@ export function rangeChart({ control, runs }: Scan, name: string, position: numb
       : ` It also moves when people leave or a cluster closes: “${nameMetric(metric.coverage).title}” shows the share that it covers.`;
   const draw = (width: number): Drawing => {
     const y = linearScale(bands.flat(), BOTTOM, TOP, 45);
-    const [left, right] = [marginOf(y), width - 20];
+    const left = marginOf(y);
+    const right = width - 20;
     const x = Object.assign((at: number) => left + (at / (bands.length - 1)) * (right - left), {
       ticks: bands.map((_, value) => ({ value, label: formatPosition(control, value) })),
     });

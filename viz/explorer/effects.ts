@@ -51,7 +51,8 @@ export function metricOf(runs: readonly RunOutline[], name: string): Metric | un
 export function changeOf({ baseline, chosen }: PairedRuns, measure: Measure): Band | null {
   return bandOf(
     chosen.map((run, i) => {
-      const [before, after] = [measure(baseline[i]), measure(run)];
+      const before = measure(baseline[i]);
+      const after = measure(run);
       return before === null || after === null ? null : withoutNoise(after - before);
     }),
   );

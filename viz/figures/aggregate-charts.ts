@@ -197,7 +197,9 @@ export function votesChart({ votes, months, marks }: AggregateRun): Chart | null
     const last = Math.max(months.at(-1)?.month ?? 1, ...drawn.map(({ month }) => month));
     const { x, y, nodes } = monthAxes(last, [0, 100], 'in favour, %', width, others);
     for (const { month, yes, no, wantedBy, operators, outcome } of drawn) {
-      const [at, cast, wanted] = [x(month), y((100 * yes) / (yes + no)), y((100 * wantedBy!) / operators)];
+      const at = x(month);
+      const cast = y((100 * yes) / (yes + no));
+      const wanted = y((100 * wantedBy!) / operators);
       nodes.push(line(at, cast, at, wanted, EDGE, 2), line(at - 5, wanted, at + 5, wanted, MUTED, 2));
       nodes.push(voteMark(outcome, at, cast));
     }

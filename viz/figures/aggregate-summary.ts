@@ -131,7 +131,8 @@ function describeMoney({ months, currency, measurements }: AggregateRun): Senten
 function describeQuintiles(run: AggregateRun): Sentence {
   const ends = (values: readonly (number | null)[]): string[] =>
     [values[0], values[4]].map((one) => (one === null ? 'none' : percent(one)));
-  const [met, byUse] = [byQuintile(run, 'answered', 'demand'), byQuintile(run, 'answered', 'demand', 'use')];
+  const met = byQuintile(run, 'answered', 'demand');
+  const byUse = byQuintile(run, 'answered', 'demand', 'use');
   const [poorest, richest] = ends(byQuintile(run, 'subscribers', 'people'));
   const stayed = `At the end, ${poorest} of the poorest quintile and ${richest} of the richest were subscribed.`;
   if (met[0] === null || met[4] === null) return { text: stayed, section: 'quintiles' };

@@ -128,10 +128,14 @@ export function withLegend(
   entries: readonly LegendEntry[],
 ): Drawing {
   const legend: SvgNode[] = [];
-  let [x, y] = [0, top + 12];
+  let x = 0;
+  let y = top + 12;
   for (const entry of entries) {
     const label = clip(entry.label, width - 22);
-    if (x > 0 && x + 22 + widthOf(label) > width) [x, y] = [0, y + LINE_HEIGHT + 1];
+    if (x > 0 && x + 22 + widthOf(label) > width) {
+      x = 0;
+      y = y + LINE_HEIGHT + 1;
+    }
     legend.push(entry.mark(x + 9, y), text(x + 22, y + 4, label));
     x += 22 + widthOf(label) + 10;
   }
@@ -158,12 +162,18 @@ export function figureFile(chart: Chart, caption: string): string {
   nodes.push({ ...node('g', { transform: `translate(${MARGIN},${y + 4})` }), children: drawing.nodes });
   y += drawing.height + 10;
   write(`Watershed: ${caption}`, 11, { fill: MUTED });
-  const [width, height] = [FILE_WIDTH + 2 * MARGIN, y + MARGIN - 8];
+  const width = FILE_WIDTH + 2 * MARGIN;
+  const height = y + MARGIN - 8;
   const svg = node(
     'svg',
     {
-      ...{ xmlns: 'http://www.w3.org/2000/svg', width, height, viewBox: `0 0 ${width} ${height}` },
-      ...{ role: 'img', 'font-family': 'Helvetica, Arial, sans-serif', 'font-size': FONT_SIZE },
+      xmlns: 'http://www.w3.org/2000/svg',
+      width,
+      height,
+      viewBox: `0 0 ${width} ${height}`,
+      role: 'img',
+      'font-family': 'Helvetica, Arial, sans-serif',
+      'font-size': FONT_SIZE,
     },
     node('title', {}, chart.title),
     node('rect', { width, height, rx: 6, fill: SURFACE }),

@@ -65,7 +65,8 @@ export function factorsChart(study: StudyData, metric: number): Chart {
     const points = variants.flatMap(({ levels, means }, variant) =>
       means[metric] === null ? [] : [{ variant, x: positions[levels[at]], y: means[metric].mean }],
     );
-    const [xs, ys] = [points.map(({ x }) => x), points.map(({ y }) => y)];
+    const xs = points.map(({ x }) => x);
+    const ys = points.map(({ y }) => y);
     return { factor, unit, points, correlation: unit === null ? null : rankCorrelation(xs, ys) };
   });
   panels.sort((a, b) => Math.abs(b.correlation ?? 0) - Math.abs(a.correlation ?? 0));
@@ -112,16 +113,19 @@ function trendOf({ points, unit }: Panel): [number, number][] {
 function drawPanels(study: StudyData, name: string, panels: readonly Panel[], width: number): Drawing {
   const most = Math.max(1, Math.floor(width / 300));
   const perRow = Math.ceil(panels.length / Math.ceil(panels.length / most));
-  const [panelWidth, panelHeight] = [width / perRow, 28 + PLOT_HEIGHT + AXIS_HEIGHT + 10];
+  const panelWidth = width / perRow;
+  const panelHeight = 28 + PLOT_HEIGHT + AXIS_HEIGHT + 10;
   const dot = (cx: number, cy: number): SvgNode =>
     node('circle', { cx, cy, r: 3, fill: ACCENT, 'fill-opacity': 0.45 });
   const nodes: SvgNode[] = [];
   for (const [group, panel] of panels.entries()) {
     const { factor, unit, points, correlation } = panel;
-    const [start, top] = [(group % perRow) * panelWidth, Math.floor(group / perRow) * panelHeight + 28];
+    const start = (group % perRow) * panelWidth;
+    const top = Math.floor(group / perRow) * panelHeight + 28;
     const values = points.map((point) => point.y);
     const y = linearScale(values, top + PLOT_HEIGHT, top, 45);
-    const [left, right] = [start + marginOf(y), start + panelWidth - 22];
+    const left = start + marginOf(y);
+    const right = start + panelWidth - 22;
     const x = scaleOf(panel, left + 6, right);
     const title = unit === null || unit === '' ? factor.label : `${factor.label}, ${unit}`;
     const rho = correlation === null ? '' : `ρ = ${correlation.toFixed(2).replace('-', '−')}`;

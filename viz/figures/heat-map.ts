@@ -80,8 +80,10 @@ function drawPanels(study: StudyData, metric: number, panels: [string, number[]]
   const everyRow = Math.ceil(14 / cellHeight);
   const nodes: SvgNode[] = [];
   for (const [at, [, members]] of panels.entries()) {
-    const [start, y] = [(at % perRow) * (panelWidth + 20), Math.floor(at / perRow) * panelHeight];
-    const [x, top] = [start + left, y + headingHeight + 40];
+    const start = (at % perRow) * (panelWidth + 20);
+    const y = Math.floor(at / perRow) * panelHeight;
+    const x = start + left;
+    const top = y + headingHeight + 40;
     const centred = { 'text-anchor': 'middle' };
     const gridWidth = cellWidth * across.levels.length;
     nodes.push(
@@ -101,7 +103,8 @@ function drawPanels(study: StudyData, metric: number, panels: [string, number[]]
       const { levels, means, effects, label, runs } = variants[variant];
       const mean = means[metric]?.mean ?? null;
       const share = mean === null || high === low ? 0 : (mean - low) / (high - low);
-      const [cellX, cellY] = [x + levels[1] * cellWidth, top + levels[0] * cellHeight];
+      const cellX = x + levels[1] * cellWidth;
+      const cellY = top + levels[0] * cellHeight;
       const box = { x: cellX, y: cellY, width: cellWidth, height: cellHeight };
       const cell = node('rect', { ...box, fill: mean === null ? EDGE : colourAt(share), stroke: SURFACE });
       const group = at * down.levels.length + levels[0];

@@ -206,13 +206,15 @@ function drawRows(study: StudyData, rows: readonly Row[], width: number, style: 
   ]);
   const x = linearScale(style.hasZero === true ? [0, ...extremes] : extremes, left, right, 80);
   const nodes: SvgNode[] = [];
-  let [y, hasFailure] = [0, false];
+  let y = 0;
+  let hasFailure = false;
   for (const [group, row] of rows.entries()) {
     const labels = wrap(row.label, isWide ? labelWidth + 1 : width).slice(0, 3);
     const isInline = labels.length === 1 && widthOf(`${row.label}  ${row.note}`) <= width;
     const above = isWide ? 0 : (labels.length + (isInline ? 0 : 1)) * LINE_HEIGHT + 4;
     const height = Math.max(rows.length > 8 ? 34 : 48, isWide ? labels.length * LINE_HEIGHT + 6 : 0);
-    const [top, middle] = [y + above, y + above + height / 2];
+    const top = y + above;
+    const middle = y + above + height / 2;
     const firstLine = isWide ? middle + 4 - ((labels.length - 1) * LINE_HEIGHT) / 2 : y + 15;
     nodes.push(line(0, y, width, y, EDGE));
     for (const { value } of x.ticks) {

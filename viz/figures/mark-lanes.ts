@@ -13,7 +13,8 @@ const SYMBOLS: Readonly<Record<Mark['kind'], readonly [path: string, fill: strin
 };
 export const LANE_HEIGHT = 13;
 /** Limits for each kind, so that frequent events do not hide the data. */
-const [MAX_ENTRIES, MAX_RULES] = [4, 12];
+const MAX_ENTRIES = 4;
+const MAX_RULES = 12;
 
 /** Merges the marks of a chart's lines. A mark that only some lines have is labelled with their names, and can take a line's colour. */
 export function combineMarks(

@@ -96,7 +96,8 @@ export interface Line {
 }
 
 export const MAX_LINES = SERIES_COLOURS.length;
-const [TOP, BOTTOM] = [26, 266];
+const TOP = 26;
+const BOTTOM = 266;
 export const MONTH_CHART_HEIGHT = BOTTOM + AXIS_HEIGHT;
 
 /** Draws the axes of a chart over months. */
@@ -116,7 +117,8 @@ export function monthAxes(
     TOP + lanesOf(marks).length * LANE_HEIGHT,
     50,
   );
-  const [left, right] = [marginOf(y), width - 16];
+  const left = marginOf(y);
+  const right = width - 16;
   const least = (months * 45) / (right - left);
   const step = [1, 3, 6, 12, 24, 60, 120].find((one) => one >= least) ?? 120 * Math.ceil(least / 120);
   const ticks = Array.from({ length: Math.floor(months / step) + 1 }, (_, i) => i * step);

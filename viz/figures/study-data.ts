@@ -119,7 +119,8 @@ export function headlineQuantity({ months }: StudyData): number {
   const first = months[0].bands.findIndex((baseline, quantity) =>
     baseline.some((_, month) => {
       const values = months.flatMap(({ bands }) => bands[quantity][month]?.[0] ?? []);
-      const [low, high] = [Math.min(...values), Math.max(...values)];
+      const low = Math.min(...values);
+      const high = Math.max(...values);
       return high - low > NOTABLE_CHANGE * Math.abs(high);
     }),
   );

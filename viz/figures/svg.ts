@@ -39,8 +39,14 @@ const FILE_COLOURS = new Map([
 
 /** Colours for lines that are visible on light and on dark backgrounds. */
 export const SERIES_COLOURS = [
-  ...['#3b7dd8', '#e07b1a', '#1fa187', '#d6558f'],
-  ...['#9467d8', '#a08c1c', '#2aa7cf', '#8a8f98'],
+  '#3b7dd8',
+  '#e07b1a',
+  '#1fa187',
+  '#d6558f',
+  '#9467d8',
+  '#a08c1c',
+  '#2aa7cf',
+  '#8a8f98',
 ];
 
 export function node(

@@ -54,7 +54,10 @@ function findMost(frames: readonly Frame[], measure: (frame: Frame) => number): 
   let best: Frame | null = null;
   for (const frame of frames) {
     const value = measure(frame);
-    if (value > most) [most, best] = [value, frame];
+    if (value > most) {
+      most = value;
+      best = frame;
+    }
   }
   return best;
 }

@@ -91,7 +91,8 @@ export function measureTraffic(
 
 export function describeLink({ clusters }: FrameHeader, link: LinkState): string[] {
   const { left, right, cut, silence, sentPerSecond, lostPerSecond } = link;
-  const [a, b] = [clusters[left].label, clusters[right].label];
+  const a = clusters[left].label;
+  const b = clusters[right].label;
   const lines = [`${sentPerSecond.toFixed(1)} messages per second`];
   if (lostPerSecond > 0) lines.push(`${lostPerSecond.toFixed(1)} of them lost`);
   if (cut === 'both') lines.push('partitioned in both directions');

@@ -34,22 +34,31 @@ const showMetric = (metric: string): Target => ({ view: 'metrics', options: { me
 
 const MEASURES: readonly Measure[] = [
   {
-    ...{ weight: 10, column: 'failed_per_s', target: showMetric('failed') },
+    weight: 10,
+    column: 'failed_per_s',
+    target: showMetric('failed'),
     of: ({ requests }) => [sum(Object.values(requests.errors)), requests.total],
     describe: (value) => `${value} requests failed`,
   },
   {
-    ...{ weight: 10, column: 'pod_failures_per_s', target: { view: 'map', options: { tab: 'pods' } } },
+    weight: 10,
+    column: 'pod_failures_per_s',
+    target: { view: 'map', options: { tab: 'pods' } },
     of: ({ pods }) => [countPodFailures(pods?.ended), pods?.total ?? 0],
     describe: (value) => `${value} pod requests failed`,
   },
   {
-    ...{ weight: 1, column: 'latency_p95_s', target: { view: 'requests' }, unitOf: () => 'ms' },
+    weight: 1,
+    column: 'latency_p95_s',
+    target: { view: 'requests' },
+    unitOf: () => 'ms',
     of: ({ latencyMs }) => [latencyMs.p95],
     describe: (value) => `the p95 latency was ${value}`,
   },
   {
-    ...{ weight: 0.5, column: 'cash', target: showMetric('cash') },
+    weight: 0.5,
+    column: 'cash',
+    target: showMetric('cash'),
     // Later months replace earlier ones.
     of: ({ money }) => [
       money && sum(new Map(money.map((one) => [one.cluster, one.cashMicros / 1e6])).values()),
@@ -58,12 +67,16 @@ const MEASURES: readonly Measure[] = [
     describe: (value) => `the clusters’ final cash was ${value}`,
   },
   {
-    ...{ weight: 0.5, column: 'answered_per_s', target: showMetric('answered') },
+    weight: 0.5,
+    column: 'answered_per_s',
+    target: showMetric('answered'),
     of: ({ requests }) => [requests.ok],
     describe: (value) => `${value} requests were answered`,
   },
   {
-    ...{ weight: 0.2, column: 'messages_per_s', target: { view: 'map' } },
+    weight: 0.2,
+    column: 'messages_per_s',
+    target: { view: 'map' },
     of: ({ messages }) => [sum(Object.values(messages))],
     describe: (value) => `${value} messages were sent`,
   },

@@ -118,7 +118,8 @@ export class RunPair {
     const { untilUs } = this;
     const [left, right] = this.runs.map(({ view }) => readTrace(view, untilUs));
     for (let equalEvents = 0; ; equalEvents++) {
-      const [a, b] = [(await left.next()).value ?? null, (await right.next()).value ?? null];
+      const a = (await left.next()).value ?? null;
+      const b = (await right.next()).value ?? null;
       const difference = differenceOf(a, b, equalEvents);
       if (difference !== null) return { state: 'found', method: 'trace', ...difference };
       if (a === null) return { state: 'equal', untilUs };

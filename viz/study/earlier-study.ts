@@ -53,8 +53,11 @@ export async function readEarlierStudy(folder: string, limits: Limits, renames: 
     checks: 'all' as const,
   }));
   const report = {
-    ...{ version: RELEASE, build: RELEASE, seeds: { from: min(seeds)!, to: max(seeds)! } },
-    ...{ done: rows.length, total: variants.length * seeds.length },
+    version: RELEASE,
+    build: RELEASE,
+    seeds: { from: min(seeds)!, to: max(seeds)! },
+    done: rows.length,
+    total: variants.length * seeds.length,
     ...reportResults(variants, results, analyse(variants, results)),
   };
   const valuesOf = (run: CompactResult): (number | null)[] =>
@@ -62,7 +65,10 @@ export async function readEarlierStudy(folder: string, limits: Limits, renames: 
   const values = new Map(rows.map(runOf).map((run) => [run.run, valuesOf(run)]));
   return {
     ...(await describeResults(folder, report, () => Promise.resolve(values), limits, renames)),
-    ...{ command: null, extensions: [], notes: [NOTE], currency: '' },
+    command: null,
+    extensions: [],
+    notes: [NOTE],
+    currency: '',
     scenarios: groups(rows, (row) => textIn(row['scenario'])).map(([name, [row]]) => ({
       name,
       about: '',

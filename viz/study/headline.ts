@@ -185,7 +185,8 @@ function describeMeans(study: StudyReport, metric: Metric, nameOf: NameOf): stri
   const means = study.variants.flatMap(({ measures: { [metric.name]: one } }, i) =>
     one === null ? [] : [{ ...one, i }],
   );
-  const [low, high] = [least(means, ({ mean }) => mean)!, greatest(means, ({ mean }) => mean)!];
+  const low = least(means, ({ mean }) => mean)!;
+  const high = greatest(means, ({ mean }) => mean)!;
   const [from, to] = [low, high].map(({ mean, i }) => `${withUnit(mean, metric)} with ${nameOf(i)}`);
   if (low.mean < high.mean)
     return `${subjectOf(metric)} ranges from ${from} to ${to}${describeCoverage(study, metric, [low.i, high.i])}.`;

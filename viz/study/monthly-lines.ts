@@ -27,7 +27,8 @@ export async function readMonthlyLines(
   groups: readonly RunGroup[],
   scenarios: ReadonlyMap<string, ResolvedScenario>,
 ): Promise<MonthlyLine[]> {
-  const [path, votesPath] = [join(folder, 'months.csv'), join(folder, 'votes.csv')];
+  const path = join(folder, 'months.csv');
+  const votesPath = join(folder, 'votes.csv');
   if (!existsSync(path)) return [];
   const wanted = new Set(groups.flatMap(({ runs }) => runs));
   const votes = new Map([...wanted].map((run) => [run, [] as VoteRecord[]]));
@@ -39,7 +40,8 @@ export async function readMonthlyLines(
   const marks = new Map<string, Mark[]>();
   /** Values by run, quantity and month. */
   const series = new Map<string, (number | null)[][]>();
-  let [current, records] = ['', [] as MonthRecord[]];
+  let current = '';
+  let records = [] as MonthRecord[];
   const finishRun = (): void => {
     if (records.some(({ people }) => people > 0)) {
       marks.set(current, marksOf({ months: records, votes: votes.get(current)! }, scenarios.get(current)));

@@ -110,7 +110,8 @@ function describeAttempt(
   naming: DisplayNames,
 ): string {
   if (about === null && step.stage !== 'federation') return `${who} tries to serve it locally.`;
-  const [here, there] = [naming.clusterOf(step.node), naming.clusterOf(step.about ?? step.node)];
+  const here = naming.clusterOf(step.node);
+  const there = naming.clusterOf(step.about ?? step.node);
   if (here !== there && there !== null) return `${who} forwards it to ${about}.`;
   if (step.stage === 'federation') {
     // The candidate bridges come from an index lookup. If no candidate was skipped, the lookup found no local compute

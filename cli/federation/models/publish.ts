@@ -94,7 +94,8 @@ async function signAndUpload(
       regions,
       keptIn: options.keptIn ?? [],
     };
-    const [hashing, uploading] = [new ProgressBar('hashing'), new ProgressBar('uploading')];
+    const hashing = new ProgressBar('hashing');
+    const uploading = new ProgressBar('uploading');
     const release = await publisher.release(packed, description, hashing.show).finally(() => hashing.clear());
     const earlier = known?.versions.filter(({ id }) => id !== release.id) ?? [];
     for (const warning of findWarnings(release.entry, earlier, options.regions !== undefined))

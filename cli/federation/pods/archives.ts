@@ -115,7 +115,12 @@ export async function exportArchive(
   const { number } = records.find(name);
   const usesWith = (held: readonly Receipt[]): Receipt[] => log.keep(number, held);
   const archive = await exportPod(owner, number, {
-    ...{ form, version, patterns, usesWith, nowMs: Date.now(), ...SHOW_PROGRESS },
+    form,
+    version,
+    patterns,
+    usesWith,
+    nowMs: Date.now(),
+    ...SHOW_PROGRESS,
     spool: (pieces) => hold(spoolStream(pieces, Infinity)),
     onStale: allowStale === true ? warnOfStaleRead : undefined,
   }).catch((error: unknown) => {
@@ -152,7 +157,9 @@ export async function importArchive(
   if (isTaken && archive.contents.kind !== 'none')
     throw GatewayRefused.definitely('NAME_TAKEN', `another pod is already named ${name}`);
   const imported = await importPod(owner, archive, {
-    ...{ nowMs: Date.now(), homeRegion: home ?? null, ...SHOW_PROGRESS },
+    nowMs: Date.now(),
+    homeRegion: home ?? null,
+    ...SHOW_PROGRESS,
     noted: known?.policy ?? null,
   }).finally(endProgress);
   if (imported === 'deleted') {
@@ -164,8 +171,11 @@ export async function importArchive(
   const { policy, vector, wasThere, isFragile, hasDetails, requestsLeftOut } = imported;
   const pod = known ?? records.add(name, policy);
   records.update(pod.number, {
-    ...{ name, policy: policy as RecordedPod['policy'], vector: [...vector] },
-    ...{ isBegun: true, goneWallUs: 0 },
+    name,
+    policy: policy as RecordedPod['policy'],
+    vector: [...vector],
+    isBegun: true,
+    goneWallUs: 0,
   });
   console.log(`${name}: ${contentsOf(archive)}, ${wasThere ? 'already present' : 'written'}`);
   console.log(`policy ${policy.terms.version}: home region ${policy.terms.homeRegion}`);

@@ -118,14 +118,14 @@ export function onPull(step: KeysStep, asked: Pull, envelope: Envelope): void {
   const missing = after >= keys.position ? [] : entriesAfter(keys, after).map(([, entry]) => entry);
   const isLast = missing.length <= MAX_PAGE;
   step.reply(envelope, KEYS_PAGE, {
-    ...{
-      boot: node.bootCount,
-      after,
-      through: isLast ? keys.position : missing[MAX_PAGE - 1].position,
-      isLast,
-    },
+    boot: node.bootCount,
+    after,
+    through: isLast ? keys.position : missing[MAX_PAGE - 1].position,
+    isLast,
     keys: missing.slice(0, MAX_PAGE).map(recordOfEntry),
-    ...{ askedUs: asked.askedUs, horizonWallUs: keys.horizonWallUs, hosts: keys.hosts },
+    askedUs: asked.askedUs,
+    horizonWallUs: keys.horizonWallUs,
+    hosts: keys.hosts,
     majority: reportOf(keys.majority, asked.majority?.checksum),
     voidedWallUs: node.config.voidedWallUs ?? null,
   } satisfies Page);

@@ -61,7 +61,8 @@ export function createLinePricer(
   subscriber: Peer,
   meter: Meter,
 ): (use: UsageRecord) => BillLine {
-  let [day, lifelines] = [-1, 0];
+  let day = -1;
+  let lifelines = 0;
   return (use) => {
     const tokens = tokensOf(use);
     const current = findTariff(records.tariffs, use.wallUs);
@@ -74,7 +75,10 @@ export function createLinePricer(
       return { ...free, micros: roundUp(meter.cost) - before };
     }
     if (tokens === 0) return free;
-    if (day !== dayOf(billing, use.wallUs)) [day, lifelines] = [dayOf(billing, use.wallUs), 0];
+    if (day !== dayOf(billing, use.wallUs)) {
+      day = dayOf(billing, use.wallUs);
+      lifelines = 0;
+    }
     if (lifelines < current.lifelineRequests) {
       lifelines++;
       return free;

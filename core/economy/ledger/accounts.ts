@@ -8,7 +8,11 @@ import { isOperatorInOffice } from '../../trust/authority.ts';
 import { findTariff } from './tariffs.ts';
 
 const NO_RECORDS: Records = {
-  ...{ tariffs: [], subscriptions: new Map(), payments: [], spendings: [], uses: new Map() },
+  tariffs: [],
+  subscriptions: new Map(),
+  payments: [],
+  spendings: [],
+  uses: new Map(),
 };
 
 type LedgerNode = Pick<Node, 'features' | 'config' | 'pure'>;

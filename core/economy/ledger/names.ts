@@ -31,8 +31,13 @@ export const nameOf = createDocumentNamer({
 
 const requestShape = record({
   sort: text(16),
-  ...{ subscriber: peer, originBoot: integer, n: integer },
-  ...{ model: text(128), prompt: text(128), maxTokens: integer, notAfterWallUs: integer },
+  subscriber: peer,
+  originBoot: integer,
+  n: integer,
+  model: text(128),
+  prompt: text(128),
+  maxTokens: integer,
+  notAfterWallUs: integer,
 });
 
 const podDayShape = record({ sort: text(16), pod: podId, day: integer });
@@ -44,7 +49,11 @@ export function nameOfPodDay(pure: Pure, pod: string, day: number): string {
 
 const stepShape = record({
   sort: text(16),
-  ...{ subscriber: peer, originBoot: integer, n: integer, step: integer, beginByWallUs: integer },
+  subscriber: peer,
+  originBoot: integer,
+  n: integer,
+  step: integer,
+  beginByWallUs: integer,
 });
 
 /** Returns the usage record id for an agent step, so a step that is reported twice is billed once. */

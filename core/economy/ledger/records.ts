@@ -197,7 +197,8 @@ export function mergeUses(pure: Pure, uses: Iterable<UsageRecord>): UsageRecord[
 export function mergeUse(pure: Pure, one: UsageRecord, other: UsageRecord): UsageRecord {
   const less = amountOf(one) - amountOf(other);
   if (less !== 0) return less < 0 ? one : other;
-  const [name, otherName] = [nameOf(pure, 'use', one), nameOf(pure, 'use', other)];
+  const name = nameOf(pure, 'use', one);
+  const otherName = nameOf(pure, 'use', other);
   if (name !== otherName) return name < otherName ? one : other;
   return one.signature <= other.signature ? one : other;
 }

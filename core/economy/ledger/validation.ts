@@ -137,7 +137,8 @@ export function findCancelledTariff(
 ): Reason | null {
   const findFrom = (sinceWallUs: number): string | undefined =>
     tariffs.find(({ tariff }) => needsVote(tariff, { sinceWallUs, fromWallUs: new Map() }))?.name.slice(0, 8);
-  const [cancelled, future] = [findFrom(charterWallUs), findFrom(wallUs)];
+  const cancelled = findFrom(charterWallUs);
+  const future = findFrom(wallUs);
   if (cancelled === undefined) return null;
   return future === undefined
     ? because('cancels-tariff', cancelled)

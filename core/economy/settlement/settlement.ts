@@ -100,24 +100,42 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
   disk: settlementRecordShape,
   messages: [
     {
-      ...{ kind: ENTRIES, operation: 'crossings', direction: 'bridge → bridge', section: 'R2-10' },
-      ...{ body: entriesShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
+      kind: ENTRIES,
+      operation: 'crossings',
+      direction: 'bridge → bridge',
+      section: 'R2-10',
+      body: entriesShape,
+      class: REPLICATION,
+      costUs: 100,
+      saidBy: 'members',
       on(step, entries: Entries, envelope) {
         const held = findAccountState(step, entries.account, envelope);
         if (held !== null) onEntries(step, held, entries, envelope.from);
       },
     },
     {
-      ...{ kind: ENTRIES_ACK, operation: 'crossings-kept', direction: 'bridge → bridge', section: 'R2-10' },
-      ...{ body: entriesAckShape, class: REPLICATION, costUs: 10, saidBy: 'members' },
+      kind: ENTRIES_ACK,
+      operation: 'crossings-kept',
+      direction: 'bridge → bridge',
+      section: 'R2-10',
+      body: entriesAckShape,
+      class: REPLICATION,
+      costUs: 10,
+      saidBy: 'members',
       on(step, { account, kept }: EntriesAck, envelope) {
         const held = findAccountState(step, account, envelope);
         if (held !== null) onEntriesAck(held, kept, envelope.from);
       },
     },
     {
-      ...{ kind: ENTRIES_SYNC, operation: 'crossings', direction: 'bridge → bridge', section: 'R2-10' },
-      ...{ body: entriesSyncShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
+      kind: ENTRIES_SYNC,
+      operation: 'crossings',
+      direction: 'bridge → bridge',
+      section: 'R2-10',
+      body: entriesSyncShape,
+      class: REPLICATION,
+      costUs: 100,
+      saidBy: 'members',
       on(step, compared: EntriesSync, envelope) {
         const held = findAccountState(step, compared.account, envelope);
         if (held === null) return;
@@ -126,8 +144,14 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       },
     },
     {
-      ...{ kind: SETTLEMENT_STATUS, operation: 'settlement', direction: 'bridge → bridge', section: 'R2-9' },
-      ...{ body: settlementStatusShape, class: REPLICATION, costUs: 200, saidBy: 'anybody' },
+      kind: SETTLEMENT_STATUS,
+      operation: 'settlement',
+      direction: 'bridge → bridge',
+      section: 'R2-9',
+      body: settlementStatusShape,
+      class: REPLICATION,
+      costUs: 200,
+      saidBy: 'anybody',
       on(step, { account, statement, remittances, arrears }: SettlementStatus, envelope) {
         const held = findAccountState(step, account, envelope);
         if (held === null) return;
@@ -138,8 +162,14 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       },
     },
     {
-      ...{ kind: SETTLEMENT_QUERY, operation: 'settlement', direction: 'bridge or operator → bridge' },
-      ...{ section: 'R2-9', body: settlementQueryShape, class: REPLICATION, costUs: 200, saidBy: 'anybody' },
+      kind: SETTLEMENT_QUERY,
+      operation: 'settlement',
+      direction: 'bridge or operator → bridge',
+      section: 'R2-9',
+      body: settlementQueryShape,
+      class: REPLICATION,
+      costUs: 200,
+      saidBy: 'anybody',
       on(step, asked: SettlementQuery, envelope) {
         const { node, state } = step;
         const isBridge = node.bridge !== null;
@@ -148,8 +178,14 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       },
     },
     {
-      ...{ kind: SETTLEMENT_PAGE, operation: 'settlement', direction: 'bridge → bridge or operator' },
-      ...{ section: 'R2-9', body: settlementPageShape, class: REPLICATION, costUs: 500, saidBy: 'anybody' },
+      kind: SETTLEMENT_PAGE,
+      operation: 'settlement',
+      direction: 'bridge → bridge or operator',
+      section: 'R2-9',
+      body: settlementPageShape,
+      class: REPLICATION,
+      costUs: 500,
+      saidBy: 'anybody',
       on(step, page: SettlementPage, envelope) {
         const held = findAccountState(step, page.account, envelope);
         if (held === null) return;
@@ -159,20 +195,26 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       },
     },
     {
-      ...{ kind: REMITTANCE, operation: 'remittance', direction: 'operator → bridge', section: 'R2-9' },
-      ...{ body: remittanceShape, class: CONTROL, costUs: 200, saidBy: 'anybody' },
+      kind: REMITTANCE,
+      operation: 'remittance',
+      direction: 'operator → bridge',
+      section: 'R2-9',
+      body: remittanceShape,
+      class: CONTROL,
+      costUs: 200,
+      saidBy: 'anybody',
       on(step, remittance: Remittance, envelope) {
         step.reply(envelope, REMITTANCE_RESULT, { fault: submitRemittance(step, remittance) ?? '' });
       },
     },
     {
-      ...{
-        kind: REMITTANCE_RESULT,
-        operation: 'remittance',
-        direction: 'bridge → operator',
-        section: 'R2-9',
-      },
-      ...{ body: remittanceResultShape, class: CONTROL, costUs: 10 },
+      kind: REMITTANCE_RESULT,
+      operation: 'remittance',
+      direction: 'bridge → operator',
+      section: 'R2-9',
+      body: remittanceResultShape,
+      class: CONTROL,
+      costUs: 10,
     },
   ],
   onRestored: restore,

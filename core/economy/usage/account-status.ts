@@ -48,7 +48,8 @@ export function historyOf(node: Node, subscriber: Peer): History {
 
 export function accountStatusOf(node: Node, subscriber: Peer, wallUs: number): AccountStatus {
   const { parameters } = node.config;
-  const [records, history] = [recordsOf(node), historyOf(node, subscriber)];
+  const records = recordsOf(node);
+  const history = historyOf(node, subscriber);
   const day = dayOf(parameters, wallUs);
   const used = history.requestsOn(parameters, day);
   // The scheduler's flag is refreshed only by requests, so it may be months old.

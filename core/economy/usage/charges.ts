@@ -48,7 +48,8 @@ export function summariseBill(
   usedBeforeUs = END_US,
 ): BillSummary | null {
   const { subscriber } = history;
-  const [fromUs, monthEndUs] = [startOfMonth(billing, month), startOfMonth(billing, month + 1)];
+  const fromUs = startOfMonth(billing, month);
+  const monthEndUs = startOfMonth(billing, month + 1);
   const endUs = Math.min(monthEndUs, usedBeforeUs);
   const tariff = findFirstTariff(records, billing, subscriber, month);
   const fixedMicros = tariff?.fixedMicros ?? 0;
@@ -90,10 +91,14 @@ export function meterUsage(
     ...records.subscriptions.get(subscriber)!.flatMap((one) => [one.fromWallUs, one.untilWallUs]),
   ];
   const meter = createMeter();
-  let [day, lifelines] = [-1, 0];
+  let day = -1;
+  let lifelines = 0;
   for (let nextUs = startUs; nextUs < endUs;) {
     const fromUs = nextUs;
-    if (day !== dayOf(billing, fromUs)) [day, lifelines] = [dayOf(billing, fromUs), 0];
+    if (day !== dayOf(billing, fromUs)) {
+      day = dayOf(billing, fromUs);
+      lifelines = 0;
+    }
     nextUs = Math.min(endUs, startOfDay(billing, day + 1), ...changesUs.filter((atUs) => atUs > fromUs));
     const totals = history.totals(fromUs, nextUs);
     if (totals.records === 0) {
@@ -115,7 +120,8 @@ export function meterUsage(
 
 /** Returns the tokens of the first `count` answers in a period. */
 function sumFirstAnswers(history: History, fromUs: number, endUs: number, count: number): number {
-  let [tokens, left] = [0, count];
+  let tokens = 0;
+  let left = count;
   for (const use of count === 0 ? [] : history.walk(keyRangeBetween(fromUs, endUs, count))) {
     if (use.mibHours !== null || tokensOf(use) === 0) continue;
     tokens += tokensOf(use);

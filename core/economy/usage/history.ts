@@ -83,7 +83,8 @@ export class History {
   /** Returns a month's cached result if it was computed from the same `inputs`, and otherwise computes and caches it. */
   cached(month: number, inputs: string, compute: () => string): string {
     const { tables } = this.stored;
-    const [table, key] = [`b${this.code}`, String(month)];
+    const table = `b${this.code}`;
+    const key = String(month);
     const row = tables.get(table, key);
     if (row?.startsWith(`${inputs}=`) === true) return row.slice(inputs.length + 1);
     const result = compute();

@@ -17,7 +17,8 @@ export function findAccountFault(
 ): Reason | null {
   const hasAccount = (peer: Peer): boolean => subscriptionOf(node, peer, now.wallUs) !== null;
   if ((bytes <= 0 && pods === 0) || tariffAt(node, now.wallUs) === null || hasAccount(owner)) return null;
-  let [usedBytes, usedPods] = [bytes, pods];
+  let usedBytes = bytes;
+  let usedPods = pods;
   for (const { law, usedBytes: podBytes } of node.pods!.entries.values()) {
     // A deleted pod leaves a tombstone, which counts against `maxPods` too.
     const holder = law.policy?.terms.owner ?? law.deletion?.owner;

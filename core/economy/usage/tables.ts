@@ -115,7 +115,8 @@ export class UsageTables<T extends Tables = Tables> {
       return sum;
     }
     const periods = LEVELS[level];
-    const [first, end] = [monthOf(periods, fromUs - 1) + 1, monthOf(periods, endUs)];
+    const first = monthOf(periods, fromUs - 1) + 1;
+    const end = monthOf(periods, endUs);
     if (first >= end) return this.totals(code, fromUs, endUs, level + 1, sum);
     for (const row of this.tables.scan(`t${level}${code}`, keyRangeBetween(first, end)))
       sum.add(Totals.parse(row));
@@ -156,7 +157,8 @@ class UsageWriter extends UsageTables<WritableTables> {
 
   apply(writes: readonly DiskWrite[]): void {
     for (const write of writes) {
-      const [replaced, use] = [this.find(idInKey(write.key)), usageRecordIn(this.ids, write)];
+      const replaced = this.find(idInKey(write.key));
+      const use = usageRecordIn(this.ids, write);
       if (replaced !== null) this.put(replaced, null);
       if (use !== null) this.put(use, write.record!.feature!.document);
     }
@@ -166,7 +168,8 @@ class UsageWriter extends UsageTables<WritableTables> {
 
   private put(use: UsageRecord, document: string | null): void {
     const code = this.codeOf(use.subscriber) || this.openAccount(use.subscriber);
-    const [hash, date] = [hashOfId(use.id), keyAt(use.wallUs)];
+    const hash = hashOfId(use.id);
+    const date = keyAt(use.wallUs);
     const addresses = this.addressesOf(hash);
     if (document !== null) addresses.push(code + date);
     else addresses.splice(addresses.indexOf(code + date), 1);
@@ -183,14 +186,17 @@ class UsageWriter extends UsageTables<WritableTables> {
 
   private openAccount(subscriber: Peer): string {
     const count = Number(this.tables.get('n', 'accounts') ?? 0);
-    const [code, id] = [digitsOf(count, CODE_DIGITS), this.ids.idOf(subscriber)];
+    const code = digitsOf(count, CODE_DIGITS);
+    const id = this.ids.idOf(subscriber);
     this.tables.put('n', 'accounts', String(count + 1));
     this.tables.put('a', id, code + id);
     return code;
   }
 
   private updateTotals(level: number, { code, period, added, removed }: Change): void {
-    const [table, key, periods] = [`t${level}${code}`, keyAt(period), LEVELS[level]];
+    const table = `t${level}${code}`;
+    const key = keyAt(period);
+    const periods = LEVELS[level];
     const gross = Totals.parse(this.tables.get(table, key)).add(added);
     // Subtracting from an overflowed sum would leave a rounding error, so that sum is rebuilt from the next level.
     const totals = isExact(gross.tokens + gross.mibHours)

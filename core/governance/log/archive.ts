@@ -149,7 +149,8 @@ function reorder(archive: Archive, name: string, document: GovernanceDocument): 
 
 /** Returns the index of a hash, or its insertion point. */
 function placeIn(all: readonly Named[], name: string): number {
-  let [low, high] = [0, all.length];
+  let low = 0;
+  let high = all.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (all[middle][0] < name) low = middle + 1;

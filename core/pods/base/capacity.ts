@@ -19,7 +19,10 @@ import { because } from '../../wording/reason.ts';
  * Request classes, in ascending priority. `OWNER_DATA` is an owner's read or write: an owner needs both to encrypt a pod
  * before its policy can require encryption. `RESTRICTION` is a policy change or a withdrawal of consent.
  */
-const [OTHER, OWNER_DATA, DELETION, RESTRICTION] = [0, 1, 2, 3];
+const OTHER = 0;
+const OWNER_DATA = 1;
+const DELETION = 2;
+const RESTRICTION = 3;
 
 function hasWithdrawal({ withdrawals, all }: ConsentLog): boolean {
   return withdrawals.length > 0 || all !== null;

@@ -24,7 +24,8 @@ export class PodIndex implements Own {
   after(pod: string, most: number, pods: ReadonlyMap<string, unknown>): readonly string[] {
     if (this.sorted.length !== pods.size)
       this.sorted = [...pods.keys()].sort((left, right) => (left < right ? -1 : 1));
-    let [from, to] = [0, this.sorted.length];
+    let from = 0;
+    let to = this.sorted.length;
     while (from < to) {
       const middle = (from + to) >>> 1;
       if (this.sorted[middle] > pod) to = middle;

@@ -72,7 +72,8 @@ function mergeSpent(
 }
 
 function compareEnds(one: HostUseCounter, other: HostUseCounter): number {
-  const [left, right] = [counterExpiryOf(one.under), counterExpiryOf(other.under)];
+  const left = counterExpiryOf(one.under);
+  const right = counterExpiryOf(other.under);
   return left === right ? 0 : left - right;
 }
 

@@ -132,7 +132,8 @@ export function proceedPulls(step: Step, pods: PodHost): void {
       if (pull.asked.some(({ hash }) => hash === chunk.hash)) continue;
       send(step, POD_CHUNK_WANTED, pull.source.to, { pod: pull.pod, hash: chunk.hash });
       pull.asked.push(chunk);
-      [bytes, count] = [bytes + chunk.sizeBytes, count + 1];
+      bytes = bytes + chunk.sizeBytes;
+      count = count + 1;
       pull.dueUs = dueUsOf(now, pull, bytes);
     }
     if (pull.asked.length > 0) pods.nextPullUs = Math.min(pods.nextPullUs, pull.dueUs);

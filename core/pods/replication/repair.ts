@@ -36,7 +36,8 @@ export function onRepairAlarm(step: Step, pods: PodHost): void {
   const { podRepairUs, podPushUs } = node.config.parameters;
   const most = pods.hurriedPasses > 0 ? MAX_SCANNED : MAX_PER_ROUND;
   const next = entriesInOrder(pods, pods.repairedTo, most + 1);
-  let [scanned, acted] = [0, 0];
+  let scanned = 0;
+  let acted = 0;
   for (; scanned < Math.min(most, next.length) && acted < MAX_PER_ROUND; scanned++) {
     const { count } = out;
     repair(step, pods, next[scanned]);

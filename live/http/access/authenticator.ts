@@ -86,7 +86,8 @@ export class Authenticator {
   private podOf(request: Request): Pick<SignedPodCall, 'owner' | 'number' | 'pod'> {
     const { ids } = this.live;
     // A request to list all pods has no pod number.
-    const [ownerId, number] = [String(request.params['owner']), Number(request.params['number'] ?? 0)];
+    const ownerId = String(request.params['owner']);
+    const number = Number(request.params['number'] ?? 0);
     if (!/^[0-9a-f]{64}$/.test(ownerId) || !Number.isSafeInteger(number) || number < 0)
       throw new JsonError('a pod path needs the id of its owner (64 hexadecimal digits) and a number');
     const owner = ids.forStrangers.peerOf(ownerId);

@@ -69,7 +69,9 @@ export function routeKeys(
       .filter(([, { grant }]) => grant.owner === call.person)
       .sort(([, left], [, right]) => left.grant.issuedWallUs - right.grant.issuedWallUs)
       .map(([id, entry]) => ({
-        ...{ id, status: keyStatusOf(node, now, id), spentTokens: spentTokensOf(entry) },
+        id,
+        status: keyStatusOf(node, now, id),
+        spentTokens: spentTokensOf(entry),
         grant: toJson(grantShape, entry.grant, (peer) => live.ids.idOf(peer)),
       }));
     const about = {

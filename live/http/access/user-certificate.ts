@@ -25,7 +25,8 @@ export function loadCertificate(folder: string, config: UsersConfig, log: Logger
   const { certificateFile, keyFile, hostnames } = config;
   if (certificateFile !== undefined)
     return readCertificate(resolve(folder, certificateFile), resolve(folder, keyFile!));
-  const [file, keyPath] = [join(folder, CERTIFICATE_FILE), join(folder, KEY_FILE)];
+  const file = join(folder, CERTIFICATE_FILE);
+  const keyPath = join(folder, KEY_FILE);
   const names = [...new Set([...hostnames, 'localhost', '127.0.0.1', '::1'])];
   // Clients trust this exact certificate, so it is replaced only if it no longer works.
   if (existsSync(file) && existsSync(keyPath) && isUsable(file, keyPath, names))
@@ -107,7 +108,10 @@ function selfSign(names: readonly string[], nowMs: number): UserCertificate['pem
   const serverAuthOnly = extension('551d25', sequence(oid('2b06010505070301')));
   const version3 = der(0xa0, der(0x02, Buffer.of(2)));
   const signed = sequence(
-    ...[version3, der(0x02, serial), ecdsaWithSha256, subject],
+    version3,
+    der(0x02, serial),
+    ecdsaWithSha256,
+    subject,
     sequence(timeOf(nowMs - DAY_MS), timeOf(nowMs + LIFETIME_MS)),
     subject,
     publicKey.export({ type: 'spki', format: 'der' }),

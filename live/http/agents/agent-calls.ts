@@ -114,9 +114,10 @@ export class AgentCalls {
       if (envelope.kind !== AGENTS_FOUND || !isOf(envelope, id)) return false;
       const found = envelope.body as AgentsFound;
       // This node first replies as the gateway, with the hosts that it asked. If it is one of them, it replies again.
-      if (!areHostsKnown && found.by === this.live.driver.node.self)
-        [asked, areHostsKnown] = [found.asked, true];
-      else answered.add(found.by);
+      if (!areHostsKnown && found.by === this.live.driver.node.self) {
+        asked = found.asked;
+        areHostsKnown = true;
+      } else answered.add(found.by);
       agents.push(...found.agents);
       return areHostsKnown && asked.every((host) => answered.has(host));
     });

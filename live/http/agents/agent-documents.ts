@@ -110,9 +110,18 @@ function signPermissions(
   const { allowedRegions: regions, untilWallUs } = plan;
   const terms: Proposed = {
     // The timestamp gives each of the owner's proposals a distinct number.
-    ...{ proposer: owner, number: wallUs, round: 1, use: AGENT_USE, plan: proposalHash(pure, plan) },
-    ...{ purpose: shortened(described), pods, writtenByWallUs: untilWallUs, regions, untilWallUs },
-    ...{ uses: 0, answer: '' },
+    proposer: owner,
+    number: wallUs,
+    round: 1,
+    use: AGENT_USE,
+    plan: proposalHash(pure, plan),
+    purpose: shortened(described),
+    pods,
+    writtenByWallUs: untilWallUs,
+    regions,
+    untilWallUs,
+    uses: 0,
+    answer: '',
   };
   const hash = proposedHash(pure, terms);
   const proposal: Proposal = { terms, signature: signHash(identity, hash) };

@@ -114,7 +114,9 @@ export class SignedAgents {
     const request = { person, ...requestIdOfKey('', null), kind: POD_CONSENT, body, waitMs: LOOK_MS };
     const said = await this.visitors.ask(request);
     const refuse = (code: ErrorCode, why: Reason, retryAfterUs = 0): Refused => ({
-      ...{ code, retryAfterUs, struck: [] },
+      code,
+      retryAfterUs,
+      struck: [],
       detail:
         owner === person
           ? because('own-pod', number, why)

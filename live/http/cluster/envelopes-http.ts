@@ -24,8 +24,15 @@ import { explain, type Reason } from '../../../core/wording/reason.ts';
 
 /** Message kinds that clients may send. The core authorises each by its signatures or by the sender's role. */
 const CLIENT_KINDS: ReadonlySet<number> = new Set([
-  ...[GOVERNANCE_SUBMIT, LEDGER_SUBMIT, REMITTANCE, RULE, kinds.FIND_CLUSTERS],
-  ...[kinds.MODEL_NEWS, kinds.MODEL_STOCK, kinds.MODEL, kinds.POD_OVERRIDE],
+  GOVERNANCE_SUBMIT,
+  LEDGER_SUBMIT,
+  REMITTANCE,
+  RULE,
+  kinds.FIND_CLUSTERS,
+  kinds.MODEL_NEWS,
+  kinds.MODEL_STOCK,
+  kinds.MODEL,
+  kinds.POD_OVERRIDE,
 ]);
 /** Body limits, with room for base64. Only publishers send blobs. */
 const MAX_BYTES = 2 * MAX_ENVELOPE_BYTES;

@@ -101,7 +101,10 @@ export async function describeLedger(
   const { bills, books, accounts, kept, incomplete } = await bookkeeper.read();
   return {
     ...answers.describe(),
-    ...{ accounts, kept, gateways: answers.gateways(), incomplete },
+    accounts,
+    kept,
+    gateways: answers.gateways(),
+    incomplete,
     balances: books === null ? null : Object.fromEntries(sumUpSubscribers(books.balances)),
     ...(mayReadAll ? { ...answers.documents(), bills } : {}),
   };
@@ -140,11 +143,16 @@ class AccountAnswers {
     const { node } = this.live.driver;
     const { billingDayUs, billingMonthUs } = node.config.parameters;
     return {
-      ...{ format: 1, node: this.live.config.name, wallMs: Date.now() },
-      ...{ cluster: node.config.genesis.cluster, genesis: genesisHash(node.pure, node.config.genesis) },
+      format: 1,
+      node: this.live.config.name,
+      wallMs: Date.now(),
+      cluster: node.config.genesis.cluster,
+      genesis: genesisHash(node.pure, node.config.genesis),
       billing: { billingDayUs, billingMonthUs },
       tariffs: recordsOf(node).tariffs.map(({ name, fromWallUs, tariff }) => ({
-        ...{ name, fromWallUs, tariff: this.toJson(tariffShape, tariff) },
+        name,
+        fromWallUs,
+        tariff: this.toJson(tariffShape, tariff),
       })),
     };
   }
@@ -257,7 +265,8 @@ class AccountAnswers {
   receipts(subscriber: Peer, wallUs: number, from: number | null): Iterable<string> {
     const { node } = this.live.driver;
     const { parameters } = node.config;
-    const [records, history] = [recordsOf(node), historyOf(node, subscriber)];
+    const records = recordsOf(node);
+    const history = historyOf(node, subscriber);
     const first = from ?? 0;
     const fromUs = startOfMonth(parameters, first);
     const overflows = (month: number): boolean =>

@@ -55,7 +55,8 @@ export class Bookkeeper {
   async sumCharges(asOfUs: number): Promise<{ id: string; micros: number; dueMicros: number }[]> {
     const { node } = this.live.driver;
     const { parameters } = node.config;
-    const [records, wallUs] = [recordsOf(node), Math.min(asOfUs, Date.now() * 1_000)];
+    const records = recordsOf(node);
+    const wallUs = Math.min(asOfUs, Date.now() * 1_000);
     const charges = [];
     for (const subscriber of records.subscriptions.keys()) {
       if (!findKeepers(node, subscriber).includes(node.self)) continue;
@@ -87,7 +88,8 @@ export class Bookkeeper {
     const records = recordsOf(node);
     const gap = describeGap(this.live);
     const bills: Transaction[] = [];
-    let [kept, isExact] = [0, true];
+    let kept = 0;
+    let isExact = true;
     let turnMs = performance.now();
     for (const subscriber of records.subscriptions.keys()) {
       if (!findKeepers(node, subscriber).includes(node.self)) continue;

@@ -61,7 +61,9 @@ export function* itemise(
 /** Returns the lines of a bill that are dated `atUs`, without reading all of the month's records. */
 export function findLines(node: Node, subscriber: Peer, atUs: number): { month: number; lines: object[] } {
   const { parameters } = node.config;
-  const [records, history, month] = [recordsOf(node), historyOf(node, subscriber), monthOf(parameters, atUs)];
+  const records = recordsOf(node);
+  const history = historyOf(node, subscriber);
+  const month = monthOf(parameters, atUs);
   const monthUs = startOfMonth(parameters, month);
   const dayUs = Math.max(monthUs, startOfDay(parameters, dayOf(parameters, atUs)));
   const meter = createMeter();

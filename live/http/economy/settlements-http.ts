@@ -86,14 +86,22 @@ function describe(held: AccountState, isLeft: boolean, cluster: string): Settlem
   const tell = ({ number, wallUs, leftMicros, rightMicros }: Statement): StatementReport => {
     const paid = remittances.get(number);
     return {
-      ...{ number, wallUs, paidMicros: paid?.micros ?? 0 },
-      ...{ givenMicros: isLeft ? leftMicros : rightMicros, takenMicros: isLeft ? rightMicros : leftMicros },
+      number,
+      wallUs,
+      paidMicros: paid?.micros ?? 0,
+      givenMicros: isLeft ? leftMicros : rightMicros,
+      takenMicros: isLeft ? rightMicros : leftMicros,
       ...(paid?.revision ? { revision: paid.revision } : {}),
       lastPaid: paid === undefined ? null : { wallUs: paid.wallUs, reference: paid.reference },
     };
   };
   return {
-    ...{ cluster, ...account, statements: statements.map(tell) },
-    ...{ disputed: served(true), running: served(false), arrears, notice },
+    cluster,
+    ...account,
+    statements: statements.map(tell),
+    disputed: served(true),
+    running: served(false),
+    arrears,
+    notice,
   };
 }

@@ -96,7 +96,8 @@ export function routeVouchers(
       const { voucher: token, subscriber, acceptance } = fromJson(bodyShape, request.body, scratch, 'body');
       const voucher = decodeDocument(Buffer.from(token, 'base64url'), voucherShape, known);
       if (voucher === null) return refuse(because('voucher-damaged'));
-      const [{ node }, id] = [live.driver, scratch.idOf(subscriber)];
+      const { node } = live.driver;
+      const id = scratch.idOf(subscriber);
       const obstacle = checkVoucher(node, Date.now() * 1_000, voucher, known.peerOf(id));
       if (obstacle) return refuse(obstacle);
       if (acceptance === '') return void response.json(termsOf(live, voucher));

@@ -51,7 +51,13 @@ const HARMLESS_FIELDS = [
 ];
 const PENALTIES = ['frequency_penalty', 'presence_penalty'];
 export const GENERATION_FIELDS = [
-  ...['model', 'temperature', 'top_p', 'seed', 'stop', 'stream', 'stream_options'],
+  'model',
+  'temperature',
+  'top_p',
+  'seed',
+  'stop',
+  'stream',
+  'stream_options',
   ...PENALTIES,
   ...EXTRA_SAMPLING_FIELDS,
   ...HARMLESS_FIELDS,
@@ -61,7 +67,11 @@ export function readChatRequest(body: unknown): ApiRequest {
   const fields = readFields(body, '', [
     ...GENERATION_FIELDS,
     ...UPSTREAM_FIELDS,
-    ...['messages', 'max_tokens', 'max_completion_tokens', 'logprobs', 'top_logprobs'],
+    'messages',
+    'max_tokens',
+    'max_completion_tokens',
+    'logprobs',
+    'top_logprobs',
   ]);
   const { messages, max_tokens: legacyLimit, max_completion_tokens: limit } = fields;
   if (!Array.isArray(messages) || messages.length === 0)

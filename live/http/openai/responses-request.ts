@@ -25,9 +25,13 @@ const FIELDS = [
   ...GENERATION_FIELDS,
   ...STATEFUL_FIELDS,
   ...Object.keys(SETTINGS),
-  ...['input', 'include', 'top_logprobs', 'chat_template_kwargs'],
+  'input',
+  'include',
+  'top_logprobs',
+  'chat_template_kwargs',
   // `max_tool_calls` limits only built-in tools. An overlong input is an error whatever `truncation` says.
-  ...['max_tool_calls', 'truncation'],
+  'max_tool_calls',
+  'truncation',
 ];
 /** Together with the largest body, this stays below `MAX_PROMPT_BYTES`. */
 const MAX_REFERENCED_BYTES = 1_000_000;

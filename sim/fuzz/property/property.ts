@@ -37,8 +37,16 @@ export interface CheckOptions {
 }
 
 const OPTIONS: readonly string[] = [
-  ...['runs', 'seed', 'kinds', 'adversaries', 'generators'],
-  ...['scripted', 'recovery', 'failOn', 'replay', 'out'],
+  'runs',
+  'seed',
+  'kinds',
+  'adversaries',
+  'generators',
+  'scripted',
+  'recovery',
+  'failOn',
+  'replay',
+  'out',
 ];
 
 interface Found {

@@ -47,8 +47,13 @@ export function adversariesOf(
 
 /** Roles that only forge, replay or spread rumours. Any number of them is harmless if receivers validate messages. */
 const FORGERS: readonly MaliciousRole[] = [
-  ...(['forger', 'certificate-forger', 'address-borrower', 'rumour-monger'] as const),
-  ...(['record-forger', 'peering-forger', 'replaying-bridge'] as const),
+  'forger',
+  'certificate-forger',
+  'address-borrower',
+  'rumour-monger',
+  'record-forger',
+  'peering-forger',
+  'replaying-bridge',
 ];
 const ALL_PPM = 1_000_000;
 /** At most one accomplice per this many nodes, so that most nodes stay honest and are checked. */

@@ -86,16 +86,36 @@ export const PARAMETER_RANGES: Readonly<Partial<Record<ParameterName, readonly [
 };
 
 /** Keys of the random streams. */
-const [IS_CHANGED, VALUE, AT_ALL] = [1, 2, 3];
+const IS_CHANGED = 1;
+const VALUE = 2;
+const AT_ALL = 3;
 /** Each parameter is changed with a probability of one in this number. */
 const ONE_IN = 5;
 
 /** Parameters that may change on a single running node. All others must be equal across a cluster from the start. */
 const SETTABLE_PER_NODE: readonly ParameterName[] = [
-  ...(['retries', 'retryBudgetLeast', 'leaveAfterUs', 'maxSearches', 'maxAgents', 'maxPodRequests'] as const),
-  ...(['gossipUs', 'gossipNodes', 'retransmitMult', 'syncUs', 'indirectProbes'] as const),
-  ...(['exchangeUs', 'exchangeFanout', 'passUs', 'passFanout', 'announceTo', 'clusterRoundUs'] as const),
-  ...(['modelRoundUs', 'pullInFlight', 'askHolders', 'podPushUs', 'podRepairUs'] as const),
+  'retries',
+  'retryBudgetLeast',
+  'leaveAfterUs',
+  'maxSearches',
+  'maxAgents',
+  'maxPodRequests',
+  'gossipUs',
+  'gossipNodes',
+  'retransmitMult',
+  'syncUs',
+  'indirectProbes',
+  'exchangeUs',
+  'exchangeFanout',
+  'passUs',
+  'passFanout',
+  'announceTo',
+  'clusterRoundUs',
+  'modelRoundUs',
+  'pullInFlight',
+  'askHolders',
+  'podPushUs',
+  'podRepairUs',
 ];
 
 /** Samples about three settings for an operator to change on a running node. */

@@ -270,7 +270,8 @@ function splitSides(
   core: ReadonlySet<string>,
   isOfCore: boolean,
 ): Sides[] {
-  const [inside, outside] = [from.filter((name) => core.has(name)), from.filter((name) => !core.has(name))];
+  const inside = from.filter((name) => core.has(name));
+  const outside = from.filter((name) => !core.has(name));
   const sides = isOfCore
     ? [{ from: inside, to: to.filter((name) => core.has(name)) }]
     : [

@@ -30,7 +30,8 @@ export function drawApiKeys(
   ];
   const hosts = own.filter(({ types }) => types.includes('gateway') || types.includes('index'));
   const [gateway, host] = [gateways, hosts].map((some) => some[draw(some.length - 1)].name);
-  const [atUs, lostUs] = [revokedUs - SECOND_US, Math.min(untilUs, revokedUs + 8 * SECOND_US)];
+  const atUs = revokedUs - SECOND_US;
+  const lostUs = Math.min(untilUs, revokedUs + 8 * SECOND_US);
   const isolate = (from: string[]): ResolvedFault[] => {
     const to = own.map((node) => node.name).filter((other) => !from.includes(other));
     return to.length === 0 ? [] : [{ kind: 'cut', atUs, untilUs, from, to, bothWays: true }];

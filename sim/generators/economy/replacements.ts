@@ -4,7 +4,9 @@ import type { Episode } from '../base/bounds.ts';
 import { randomStream } from '../base/random-streams.ts';
 
 /** Times after the start of the episode. The first gateway leaves before anti-entropy has refilled the second. */
-const [EMPTY_US, LEAVE_US, RETURN_US] = [SECOND_US, 6 * SECOND_US, 16 * SECOND_US];
+const EMPTY_US = SECOND_US;
+const LEAVE_US = 6 * SECOND_US;
+const RETURN_US = 16 * SECOND_US;
 
 /**
  * In a sixth of the seeds, a gateway of a billing cluster leaves just after another one has started with an empty disk.

@@ -24,7 +24,9 @@ export function drawVouchers(
     return { orders: [], faults: [] };
   const named = [gateways[draw(gateways.length - 1)].name];
   const during = (fromMs: number, untilMs: number) => ({
-    ...{ nodes: named, atUs: atUs + fromMs * MS_US, untilUs: atUs + untilMs * MS_US },
+    nodes: named,
+    atUs: atUs + fromMs * MS_US,
+    untilUs: atUs + untilMs * MS_US,
   });
   const faults: ResolvedFault[][] = [
     [],

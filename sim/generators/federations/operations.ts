@@ -31,7 +31,8 @@ export function drawOperations(dice: Dice, nodes: Readonly<Record<string, Groups
     untouched = untouched.filter((one) => one !== member);
     const { name } = member;
     const second = drawBetween(dice, 12, 35);
-    const [at, later] = [`${second}s`, `${second + drawBetween(dice, 5, 20)}s`];
+    const at = `${second}s`;
+    const later = `${second + drawBetween(dice, 5, 20)}s`;
     if (kind === 'joins') {
       operations.summaries.push(`${addTwin(operations, member, 'newcomer', at, dice)} joins`);
       continue;

@@ -33,7 +33,11 @@ const REVIEWED: ResolvedModel = {
   readTokensPerSecond: 1_000,
   writeTokensPerSecond: 100,
   moves: {
-    ...{ chunkBytes: 100_000, licence: '', purpose: '', regions: [], keptIn: [] },
+    chunkBytes: 100_000,
+    licence: '',
+    purpose: '',
+    regions: [],
+    keptIn: [],
     versions: [1, 2].map(() => ({ sizeBytes: 100_000, slowPpm: 1_000_000, failsPpm: 0 })),
   },
 };

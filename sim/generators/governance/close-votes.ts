@@ -102,11 +102,9 @@ function withVetoes(
   ];
   const added = steps.map(({ against, ...step }, i) => ({
     ...step,
-    ...{
-      atUs: fromUs + (i + 1) * SECOND_US + 500 * MS_US,
-      by: 1 + draw(tellers.length - 1),
-      appeal: DEFAULT_APPEAL,
-    },
+    atUs: fromUs + (i + 1) * SECOND_US + 500 * MS_US,
+    by: 1 + draw(tellers.length - 1),
+    appeal: DEFAULT_APPEAL,
     position: [0, 0] as const,
     wantedBy: [],
     unwantedBy: Array.from({ length: against }, (_, seat) => firstSeat + seat),

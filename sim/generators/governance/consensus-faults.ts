@@ -135,7 +135,8 @@ function drawFault(
       alone === null ? teller.includes(name) || draw(2) === 0 : cluster === alone;
     const from = nodes.filter(isCutOff).map(({ name }) => name);
     const to = nodes.map(({ name }) => name).filter((name) => !from.includes(name));
-    const [beforeUs, afterUs] = [draw(ballotUs), 1 + draw(8 * SECOND_US)];
+    const beforeUs = draw(ballotUs);
+    const afterUs = 1 + draw(8 * SECOND_US);
     const times = { atUs: endUs - beforeUs, untilUs: endUs + afterUs };
     return to.length === 0 ? [] : [{ kind: what === 0 ? 'cut' : 'hold', ...times, from, to, bothWays: true }];
   }

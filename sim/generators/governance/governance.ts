@@ -27,7 +27,8 @@ export type GovernanceByScope = Readonly<Record<string, ResolvedGovernance>>;
 
 const ALL_PPM = 1_000_000;
 const PERCENT_PPM = 10_000;
-const [SHORTEST_US, LONGEST_US] = [3 * SECOND_US, 20 * SECOND_US];
+const SHORTEST_US = 3 * SECOND_US;
+const LONGEST_US = 20 * SECOND_US;
 /** Minimum number of consecutive ballots in the fault window. Many bugs depend on an earlier decision. */
 const MIN_BALLOTS = 5;
 /** Behaviours that change a tally are sampled more often. */
@@ -153,7 +154,8 @@ function drawGovernance(
   const count = isFollowing ? draw(2) : Math.max(1, 3 + draw(MAX_PROPOSALS - 3) - drawn.length);
   const lengthMs = Math.max(0, Math.floor((untilUs - fromUs) / MS_US));
   // Sometimes one operator submits many proposals at once, so that some have to wait.
-  const [crowdMs, isCrowded] = [draw(lengthMs), draw(3) === 0];
+  const crowdMs = draw(lengthMs);
+  const isCrowded = draw(3) === 0;
   const times = Array.from({ length: count }, () =>
     isCrowded ? Math.min(lengthMs, crowdMs + draw(2_000)) : draw(lengthMs),
   );
@@ -237,7 +239,8 @@ function drawTrack(scaled: Track, draw: Dice): Track {
 /** In half of the cases, one operator periodically appoints another node as its validator. */
 function withMoves(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
   const { people, tellers } = governance;
-  const [number, movesUs] = [1 + draw(tellers.length - 1), (8 + draw(20)) * SECOND_US];
+  const number = 1 + draw(tellers.length - 1);
+  const movesUs = (8 + draw(20)) * SECOND_US;
   if (draw(1) === 0) return governance;
   const honest: ResolvedPeople = { operators: [number], are: 'honest', votesPpm: ALL_PPM };
   const own = people.findLast(({ operators }) => operators.includes(number)) ?? honest;
@@ -263,12 +266,10 @@ function withMixedHabits(governance: ResolvedGovernance, draw: Dice): ResolvedGo
 function drawPeople(operators: number, draw: Dice): ResolvedPeople[] {
   const isDelegated = draw(4) === 0;
   return Array.from({ length: operators }, (_, i) => i + 1).flatMap((number): ResolvedPeople[] => {
-    const [are, whom, votes, seconds] = [
-      isDelegated ? 'delegating' : DRAWN_BEHAVIOURS[draw(DRAWN_BEHAVIOURS.length - 1)],
-      1 + draw(operators - 1),
-      draw(4),
-      draw(20),
-    ];
+    const are = isDelegated ? 'delegating' : DRAWN_BEHAVIOURS[draw(DRAWN_BEHAVIOURS.length - 1)];
+    const whom = 1 + draw(operators - 1);
+    const votes = draw(4);
+    const seconds = draw(20);
     if (draw(isDelegated ? 1 : 2) > 0) return [];
     const other = ['delegating', 'bribed', 'sybils'].includes(are) ? { whom } : {};
     return [

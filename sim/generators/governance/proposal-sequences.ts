@@ -87,7 +87,8 @@ function drawMeasure(stage: ProposalContext, atUs: number, draw: Dice): Step[] {
 }
 
 function drawSeats({ tracks, members, scope }: ProposalContext, fromUs: number, draw: Dice): Step[] {
-  const [electing, recalling] = [trackFor(tracks, 'stand'), trackFor(tracks, 'recall')];
+  const electing = trackFor(tracks, 'stand');
+  const recalling = trackFor(tracks, 'recall');
   const standing = Array.from({ length: Math.min(members, 8) }, (_, i) => ({
     ...changeOf('stand', '')[0],
     operator: i + 1,

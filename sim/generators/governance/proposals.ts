@@ -60,7 +60,8 @@ export function drawProposal(
     .slice(0, MAX_CHANGES);
   if (changes.length === 0) return null;
   const operators = members + stage.newcomers;
-  const [by, word] = [1 + draw(operators - 1), draw(APPEALS.length - 1)];
+  const by = 1 + draw(operators - 1);
+  const word = draw(APPEALS.length - 1);
   return {
     atUs,
     by: isOfOne ? 1 : by,

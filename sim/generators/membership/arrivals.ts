@@ -49,7 +49,8 @@ function drawJoinFault(
   const first = nodes.find(
     (one) => one.cluster === cluster && one.types.some((type) => type === 'index' || type === 'gateway'),
   );
-  const [own, sponsor] = [{ nodes: [name] }, { nodes: [first?.name ?? name] }];
+  const own = { nodes: [name] };
+  const sponsor = { nodes: [first?.name ?? name] };
   const atUs = waitsUs === 0 ? joinsUs - SECOND_US / 2 : joinsUs + chance.draw(waitsUs / 1_000) * 1_000;
   const untilUs = atUs + drawUs(chance, 2, 20);
   const away = (who: typeof own): Plot => ({
@@ -76,7 +77,8 @@ function drawJoinFault(
 export function drawShortTerms({ clusters, nodes }: ResolvedScenario, chance: Sampler): Plot {
   const cluster = clusters.find(({ operators }) => operators?.renewBeforeUs !== undefined);
   if (cluster === undefined || chance.draw(1) === 0) return {};
-  const [termUs, renewBeforeUs] = [drawUs(chance, 20, 32), drawUs(chance, 6, 8)];
+  const termUs = drawUs(chance, 20, 32);
+  const renewBeforeUs = drawUs(chance, 6, 8);
   const variant = {
     clusters: { [cluster.name]: { operators: { ...cluster.operators!, termUs, renewBeforeUs } } },
   };

@@ -5,7 +5,8 @@ import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts
 import { randomStream } from '../base/random-streams.ts';
 
 const LONGEST_US = 20 * SECOND_US;
-const [COMMUNITY, VERIFIED] = [3, 4];
+const COMMUNITY = 3;
+const VERIFIED = 4;
 
 /** Temporarily demotes up to three nodes: in half of the seeds if some nodes have low trust, and otherwise in a sixth. */
 export function drawDemotions(

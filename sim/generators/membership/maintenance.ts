@@ -31,7 +31,8 @@ export function drawMaintenance(
     return { orders, faults: [] };
   }
   const after = (us: number): number => us + SHORTEST_US + draw(LONGEST_US - SHORTEST_US);
-  const [nodes, atUs] = [drawNode(), drawMoment()];
+  const nodes = drawNode();
+  const atUs = drawMoment();
   const stopsUs = after(atUs);
   return {
     orders: [{ kind: 'drain', atUs, nodes }],

@@ -78,8 +78,14 @@ function withSubmittedVouches(plot: Plot, draw: Sampler['draw']): Plot {
 }
 
 const SIDE_PLOTS: readonly DrawPlot[] = [
-  ...[drawEquivocation, drawEquivocation, drawVouching, drawArrivals, drawShortTerms],
-  ...[drawOutage, drawFullDiskOrder, drawPeeringChanges],
+  drawEquivocation,
+  drawEquivocation,
+  drawVouching,
+  drawArrivals,
+  drawShortTerms,
+  drawOutage,
+  drawFullDiskOrder,
+  drawPeeringChanges,
 ];
 
 /** Gives a scenario with pods, models, governance or billing a single plot, in half of the seeds. */

@@ -6,7 +6,10 @@ import type { ResolvedVouch } from '../../scenario/trust/resolved-vouches.ts';
 import { drawMoment, drawOne, drawSome, drawUs, type Sampler } from '../base/sampling.ts';
 import { groupOf, type Plot } from './variants.ts';
 
-const [EXPERIMENTAL, PEER, COMMUNITY, VERIFIED] = [1, 2, 3, 4];
+const EXPERIMENTAL = 1;
+const PEER = 2;
+const COMMUNITY = 3;
+const VERIFIED = 4;
 const PERCENT_PPM = 10_000;
 const ALL_PPM = 1_000_000;
 const MAX_VOUCHERS = 4;

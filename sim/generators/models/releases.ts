@@ -117,15 +117,19 @@ function drawOrders(
     const recalled = draw(1) === 0 ? version : 1 + draw(moves!.versions.length - 1);
     // Sometimes recall the version twice. The earlier deadline must apply.
     return Array.from({ length: 1 + draw(1) }, () => ({
-      ...{ kind: 'recall', atUs: soonUs(), model },
-      ...{ version: recalled, afterUs: draw(8) * SECOND_US },
+      kind: 'recall',
+      atUs: soonUs(),
+      model,
+      version: recalled,
+      afterUs: draw(8) * SECOND_US,
     }));
   }
   if (what === 2) return [{ kind: 'update', atUs: soonUs(), nodes: [one.name], model }];
   if (what > 5) return [];
   // One node or a whole region removes the model, together or in turn. Most nodes then pull it again.
   const all = what === 3 ? [one] : followers.filter(({ region }) => region === one.region);
-  const [firstUs, apartUs] = [soonUs(), draw(1) * draw(1_500 * MS_US)];
+  const firstUs = soonUs();
+  const apartUs = draw(1) * draw(1_500 * MS_US);
   return all.flatMap(({ name }, i): ResolvedOrder[] => {
     const order = { atUs: firstUs + i * apartUs, nodes: [name], model };
     const again: ResolvedOrder = { ...order, kind: 'pull', atUs: order.atUs + 1 + draw(10 * SECOND_US) };

@@ -21,11 +21,14 @@ const SECOND_US = 1_000_000;
 const DAY_US = 86_400 * SECOND_US;
 const PERCENT_PPM = 10_000;
 /** The time by which pod hosts accept requests, if the run starts with a converged cluster and if it starts cold. */
-const [SETTLED_US, FOUND_US] = [4 * SECOND_US, 8 * SECOND_US];
+const SETTLED_US = 4 * SECOND_US;
+const FOUND_US = 8 * SECOND_US;
 /** Maximum time for which the owners are active. Except in the longest runs, recovery has started by then. */
 const BUSY_US = 60 * SECOND_US;
 const SIZE_BYTES = 10_000;
-const [PEER, COMMUNITY, VERIFIED] = [2, 3, 4];
+const PEER = 2;
+const COMMUNITY = 3;
+const VERIFIED = 4;
 const LEVELS = [PEER, COMMUNITY, VERIFIED, VERIFIED];
 
 /**
@@ -42,7 +45,8 @@ export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, s
   const { region } = clusters.find((one) => one.name === name)!;
   const hosts = nodes.filter(({ cluster, podStorage }) => cluster === name && podStorage !== null);
   const regions = [...new Set(hosts.map((host) => host.region))];
-  const [ofOwners, ofHost] = [randomStream(seed, 'moreOwners'), randomStream(seed, 'oddHost')];
+  const ofOwners = randomStream(seed, 'moreOwners');
+  const ofHost = randomStream(seed, 'oddHost');
   const extra = {
     ...(ofOwners(2) > 0 ? { owners: drawOwners(name, region, regions, beginning, ofOwners) } : {}),
     ...(ofHost(4) < 2

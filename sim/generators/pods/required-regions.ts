@@ -13,7 +13,8 @@ const MAX_PODS = 5;
 /** The time by which a new policy is in force, even if a host does not respond. */
 const IN_FORCE_US = 12 * SECOND_US;
 /** Range of the outage's duration. It is long enough for other hosts to notice it and take over. */
-const [MIN_US, MAX_US] = [10 * SECOND_US, 40 * SECOND_US];
+const MIN_US = 10 * SECOND_US;
+const MAX_US = 40 * SECOND_US;
 
 interface RequiredRegions {
   readonly orders: readonly ResolvedOrder[];

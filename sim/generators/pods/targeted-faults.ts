@@ -28,10 +28,14 @@ const NONE: TargetedFaults = { faults: [], orders: [], parameters: {} };
 const SECOND_US = 1_000_000;
 /** The recovery phase never starts before this fraction of the run. */
 const FAULT_SHARE = 0.45;
-const [SHORTEST_US, LONGEST_US] = [8 * SECOND_US, 30 * SECOND_US];
+const SHORTEST_US = 8 * SECOND_US;
+const LONGEST_US = 30 * SECOND_US;
 const MAX_PODS = 6;
 const AT_HOME = {
-  ...{ allowedRegions: [], requiredRegion: null, crossBorderAllowed: false, encryptionRequired: false },
+  allowedRegions: [],
+  requiredRegion: null,
+  crossBorderAllowed: false,
+  encryptionRequired: false,
   retention: { maxDays: null, legalHold: false },
 };
 
@@ -79,7 +83,8 @@ function outrunHost({ cluster, nodes, pods, atUs, untilUs, draw }: FaultWindow):
   const drawPods = (): string[] => [
     ...new Set(Array.from({ length: 2 * MAX_PODS }, () => pods[draw(pods.length - 1)])),
   ];
-  const [changed, startUs] = [drawPods(), untilUs - SHORTEST_US];
+  const changed = drawPods();
+  const startUs = untilUs - SHORTEST_US;
   const orders = [0, 1].map((i): ResolvedOrder => ({
     kind: 'setPolicy',
     atUs: startUs + i,

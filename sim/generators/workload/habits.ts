@@ -23,7 +23,8 @@ const MAX_VISITS_PPM = 300_000;
 /** Possible mean gaps between a group's requests. The gap is at least half of the scenario's smallest. */
 const ASK_GAPS_US = [250_000, 500_000, 1_000_000, 2_000_000, 4_000_000, 8_000_000];
 /** Range of request deadlines. */
-const [SHORTEST_US, LONGEST_US] = [2_000_000, 10_000_000];
+const SHORTEST_US = 2_000_000;
+const LONGEST_US = 10_000_000;
 /**
  * Possible mean gaps between agent starts, chosen so that agents queue. The rate may be at most three times the
  * scenario's. If no gap meets that limit, one agent starts every 20 s.
@@ -139,7 +140,9 @@ function drawPodHabits({ pods = [] }: ResolvedScenario, seed: number): Habits {
     ...(draw(2) === 0 ? { uses: 1 + draw(3) } : {}),
     ...(draw(2) === 0 ? { lastsUs: (10 + draw(30)) * SECOND_US } : {}),
   };
-  const [secondDevicePpm, againPpm, meanwhilePpm] = [sharePpm(50), sharePpm(60), sharePpm(60)];
+  const secondDevicePpm = sharePpm(50);
+  const againPpm = sharePpm(60);
+  const meanwhilePpm = sharePpm(60);
   const intrusionsPpm = Math.min(sharePpm(10), Math.floor(visitsPpm / 2));
   const others = { visitsPpm, intrusionsPpm, secondDevicePpm, againPpm, meanwhilePpm };
   return { podHabits: { ...others, consent } };

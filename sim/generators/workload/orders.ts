@@ -260,7 +260,16 @@ const createApiKey: DrawOrder = (scenario, targets) => {
 };
 
 const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
-  ...{ join, leave, set, peer, unpeer, remove, release, recall, setPolicy, withdrawConsents },
+  join,
+  leave,
+  set,
+  peer,
+  unpeer,
+  remove,
+  release,
+  recall,
+  setPolicy,
+  withdrawConsents,
   pull: onModel('pull'),
   check: onModel('check'),
   update: onModel('update'),

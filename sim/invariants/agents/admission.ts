@@ -38,7 +38,8 @@ export class AgentAdmissionCheck extends InternalCheck {
   private readonly runs = new PerBoot(() => new Map<string, number>());
 
   override onHandled(world: World, envelope: Envelope): void {
-    const [asker, host] = [world.machines[envelope.from], world.machines[envelope.to]];
+    const asker = world.machines[envelope.from];
+    const host = world.machines[envelope.to];
     const agent = world.owners.agentOf(envelope);
     if (agent === null || asker?.adversary !== null || !isHonest(host) || host.spec.compute === null) return;
     if (recordOn(host, keyOf(world, agent)) === null)

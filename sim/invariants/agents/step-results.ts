@@ -25,7 +25,8 @@ export class AgentStepResultsCheck extends Guarantee {
   private readonly forgotten = new Set<number>();
 
   override onSent(world: World, envelope: Envelope): void {
-    const [agent, gateway] = [world.owners.agentOf(envelope), world.machines[envelope.from]];
+    const agent = world.owners.agentOf(envelope);
+    const gateway = world.machines[envelope.from];
     if (agent === null || gateway === undefined) return;
     const key = `${agent.index} ${gateway.index}`;
     if (!this.lives.has(key)) this.lives.set(key, gateway.lives);

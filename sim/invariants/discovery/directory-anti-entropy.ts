@@ -37,7 +37,8 @@ export class DirectoryAntiEntropyCheck extends InternalCheck {
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     this.settle(world);
-    const [asker, machine] = [world.machines[from], world.machines[to]];
+    const asker = world.machines[from];
+    const machine = world.machines[to];
     const { index, membership, config } = machine.node;
     if (index === null || asker.node.index === null || machine.wire !== null) return;
     if (!isHonest(machine) || asker.adversary !== null || !acceptsFrom(world, machine, from)) return;
@@ -163,7 +164,8 @@ function areAlike(one: Directory, other: Directory): boolean {
     one.slots().every((slot) => {
       const there = other.slotOf(one.peerAt(slot));
       if (there < 0 || one.isQuarantinedAt(slot) !== other.isQuarantinedAt(there)) return false;
-      const [ours, theirs] = [one.at(slot), other.at(there)];
+      const ours = one.at(slot);
+      const theirs = other.at(there);
       return (
         ours.signature === theirs.signature &&
         ours.attestations.length === theirs.attestations.length &&

@@ -55,7 +55,8 @@ export class DirectoryMergeCheck extends InternalCheck {
   }
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
-    const [sender, machine] = [world.machines[from], world.machines[to]];
+    const sender = world.machines[from];
+    const machine = world.machines[to];
     if (kind === BEAT) {
       if (sender !== undefined && machine !== undefined) this.hearBeat(world, machine, from, body as Beat);
       return;

@@ -26,7 +26,8 @@ export class EquivocationCheck extends Guarantee {
   private readonly guilty = new PerBoot(() => new Set<number>());
 
   override onNoted(world: World, { from, body }: Envelope): void {
-    const [index, { note, chosen }] = [world.machines[from], body as kinds.Noted];
+    const index = world.machines[from];
+    const { note, chosen } = body as kinds.Noted;
     if (note !== kinds.NOTE_QUARANTINED) {
       if (world.adversaries.length === 0) return;
       if (note === kinds.NOTE_JOINED) this.listed.of(index).set(chosen, null);

@@ -34,7 +34,8 @@ export class ClusterRecordsCheck extends Guarantee {
     const { machines, peerings, nowUs } = world;
     const sinceUs = nowUs - 3 * parameterRangesOf(world)[1].sessionUs - LATE_US;
     if ((this.beatUs.get(to * machines.length + from) ?? 0) >= sinceUs) return;
-    const [sender, bridge] = [machines[from], machines[to]];
+    const sender = machines[from];
+    const bridge = machines[to];
     if (sender === undefined || bridge === undefined) return;
     const isSteady = (one: Machine): boolean =>
       isUndisturbed(world, one.cluster, sinceUs) &&

@@ -20,7 +20,8 @@ export class ExportedModelsCheck extends Guarantee {
       return;
     }
     const request = world.users.requestOf(envelope);
-    const [asker, computer] = [world.machines[from], world.machines[to]];
+    const asker = world.machines[from];
+    const computer = world.machines[to];
     if (request === null || computer.cluster === request.cluster) return;
     // Nothing is guaranteed about the requests that an adversary makes within its own cluster.
     if (asker === undefined || asker.adversary !== null || computer.adversary !== null) return;

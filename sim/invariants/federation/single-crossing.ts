@@ -15,7 +15,8 @@ export class SingleCrossingCheck extends Guarantee {
   override onHandled(world: World, envelope: Envelope): void {
     if ((envelope.body as Cross).path.length > 1) this.loopEvent = world.events;
     const request = world.users.requestOf(envelope);
-    const [from, to] = [world.machines[envelope.from], world.machines[envelope.to]];
+    const from = world.machines[envelope.from];
+    const to = world.machines[envelope.to];
     if (request === null || from === undefined || from.cluster === to.cluster || from.adversary !== null)
       return;
     this.checked++;

@@ -25,7 +25,8 @@ export class DecisionAgreementCheck extends Guarantee {
     for (const written of writtenLogs(world)) {
       const { machine, scope, log } = written;
       const { names } = log.chain;
-      const [height, head] = [names.length - 1, names.at(-1)!];
+      const height = names.length - 1;
+      const head = names.at(-1)!;
       const key = `${machine.spec.name} ${scope.name}`;
       const before = this.seen.get(key);
       if (before?.head === head) continue;
@@ -37,7 +38,8 @@ export class DecisionAgreementCheck extends Guarantee {
 
   private check(world: World, { machine, scope, log }: WrittenLog, height: number): void {
     const { names } = log.chain;
-    const [before = '', entry] = [names[height - 1], names[height]];
+    const before = names[height - 1] ?? '';
+    const entry = names[height];
     const node = machine.spec.name;
     if (!this.seenUs.has(entry)) this.seenUs.set(entry, world.nowUs);
     const first = this.firsts.get(`${scope.name} ${before}`);

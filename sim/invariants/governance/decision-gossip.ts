@@ -19,7 +19,8 @@ import { PerBoot } from '../support/per-boot.ts';
 
 /** The anti-entropy message. Nodes exchange a checksum, then document names in both directions. */
 const GOVERNANCE_SYNC = kindOf('REPLICATE', 3);
-const [SUM, NAMES] = [0, 1];
+const SUM = 0;
+const NAMES = 1;
 const MOST_TOLD = 32;
 /** The deadline for forwarding a new document. */
 const PASSED_US = 3 * SECOND_US;
@@ -57,7 +58,8 @@ export class DecisionGossipCheck extends InternalCheck {
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
     this.settle(world);
-    const [other, machine] = [world.machines[from], world.machines[to]];
+    const other = world.machines[from];
+    const machine = world.machines[to];
     if (kind === GOVERNANCE_SUBMIT) {
       // An adversary's invalid document must not replace the document whose forwarding is being checked.
       if ((other?.adversary ?? null) !== null) return;

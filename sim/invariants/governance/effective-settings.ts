@@ -66,7 +66,8 @@ export class EffectiveSettingsCheck extends Guarantee {
       const inForce = decided ?? findInForce(council, what, name, wallUs)?.value ?? null;
       if (!(isNews || reported.has(setting)) || (what === LIMITED && inForce === null)) continue;
       this.checked++;
-      const [actual, expected] = [reported.get(setting) ?? usual, inForce ?? usual];
+      const actual = reported.get(setting) ?? usual;
+      const expected = inForce ?? usual;
       if (actual !== expected) return `reports ${setting} = ${actual}, but ${expected} is in force`;
     }
     return '';

@@ -1,6 +1,7 @@
 const PARTS = 100_000;
 const MOST_ORDERED = 8;
-const [TRANSFERABLE, PLURALITY] = [0, 1];
+const TRANSFERABLE = 0;
+const PLURALITY = 1;
 
 export interface Contest {
   readonly method: number;
@@ -40,7 +41,8 @@ export function winnersOf({ method, seats, sitting, papers }: Contest, order: re
     if (haveRoom || winners.length >= vacant) return winners.slice(0, vacant);
     const surplus = ranked([...winners, ...sitting].filter((one) => totalOf(one) > quota)).at(0);
     const from = surplus ?? ranked(running).at(-1)!;
-    const [total, left] = [totalOf(from), running.filter((one) => one !== from && !winners.includes(one))];
+    const total = totalOf(from);
+    const left = running.filter((one) => one !== from && !winners.includes(one));
     for (const pile of piles.filter(({ at }) => at === from)) {
       pile.at = pile.choice.find((one) => left.includes(one));
       if (surplus !== undefined) pile.value = Math.floor((pile.value * (total - quota)) / total);

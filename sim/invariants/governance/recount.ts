@@ -158,7 +158,8 @@ export function papersOf(entry: Entry, voters: readonly Peer[]): Contest['papers
 
 /** Adds the entry's conflicting documents to those in the polls. An operator who signed one loses the vote. */
 function countedIn(entry: Entry, polls: readonly Poll[], voters: readonly Peer[]): Heard {
-  const [named, { ballots, delegations }] = [heardIn(entry.polls, voters), heardIn(polls, voters)];
+  const named = heardIn(entry.polls, voters);
+  const { ballots, delegations } = heardIn(polls, voters);
   const unlisted = entry.delegations.filter((one) => !named.delegations.has(delegationKeyOf(one)));
   return {
     ballots: new Set([

@@ -18,7 +18,8 @@ export interface Duty {
 const WAIT_US = 2 * SECOND_US;
 const GROWTH_US = SECOND_US;
 /** The last step that a validator signed in a round, as numbered in the core. */
-const [NOTHING, PREVOTE] = [0, 1];
+const NOTHING = 0;
+const PREVOTE = 1;
 export const UNVOTED: readonly number[] = [SEATED, UNSEATED, ...DECLARED];
 
 /** Returns the validator's next Tendermint step while a decision is pending (R8.2-5). */

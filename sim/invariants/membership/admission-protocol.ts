@@ -87,7 +87,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
 
   /** A member must accept a valid application, unless it is leaving and so could not collect the signatures. */
   private hearApplication(world: World, from: Peer, to: Peer, { application, certificate }: Join): void {
-    const [applicant, machine] = [world.machines[from], world.machines[to]];
+    const applicant = world.machines[from];
+    const machine = world.machines[to];
     if (application === null || applicant?.adversary !== null || !isHonest(machine)) return;
     const { membership, affiliation, config } = machine.node;
     const own = membership?.table.certificateAt(0) ?? null;
@@ -182,7 +183,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
 
   override onNoted(world: World, { from, body }: Envelope): void {
     const { chosen } = body as kinds.Noted;
-    const [by, about] = [world.machines[from], world.machines[chosen]];
+    const by = world.machines[from];
+    const about = world.machines[chosen];
     const term = this.terms[chosen];
     if (chosen === from || about === undefined || term === undefined) return;
     const isHarmed = [by, about].some((one) => this.hadRecentFault(world, one));

@@ -156,6 +156,7 @@ export class JoinAndLeaveCheck extends InternalCheck {
 }
 
 function admissionOf({ node }: Machine): Certificate | null {
-  const [given, kept] = [node.config.certificate, node.affiliation?.certificate ?? null];
+  const given = node.config.certificate;
+  const kept = node.affiliation?.certificate ?? null;
   return kept === null || (given !== null && given.untilWallUs > kept.untilWallUs) ? given : kept;
 }

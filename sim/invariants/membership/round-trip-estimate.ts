@@ -218,7 +218,8 @@ export class RoundTripEstimateCheck extends InternalCheck {
     if (span === undefined || world.machines[peer].adversary !== null) return;
     this.checked++;
     if (rttUs >= span.leastUs - SLACK_US && rttUs <= span.mostUs + SLACK_US) return;
-    const [name, other] = [machine.spec.name, world.machines[peer].spec.name];
+    const name = machine.spec.name;
+    const other = world.machines[peer].spec.name;
     this.violate(
       world,
       `${name} estimates a ${what.name} round trip of ${rttUs} µs to ${other}, but actual trips took ${span.leastUs} to ${span.mostUs} µs`,

@@ -88,7 +88,8 @@ export class SuspicionTimeoutCheck extends InternalCheck {
       const before = this.newsEvent === world.events ? this.membersBefore : members;
       const isInTable = this.newsEvent === world.events && this.isTable;
       const rows = isInTable ? (world.machines[from].node.membership?.table.count ?? 0) : 0;
-      const [fewest, most] = [Math.min(members, before), Math.max(members, before, rows)];
+      const fewest = Math.min(members, before);
+      const most = Math.max(members, before, rows);
       const { parameters } = world.machines[from].node.config;
       this.suspicions.set(key, { sinceUs: world.nowUs, parameters, fewest, most, toldUs: Infinity });
       return;

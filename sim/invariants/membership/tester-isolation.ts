@@ -8,8 +8,16 @@ import { ownPeerOf } from '../support/node-conditions.ts';
 
 /** The kinds that describe only nodes and published models. A node that took a tester for a host would send it others. */
 const IMPERSONAL: readonly number[] = [
-  ...[kinds.JOINED, kinds.REFUSED, kinds.PING, kinds.FIND_MEMBERS, kinds.MEMBERS],
-  ...[kinds.BEAT, kinds.MANIFEST, kinds.FOUND, kinds.MODEL_NEWS, kinds.HOLDER],
+  kinds.JOINED,
+  kinds.REFUSED,
+  kinds.PING,
+  kinds.FIND_MEMBERS,
+  kinds.MEMBERS,
+  kinds.BEAT,
+  kinds.MANIFEST,
+  kinds.FOUND,
+  kinds.MODEL_NEWS,
+  kinds.HOLDER,
 ];
 
 /** Checks what the testers of `inviteTester` orders receive, and the lists of members and pod hosts on the nodes' disks (R9-2). */

@@ -59,7 +59,8 @@ export class Trials {
   findFlaw(nowUs: number, machine: Machine, pair: Pair, isGood: boolean): string | null {
     if (!isGood && this.unloadable.has(pair.id)) return null;
     const { parameters } = machine.node.config;
-    const [tried, before] = [this.of(pair.id), this.of(pair.previous)];
+    const tried = this.of(pair.id);
+    const before = this.of(pair.previous);
     if (isWorse(parameters, tried, before) === isGood)
       return `although ${tried.failures} of ${tried.jobs} jobs failed in ${tried.us} µs, against ${before.failures} of ${before.jobs} in ${before.us} µs before`;
     const { trialUs } = parameters;

@@ -29,7 +29,8 @@ export class CatalogPersistenceCheck extends InternalCheck {
   private news: ModelNews | null = null;
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
-    const [sender, machine] = [world.machines[from], world.machines[to]];
+    const sender = world.machines[from];
+    const machine = world.machines[to];
     if (machine === undefined || (sender?.adversary ?? null) !== null) return;
     const { models, phase } = machine.node;
     if (models === null || phase !== READY || models.registry.entries.size >= MOST_TOLD) return;

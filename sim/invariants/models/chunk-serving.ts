@@ -58,7 +58,8 @@ export class ChunkServingCheck extends InternalCheck {
   }
 
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
-    const [machine, other] = [world.machines[from], world.machines[to]];
+    const machine = world.machines[from];
+    const other = world.machines[to];
     if (modelsOf(machine) === null || other === undefined) return;
     const { id, isWhole } = body as Holder;
     const isOwn = other.cluster === machine.cluster;

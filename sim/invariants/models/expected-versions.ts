@@ -13,7 +13,10 @@ export const REVIEW_US = 3 * SECOND_US;
 /** The state of a version in accelerator memory, as numbered in the core. */
 const LOADED = 1;
 /** Wire codes of model orders. */
-export const [PULL, REMOVE, CHECK, UPDATE] = [0, 1, 2, 3];
+export const PULL = 0;
+export const REMOVE = 1;
+export const CHECK = 2;
+export const UPDATE = 3;
 
 /** Returns the model state of an honest running node, or null. */
 export function modelsOf(machine: Machine | undefined): ModelHost | null {

@@ -60,7 +60,8 @@ export class ModelIntegrityCheck extends Guarantee {
     if (!isFalse(world, body as ChunkReply)) return;
     this.checked++;
     this.lastInvalid = { event: world.events, reply: body as ChunkReply };
-    const [key, askedUs] = [keyOf(machine, `${from}`), this.askedUs.get(keyOf(machine, `${n}`)) ?? -Infinity];
+    const key = keyOf(machine, `${from}`);
+    const askedUs = this.askedUs.get(keyOf(machine, `${n}`)) ?? -Infinity;
     if (world.nowUs - askedUs > parameterRangesOf(world)[0].chunkUs / 2) return;
     // A node that has just cancelled its download ignores the chunk, so without a report it gets a second chance.
     if (!this.liedUs.has(key)) this.liedUs.set(key, world.nowUs);

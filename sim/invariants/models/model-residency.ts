@@ -20,7 +20,8 @@ export class ModelResidencyCheck extends Guarantee {
       this.known.onHandled(world, envelope);
       return;
     }
-    const [holder, taker] = [world.machines[from], world.machines[to]];
+    const holder = world.machines[from];
+    const taker = world.machines[to];
     const published = world.library?.find((body as ChunkReply).id);
     if (holder === undefined || taker === undefined || published === undefined) return;
     // Nothing is guaranteed about what an adversary sends or requests.

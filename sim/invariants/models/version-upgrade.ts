@@ -135,7 +135,8 @@ export class VersionUpgradeCheck extends InternalCheck {
         world,
         `${spec.name} has dropped ${labelOfVersion(world, kept)} as bad but keeps it on disk`,
       );
-    [activity.held, activity.ran] = [held, runs];
+    activity.held = held;
+    activity.ran = runs;
   }
 
   /** Describes a state that must not last more than a few seconds, or returns ''. */

@@ -255,7 +255,8 @@ function isAsker({ askers, attempts }: Holding, peer: number, attempt: number): 
 
 /** Compares everything but the time left. */
 function isSame(passed: RequestSpec, spec: RequestSpec): boolean {
-  const [here, there] = [passed.allowedRegions, spec.allowedRegions];
+  const here = passed.allowedRegions;
+  const there = spec.allowedRegions;
   return (
     passed.model === spec.model &&
     passed.prompt.hash === spec.prompt.hash &&

@@ -61,7 +61,8 @@ export class SpareCapacityCheck extends Guarantee {
     const request = isRefusal ? world.users.requestOf(envelope) : null;
     if (request === null || call === undefined) return;
     const { code, detail, struck, retryAfterUs } = envelope.body as Refused;
-    const [reason, isRouter] = [codeOf(detail) ?? '', call.kind !== RUN];
+    const reason = codeOf(detail) ?? '';
+    const isRouter = call.kind !== RUN;
     const excused = this.excused.get(request) ?? [];
     this.excused.set(request, excused);
     const gateway = this.gateways.of(by);

@@ -133,7 +133,8 @@ function fieldShapeOf(kind: number, name: string): Shape {
   return shapes[names.indexOf(name)];
 }
 
-const [CHUNK_NAME, CHUNK_HASH] = [fieldShapeOf(VERIFY, 'chunk'), fieldShapeOf(VERIFIED, 'hash')];
+const CHUNK_NAME = fieldShapeOf(VERIFY, 'chunk');
+const CHUNK_HASH = fieldShapeOf(VERIFIED, 'hash');
 
 const PERIOD_US = 60_000_000;
 

@@ -35,7 +35,8 @@ export class FinalAuditCheck extends Guarantee {
     ];
     const open = faults.filter((fault) => typeof fault === 'string');
     if (open.length > 0 && world.nowUs < untilUs) return;
-    [this.isOver, this.isWaiting] = [true, false];
+    this.isOver = true;
+    this.isWaiting = false;
     this.checked += faults.filter((fault) => fault !== undefined).length;
     for (const fault of open) this.violate(world, fault);
   }

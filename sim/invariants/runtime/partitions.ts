@@ -60,7 +60,8 @@ export class PartitionsCheck extends InternalCheck {
     { kind, from, to }: Envelope,
     cause: number,
   ): void {
-    const [sender, receiver] = [world.machines.at(from), world.machines.at(to)];
+    const sender = world.machines.at(from);
+    const receiver = world.machines.at(to);
     if (sender === undefined || receiver === undefined) return;
     if (topology.wasPartitioned(world, sender.region, receiver.region, cause))
       this.violate(
@@ -128,7 +129,8 @@ function cutsOf(world: World): Watched[] {
       const cut = armed as ArmedFault<CutFault>;
       const { fault } = cut;
       const ways = [fault, ...(fault.more ?? [])].flatMap((sides) => {
-        const [from, to] = [sideOf(sides.from), sideOf(sides.to)];
+        const from = sideOf(sides.from);
+        const to = sideOf(sides.to);
         return fault.bothWays
           ? [
               { from, to },

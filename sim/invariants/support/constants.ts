@@ -28,7 +28,10 @@ export const NOT_ACCEPTED: readonly number[] = [9, 10];
 
 /** Request priorities, highest first, in wire order. */
 export const PRIORITIES = ['lifeline', 'paid', 'arrears', 'no account'] as const;
-export const [LIFELINE, PAID, ARREARS, NO_ACCOUNT] = [0, 1, 2, 3];
+export const LIFELINE = 0;
+export const PAID = 1;
+export const ARREARS = 2;
+export const NO_ACCOUNT = 3;
 
 /** The states of a running and a failed agent. */
 export const BEGUN = 0;

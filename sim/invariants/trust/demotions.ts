@@ -108,7 +108,8 @@ export class DemotionCheck extends Guarantee {
   }
 
   override onSent(world: World, envelope: Envelope): void {
-    const [sender, receiver] = [world.machines[envelope.from], world.machines[envelope.to]];
+    const sender = world.machines[envelope.from];
+    const receiver = world.machines[envelope.to];
     if (sender === undefined || receiver === undefined || sender.adversary !== null) return;
     // An agent's host sends each step to itself, which discloses nothing. Its queue then checks the trust level.
     if (sender === receiver || !writtenBy(sender)?.rulings.size) return;

@@ -45,7 +45,8 @@ export class UptimeAudit {
       if (isHalvedOnce && Math.abs(awayUs - before.awayUs / 2) > passedUs)
         fault = [subject, 'decays uptime and downtime unequally'];
       if (before === undefined || isHalved) continue;
-      const [steadyUs, steadyAwayUs] = [observedUs - sinceUs, awayUs - awaySinceUs];
+      const steadyUs = observedUs - sinceUs;
+      const steadyAwayUs = awayUs - awaySinceUs;
       if (observedUs - before.observedUs !== passedUs)
         fault = [
           subject,

@@ -102,7 +102,8 @@ export class Calls implements Actor {
   private send(flight: Flight): void {
     const { network, nowUs } = this.world;
     const { message } = flight;
-    const [from, to] = [flight.from.machine, flight.to.machine];
+    const from = flight.from.machine;
+    const to = flight.to.machine;
     const slot = this.count++;
     const envelope = Object.assign(new Envelope(), {
       kind: DOCUMENTS,

@@ -129,7 +129,8 @@ export class Signers implements Actor {
     ].filter((draft) => !begun.some((terms) => topicOf(terms) === topicOf(draft)));
     for (const terms of [...begun, ...drafts]) {
       const hash = batchHash(terms, board.ids);
-      const [own, topic] = [`${board.ids.idOf(operator)} ${hash}`, `${machine.cluster} ${topicOf(terms)}`];
+      const own = `${board.ids.idOf(operator)} ${hash}`;
+      const topic = `${machine.cluster} ${topicOf(terms)}`;
       const isDraft = drafts.includes(terms);
       const earlier = this.latest.get(isDraft ? topic : own);
       // If this node shows the earlier batch, a draft on the same topic is a new item, such as the next renewal.

@@ -47,7 +47,11 @@ const REJECTED = 3;
 const ASKS_FOR_PRESENT = 3;
 const CLOCKS_APART_US = 16_000_000;
 
-const [OWNER_LOOKS, PROPOSER_LOOKS, WITHDRAWS, DECIDES, VETOES] = [0, 1, 2, 3, 4];
+const OWNER_LOOKS = 0;
+const PROPOSER_LOOKS = 1;
+const WITHDRAWS = 2;
+const DECIDES = 3;
+const VETOES = 4;
 
 /**
  * Simulates consent negotiations between proposers and pod owners, who communicate only through pod hosts (R6.2-4).

@@ -5,7 +5,12 @@ import { drawKeyed } from '../../engine/seeds.ts';
 import type { World } from '../../world/world.ts';
 
 /** Salts for a proposal's random samples. */
-const [FATE, NOTICE, CHANGE, WHEN, VETO, VETO_WHEN] = [1, 2, 3, 4, 5, 6];
+const FATE = 1;
+const NOTICE = 2;
+const CHANGE = 3;
+const WHEN = 4;
+const VETO = 5;
+const VETO_WHEN = 6;
 /** An owner notices a proposal after one second plus a random delay of up to this. */
 const NOTICE_US = 4_000_000;
 

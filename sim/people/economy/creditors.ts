@@ -223,8 +223,14 @@ export class Creditors implements Actor {
   private openDebt({ cluster, debtor, account }: Claim, micros: number, issuedUs: number): OpenDebt {
     const { clusters } = this.world.scenario;
     const debt = {
-      ...{ creditor: clusters[cluster].name, debtor: clusters[debtor].name, currency: account.currency },
-      ...{ micros, issuedUs, paidUs: null, paidMicros: 0, levyMicros: null },
+      creditor: clusters[cluster].name,
+      debtor: clusters[debtor].name,
+      currency: account.currency,
+      micros,
+      issuedUs,
+      paidUs: null,
+      paidMicros: 0,
+      levyMicros: null,
     };
     this.debts.push(debt);
     return debt;

@@ -40,7 +40,8 @@ function squareRootOf(value: number): number {
 }
 
 function power(base: number, exponent: number): number {
-  let [product, square] = [1, base];
+  let product = 1;
+  let square = base;
   for (let left = exponent; left > 0; left = Math.floor(left / 2)) {
     if (left % 2 === 1) product *= square;
     square *= square;

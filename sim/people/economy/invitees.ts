@@ -84,8 +84,13 @@ export class Invitees {
     const { identities, operators, nowUs } = this.world;
     const terms = {
       genesis: genesisHash(identities, operators.genesisOf(gateway)),
-      ...{ operator: operators.operatorOf(gateway), gateway: gateway.peer, epoch: gateway.node.epoch },
-      ...{ nonce, invitee: '', untilWallUs: WALL_EPOCH_US + nowUs + LIFETIME_US, prepaidTokens: 0 },
+      operator: operators.operatorOf(gateway),
+      gateway: gateway.peer,
+      epoch: gateway.node.epoch,
+      nonce,
+      invitee: '',
+      untilWallUs: WALL_EPOCH_US + nowUs + LIFETIME_US,
+      prepaidTokens: 0,
     };
     return { ...terms, signature: identities.mint(terms.operator, nameOf(identities, 'voucher', terms)) };
   }

@@ -62,12 +62,16 @@ export class KeyOwners {
     const issuedWallUs = WALL_EPOCH_US + nowUs;
     const { quotaTokens, lastsUs } = LIMITS[count % LIMITS.length];
     const terms = {
-      ...{
-        genesis: genesisHash(identities, operators.genesisOf(gateway)),
-        owner: operators.operatorOf(gateway),
-      },
-      ...{ secretHash: '', label: `key ${count + 1}`, regions: [gateway.spec.region], minTrust: 1 },
-      ...{ quotaTokens, requestsPerMinute: 60, issuedWallUs, untilWallUs: issuedWallUs + lastsUs },
+      genesis: genesisHash(identities, operators.genesisOf(gateway)),
+      owner: operators.operatorOf(gateway),
+      secretHash: '',
+      label: `key ${count + 1}`,
+      regions: [gateway.spec.region],
+      minTrust: 1,
+      quotaTokens,
+      requestsPerMinute: 60,
+      issuedWallUs,
+      untilWallUs: issuedWallUs + lastsUs,
     };
     const id = idOfGrant(identities, terms);
     const grant = { ...terms, signature: identities.mint(terms.owner, id) };

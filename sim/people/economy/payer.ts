@@ -50,8 +50,12 @@ export class Payer {
   }
 
   private rollOver(billing: Billing, wallUs: number): void {
-    const [day, month] = [dayOf(billing, wallUs), monthOf(billing, wallUs)];
-    if (day > this.day) [this.day, this.freeRequests] = [day, 0];
+    const day = dayOf(billing, wallUs);
+    const month = monthOf(billing, wallUs);
+    if (day > this.day) {
+      this.day = day;
+      this.freeRequests = 0;
+    }
     if (month <= this.month) return;
     this.month = month;
     this.meter = createMeter();

@@ -197,7 +197,8 @@ export abstract class DecidedSettings {
   private read(machine: Machine, scope: Scope | undefined): LogView | null {
     const held = scope && this.logOf(machine, scope);
     if (scope === undefined || held === undefined) return null;
-    const [{ spec }, { chain }] = [machine, held];
+    const { spec } = machine;
+    const { chain } = held;
     let reading = known.get(chain);
     if (reading !== undefined) return reading;
     const key = `${spec.cluster} ${scope.name} ${chain.names.at(-1)} ${held.decisions.length}`;

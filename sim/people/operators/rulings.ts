@@ -44,15 +44,16 @@ function submitRuling(world: World, subject: Machine, wanted: Partial<RulingTerm
     // The time selects one of the first two operators, so that rulings of the same and of different issuers conflict.
     const issuer = inOffice.filter((one) => operators.holds(one)).at(world.nowUs % 2) ?? inOffice[0];
     const terms = {
-      ...{ genesis: genesisHash(identities, genesis), subject: subject.peer, issuer, wallUs },
-      ...{
-        level: 1,
-        ceiling: VERIFIED,
-        untilWallUs: wallUs + MAX_GRANT_US,
-        runBy: '',
-        audit: null,
-        ...wanted,
-      },
+      genesis: genesisHash(identities, genesis),
+      subject: subject.peer,
+      issuer,
+      wallUs,
+      level: 1,
+      ceiling: VERIFIED,
+      untilWallUs: wallUs + MAX_GRANT_US,
+      runBy: '',
+      audit: null,
+      ...wanted,
     };
     const ruling = { ...terms, signature: identities.mint(terms.issuer, hashRuling(identities, terms)) };
     operators.say(issuer, machine, RULE, { ruling });

@@ -21,7 +21,10 @@ export function supplyDocuments(world: World, machine: Machine, registrar: Regis
       )
       .slice(0, MAX_ADMITTED),
     overrides: {
-      ...{ attestations: [...attestations], record, seeds: [...seeds], models: [...models] },
+      attestations: [...attestations],
+      record,
+      seeds: [...seeds],
+      models: [...models],
       peerings: [...latest.values()].map((one) => documentsOf(one, registrar, nowUs)),
     },
     certificate: null,

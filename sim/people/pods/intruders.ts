@@ -40,8 +40,10 @@ import { CONSENT_FLOW_BOOT } from '../consent/consent-requests.ts';
 /** Longer than any clock skew. */
 const LONG_US = 100_000_000;
 /** Wire values of a rejection at the first and second lock. */
-const [NOT_UNDERSTOOD, REJECTED] = [2, 3];
-const [DEFERRED, CHANGE_REQUESTED] = [1, 2];
+const NOT_UNDERSTOOD = 2;
+const REJECTED = 3;
+const DEFERRED = 1;
+const CHANGE_REQUESTED = 2;
 
 type Forgery = (at: Scene) => Permission | null;
 

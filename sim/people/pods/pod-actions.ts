@@ -114,7 +114,8 @@ export function deadlineOf({ nowUs }: World): { timeLeftUs: number; notAfterWall
 /** Gives a write its contents, which no other write has. */
 export function fillWrite(request: PodRequest, group: ResolvedPods): void {
   const hash = `pod-${hexWord(keyOfName(request.pod.id))}-${hexWord(request.index)}`;
-  const [length, sizeBytes] = [countChunks(group) - 1, chunkBytesOf(group)];
+  const length = countChunks(group) - 1;
+  const sizeBytes = chunkBytesOf(group);
   request.chunks = Array.from({ length }, (_, i) => ({ hash: `${hash}-${i}`, sizeBytes, keyId: 0 }));
   request.content = { hash, sizeBytes: group.sizeBytes - length * sizeBytes, keyId: 0 };
 }

@@ -151,7 +151,8 @@ function download(world: World, request: PodRequest, found: PodFound | null): Er
     transfer!.hashes.push(found.copy.versions[0].content.hash);
   const version = listed?.at(call === null ? 0 : listed.indexOf(call.version!) + Number(isNextVersion));
   if (version !== undefined) {
-    const [index, chunks] = [isNextVersion ? 0 : call.index + 1, chunksOf(version)];
+    const index = isNextVersion ? 0 : call.index + 1;
+    const chunks = chunksOf(version);
     const chunk = { dot: version.dot, index, isLast: index === chunks.length - 1, hash: chunks[index].hash };
     startCall(world, request, { index, version, fields: { options: { chunk } } });
     return null;

@@ -144,7 +144,9 @@ export function readBatches(texts: Texts, headerNames: readonly string[]): Itera
 
 /** Detects the format, and splits pieces of text into whole rows. `fields` is null for CSV. */
 function* splitRows(texts: Texts, keys: ReadonlySet<string>) {
-  let [pending, line, wanted] = ['', 1, SAMPLE_LENGTH];
+  let pending = '';
+  let line = 1;
+  let wanted = SAMPLE_LENGTH;
   let delimiter: string | undefined;
   let fields: Map<string, number> | null = null;
   const take = (isLast: boolean) => {
@@ -275,7 +277,9 @@ function split(
     });
     return { rows, badQuote: 0 };
   }
-  let [position, nextLine, badQuote] = [0, firstLine, 0];
+  let position = 0;
+  let nextLine = firstLine;
+  let badQuote = 0;
   Papa.parse<string[]>(text, {
     delimiter,
     newline: '\n',

@@ -99,10 +99,8 @@ function readSites(graph: Graph): ResolvedSite[] {
         `the ${names[0]} of ${quoted(name)} is ${quoted(text)}; expected degrees from -${most} to ${most}`,
       );
     };
-    const [latitude, longitude] = [
-      degrees(['latitude', 'lat'], 90),
-      degrees(['longitude', 'lon', 'lng', 'long'], 180),
-    ];
+    const latitude = degrees(['latitude', 'lat'], 90);
+    const longitude = degrees(['longitude', 'lon', 'lng', 'long'], 180);
     return latitude === undefined || longitude === undefined ? { name } : { name, latitude, longitude };
   });
 }

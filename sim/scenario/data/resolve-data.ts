@@ -32,10 +32,8 @@ export function resolveMeasuredNetwork(
   insideUs: number,
   problems: Problems,
 ): MeasuredNetwork {
-  const [graph, table] = [
-    reader.single('topology', topologySchema),
-    reader.single('latencies', latenciesSchema),
-  ];
+  const graph = reader.single('topology', topologySchema);
+  const table = reader.single('latencies', latenciesSchema);
   for (const [place, names] of [
     [graph?.place.at('sites'), graph?.value?.sites],
     [table?.place.at('regions'), table?.value?.regions],

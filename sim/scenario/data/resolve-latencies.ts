@@ -130,7 +130,8 @@ export function resolveLatencies(
       isMatrix ? [`latency: matrix, ${latency}`] : columns.describe(table, { latency }),
     );
     const roundTrips: RoundTrips = (from, to) => {
-      const [a, b] = [keys.get(from), keys.get(to)];
+      const a = keys.get(from);
+      const b = keys.get(to);
       const cell = found.get(`${a} ${b}`) ?? found.get(`${b} ${a}`);
       // Matrices often have zeros on the diagonal, which stand for no measurement.
       if (a === b) return cell?.roundTripUs || undefined;

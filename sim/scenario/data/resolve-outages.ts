@@ -82,11 +82,9 @@ export function resolveOutages(
     const { starts, endsUs } = readSpans(table, columns, value);
     const timeline = clock.align(starts, value, (note) => problems.notes.push(`${name}: ${note}`));
     const targets = new Targets(value, context);
-    const [target, peer, kind] = [
-      columns.required(table, 'target'),
-      columns.optional(table, 'peer'),
-      columns.optional(table, 'kind'),
-    ];
+    const target = columns.required(table, 'target');
+    const peer = columns.optional(table, 'peer');
+    const kind = columns.optional(table, 'kind');
     const outside: number[] = [];
     const faults = table.rows.flatMap(({ line, cells }, i) => {
       if (endsUs[i] < starts.us[i])
@@ -127,7 +125,8 @@ function readSpans(
   columns: OutageColumns,
   log: Outages,
 ): { starts: TimeColumn; endsUs: readonly number[] } {
-  const [start, duration] = [columns.required(table, 'start'), columns.optional(table, 'duration')];
+  const start = columns.required(table, 'start');
+  const duration = columns.optional(table, 'duration');
   const end = duration < 0 ? columns.required(table, 'end') : columns.optional(table, 'end');
   // A date in either column can settle the order of day and month for both.
   const stamps = table.rows.flatMap(({ cells }) =>

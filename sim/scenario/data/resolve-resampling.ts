@@ -13,10 +13,13 @@ export function withResampling(
   problems: Problems,
 ): ResolvedWorkload[] {
   if (blockUs === undefined) return workloads;
-  let [fromUs, untilUs] = [Infinity, 0];
+  let fromUs = Infinity;
+  let untilUs = 0;
   for (const workload of workloads)
-    for (const { atUs } of new TraceReader(workload))
-      [fromUs, untilUs] = [Math.min(fromUs, atUs), Math.max(untilUs, atUs + 1)];
+    for (const { atUs } of new TraceReader(workload)) {
+      fromUs = Math.min(fromUs, atUs);
+      untilUs = Math.max(untilUs, atUs + 1);
+    }
   const spanUs = Math.max(0, untilUs - fromUs);
   const mostUs = Math.floor(spanUs / (BLOCKS_PER_STRATUM - 0.5) / 1e6) * 1e6;
   if (blockUs > mostUs)

@@ -57,7 +57,8 @@ export function resolveSeries(
     ]);
     problems.notes.push(...footerNotes(table, name));
     if (series.repeat !== undefined) return repeated(points, Math.ceil(series.repeat / timeline.speed));
-    const [first, last] = [points[0], points.at(-1)!];
+    const first = points[0];
+    const last = points.at(-1)!;
     // The last point is taken to last as long as the one before it.
     const endUs = 2 * last.atUs - (points.at(-2)?.atUs ?? -Infinity);
     if (first.atUs >= durationUs || endUs <= 0)

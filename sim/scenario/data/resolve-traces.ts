@@ -202,7 +202,8 @@ function distribute(
         `${cluster === undefined ? 'no cluster has a' : `${quoted(cluster)} has no`} gateway; add a node of type gateway`,
       );
   const builders = new Map([...context.nodes.keys()].map((name) => [name, new TraceBuilder()]));
-  const [ofUser, ofSession]: string[][] = [[], []];
+  const ofUser: string[] = [];
+  const ofSession: string[] = [];
   let turn = 0;
   const next = (): string => shared[turn++ % shared.length];
   for (const row of rows.drain()) {

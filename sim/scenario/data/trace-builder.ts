@@ -71,7 +71,8 @@ export class TraceBuilder {
   finish(lengthUs: number, people: number | undefined, isPacked: boolean) {
     const count = this.blocks.length * BLOCK_ROWS + this.open.length;
     if (this.open.length > 0) this.blocks.push(packRows(this.open));
-    const [prompts, answers] = [new Uint32Array(count), new Uint32Array(count)];
+    const prompts = new Uint32Array(count);
+    const answers = new Uint32Array(count);
     this.blocks.forEach((block, b) =>
       unpackRows(block).forEach((row, i) => {
         prompts[b * BLOCK_ROWS + i] = row.contextTokens;

@@ -18,8 +18,14 @@ const FIRST_NAME = 'first';
 const ALL_PPM = 1_000_000;
 export const PREPAID_TOKENS = 20_000;
 const PEOPLE: ResolvedPayers = {
-  ...{ accountsPpm: ALL_PPM, incomeMicros: 2_000_000_000, inequalityPpm: 350_000, spendsPpm: 20_000 },
-  ...{ worthMicros: 100_000, latePpm: 100_000, neverPpm: 0, closesPpm: 0 },
+  accountsPpm: ALL_PPM,
+  incomeMicros: 2_000_000_000,
+  inequalityPpm: 350_000,
+  spendsPpm: 20_000,
+  worthMicros: 100_000,
+  latePpm: 100_000,
+  neverPpm: 0,
+  closesPpm: 0,
 };
 
 export function defaultEconomy(): ResolvedEconomy {

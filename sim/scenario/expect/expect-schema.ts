@@ -29,7 +29,8 @@ const CONSENT_WITNESSES = [
     (what) => `consent-${what}`,
   ),
   ...['standing', 'delegated', 'emergency'].map((how) => `consent-${how}`),
-  ...['pod-used', 'pod-used-by-agent'],
+  'pod-used',
+  'pod-used-by-agent',
 ];
 
 /** Witnesses are the observable events that `expect.sometimes` can name. */

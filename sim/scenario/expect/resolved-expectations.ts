@@ -38,8 +38,15 @@ export const DECISION_WITNESSES = [
 
 /** Billing witnesses. See `witnessesOfMoney`. */
 export const MONEY_WITNESSES = [
-  ...['money-tariff', 'money-refused', 'money-arrears', 'money-too-dear', 'money-short'],
-  ...['money-overpaid', 'money-retried', 'money-billed-twice', 'money-lifeline-refused'],
+  'money-tariff',
+  'money-refused',
+  'money-arrears',
+  'money-too-dear',
+  'money-short',
+  'money-overpaid',
+  'money-retried',
+  'money-billed-twice',
+  'money-lifeline-refused',
 ] as const;
 export type MoneyWitness = (typeof MONEY_WITNESSES)[number];
 

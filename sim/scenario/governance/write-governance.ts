@@ -67,7 +67,8 @@ function writeGovernance(governance: ResolvedGovernance): Written {
   const written = proposals
     .filter(({ name }) => name !== FOLLOWING)
     .toSorted((left, right) => {
-      const [first, second] = [newcomerOf(left), newcomerOf(right)];
+      const first = newcomerOf(left);
+      const second = newcomerOf(right);
       return first === second ? 0 : first - second;
     });
   return {

@@ -60,7 +60,8 @@ function fitContextCost(settings: readonly TimingRow[]): number | undefined {
     return Math.max(...prompts) >= 1.5 * Math.min(...prompts);
   });
   if (groups.every(([{ batch }]) => batch === 1)) return undefined;
-  let [covariance, variance] = [0, 0];
+  let covariance = 0;
+  let variance = 0;
   for (const same of groups) {
     const mean = sumOf(same, contextOf) / same.length;
     covariance += sumOf(same, (one) => (contextOf(one) - mean) * one.decodeUs);

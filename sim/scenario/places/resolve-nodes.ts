@@ -200,7 +200,8 @@ function profileOf(
   { profiles, models, problems }: Definitions,
 ): Pick<ResolvedNode, 'profile' | 'modelProfiles'> {
   const { profile: main, modelProfiles, types } = fields.all;
-  const [place, placeOfOthers] = [fields.placeOf('profile'), fields.placeOf('modelProfiles')];
+  const place = fields.placeOf('profile');
+  const placeOfOthers = fields.placeOf('modelProfiles');
   if (main === undefined) {
     if (modelProfiles)
       problems.addOfKey(placeOfOthers, 'modelProfiles on a node without a profile', '"profile" as well');

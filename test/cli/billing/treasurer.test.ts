@@ -11,7 +11,8 @@ import { runCommandLine } from '../../live/support/terminal.ts';
 
 describe('the treasurer', function () {
   this.timeout(120_000);
-  const [ann, zoe] = [ephemeralIdentity(), ephemeralIdentity()];
+  const ann = ephemeralIdentity();
+  const zoe = ephemeralIdentity();
   let folder: string;
   let federation: Federation;
 

@@ -6,7 +6,8 @@ import { isReachable, keyFolder } from '../../../cli/connection/cluster-client.t
 
 describe('operator key lookup by number', () => {
   it('finds the key folder of a running or stopped federation', () => {
-    const [before, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'watershed-keys-'))];
+    const before = process.cwd();
+    const folder = mkdtempSync(join(tmpdir(), 'watershed-keys-'));
     process.chdir(folder);
     try {
       const own = join('runs', 'live-story', 'operators', 'france', '2');

@@ -13,7 +13,9 @@ const scenario = load(SMALL);
 const TARIFFS = ['{ fixed: 12.50EUR, prepaid: 1000000 }', '{ fixed: 5EUR, blocks: [{ price: 0.50EUR }] }'];
 const variants: Variant[] = TARIFFS.flatMap((economy) =>
   ['0%', '5%'].map((levy) => ({
-    ...{ name: `economy=${economy} levy=${levy}`, settings: { economy, levy }, scenario },
+    name: `economy=${economy} levy=${levy}`,
+    settings: { economy, levy },
+    scenario,
   })),
 );
 

@@ -75,18 +75,18 @@ describe('the command line', function () {
     expect(status).to.equal(0);
     const summary = JSON.parse(stdout);
     expect(summary).to.include.all.keys(
-      ...[
-        'scenario',
-        'seed',
-        'version',
-        'digest',
-        'verdict',
-        'events',
-        'simulatedUs',
-        'wallMs',
-        'eventsPerSecond',
-      ],
-      ...['nodes', 'requests', 'latencyMs'],
+      'scenario',
+      'seed',
+      'version',
+      'digest',
+      'verdict',
+      'events',
+      'simulatedUs',
+      'wallMs',
+      'eventsPerSecond',
+      'nodes',
+      'requests',
+      'latencyMs',
     );
     const { total, ok, errors, servedBy } = summary.requests;
     const failed = Object.values<number>(errors).reduce((sum, count) => sum + count, 0);

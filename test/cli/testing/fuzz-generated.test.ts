@@ -12,7 +12,8 @@ import { useFolders } from '../../sim/extensions/support.ts';
 const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
 
 /** The seeds of two of the smallest federations. */
-const [SEED, OTHER_SEED] = [67, 68];
+const SEED = 67;
+const OTHER_SEED = 68;
 
 describe('fuzz without a scenario file', function () {
   this.timeout(180_000);

@@ -30,7 +30,10 @@ import { inEnglish } from '../../support/reasons.ts';
 
 const HOUR_US = 3_600_000_000;
 const cast = new TestPeers(['ann', 'ben', 'doctor', 'mallory']);
-const [ann, ben, doctor, mallory] = [0, 1, 2, 3];
+const ann = 0;
+const ben = 1;
+const doctor = 2;
+const mallory = 3;
 const pod = podIdOf(cast, ann, 1);
 const other = podIdOf(cast, ann, 2);
 const proposal = propose(cast, ben, [pod]);

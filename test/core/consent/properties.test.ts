@@ -31,7 +31,9 @@ import { WALL_START_US as NOW } from '../../support/genesis.ts';
 import { itProperty } from '../../support/property.ts';
 
 const cast = new TestPeers(['ann', 'ben', 'doctor']);
-const [ann, ben, doctor] = [0, 1, 2];
+const ann = 0;
+const ben = 1;
+const doctor = 2;
 const pod = podIdOf(cast, ann, 1);
 const PROPOSALS: readonly Proposal[] = [
   propose(cast, ben, [pod]),
@@ -164,7 +166,9 @@ describe('properties of consent', () => {
     'R6.2-4: merging consent logs is commutative, associative and idempotent',
     fc.tuple(sayings, sayings, sayings),
     ([one, two, three]) => {
-      const [a, b, c] = [all(one), all(two), all(three)];
+      const a = all(one);
+      const b = all(two);
+      const c = all(three);
       expect(join(a, b)).to.deep.equal(join(b, a));
       expect(join(join(a, b), c)).to.deep.equal(join(a, join(b, c)));
       expect(join(a, a)).to.equal(a);

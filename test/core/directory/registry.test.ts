@@ -36,8 +36,15 @@ function startAlone(specs: readonly NodeSpec[], parameters = {}): Rig {
 }
 
 const LOAD: Load = {
-  ...{ running: 0, queued: 0, slots: 1, room: 1, serviceUs: 0, freeMemoryBytes: 0 },
-  ...{ installedModels: [], loadedModels: [], draining: false },
+  running: 0,
+  queued: 0,
+  slots: 1,
+  room: 1,
+  serviceUs: 0,
+  freeMemoryBytes: 0,
+  installedModels: [],
+  loadedModels: [],
+  draining: false,
 };
 
 interface Said {
@@ -193,7 +200,8 @@ describe('the registry of a cluster', () => {
     const rig = startAlone([here, there]);
     // A newly started index node would delay its reply until it knew the node's installed models.
     rig.advance(SECOND_US);
-    const [bare, full] = [say(rig, 'compute-1', { attested: false }), say(rig, 'compute-1')];
+    const bare = say(rig, 'compute-1', { attested: false });
+    const full = say(rig, 'compute-1');
     const trustAt = (): number => {
       const body = { model: 'a', withBridges: false, minTrust: 1, allowedRegions: ['eu'] };
       const [found] = rig.deliver(envelopeOf(kinds.FIND, rig.peer('ann'), rig.peer('index-1'), body));

@@ -150,7 +150,8 @@ describe('documents that an owner supplies at run time', () => {
             FEDERATION.slice(0, 2).map((spec) => ({ ...spec, peered: [], attestedTrust: 0 })),
           ).start();
           const untilOf = (count: number): number => WALL_START_US + count * 86_400 * SECOND_US;
-          const [subject, issuer] = [rig.peer('compute-1'), rig.peer('operator 1 of france')];
+          const subject = rig.peer('compute-1');
+          const issuer = rig.peer('operator 1 of france');
           for (const count of days)
             supply(rig, 'compute-1', {
               attestations: [attest(rig.cast, subject, issuer, { untilWallUs: untilOf(count) })],

@@ -28,9 +28,17 @@ const common = { genesis: 'the genesis record', signatures: [] };
 
 export function tariffOf(changes: Partial<Tariff> = {}): Tariff {
   return {
-    ...{ ...common, currency: 'EUR', fromWallUs: at('2026-01-01'), noticeUs: 0 },
-    ...{ fixedMicros: 5_000_000, lifelineRequests: 20, blocks: [] },
-    ...{ renewalPpm: 0, jobsPpm: 0, levyPpm: 0, storageMicros: null },
+    ...common,
+    currency: 'EUR',
+    fromWallUs: at('2026-01-01'),
+    noticeUs: 0,
+    fixedMicros: 5_000_000,
+    lifelineRequests: 20,
+    blocks: [],
+    renewalPpm: 0,
+    jobsPpm: 0,
+    levyPpm: 0,
+    storageMicros: null,
     ...changes,
   };
 }

@@ -5,8 +5,12 @@ import { envelopeOf, type NodeSpec } from '../../support/rig.ts';
 import { Assembly, change } from './assembly.ts';
 
 const APPLICANT: NodeSpec = {
-  ...{ name: 'applicant', cluster: 'home', region: 'eu/fr', types: ['compute'] },
-  ...{ operators: 3, isAdmitted: false },
+  name: 'applicant',
+  cluster: 'home',
+  region: 'eu/fr',
+  types: ['compute'],
+  operators: 3,
+  isAdmitted: false,
 };
 
 describe('admission while operators change', () => {

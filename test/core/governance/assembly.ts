@@ -46,7 +46,10 @@ export class Assembly {
     this.tracks = tracks;
     this.nodes = Array.from({ length: operators }, (_, i) => `n${i + 1}`);
     const specs = this.nodes.map((name, i): NodeSpec => ({
-      ...{ name, cluster: 'home', region: 'eu/fr', operators },
+      name,
+      cluster: 'home',
+      region: 'eu/fr',
+      operators,
       types: i === 0 ? ['gateway', 'index'] : ['compute'],
       ...(i === 0 ? first : {}),
     }));
@@ -66,7 +69,9 @@ export class Assembly {
     const { rig } = this;
     const { genesis } = rig.node('n1').given;
     const tellers = this.nodes.map((name, i) => ({
-      ...{ operator: this.operator(i + 1), teller: rig.peer(name), boot: rig.station(name).bootCount },
+      operator: this.operator(i + 1),
+      teller: rig.peer(name),
+      boot: rig.station(name).bootCount,
     }));
     const terms = {
       scope: CLUSTER,
@@ -109,8 +114,13 @@ export class Assembly {
   propose(by: number, track: string, changes: readonly Change[], more: Partial<Proposal> = {}): string {
     const node = 'n1';
     const terms = {
-      ...{ chain: this.stateOf(node).archive.chain.id, author: this.operator(by), track },
-      ...{ title: 'a change', changes: [...changes], wallUs: this.wallUs, ...more },
+      chain: this.stateOf(node).archive.chain.id,
+      author: this.operator(by),
+      track,
+      title: 'a change',
+      changes: [...changes],
+      wallUs: this.wallUs,
+      ...more,
     };
     const name = nameOf(this.rig.cast, 'proposal', terms);
     const proposal: Proposal = { ...terms, signature: this.sign(terms.author, name) };
@@ -136,8 +146,11 @@ export class Assembly {
   appoint(by: number, node: string): string {
     const { rig } = this;
     const terms = {
-      ...{ chain: this.stateOf('n1').archive.chain.id, operator: this.operator(by), teller: rig.peer(node) },
-      ...{ boot: rig.station(node).bootCount, version: ++this.versions },
+      chain: this.stateOf('n1').archive.chain.id,
+      operator: this.operator(by),
+      teller: rig.peer(node),
+      boot: rig.station(node).bootCount,
+      version: ++this.versions,
     };
     const signature = this.sign(terms.operator, nameOf(rig.cast, 'appointment', terms));
     return this.bring({ appointment: { ...terms, signature } });

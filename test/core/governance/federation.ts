@@ -46,7 +46,10 @@ export class Federation {
     const bridges = clusters.map(({ name }) => `${name}-1`);
     const specs = clusters.flatMap(({ name, region, operators, others = 0 }) =>
       numbered(name, operators + others).map((node, i): NodeSpec => ({
-        ...{ name: node, cluster: name, region, operators },
+        name: node,
+        cluster: name,
+        region,
+        operators,
         types: i === 0 ? ['gateway', 'index', 'bridge'] : ['compute'],
         ...(i === 0 ? { exports: ['*'], peered: bridges.filter((other) => other !== node) } : {}),
       })),
@@ -93,11 +96,9 @@ export class Federation {
   ): Charter {
     const { rig, wallUs } = this;
     const tellers = operators.map((name, i) => ({
-      ...{
-        operator: this.operator(name),
-        teller: rig.peer(nodes[i]!),
-        boot: rig.station(nodes[i]!).bootCount,
-      },
+      operator: this.operator(name),
+      teller: rig.peer(nodes[i]!),
+      boot: rig.station(nodes[i]!).bootCount,
     }));
     const terms = { scope, genesis, wallUs, tellers, tracks: [...tracks], council };
     const name = nameOf(rig.cast, 'charter', terms);
@@ -144,8 +145,12 @@ export class Federation {
   /** Submits a proposal and waits for it to spread. */
   propose(chain: string, author: string, track: string, changes: readonly Change[]): string {
     const terms = {
-      ...{ chain: this.stateOf(author, chain)!.archive.chain.id, author: this.operator(author), track },
-      ...{ title: 'a change', changes: [...changes], wallUs: this.wallUs },
+      chain: this.stateOf(author, chain)!.archive.chain.id,
+      author: this.operator(author),
+      track,
+      title: 'a change',
+      changes: [...changes],
+      wallUs: this.wallUs,
     };
     const proposal = nameOf(this.rig.cast, 'proposal', terms);
     const signature = this.rig.cast.sign(terms.author, proposal);

@@ -130,7 +130,10 @@ describe('governance of a cluster', () => {
     expect(knows()).to.equal(3);
     const { pure, config, self } = rig.node('n2');
     const terms = (fromWallUs: number) => ({
-      ...{ genesis: genesisHash(pure, config.genesis), subject: self, fromWallUs, untilWallUs: 2 ** 52 },
+      genesis: genesisHash(pure, config.genesis),
+      subject: self,
+      fromWallUs,
+      untilWallUs: 2 ** 52,
     });
     const isGood = (fromWallUs: number, ...signers: number[]): boolean => {
       const hash = admissionHash(pure, terms(fromWallUs));

@@ -56,13 +56,11 @@ describe('effective settings against an independent model', () => {
           subject: null,
           teller: null,
         },
-        ...{
-          decision: `${height}`,
-          height,
-          fromWallUs,
-          untilWallUs: fromWallUs + lastsUs,
-          votesFromWallUs: 0,
-        },
+        decision: `${height}`,
+        height,
+        fromWallUs,
+        untilWallUs: fromWallUs + lastsUs,
+        votesFromWallUs: 0,
       }));
       const charter = {
         scope: 'cluster',

@@ -20,7 +20,8 @@ function startSmall(): Rig {
 }
 
 function run(rig: Rig, n: number, changes: Partial<Run> = {}): Envelope[] {
-  const [asker, self] = [rig.peer('front'), rig.peer('compute-1')];
+  const asker = rig.peer('front');
+  const self = rig.peer('compute-1');
   const envelope = envelopeOf(kinds.RUN, asker, self, rig.want(changes), {
     origin: rig.peer('ann'),
     n,
@@ -265,7 +266,8 @@ describe('a compute node', () => {
       originBoot,
       n,
     });
-    const [impostors, late] = [countRefusals(node, 'of no device'), countRefusals(node, 'too late')];
+    const impostors = countRefusals(node, 'of no device');
+    const late = countRefusals(node, 'too late');
     expect(rig.deliver(forged)).to.deep.equal([]);
     expect([countRefusals(node, 'of no device'), node.compute!.jobs.length]).to.deep.equal([
       impostors + 1,

@@ -316,7 +316,8 @@ describe('pod data as model context', () => {
     const { rig, ann, allow } = stage();
     const permission = allow(1, { use: COMPUTE_USE, plan: 'a' });
     const pod = { owner: ann.peer, number: 1, plan: 'a', permission } as RequestSpec['pods'][number];
-    const [front, worker] = [rig.peer('front'), rig.peer('worker')];
+    const front = rig.peer('front');
+    const worker = rig.peer('worker');
     rig.drops = ({ kind, to }) => kind === kinds.POD_READ && to !== worker;
     rig.ask('ben', 'front', 1, { pods: [pod] });
     rig.pump();
@@ -385,9 +386,16 @@ describe('pod data as model context', () => {
     const read = (): number => {
       const timeLeftUs = 10 * SECOND_US;
       const body = {
-        ...{ owner: ann.peer, number: 1, permission: play.allow(1, { use: COMPUTE_USE, plan: 'a' }) },
-        ...{ use: COMPUTE_USE, plan: 'a', region: 'eu/fr', opening: null, agreement: '' },
-        ...{ timeLeftUs, notAfterWallUs: play.wallUs() + timeLeftUs },
+        owner: ann.peer,
+        number: 1,
+        permission: play.allow(1, { use: COMPUTE_USE, plan: 'a' }),
+        use: COMPUTE_USE,
+        plan: 'a',
+        region: 'eu/fr',
+        opening: null,
+        agreement: '',
+        timeLeftUs,
+        notAfterWallUs: play.wallUs() + timeLeftUs,
       };
       const asked = envelopeOf(kinds.POD_READ, self, self, body, { originBoot: 1, n: 9_000, attempt: 1 });
       const refused = rig.deliver(asked).find(({ kind }) => kind === kinds.REFUSED);

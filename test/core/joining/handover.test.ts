@@ -34,7 +34,8 @@ function remainingAt(rig: Rig, name: string): string[] | null {
 
 /** Gives one gateway usage records of the last two months. */
 function storeUses(rig: Rig, name: string, count: number): void {
-  const [gateway, subscriber] = [rig.peer(name), rig.peer('ann')];
+  const gateway = rig.peer(name);
+  const subscriber = rig.peer('ann');
   const sender = rig.peer(GATEWAYS.find((other) => other !== name)!);
   for (let i = 0; i < count; i++) {
     const wallUs = Math.max(0, rig.wallOffsetUs - (i % 3) * 500 * HOUR_US);
@@ -144,7 +145,8 @@ describe('the handover of a leaving node', function () {
     for (const name of leavers) order(rig, name, LEAVE);
     rig.advance(20 * SECOND_US);
     const rights = (): [boolean, number] => {
-      const [node, now] = [rig.node('host-3'), rig.nowOf(rig.station('host-3'))];
+      const node = rig.node('host-3');
+      const now = rig.nowOf(rig.station('host-3'));
       const rule = placementRuleOf(node.pods!.entries.get(ann.podId())!.law)!;
       return [
         hasLease(node, node.pods!, now),

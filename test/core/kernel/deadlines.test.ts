@@ -54,7 +54,8 @@ describe('deadlines', () => {
   it('behave like a sorted list under any operations', () => {
     fc.assert(
       fc.property(operations, (script) => {
-        const [deadlines, model] = [new Deadlines(), new Model()];
+        const deadlines = new Deadlines();
+        const model = new Model();
         for (const operation of script) {
           if ('set' in operation) {
             deadlines.set(operation.set, operation.dueUs);
@@ -80,7 +81,8 @@ describe('deadlines', () => {
   });
 
   it('have the same digest for equal contents, regardless of history', () => {
-    const [left, right] = [new Deadlines(), new Deadlines()];
+    const left = new Deadlines();
+    const right = new Deadlines();
     for (const key of [5, 1, 4, 2, 3]) left.set(key, 100 - key);
     for (const key of [1, 2, 3, 4, 5, 6]) right.set(key, 7);
     right.delete(6);

@@ -57,7 +57,8 @@ describe('a table of requests', () => {
 
   it('returns the request with the earliest deadline once it is due', () => {
     const table = new RequestTable<Entry>(entryShape);
-    const [late, early] = [open(table, 1, 1, 1, 30), open(table, 1, 1, 2, 20)];
+    const late = open(table, 1, 1, 1, 30);
+    const early = open(table, 1, 1, 2, 20);
     expect(table.firstDue(19)).to.equal(undefined);
     expect(table.firstDue(20)).to.equal(early);
     expect(table.first()).to.equal(early);

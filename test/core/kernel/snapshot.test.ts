@@ -58,7 +58,8 @@ describe('a snapshot', () => {
   });
 
   it('names each difference with its path', () => {
-    const [left, right] = [sample(), sample()];
+    const left = sample();
+    const right = sample();
     right.count = 2;
     right.name = 'y';
     right.content = { hash: 'h', sizeBytes: 2, keyId: 3 };

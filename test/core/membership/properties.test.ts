@@ -145,11 +145,14 @@ describe('properties of membership', () => {
       const { table } = node.membership!;
       const expected = NAMES.map((name) => {
         const row = table.find(rig.peer(name));
-        let [incarnation, state] = [table.incarnationAt(row), table.stateAt(row)];
+        let incarnation = table.incarnationAt(row);
+        let state = table.stateAt(row);
         for (const told of updates.filter(({ about }) => about === name).map(memberOf)) {
           const toldState = told.state === DEAD ? SUSPECT : told.state;
-          if (isNewer(told.incarnation, toldState, incarnation, state))
-            [incarnation, state] = [told.incarnation, toldState];
+          if (isNewer(told.incarnation, toldState, incarnation, state)) {
+            incarnation = told.incarnation;
+            state = toldState;
+          }
         }
         const shown = updates.filter(({ about }) => about === name).map(({ shows }) => shows);
         const until = shown.includes('latest') ? 2 : shown.includes('later') ? 1 : 0;

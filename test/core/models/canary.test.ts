@@ -29,7 +29,8 @@ const [FIRST, SECOND, THIRD, LAST] = NODES;
  */
 function releaseSecond(ofFirst: Partial<NodeSpec>, ofAll: Partial<NodeSpec> = {}): Rig {
   const rig = createCluster(4, (name) => ({ ...ofAll, ...(name === FIRST ? ofFirst : {}) }));
-  const [first, second] = [release(rig, 1, 2), release(rig, 2, 2, { requiredMemoryBytes: 16e9 })];
+  const first = release(rig, 1, 2);
+  const second = release(rig, 2, 2, { requiredMemoryBytes: 16e9 });
   for (const name of NODES) putOnDisk(rig, name, first, name !== FIRST || ofFirst.wants === undefined);
   putOnDisk(rig, LAST, second, false);
   rig.start();

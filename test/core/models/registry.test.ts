@@ -101,7 +101,8 @@ describe('the registry of models', () => {
       fc.array(fc.nat(said.length - 1), { maxLength: 5 }),
     ),
     ([order, again]) => {
-      const [one, other] = [create(), create()];
+      const one = create();
+      const other = create();
       for (const say of said) say(one);
       for (const say of [...again.map((i) => said[i]), ...order]) say(other);
       expect(registryChecksum(other)).to.equal(registryChecksum(one));

@@ -81,7 +81,8 @@ describe('model transfer between clusters', () => {
     rig.advance(180 * SECOND_US);
     const passing = rig.node('france-front').models!.passing.get(first.id)!;
     const beforeUs = passing.untilUs;
-    const [from, to] = [rig.peer('brazil-front'), rig.peer('france-front')];
+    const from = rig.peer('brazil-front');
+    const to = rig.peer('france-front');
     rig.wire.push(envelopeOf(kinds.CHUNK_WANTED, from, to, { id: first.id, page: 0, place: 0 }, { n: 900 }));
     rig.pump();
     expect(passing.untilUs).to.be.greaterThan(beforeUs);
@@ -140,7 +141,8 @@ describe('model transfer between clusters', () => {
   it('R7.2-1: a bridge neither offers nor fetches a model that it does not export', () => {
     const { rig, first } = start({ regions: ['eu', 'americas'] }, { exports: ['another'] });
     const body = { id: first.id, isToKeep: false, isToPass: true };
-    const [from, to] = [rig.peer('brazil-front'), rig.peer('france-front')];
+    const from = rig.peer('brazil-front');
+    const to = rig.peer('france-front');
     rig.wire.push(envelopeOf(kinds.FIND_HOLDERS, from, to, body, { n: 900 }));
     rig.pump();
     const answer = rig.sent.find(({ kind, n }) => kind === kinds.HOLDER && n === 900)!;

@@ -33,7 +33,8 @@ interface Cluster {
 /** Starts three nodes that run version 1. The first also stores version 2. */
 function start(changes: Partial<NodeSpec> = {}, terms = {}): Cluster {
   const rig = createCluster(3, changes);
-  const [first, second] = [release(rig, 1, 5, terms), release(rig, 2, 5, terms)];
+  const first = release(rig, 1, 5, terms);
+  const second = release(rig, 2, 5, terms);
   for (const name of NODES) putOnDisk(rig, name, first, true);
   putOnDisk(rig, 'c1', second, false);
   rig.start();
@@ -266,7 +267,8 @@ describe('rolling out a version', () => {
     rig.advance(15 * SECOND_US);
     expect(trials(rig)).to.have.length(1);
     expect(versions(rig).filter((version) => version === 2)).to.have.length(1);
-    const [id, other] = ['new', 'old'];
+    const id = 'new';
+    const other = 'old';
     expect(previousOf(id, { id: other, previous: 'older' })).to.equal(other);
     expect(previousOf(id, { id, previous: other })).to.equal(other);
   });
@@ -376,7 +378,8 @@ describe('rolling out a version', () => {
 
   it('abandons an unavailable version when the publisher releases another', () => {
     const rig = createCluster(2);
-    const [first, second] = [release(rig, 1), release(rig, 2)];
+    const first = release(rig, 1);
+    const second = release(rig, 2);
     putOnDisk(rig, 'c1', second, false);
     rig.start();
     sendModelNews(rig, 'c2', { entries: [first.entry], channels: [pointChannelTo(rig, first, 1)] });
@@ -389,7 +392,8 @@ describe('rolling out a version', () => {
 
   it('installs the new version directly if no node has the previous one', () => {
     const rig = createCluster(2);
-    const [first, second] = [release(rig, 1), release(rig, 2)];
+    const first = release(rig, 1);
+    const second = release(rig, 2);
     putOnDisk(rig, 'c1', second, false);
     rig.start();
     const channels = [pointChannelTo(rig, second, 2, first.id)];

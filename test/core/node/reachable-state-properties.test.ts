@@ -88,12 +88,15 @@ describe('properties of reachable node states', () => {
       const isWorthIt = isInteresting(rig);
       for (const station of rig.stations.values()) {
         const { node } = station;
-        const [original, inAlarm, inFuture] = [foldOf(node), cloneNode(node), cloneNode(node)];
+        const original = foldOf(node);
+        const inAlarm = cloneNode(node);
+        const inFuture = cloneNode(node);
         expect(diffNodes(node, inAlarm)).to.deep.equal([]);
         expect(foldOf(inAlarm)).to.equal(original);
 
         // Running the clones must not affect the original.
-        const [now, out] = [rig.nowOf(station), new Outbox()];
+        const now = rig.nowOf(station);
+        const out = new Outbox();
         wake(inAlarm, { ...now, monoUs: now.monoUs + 4 * SECOND_US }, out);
         const later = { ...now, monoUs: now.monoUs + 70 * SECOND_US };
         for (const envelope of rig.sent.slice(-40)) {
@@ -105,7 +108,8 @@ describe('properties of reachable node states', () => {
 
         // Give the original and a new clone the same input.
         const twin = cloneNode(node);
-        const [outHere, outThere] = [new Outbox(), new Outbox()];
+        const outHere = new Outbox();
+        const outThere = new Outbox();
         wake(node, later, outHere);
         wake(twin, later, outThere);
         expect(bytesOf(rig, outThere)).to.deep.equal(bytesOf(rig, outHere));
@@ -136,7 +140,8 @@ describe('properties of reachable node states', () => {
         expect(hex(encoders[1], other.sent[i])).to.equal(hex(encoders[0], envelope));
       });
       for (const { name, node } of rig.stations.values()) {
-        const [here, there] = [foldOf(node), foldOf(other.node(name))];
+        const here = foldOf(node);
+        const there = foldOf(other.node(name));
         expect(there, name).to.equal(here);
       }
       return isInteresting(rig);

@@ -52,7 +52,9 @@ describe('message handling under random input', () => {
         const node = cloneNode(station.node);
         expect(node.phase).to.equal(READY);
         let taken = 0;
-        const [now, out, read] = [rig.nowOf(station), new Outbox(), new Envelope()];
+        const now = rig.nowOf(station);
+        const out = new Outbox();
+        const read = new Envelope();
         for (const { envelope, isOwn, us } of inputs) {
           now.monoUs += us;
           now.wallUs += us;

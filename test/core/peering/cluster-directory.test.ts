@@ -65,7 +65,8 @@ describe('the directory of clusters', () => {
 
   it('forwards new records once, in a batch, without looping', () => {
     const rig = new Rig().start();
-    const [japan, korea] = [foundedBy(rig, 'mallory', 'japan'), foundedBy(rig, 'mallory', 'korea')];
+    const japan = foundedBy(rig, 'mallory', 'japan');
+    const korea = foundedBy(rig, 'mallory', 'korea');
     expect(news(tell(rig, 'mallory', 'front', [japan])), 'forwarding is delayed').to.deep.equal([]);
     tell(rig, 'mallory', 'front', [korea]);
     tell(rig, 'mallory', 'front', [japan]);

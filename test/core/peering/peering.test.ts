@@ -70,7 +70,8 @@ describe('a peering', () => {
 
   it('identifies its two distinct sides by genesis hash', () => {
     const peering = made();
-    const [of, to] = [genesisHash(cast, france), genesisHash(cast, brazil)];
+    const of = genesisHash(cast, france);
+    const to = genesisHash(cast, brazil);
     expect([sideOf(peering, of)?.cluster, otherSideOf(peering, of)?.cluster]).to.deep.equal([
       'france',
       'brazil',

@@ -141,9 +141,11 @@ describe('sessions of bridges', () => {
   it('are filtered by model, region, path, earlier attempts and liveness, preferring the nearer of two', () => {
     const rig = new Rig(twoBridges).start();
     const station = rig.station('front');
-    const [now, sessions] = [rig.nowOf(station), sessionsOf(rig, 'front')];
+    const now = rig.nowOf(station);
+    const sessions = sessionsOf(rig, 'front');
     const [near, far] = sessions.sessions;
-    [near.rttUs, far.rttUs] = [10, 200_000];
+    near.rttUs = 10;
+    far.rttUs = 200_000;
     const choose = (spec: object, path: string[] = [], tried: number[] = []) =>
       chooseCrossing(
         station.node,

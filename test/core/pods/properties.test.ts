@@ -115,7 +115,9 @@ describe('properties of pods', () => {
       // The model tracks sets of write names instead of version vectors.
       const known = HOSTS.map(() => new Set<string>());
       const ofWriter = HOSTS.map((): string[] => []);
-      const [written, read, seenByAny] = [new Set<string>(), new Set<string>(), new Set<string>()];
+      const written = new Set<string>();
+      const read = new Set<string>();
+      const seenByAny = new Set<string>();
       script.forEach(({ host, other, seen }, i) => {
         if (host !== other) {
           for (const name of known[other]) known[host].add(name);

@@ -9,7 +9,16 @@ import { itProperty } from '../../support/property.ts';
 const STEPS = [
   ...Array<string>(10).fill('deliver'),
   ...Array<string>(6).fill('emit'),
-  ...['pump', 'pump', 'pump', 'lose', 'duplicate', 'duplicate', 'wait', 'cancel', 'finish', 'restart'],
+  'pump',
+  'pump',
+  'pump',
+  'lose',
+  'duplicate',
+  'duplicate',
+  'wait',
+  'cancel',
+  'finish',
+  'restart',
 ];
 const scripts = fc.record({
   model: fc.constantFrom('a', 'b'),

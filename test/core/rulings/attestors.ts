@@ -17,8 +17,15 @@ export function signRuling(
   const { genesis } = rig.node(node).given;
   const wallUs = rig.nowUs + rig.wallOffsetUs;
   const terms = {
-    ...{ genesis: genesisHash(rig.cast, genesis), subject: rig.peer(node), issuer: genesis.operators[0] },
-    ...{ wallUs, level, untilWallUs: wallUs + 3_600 * SECOND_US, ceiling: level, runBy: '', ...changes },
+    genesis: genesisHash(rig.cast, genesis),
+    subject: rig.peer(node),
+    issuer: genesis.operators[0],
+    wallUs,
+    level,
+    untilWallUs: wallUs + 3_600 * SECOND_US,
+    ceiling: level,
+    runBy: '',
+    ...changes,
   };
   return { ...terms, signature: rig.cast.sign(terms.issuer, hashRuling(rig.cast, terms)) };
 }

@@ -29,7 +29,8 @@ function makeUncooperative(rig: Rig, name: string): void {
 let asked = 0;
 /** Sends twelve requests one after another. Returns the nodes that saw a prompt, and the number of answers. */
 function probe(rig: Rig, minTrust: number, model = 'a'): { reached: string[]; answers: number } {
-  const [start, first] = [rig.sent.length, asked + 1];
+  const start = rig.sent.length;
+  const first = asked + 1;
   for (let i = 0; i < 12; i++) {
     rig.ask('ann', 'front', ++asked, { minTrust, model });
     rig.pump();
@@ -158,8 +159,13 @@ describe('rulings on trust levels', () => {
   });
 
   const action = fc.record({
-    ...{ at: fc.nat(2), subject: fc.nat(2), issuer: fc.nat(1), level: fc.integer({ min: 1, max: 4 }) },
-    ...{ agoUs: fc.nat(3), isLost: fc.boolean(), restarts: fc.option(fc.nat(2)) },
+    at: fc.nat(2),
+    subject: fc.nat(2),
+    issuer: fc.nat(1),
+    level: fc.integer({ min: 1, max: 4 }),
+    agoUs: fc.nat(3),
+    isLost: fc.boolean(),
+    restarts: fc.option(fc.nat(2)),
   });
   itProperty(
     'R8.1-5: all members agree on the latest ruling, whatever the order, the losses and the restarts',

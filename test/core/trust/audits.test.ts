@@ -28,7 +28,10 @@ function open(attestedTrust: number) {
     return submit(rig, 'n3', signRuling(rig, 'gpu', level, changes));
   };
   return {
-    ...{ assembly, rig, decide, rule },
+    assembly,
+    rig,
+    decide,
+    rule,
     accredit: (value = 1) => decide(change('auditor', { subject: rig.peer('ann'), value })),
     audit: (changes: Partial<RulingTerms> = {}) =>
       rule(1, { issuer: rig.peer('ann'), audit: FINDINGS, ...changes }),
@@ -114,7 +117,8 @@ describe('an audit', () => {
     (steps) => {
       const { rig, decide, audit, rule, level } = open(3);
       decide(change('auditor', { subject: rig.peer('ann'), value: 1 }), change('audits', { value: 1 }));
-      let [isAudited, isRevoked] = [false, false];
+      let isAudited = false;
+      let isRevoked = false;
       for (const step of steps) {
         if (step === 'restart') restart(rig, 'n1', 'gpu');
         else if (step === 'attest' || step === 'revoke') rule((isRevoked = step === 'revoke') ? 1 : 4);

@@ -101,7 +101,8 @@ describe('reason codes', () => {
   });
 
   it('appear beside the English in JSON', () => {
-    const [body, detail] = [record({ detail: shape }), because('queue-full')];
+    const body = record({ detail: shape });
+    const detail = because('queue-full');
     const json = toJson(body, { detail }, String);
     expect(json).to.deep.equal({ detail: 'the queue is full', reason: { code: 'queue-full', args: [] } });
     expect(fromJson(body, json, ids, 'reply')).to.deep.equal({ detail });

@@ -13,7 +13,8 @@ import { makeFolder, removeFolder } from '../support/pilot.ts';
 
 describe('offline bill verification (R2-8)', () => {
   const ids = new LiveIds([]);
-  const [subscriber, gateway] = [ids.peerOf(ephemeralIdentity().id), ephemeralIdentity()];
+  const subscriber = ids.peerOf(ephemeralIdentity().id);
+  const gateway = ephemeralIdentity();
   const useOf = (id: string, tokens: number, mibHours: number | null = null): UsageRecord => {
     const terms = { subscriber, wallUs: at('2026-01-05'), contextTokens: tokens, generatedTokens: 0 };
     const use = {
@@ -35,18 +36,18 @@ describe('offline bill verification (R2-8)', () => {
     { ...line, id: 'b', tokens: 2_000, micros: 2_000_000 },
   ];
   const account = (changed: Partial<ReportedAccount['bills'][number]> = {}): ReportedAccount => ({
-    ...{
-      incomplete: null,
-      node: 'france/one',
-      wallUs: at('2026-02-01'),
-      cluster: 'france',
-      genesis: '',
-      tariffs,
-      subscriber,
-    },
+    incomplete: null,
+    node: 'france/one',
+    wallUs: at('2026-02-01'),
+    cluster: 'france',
+    genesis: '',
+    tariffs,
+    subscriber,
     billing: { billingDayUs: 0, billingMonthUs: 0 },
     subscriptions: [subscriptionOf(subscriber, { untilWallUs: NEVER_US })],
-    ...{ payments: [], rebates: [], receipts: uses },
+    payments: [],
+    rebates: [],
+    receipts: uses,
     bills: [{ month: JANUARY, fixedMicros: 5_000_000, micros: 8_000_000, lines, ...changed }],
   });
   const differ = (told: ReportedAccount, receipts = uses): string[] =>

@@ -117,16 +117,15 @@ describe('encrypted pods on live hosts', function () {
     const proposal = signProposal(notary, { ...terms, ...places, plan: plan ?? '' });
     const permission = permit(notary, owner, pod, proposal, Date.now() * 1_000);
     const spec = {
-      ...{
-        model: MODEL,
-        prompt: content,
-        contextTokens: 8,
-        maxTokens: 0,
-        minTrust: 1,
-        allowedRegions: ['eu'],
-      },
+      model: MODEL,
+      prompt: content,
+      contextTokens: 8,
+      maxTokens: 0,
+      minTrust: 1,
+      allowedRegions: ['eu'],
       pods: plan === null ? [] : [{ owner, number: 1, plan, permission }],
-      ...{ timeLeftUs: 20_000_000, notAfterWallUs: (Date.now() + 20_000) * 1_000 },
+      timeLeftUs: 20_000_000,
+      notAfterWallUs: (Date.now() + 20_000) * 1_000,
     };
     try {
       const { answer } = await caller.ask<Answer>(ASK, spec, ANSWER, [prompt], 20_000);

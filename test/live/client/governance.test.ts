@@ -58,8 +58,13 @@ describe('governance in a live cluster', function () {
     // End ballots as soon as the result is certain. With a short fixed period, votes could be late on a busy
     // machine.
     const rules = [
-      ...['policy.endsEarly=yes', 'policy.swing=0s', 'policy.passes=50%', 'emergency.ballot=1s'],
-      ...['membership.endsEarly=yes', 'membership.swing=0s', 'membership.probation=0s'],
+      'policy.endsEarly=yes',
+      'policy.swing=0s',
+      'policy.passes=50%',
+      'emergency.ballot=1s',
+      'membership.endsEarly=yes',
+      'membership.swing=0s',
+      'membership.probation=0s',
     ].join(' --rule ');
     const slips = [
       '--sign',
@@ -254,15 +259,22 @@ describe('governance in a live cluster', function () {
         [2, [0, 2]],
       ] as const) {
         const terms = {
-          ...{ chain: chain.id, operator: ids.peerOf(first.id), teller: ids.peerOf(keys[0]!.id) },
-          ...{ boot: version, version },
+          chain: chain.id,
+          operator: ids.peerOf(first.id),
+          teller: ids.peerOf(keys[0]!.id),
+          boot: version,
+          version,
         };
         const signature = signHash(first, nameOf(ids, 'appointment', terms));
         const entry = makeRoster(chain, [{ ...terms, signature }])!;
         const votes = signers.map((i): Vote => {
           const { operator } = chain.electorate.find(({ teller }) => ids.idOf(teller) === keys[i]!.id)!;
           const vote = {
-            ...{ chain: chain.id, height: entry.height, round: 0, operator, isPrecommit: true },
+            chain: chain.id,
+            height: entry.height,
+            round: 0,
+            operator,
+            isPrecommit: true,
             entry: nameOf(ids, 'entry', entry),
           };
           return { ...vote, signature: signHash(keys[i]!, nameOf(ids, 'vote', vote)) };

@@ -17,7 +17,9 @@ import { AT_HOME } from '../../support/pods.ts';
 import { makeFolder, metricsWhen, pilotNode, pilotOf, refusalOf, removeFolder } from '../support/pilot.ts';
 
 const MIB = 1024 * 1024;
-const [FRONT, ABROAD, ...HOSTS] = ['france/front', 'france/kyoto', 'france/paris', 'france/lyon'];
+const FRONT = 'france/front';
+const ABROAD = 'france/kyoto';
+const HOSTS = ['france/paris', 'france/lyon'];
 const LARGE = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(
   Buffer.alloc(5_500_000),
 );

@@ -7,7 +7,8 @@ import { POD_IDS } from '../support/pod-disk.ts';
 describe('the last call of an upload', () => {
   /** Fails three times with an unknown outcome, which outlasts the caller's patience, and then succeeds. */
   function persist(code: string, extraMs: number): Promise<string> {
-    const [identity, patienceMs] = [ephemeralIdentity(), 200];
+    const identity = ephemeralIdentity();
+    const patienceMs = 200;
     const gateways = new GatewayCalls(identity, []);
     const refusal = new GatewayRefused({
       code,

@@ -13,9 +13,19 @@ describe("a pod's access log", () => {
     const log = new PodLog(mkdtempSync(join(tmpdir(), 'watershed-log-')), owner);
     const [host, asker] = [0, 1].map(() => owner.ids.peerOf(ephemeralIdentity().id));
     const receipt = (n: number, request: number): Receipt => ({
-      ...{ dot: { host: host!, epoch: 1, n }, reader: asker!, asker: asker!, askerBoot: 1, n: request },
-      ...{ use: 0, purpose: 'to plan a day', authorisation: 0, proposal: '', pattern: '', versions: [] },
-      ...{ wallUs: request, permission: null },
+      dot: { host: host!, epoch: 1, n },
+      reader: asker!,
+      asker: asker!,
+      askerBoot: 1,
+      n: request,
+      use: 0,
+      purpose: 'to plan a day',
+      authorisation: 0,
+      proposal: '',
+      pattern: '',
+      versions: [],
+      wallUs: request,
+      permission: null,
     });
     const uses = [receipt(1, 1), receipt(2, 2), receipt(2, 3)];
     log.keep(1, uses.slice(0, 2));

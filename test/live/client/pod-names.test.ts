@@ -6,7 +6,8 @@ import { PodRecords } from '../../../live/client/pod-records.ts';
 import { AT_HOME } from '../../support/pods.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 
-const [COMPOSED, DECOMPOSED] = ['caf\u00e9', 'cafe\u0301'];
+const COMPOSED = 'caf\u00e9';
+const DECOMPOSED = 'cafe\u0301';
 
 describe('pod names with accents', () => {
   let folder: string;

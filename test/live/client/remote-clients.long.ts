@@ -23,8 +23,12 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
   const { connect } = Socket.prototype;
   /** The TCP ports that commands have dialled. */
   const dialled = new Set<number>();
-  let [front, store, spare, nat]: Host[] = [];
-  let [operator, ann] = ['', ''];
+  let front: Host;
+  let store: Host;
+  let spare: Host;
+  let nat: Host;
+  let operator = '';
+  let ann = '';
   /** The admin of `store` and `spare`, who is not an operator. */
   const bo = hosts.key('bo');
   const asBo = (...words: string[]) => must(...words, ...front.gateway, '--key', bo);

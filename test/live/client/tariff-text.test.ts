@@ -10,9 +10,14 @@ import {
 } from '../../../live/client/tariff-text.ts';
 
 const LAST: Prices = {
-  ...{ currency: 'EUR', fixedMicros: 3_000_000, lifelineRequests: 20 },
+  currency: 'EUR',
+  fixedMicros: 3_000_000,
+  lifelineRequests: 20,
   blocks: [{ upToTokens: NEVER_US, microsPerThousand: 4_000 }],
-  ...{ renewalPpm: 200_000, jobsPpm: 300_000, levyPpm: 50_000, storageMicros: null },
+  renewalPpm: 200_000,
+  jobsPpm: 300_000,
+  levyPpm: 50_000,
+  storageMicros: null,
 };
 
 describe('tariffs from flags and files', () => {
@@ -22,8 +27,10 @@ describe('tariffs from flags and files', () => {
       { upToTokens: NEVER_US, microsPerThousand: 5_000 },
     ];
     const typed = {
-      ...{ fixed: '3,50', block: ['100 000=0.002EUR', '0.005EUR'] },
-      ...{ jobs: '35%', storage: '0.0001 EUR' },
+      fixed: '3,50',
+      block: ['100 000=0.002EUR', '0.005EUR'],
+      jobs: '35%',
+      storage: '0.0001 EUR',
     };
     const file = readTariffFile(
       'fixed: 3.5\nblocks: [{ upTo: 100000, price: 0.002EUR }, { price: 0.005EUR }]\njobs: 35 %\nstorage: 0.0001',
@@ -82,7 +89,8 @@ describe('tariffs from flags and files', () => {
     expect(() => readFirstPrices({ currency: 'JPY', fixed: '500' })).to.throw(/in JPY must state .*--block/);
     expect(() => readFirstPrices({ block: ['0.3JPY'] })).to.throw(/in JPY must state .*--fixed/);
     expect(readFirstPrices({ fixed: '500 JPY', block: ['0.3'] })).to.deep.include({
-      ...{ currency: 'JPY', fixedMicros: 500_000_000 },
+      currency: 'JPY',
+      fixedMicros: 500_000_000,
       blocks: [{ upToTokens: NEVER_US, microsPerThousand: 300_000 }],
     });
   });

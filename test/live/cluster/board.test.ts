@@ -93,9 +93,16 @@ class Town {
   tell(other: Town, changes: Partial<ReportTerms> = {}, key = this.bridge): void {
     const relation = relationsOf(this.board)[0];
     const terms = {
-      ...{ to: other.board.genesis, bridge: peerOf(key), record: this.board.record!, decisions: '' },
-      ...{ offers: relation?.ownOffers ?? [], revocations: relation?.ownRevocations ?? [] },
-      ...{ models: [], names: [], issuedWallUs: wallUs() + ++told, ...changes },
+      to: other.board.genesis,
+      bridge: peerOf(key),
+      record: this.board.record!,
+      decisions: '',
+      offers: relation?.ownOffers ?? [],
+      revocations: relation?.ownRevocations ?? [],
+      models: [],
+      names: [],
+      issuedWallUs: wallUs() + ++told,
+      ...changes,
     };
     other.board.mergeReport({
       ...terms,
@@ -482,8 +489,11 @@ describe('a cluster’s board', () => {
 
   describe('invitations', () => {
     const invitation = {
-      ...{ purpose: 'join' as const, address: 'https://[2001:db8::1]:7400' },
-      ...{ sponsor: 'a'.repeat(64), genesis: 'b'.repeat(64), secret: 'c'.repeat(32) },
+      purpose: 'join' as const,
+      address: 'https://[2001:db8::1]:7400',
+      sponsor: 'a'.repeat(64),
+      genesis: 'b'.repeat(64),
+      secret: 'c'.repeat(32),
     };
     const line = formatInvitation(invitation);
 

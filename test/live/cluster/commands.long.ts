@@ -3,7 +3,9 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { admit, approve, cli, eventually, Hosts, must, type Cluster, type Host } from '../hosts.ts';
 
-const [LOCAL, FOREIGN, PRIVATE] = ['lifeos/local-v1', 'lifeos/foreign-v1', 'lifeos/private-v1'];
+const LOCAL = 'lifeos/local-v1';
+const FOREIGN = 'lifeos/foreign-v1';
+const PRIVATE = 'lifeos/private-v1';
 
 /** The tests follow the lifecycle of one cluster, so each depends on the previous ones. */
 describe('a cluster of separately configured nodes', function () {

@@ -6,7 +6,8 @@ import { readIdentity } from '../../../live/base/identity.ts';
 import { approve, cli, eventually, Hosts, must, peer, type Cluster } from '../hosts.ts';
 import { Partition } from '../partition.ts';
 
-const [GOOD, BAD] = ['pilot/good-v1', 'pilot/bad-v1'];
+const GOOD = 'pilot/good-v1';
+const BAD = 'pilot/bad-v1';
 const COUNCIL = ['--scope', 'council'];
 const WAIT_MS = 120_000;
 
@@ -109,8 +110,21 @@ describe('a council of three peered clusters', function () {
 
   it('is founded by the signatures of its seat holders and the vote of each cluster', async () => {
     const draft = [
-      ...['cluster', 'sign', '--approve', 'charter', ...COUNCIL, '--name', 'pilot'],
-      ...['--seat', 'spain', '--seat', 'italy', '--reviewers', '1', '--implementations', '1'],
+      'cluster',
+      'sign',
+      '--approve',
+      'charter',
+      ...COUNCIL,
+      '--name',
+      'pilot',
+      '--seat',
+      'spain',
+      '--seat',
+      'italy',
+      '--reviewers',
+      '1',
+      '--implementations',
+      '1',
       ...['policy', 'membership'].flatMap((track) => rules(`${track}.endsEarly=yes`, `${track}.timelock=0s`)),
       ...rules('protocol.endsEarly=yes', 'protocol.discussion=2s', 'protocol.timelock=35s'),
       ...rules('models.ballot=35s', 'models.swing=0s', 'models.timelock=2s'),

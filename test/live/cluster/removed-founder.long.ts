@@ -11,10 +11,8 @@ describe('a founder who was voted out of a cluster', function () {
     const paris = await hosts.init('paris', 'gateway,index,bridge');
     const lyon = await hosts.init('lyon', 'index');
     const madrid = await hosts.init('madrid', 'gateway,index,bridge');
-    const [france, spain] = [
-      await hosts.form('france', [paris, lyon], { operators: 2, threshold: 1 }),
-      await hosts.form('spain', [madrid]),
-    ];
+    const france = await hosts.form('france', [paris, lyon], { operators: 2, threshold: 1 });
+    const spain = await hosts.form('spain', [madrid]);
     const [ann, cy] = france.keys.map((key) => ['--key', key]);
     const charter = join(hosts.root, 'charter.json');
     await eventually('the charter', () =>

@@ -70,7 +70,8 @@ describe('deadlines and renewals on shifted clocks', function () {
   /** Admits a node whose folder an earlier release creates. */
   async function admitReleased(name: string, release: Release): Promise<Host> {
     const host = Object.assign(await hosts.init(name, 'compute'), { program: release.program });
-    const [shell, { peers, metrics }] = [{ cwd: hosts.root }, host.ports];
+    const shell = { cwd: hosts.root };
+    const { peers, metrics } = host.ports;
     rmSync(host.folder, { recursive: true });
     await release.must(
       `node init ${name} --name ${name} --roles compute --region eu/fr --address 127.0.0.1:${peers} --metrics 127.0.0.1:${metrics}`,

@@ -8,7 +8,8 @@ import { embedWithKey } from '../support/embedding.ts';
 import { writeModel } from '../support/model-cluster.ts';
 
 const ROLES = 'gateway,index,bridge,compute,pod-host';
-const [MODEL, FOREIGN] = ['town/embed', 'lab/embed'];
+const MODEL = 'town/embed';
+const FOREIGN = 'lab/embed';
 const DIARY = 'What I wrote by the river.';
 
 interface Account {
@@ -24,7 +25,10 @@ describe('a pilot that starts on one node, grows to three, and replaces each of 
   const [ann, ben] = ['ann', 'ben'].map((name) => hosts.key(name));
   let town: Cluster;
   let lab: Cluster;
-  let [apiKey, revokedKey, withdrawnGrant, grant] = ['', '', '', ''];
+  let apiKey = '';
+  let revokedKey = '';
+  let withdrawnGrant = '';
+  let grant = '';
   let account: Account;
   let records: object;
 

@@ -9,7 +9,8 @@ import { parseDocument } from 'yaml';
 import { startBrowser } from '../../viz/support/browser.ts';
 import { approve, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
 
-const [CHAT, SUMMARY] = ['pilot/chat-v1', 'pilot/summary-v1'];
+const CHAT = 'pilot/chat-v1';
+const SUMMARY = 'pilot/summary-v1';
 const COUNCIL = ['--scope', 'council'];
 const RECOVERING = 'counts votes only while both other clusters are up';
 const WAIT_MS = 90_000;

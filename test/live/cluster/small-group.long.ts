@@ -8,7 +8,10 @@ describe('a cluster of three operators with one node each', function () {
   const hosts = new Hosts();
   const fresh = join(hosts.root, 'fresh-key');
   let paris: Host;
-  let [ann, bo, cy, freshKey] = ['', '', '', ''];
+  let ann = '';
+  let bo = '';
+  let cy = '';
+  let freshKey = '';
   const as = (key: string) => ['--key', key, ...paris.gateway];
   const status = async () => (await cli('node', 'status', paris.folder)).said;
   const governance = async () =>

@@ -196,7 +196,8 @@ describe('the devices of a live node', function () {
 
     it('does not mistake a crash during a log rewrite for a restored backup', async () => {
       await store(open(), write('node', 1));
-      const [before, mark] = [join(folder, 'before'), `${path()}.here`];
+      const before = join(folder, 'before');
+      const mark = `${path()}.here`;
       linkSync(path(), before);
       const log = new RecordLog(path(), ids);
       log.forgetStale();

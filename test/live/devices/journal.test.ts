@@ -173,13 +173,15 @@ describe('the journal of a live node', function () {
 
   it('`replay` reports each outcome in its output and its exit code', async () => {
     const told: string[] = [];
-    const [log, error] = [console.log, console.error];
+    const log = console.log;
+    const error = console.error;
     const codeOf = async (file: string): Promise<number> => {
       console.log = console.error = (text: string) => void told.push(text);
       try {
         return await replayJournalFile(file);
       } finally {
-        [console.log, console.error] = [log, error];
+        console.log = log;
+        console.error = error;
       }
     };
     expect(await codeOf(path)).to.equal(0);
@@ -250,10 +252,8 @@ describe('the journal of a live node', function () {
     });
     const sent: string[] = [];
     let broken: unknown = null;
-    const [disk, keys] = [
-      new Disk(nodeFolder, ids, new Contents(), (error) => (broken = error)),
-      new Keys(nodeFolder, identity, new Contents(), (error) => (broken = error)),
-    ];
+    const disk = new Disk(nodeFolder, ids, new Contents(), (error) => (broken = error));
+    const keys = new Keys(nodeFolder, identity, new Contents(), (error) => (broken = error));
     const node = createNode(ids.peerOf(identity.id), readNodeConfig(config.node, ids), ids);
     const driver = new Driver(node, {
       journal,

@@ -53,7 +53,9 @@ describe('prompts, pieces and answers as bytes', () => {
   });
 
   it('encrypts a result for its readers only', () => {
-    const [owner, host, stranger] = [ephemeralIdentity(), ephemeralIdentity(), ephemeralIdentity()];
+    const owner = ephemeralIdentity();
+    const host = ephemeralIdentity();
+    const stranger = ephemeralIdentity();
     const plain = payloads.encodeAnswer(ANSWER);
     const encrypted = payloads.encryptPayload(
       plain,

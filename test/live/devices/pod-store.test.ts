@@ -22,7 +22,8 @@ const [POD, OTHER, THIRD] = ['a pod', 'another', 'a third'].map((name) => hashBy
 ];
 const DIARY = Buffer.alloc(700_000, 'Dear diary. ');
 const LETTER = Buffer.from('Dear Ben');
-const [diary, letter] = [refOf(DIARY), refOf(LETTER)];
+const diary = refOf(DIARY);
+const letter = refOf(LETTER);
 
 function stagedOf(chunks: Ref[], damaged: string[] = []): DiskWrite {
   return { key: stagedKey(POD), record: recordOf({ podStaged: { pod: POD, chunks, damaged } }) };

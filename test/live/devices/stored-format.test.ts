@@ -169,7 +169,8 @@ describe('the stored format of a live node', () => {
     for (const when of ['while it runs', 'before it starts'])
       it(`erases the kept contents of a pod that is deleted ${when}, and no others`, async () => {
         const owner = ids.peerOf(ephemeralIdentity().id);
-        const [deleted, other] = [hashBytes('deleted'), hashBytes('other')];
+        const deleted = hashBytes('deleted');
+        const other = hashBytes('other');
         const log = new RecordLog(path, ids);
         mkdirSync(join(folder, 'contents'));
         for (const pod of [deleted, other]) {

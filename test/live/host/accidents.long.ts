@@ -11,7 +11,9 @@ describe('a node whose folder is copied', function () {
   this.timeout(240_000);
   const hosts = new Hosts();
   let town: Cluster;
-  let [first, second, copy]: Host[] = [];
+  let first: Host;
+  let second: Host;
+  let copy: Host;
   let apiKey = '';
   const asOwner = (...words: string[]) =>
     eventually(words.join(' '), () => must(...words, ...first.gateway, '--owner', town.keys[0]));

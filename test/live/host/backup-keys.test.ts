@@ -18,7 +18,8 @@ import { runCommandLine } from '../support/terminal.ts';
 
 const PASSPHRASE = 'a passphrase for the keys';
 const KEYS = '--pod-keys ~/node.keys';
-const [DIARY, PHOTO] = [hashBytes('diary'), hashBytes('photo')];
+const DIARY = hashBytes('diary');
+const PHOTO = hashBytes('photo');
 
 describe("a node's key file", function () {
   this.timeout(300_000);

@@ -3,8 +3,16 @@ import { diagnose, type Facts, type ProbedMember } from '../../../live/host/diag
 import { DAY_MS } from '../../../live/host/expiry.ts';
 
 const HEALTHY: Facts = {
-  ...{ folder: 'n', settings: null, report: null, members: [], ownProbe: null, ports: [], expiries: [] },
-  ...{ disk: { freeBytes: 5e10, totalBytes: 1e11, dataBytes: 0 }, isKeyExposed: false, damagedLogs: [] },
+  folder: 'n',
+  settings: null,
+  report: null,
+  members: [],
+  ownProbe: null,
+  ports: [],
+  expiries: [],
+  disk: { freeBytes: 5e10, totalBytes: 1e11, dataBytes: 0 },
+  isKeyExposed: false,
+  damagedLogs: [],
 };
 
 function found(changes: Partial<Facts>): string[] {
@@ -13,8 +21,14 @@ function found(changes: Partial<Facts>): string[] {
 
 function withClocks(...offsets: number[]): Partial<Facts> {
   const members = offsets.map((clockOffsetMs, i): ProbedMember => ({
-    ...{ id: `${i}`, name: `n${i}`, roles: [], address: '', state: 'alive', release: null },
-    ...{ incompatibility: null, probe: { failure: null, clockOffsetMs } },
+    id: `${i}`,
+    name: `n${i}`,
+    roles: [],
+    address: '',
+    state: 'alive',
+    release: null,
+    incompatibility: null,
+    probe: { failure: null, clockOffsetMs },
   }));
   return { members };
 }

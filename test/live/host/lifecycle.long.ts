@@ -166,7 +166,9 @@ describe('nodes that run from their own folders', function () {
 
   it('report a member whose release has no wire version in common', async () => {
     const socket = io(`https://127.0.0.1:${paris.ports.peers}`, {
-      ...{ transports: ['websocket'], reconnection: false, forceNew: true },
+      transports: ['websocket'],
+      reconnection: false,
+      forceNew: true,
       agent: new PeerAgent(readIdentity(lyon.folder), paris.id) as never,
       auth: { greeting: { release: '9.0.0', wire: [8, 9] } },
     });

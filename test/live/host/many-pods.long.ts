@@ -62,18 +62,27 @@ interface Acknowledged {
 describe(`three live hosts with ${MB} MB in ${POD_COUNT} pods`, function () {
   this.timeout(4 * WAIT_MS).bail(true);
   const numbers = Array.from({ length: POD_COUNT }, (_, i) => i + 1);
-  const [written, seeded] = [numbers.slice(0, WRITE_COUNT), numbers.slice(WRITE_COUNT)];
-  const [early, late] = [written.slice(1, 0.8 * WRITE_COUNT), written.slice(Math.floor(0.8 * WRITE_COUNT))];
+  const written = numbers.slice(0, WRITE_COUNT);
+  const seeded = numbers.slice(WRITE_COUNT);
+  const early = written.slice(1, 0.8 * WRITE_COUNT);
+  const late = written.slice(Math.floor(0.8 * WRITE_COUNT));
   const [overwritten, deleted] = [0, 1].map((rest) =>
     early.slice(MEDIUM_COUNT).filter((n) => n % 19 === rest),
   );
   const files = new Map<number, Acknowledged>();
   const peaksMb = new Map<Host, number>();
   let cluster: PodCluster;
-  let [a, b, c, d]: Host[] = [];
+  let a: Host;
+  let b: Host;
+  let c: Host;
+  let d: Host;
   let clients: Client[];
   let chat: Chat;
-  let [startMs, reportedMs, answersBefore, retries, hasFailed] = [0, 0, 0, 0, false];
+  let startMs = 0;
+  let reportedMs = 0;
+  let answersBefore = 0;
+  let retries = 0;
+  let hasFailed = false;
 
   function say(text: string): void {
     reportedMs = performance.now();
@@ -155,7 +164,8 @@ describe(`three live hosts with ${MB} MB in ${POD_COUNT} pods`, function () {
   }
 
   function flipBit(host: Host, name: string): void {
-    const [file, byte] = [openSync(join(host.folder, 'contents', name), 'r+'), Buffer.alloc(1)];
+    const file = openSync(join(host.folder, 'contents', name), 'r+');
+    const byte = Buffer.alloc(1);
     readSync(file, byte, 0, 1, 0);
     writeSync(file, Buffer.of(byte[0] ^ 1), 0, 1, 0);
     closeSync(file);

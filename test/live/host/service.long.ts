@@ -255,7 +255,9 @@ describe('node status in a council whose seats peer with one hub', function () {
   });
 
   it('follows a published model from its first pull to its revocation', async () => {
-    const [file, model, [host]] = [join(hosts.root, 'model.onnx'), 'west/embed-v1', west.hosts];
+    const file = join(hosts.root, 'model.onnx');
+    const model = 'west/embed-v1';
+    const [host] = west.hosts;
     writeModel(file, 1e6);
     await run(west, 'model', 'publish', file, '--name', model);
     const problem = await reports(host, /embed-v1: no node or peered cluster provides it/);

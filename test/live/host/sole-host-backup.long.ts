@@ -106,7 +106,8 @@ describe('a backup that stalls while it copies the usage database', function () 
     const env = { ...process.env, WATERSHED_PASSPHRASE: 'a passphrase for the town' };
     const words = ['node', 'backup', folder, '-', '--pod-keys', join(hosts.root, 'town.keys')];
     const child = spawn(process.execPath, [program, ...words], { env });
-    let [bytes, said] = [0, ''];
+    let bytes = 0;
+    let said = '';
     child.stderr.on('data', (text) => (said += text));
     await new Promise<void>((resolve) => {
       const count = (piece: Buffer) => {

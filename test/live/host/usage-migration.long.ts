@@ -50,7 +50,8 @@ describe('a gateway with a year of usage records in stored format 3', function (
 
   it('has the same bills after it is restored from a backup that was made while it ran', async () => {
     const { folder } = gateway.host;
-    const [backup, secret] = [join(hosts.root, 'backup'), join(hosts.root, 'secret')];
+    const backup = join(hosts.root, 'backup');
+    const secret = join(hosts.root, 'secret');
     writeFileSync(secret, 'a long passphrase by the river');
     await must('node', 'backup', folder, backup, '--passphrase-file', secret);
     await gateway.host.stop();

@@ -5,7 +5,9 @@ import type { ChatMessage } from '../../../live/inference/task.ts';
 import { TextStream } from '../../../live/inference/text-stream.ts';
 import { EXPECTED_CHAT, TINY_CHAT, TINY_EMBED, readJson, useVariants } from './tiny-models.ts';
 
-const [END_OF_TEXT, START, END] = [0, 1, 2];
+const END_OF_TEXT = 0;
+const START = 1;
+const END = 2;
 const user = (content: string, name = ''): ChatMessage => ({ role: 'user', content, name });
 const controlsIn = (ids: Int32Array) => [...ids].filter((id) => id <= END);
 

@@ -123,7 +123,11 @@ describe('commands that take models', function () {
   describe('live', () => {
     const prepare = (options: Partial<LiveModelOptions>) =>
       prepareLiveModels(loadScenario(CHAT_SCENARIO), {
-        ...{ pairs: [], upstreams: [], yes: false, isOnCpu: false, signal: new AbortController().signal },
+        pairs: [],
+        upstreams: [],
+        yes: false,
+        isOnCpu: false,
+        signal: new AbortController().signal,
         ...options,
       });
 

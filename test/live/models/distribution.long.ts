@@ -101,7 +101,8 @@ describe('model distribution between live nodes', function () {
     );
     try {
       const bytes = await spread(town, ['one', 'two', 'three']);
-      [lies, askedOfLiar] = [0, 0];
+      lies = 0;
+      askedOfLiar = 0;
       town.lies.length = 0;
       await town.node('puller').models.pullModel(MODEL);
       expect(pulledBytes(town, 'puller').equals(bytes)).to.equal(true);

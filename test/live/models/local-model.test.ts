@@ -68,7 +68,8 @@ describe('local models', () => {
       '.env': 'secret',
       'onnx/._model.onnx': '',
     };
-    const [full, bare] = [folderOf({ ...others, ...needed }), folderOf(needed)];
+    const full = folderOf({ ...others, ...needed });
+    const bare = folderOf(needed);
     utimesSync(join(bare, 'LICENSE'), 0, 0);
     const bytes = await bytesOf(await openLocalModel(full));
     expect(await bytesOf(await openLocalModel(bare), 7)).to.deep.equal(bytes);

@@ -62,10 +62,8 @@ describe('the settings of an exported model', function () {
   });
 
   it('limit LongRoPE, but no other scaling, to the original context', () => {
-    const [declared, original] = [
-      { max_position_embeddings: 1_024 },
-      { original_max_position_embeddings: 128 },
-    ];
+    const declared = { max_position_embeddings: 1_024 };
+    const original = { original_max_position_embeddings: 128 };
     const longRope = { type: 'longrope', long_factor: [4], short_factor: [1] };
     expect(findPositions({ ...declared, ...original, rope_scaling: longRope })).to.equal(128);
     expect(findPositions({ ...declared, rope_parameters: { ...longRope, ...original } })).to.equal(128);

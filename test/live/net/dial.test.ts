@@ -132,8 +132,10 @@ describe('dialling', function () {
   });
 
   it('bounds the send buffer for a connected peer that stops reading', async () => {
-    const [http, own] = [createPeerServer(there), createPeerServer(here)];
-    const [url, ownUrl] = [await listen(http), await listen(own)];
+    const http = createPeerServer(there);
+    const own = createPeerServer(here);
+    const url = await listen(http);
+    const ownUrl = await listen(own);
     const connections: Socket[] = [];
     http.on('secureConnection', (socket: Socket) => connections.push(socket));
     const [hearing, speaking] = [
@@ -146,7 +148,8 @@ describe('dialling', function () {
       return transport;
     }) as [Transport, Transport];
     speaking.route(there.id, url);
-    const [from, to] = [ids.peerOf(here.id), ids.peerOf(there.id)];
+    const from = ids.peerOf(here.id);
+    const to = ids.peerOf(there.id);
     const envelope = Object.assign(new Envelope(), {
       kind: MANIFEST_WANTED,
       from,
@@ -166,8 +169,10 @@ describe('dialling', function () {
   });
 
   it('reports a refused connection immediately on every send', async () => {
-    const [http, gone] = [createPeerServer(here), createServer()];
-    const [address, nowhere] = [await listen(http), await listen(gone)];
+    const http = createPeerServer(here);
+    const gone = createServer();
+    const address = await listen(http);
+    const nowhere = await listen(gone);
     await new Promise((resolve) => gone.close(resolve));
     const told: string[] = [];
     const transport = new Transport({

@@ -83,7 +83,8 @@ describe('a live cluster among misbehaving peers', function () {
       onLost: (name) => lost.push(name),
     });
     const careless = federation.nodes[2]!;
-    [front, compute] = [federation.nodes[0]!, federation.nodes[1]!];
+    front = federation.nodes[0]!;
+    compute = federation.nodes[1]!;
     ids = new LiveIds([]);
     configOf = (node) => readNodeConfig(configIn(node.folder).node, ids);
     stolen = openIdentity(careless.folder);

@@ -63,7 +63,11 @@ describe('mutual TLS between nodes', function () {
     const address = isOutbound ? NO_ADDRESS : `https://127.0.0.1:${port}`;
     const received: Envelope[] = [];
     const transport = new Transport({
-      ...{ http, identity, ids, address, contents: new Contents() },
+      http,
+      identity,
+      ids,
+      address,
+      contents: new Contents(),
       tls: {
         standingOf: (id) => standings.get(id) ?? 'stranger',
         members: () => [...standings.keys()].filter((id) => id !== identity.id),
@@ -115,7 +119,8 @@ describe('mutual TLS between nodes', function () {
   });
 
   it('encrypts envelopes, even if the announced address says http', async () => {
-    const [a, b] = [await startNode(), await startNode()];
+    const a = await startNode();
+    const b = await startNode();
     const captured: Buffer[] = [];
     const tap = createTcpServer((client) => {
       const server = connectTcp(b.port, '127.0.0.1').on('error', () => undefined);
@@ -136,7 +141,8 @@ describe('mutual TLS between nodes', function () {
     const a = await startNode();
     const expected = ephemeralIdentity();
     const other = ephemeralIdentity();
-    let [connections, bytes] = [0, 0];
+    let connections = 0;
+    let bytes = 0;
     const server = createTlsServer({ ...credentialsOf(other), ALPNProtocols: ['http/1.1'] }, (socket) =>
       socket.on('error', () => undefined).on('data', ({ length }) => (bytes += length)),
     ).on('connection', () => connections++);
@@ -153,14 +159,16 @@ describe('mutual TLS between nodes', function () {
   });
 
   it('identifies a node by dialling, and refuses plain HTTP', async () => {
-    const [a, b] = [await startNode(), await startNode()];
+    const a = await startNode();
+    const b = await startNode();
     expect(await dial(b.address, b.id, a.ids, a.identity)).to.include({ id: b.id, detail: '' });
     expect(await dial(b.address, null, a.ids, a.identity)).to.include({ id: b.id, detail: '' });
     expect(await fetch(`http://127.0.0.1:${b.port}`).catch(String)).to.contain('fetch failed');
   });
 
   it('refuses a client without a key, with a borrowed certificate, or with TLS 1.2', async () => {
-    const [a, b] = [await startNode(), await startNode()];
+    const a = await startNode();
+    const b = await startNode();
     openTls(b.port, {});
     await expectRefusal(b, 'no node key');
     const borrowed = { ...credentialsOf(ephemeralIdentity()), cert: certificateOf(a.identity) };
@@ -173,7 +181,9 @@ describe('mutual TLS between nodes', function () {
   });
 
   it("refuses an envelope whose sender is not the connection's key", async () => {
-    const [a, b, c] = [await startNode(), await startNode(), await startNode()];
+    const a = await startNode();
+    const b = await startNode();
+    const c = await startNode();
     a.send(b, FIND_OFFERS, {}, c.id);
     await expectRefusal(b, 'wrong sender');
     expect(b.received).to.deep.equal([]);
@@ -197,7 +207,9 @@ describe('mutual TLS between nodes', function () {
   });
 
   it("limits strangers' messages and bytes, but not a member's", async () => {
-    const [node, member, stranger] = [await startNode(), await startNode(), await startNode('stranger')];
+    const node = await startNode();
+    const member = await startNode();
+    const stranger = await startNode('stranger');
     for (const sender of [member, stranger]) sender.send(node, REFUSED, refusal('first'));
     await expectReceived(node, 2);
     for (let i = 0; i < 600; i++)
@@ -214,7 +226,9 @@ describe('mutual TLS between nodes', function () {
   });
 
   it('keeps serving members while strangers fill their pool and leave handshakes open', async () => {
-    const [node, early, late] = [await startNode(), await startNode(), await startNode()];
+    const node = await startNode();
+    const early = await startNode();
+    const late = await startNode();
     early.send(node);
     await expectReceived(node, 1);
     const strangers: Socket[] = [];
@@ -243,7 +257,8 @@ describe('mutual TLS between nodes', function () {
   });
 
   it("gives a relayed request none of the gateway's identity, and lets only members relay", async () => {
-    const [node, gateway] = [await startNode(), await startNode()];
+    const node = await startNode();
+    const gateway = await startNode();
     const askAs = async (identity: Identity, isRelay: boolean) => {
       const agent = new PeerAgent(identity, node.id, isRelay);
       closers.push(() => agent.destroy());
@@ -265,14 +280,16 @@ describe('mutual TLS between nodes', function () {
   });
 
   it('reaches an outbound-only member over the connection that it keeps open', async () => {
-    const [node, outbound] = [await startNode(), await startNode('member', true)];
+    const node = await startNode();
+    const outbound = await startNode('member', true);
     expect(await until(() => outbound.transport.greetings.has(node.id), 5_000)).to.equal(true);
     node.send(outbound);
     await expectReceived(outbound, 1);
   });
 
   it('exchanges releases, and explains why it refuses an incompatible wire version', async () => {
-    const [a, b] = [await startNode(), await startNode()];
+    const a = await startNode();
+    const b = await startNode();
     a.send(b);
     await expectReceived(b, 1);
     const own = { release: VERSION, wire: [1, 1], kinds: OWN_GREETING.kinds, fault: null };

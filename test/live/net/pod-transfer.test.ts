@@ -37,7 +37,10 @@ describe('pod chunks between nodes', function () {
 
   /** Starts a member with a transport and a disk. `arrivals` lists the hash of each chunk's bytes, or 'probe'. */
   async function startNode(isOutbound: boolean) {
-    const [folder, identity, ids, app] = [makeFolder(), ephemeralIdentity(), new LiveIds([]), express()];
+    const folder = makeFolder();
+    const identity = ephemeralIdentity();
+    const ids = new LiveIds([]);
+    const app = express();
     const disk = new PodDisk(folder);
     const { contents } = disk;
     const http = createPeerServer(identity).on('request', app);
@@ -45,7 +48,11 @@ describe('pod chunks between nodes', function () {
     const address = isOutbound ? NO_ADDRESS : `https://127.0.0.1:${(http.address() as AddressInfo).port}`;
     const arrivals: string[] = [];
     const transport = new Transport({
-      ...{ http, identity, ids, address, contents },
+      http,
+      identity,
+      ids,
+      address,
+      contents,
       tls: {
         standingOf: () => 'member',
         members: () => [...addresses.keys()].filter((id) => id !== identity.id),
@@ -72,10 +79,8 @@ describe('pod chunks between nodes', function () {
 
   /** Connects a sender that has the chunks on its disk to a receiver. */
   async function connect(outbound: 'sender' | 'receiver' | null = null) {
-    const [sender, receiver] = [
-      await startNode(outbound === 'sender'),
-      await startNode(outbound === 'receiver'),
-    ];
+    const sender = await startNode(outbound === 'sender');
+    const receiver = await startNode(outbound === 'receiver');
     await sender.disk.store(CHUNKS, replicaOf(POD, REFS));
     const probe = (): void => sender.send(receiver.id, MANIFEST_WANTED, {});
     if (outbound === 'receiver')

@@ -35,7 +35,8 @@ describe('the memory of a long request', () => {
   });
 
   it('keeps the idempotency key and the answer for a late retry, and then forgets both', () => {
-    const [contents, keys] = [new Contents(), new IdempotencyKeys(120_000)];
+    const contents = new Contents();
+    const keys = new IdempotencyKeys(120_000);
     const answer = contents.put(Buffer.from('answer'))!;
     contents.prolong(answer.hash, 540_000);
     keys.remember('long', 1, {}, 540_000);

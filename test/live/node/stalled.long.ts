@@ -36,7 +36,8 @@ describe('a live node that stalls, as on an overloaded machine', function () {
   it('serves requests that arrived on keep-alive connections during the stall, and closes idle ones', async () => {
     const { pid, url } = federation.nodes[0]!;
     const open = (): Socket => connect(Number(new URL(url).port), '127.0.0.1');
-    const [used, idle] = [open(), open()];
+    const used = open();
+    const idle = open();
     const closed = Promise.all([once(used, 'close'), once(idle, 'close')]);
     for (const socket of [used, idle]) expect(await askOn(socket)).to.equal('HTTP/1.1 200 OK');
     await sleep(500);

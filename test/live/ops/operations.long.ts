@@ -13,7 +13,8 @@ import { startBrowser, type TestBrowser } from '../../viz/support/browser.ts';
 import { admit, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
 import { writeModel } from '../support/model-cluster.ts';
 
-const [NEAR, FAR] = ['pilot/near-v1', 'pilot/far-v1'];
+const NEAR = 'pilot/near-v1';
+const FAR = 'pilot/far-v1';
 const PROMPT = 'my secret diagnosis';
 
 describe('operating a cluster on separate hosts', function () {

@@ -31,7 +31,8 @@ describe('dashboard sessions', () => {
   });
 
   it('end a link after five minutes, and a session with its grant', () => {
-    const [token, secret] = [sessions.invite(grantOf('ann')), logIn('ann')];
+    const token = sessions.invite(grantOf('ann'));
+    const secret = logIn('ann');
     Date.now = () => now() + LINK_MS;
     expect(sessions.redeem(token)).to.equal(null);
     expect(sessions.find(secret)).not.to.equal(null);
@@ -40,7 +41,9 @@ describe('dashboard sessions', () => {
   });
 
   it('end when the operator is removed, and stay ended if the operator returns', () => {
-    const [bo, token, ann] = [logIn('bo'), sessions.invite(grantOf('ann')), logIn('ann')];
+    const bo = logIn('bo');
+    const token = sessions.invite(grantOf('ann'));
+    const ann = logIn('ann');
     inOffice.delete('ann');
     expect(sessions.newest?.operator).to.equal('bo');
     inOffice.add('ann');
@@ -49,7 +52,8 @@ describe('dashboard sessions', () => {
   });
 
   it("are limited for each operator, whose logins cannot displace another's", () => {
-    const [bo, first] = [logIn('bo'), logIn('ann')];
+    const bo = logIn('bo');
+    const first = logIn('ann');
     for (let i = 0; i < 100; i++) logIn('ann');
     expect(sessions.find(first)).to.equal(null);
     expect(sessions.end('ann')).to.equal(16);

@@ -434,7 +434,8 @@ function envelopesOf(journal: string): Buffer[] {
 
 /** Lists where a gateway has sent requests. An overflow goes to a bridge although a node at home is eligible. */
 function routesIn(journal: string): ('home' | 'overflow' | 'failover')[] {
-  const [ids, envelope] = [new LiveIds([]), new Envelope()];
+  const ids = new LiveIds([]);
+  const envelope = new Envelope();
   return envelopesOf(journal).flatMap((bytes) => {
     if (decodeEnvelope(bytes, ids, envelope) !== null) return [];
     if (envelope.kind === CROSS) return (envelope.body as Cross).waitUs === null ? 'failover' : 'overflow';

@@ -7,7 +7,9 @@ import { startFederation, type Federation } from '../../../live/pilot/federation
 import { admit, eventually, Host, Hosts, must, peer, type Cluster } from '../hosts.ts';
 import { ask, askUntil, pilotNode, pilotOf, type Json } from '../support/pilot.ts';
 
-const [NEAR, FAR, NEW] = ['pilot/near-v1', 'pilot/far-v1', 'pilot/new-v1'];
+const NEAR = 'pilot/near-v1';
+const FAR = 'pilot/far-v1';
+const NEW = 'pilot/new-v1';
 const SCENARIO = pilotOf([
   pilotNode('france/paris', 'eu/fr', ['gateway', 'index', 'bridge']),
   pilotNode('france/lyon', 'eu/fr', ['compute'], [NEAR]),
@@ -52,7 +54,10 @@ describe('a cluster started by `watershed live`', function () {
     const bonn = await hosts.init(
       'bonn',
       'gateway,index,bridge,compute',
-      ...['--region', 'eu/de', '--model', `${FAR}=built-in`],
+      '--region',
+      'eu/de',
+      '--model',
+      `${FAR}=built-in`,
     );
     const germany = await hosts.form('germany', [bonn]);
     await peer(france, germany, '--import', 'all', '--export', 'all');
@@ -120,7 +125,8 @@ describe('a cluster started by `watershed live`', function () {
   });
 
   it('has folders that `node start` runs, and then needs a key even on plain loopback', async () => {
-    const [paris, url] = [france.hosts[0]!, federation.gatewayUrls[0]!];
+    const paris = france.hosts[0]!;
+    const url = federation.gatewayUrls[0]!;
     await federation.kill('france/paris');
     const file = join(paris.folder, 'node.yaml');
     writeFileSync(file, readFileSync(file, 'utf8').replace('users:', 'users:\n  plainHttp: true'));

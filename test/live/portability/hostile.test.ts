@@ -38,7 +38,8 @@ const textFile = (path: string, mediaType = 'text/plain'): Resource => ({
 describe('archive validation', function () {
   this.timeout(60_000);
   const owners = new Owners();
-  const [ann, eve] = [owners.of('ann'), owners.of('eve')];
+  const ann = owners.of('ann');
+  const eve = owners.of('eve');
   let files: Map<string, Uint8Array>;
   let bytes: Uint8Array;
   before(async () => {

@@ -46,7 +46,8 @@ describe('a pod that moves between federations', function () {
 
   for (const [i, form] of RDF_FORMAT_NAMES.entries())
     it(`R6.2-3: has identical contents after export and import as ${form}`, async () => {
-      const [here, there] = [ownerAt('ann', 'france'), ownerAt('ann', 'japan')];
+      const here = ownerAt('ann', 'france');
+      const there = ownerAt('ann', 'japan');
       const content = await contentOfTree(await samplePod());
       const number = i + 1;
       const policy = here.signPolicy(number, 1, 'eu/fr', AT_HOME);
@@ -57,7 +58,8 @@ describe('a pod that moves between federations', function () {
       const archive = await readArchive(packed, there.ids);
       const imported = await importPod(there, archive, TO_JAPAN);
       expect(imported).to.include({ wasThere: false, isFragile: false });
-      const [old, fresh] = [await here.read(number), await there.read(number)];
+      const old = await here.read(number);
+      const fresh = await there.read(number);
       expect(fresh.versions.map(({ content: of }) => of.hash)).to.deep.equal(
         old.versions.map(({ content: of }) => of.hash),
       );
@@ -71,8 +73,10 @@ describe('a pod that moves between federations', function () {
     });
 
   it('R6.2-3: keeps its grants and withdrawals of consent', async () => {
-    const [here, there] = [ownerAt('dan', 'france'), ownerAt('dan', 'japan')];
-    const [eve, fay] = [ownerAt('eve', 'japan'), ownerAt('fay', 'japan')];
+    const here = ownerAt('dan', 'france');
+    const there = ownerAt('dan', 'japan');
+    const eve = ownerAt('eve', 'japan');
+    const fay = ownerAt('fay', 'japan');
     const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
     await here.setPolicy(policy);
     await here.write(policy, Buffer.from('What I wrote by the river.'));
@@ -100,8 +104,10 @@ describe('a pod that moves between federations', function () {
   });
 
   itLong('keeps a withdrawal even if a consent request is pending', async () => {
-    const [here, there] = [ownerAt('hal', 'france'), ownerAt('hal', 'japan')];
-    const [ida, idaThere] = [ownerAt('ida', 'france'), ownerAt('ida', 'japan')];
+    const here = ownerAt('hal', 'france');
+    const there = ownerAt('hal', 'japan');
+    const ida = ownerAt('ida', 'france');
+    const idaThere = ownerAt('ida', 'japan');
     const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
     await here.setPolicy(policy);
     await here.write(policy, Buffer.from('What I wrote by the river.'));
@@ -126,7 +132,8 @@ describe('a pod that moves between federations', function () {
   });
 
   itLong('reports a partial import if the contents were written but the consent log was not', async () => {
-    const [here, there] = [ownerAt('jo', 'france'), ownerAt('jo', 'japan')];
+    const here = ownerAt('jo', 'france');
+    const there = ownerAt('jo', 'japan');
     const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
     await here.setPolicy(policy);
     await here.write(policy, Buffer.from('What I wrote by the river.'));
@@ -139,7 +146,8 @@ describe('a pod that moves between federations', function () {
   });
 
   it('R6.2-3: stays encrypted, and decrypts to the same contents', async () => {
-    const [here, there] = [ownerAt('gus', 'france'), ownerAt('gus', 'japan')];
+    const here = ownerAt('gus', 'france');
+    const there = ownerAt('gus', 'japan');
     const policy = here.signPolicy(1, 1, 'eu/fr', { ...AT_HOME, encryptionRequired: true });
     const content = await contentOfTree(await samplePod());
     await here.setPolicy(policy);
@@ -155,7 +163,8 @@ describe('a pod that moves between federations', function () {
   });
 
   it('R6.2-3: neither overwrites existing contents nor revives a deleted pod', async () => {
-    const [here, there] = [ownerAt('ben', 'france'), ownerAt('ben', 'japan')];
+    const here = ownerAt('ben', 'france');
+    const there = ownerAt('ben', 'japan');
     const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
     await here.setPolicy(policy);
     await here.write(policy, Buffer.from('What I wrote by the river.'));

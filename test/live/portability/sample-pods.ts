@@ -69,9 +69,17 @@ export class Owners {
     const { ids } = this;
     const of = ids.peerOf(owner.id);
     const terms = {
-      ...{ owner: of, number: 1, authorisation: STANDING, proposer: ids.peerOf(reader.id), delegate: of },
-      ...{ use: READING_USE, purpose: 'to read it', pods: [podIdOf(ids, of, POD_NUMBER)] },
-      ...{ untilWallUs: Date.UTC(2027, 0, 1) * 1_000, uses: 0, wallUs: Date.UTC(2026, 0, 30) * 1_000 },
+      owner: of,
+      number: 1,
+      authorisation: STANDING,
+      proposer: ids.peerOf(reader.id),
+      delegate: of,
+      use: READING_USE,
+      purpose: 'to read it',
+      pods: [podIdOf(ids, of, POD_NUMBER)],
+      untilWallUs: Date.UTC(2027, 0, 1) * 1_000,
+      uses: 0,
+      wallUs: Date.UTC(2026, 0, 30) * 1_000,
     };
     const hash = patternHash(ids, terms);
     const understood = signHash(owner, lockedPatternHash(ids, FIRST_LOCK, hash));
@@ -200,7 +208,21 @@ const iris = fc.oneof(
 );
 const languages = fc.constantFrom('en', 'EN-gb', 'zh-Hant', 'x-klingon', 'de-1996');
 const numbers = fc.constantFrom(
-  ...['1', '01', '+1', '-0', '1.0', '.5', '1.', '1e0', '1E-7', 'INF', 'true', 'TRUE', '0', 'no number', ''],
+  '1',
+  '01',
+  '+1',
+  '-0',
+  '1.0',
+  '.5',
+  '1.',
+  '1e0',
+  '1E-7',
+  'INF',
+  'true',
+  'TRUE',
+  '0',
+  'no number',
+  '',
 );
 const literals = fc.oneof(
   texts.map((value) => literal(value)),

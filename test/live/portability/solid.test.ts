@@ -186,7 +186,8 @@ describe('a pod on a Solid server', () => {
   });
 
   it('grants no access for a consent that allows no region', () => {
-    const [owner, proposer] = [owners.ids.peerOf(ann.id), owners.ids.peerOf(owners.of('bob').id)];
+    const owner = owners.ids.peerOf(ann.id);
+    const proposer = owners.ids.peerOf(owners.of('bob').id);
     const notary = Object.assign(Object.create(owners.ids) as typeof owners.ids, { mint: () => '' });
     const proposal = signProposal(notary, {
       proposer,

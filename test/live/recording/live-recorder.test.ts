@@ -11,10 +11,24 @@ import { until } from '../support/pilot.ts';
 const NAMES = ['france/a', 'france/b', 'france/c', 'japan/a'];
 
 const HEADER: FrameHeader = {
-  ...{ format: 1, source: 'live', name: 'pilot', about: '', seed: 1, durationUs: 0, periodUs: 1_000_000 },
-  ...{ regions: [], clusters: [], peerings: [], faults: [] },
+  format: 1,
+  source: 'live',
+  name: 'pilot',
+  about: '',
+  seed: 1,
+  durationUs: 0,
+  periodUs: 1_000_000,
+  regions: [],
+  clusters: [],
+  peerings: [],
+  faults: [],
   nodes: NAMES.map((name) => ({
-    ...{ name, cluster: name.split('/')[0]!, region: 'eu/fr', types: [], trust: 3, models: [] },
+    name,
+    cluster: name.split('/')[0]!,
+    region: 'eu/fr',
+    types: [],
+    trust: 3,
+    models: [],
   })),
 };
 
@@ -30,8 +44,14 @@ describe('the live recorder', function () {
   it('records a request that ends just before it closes, once', () => {
     const recorder = new LiveRecorder(HEADER, NAMES);
     const story = {
-      ...{ request: 'ann/1/1', askedWallUs: recorder.startedWallUs, endedWallUs: recorder.startedWallUs },
-      ...{ model: 'near', outcome: 'OK', servedBy: null, server: 'france/a', detail: '' },
+      request: 'ann/1/1',
+      askedWallUs: recorder.startedWallUs,
+      endedWallUs: recorder.startedWallUs,
+      model: 'near',
+      outcome: 'OK',
+      servedBy: null,
+      server: 'france/a',
+      detail: '',
     } as const;
     recorder.onMessage(0, { type: 'ended', story, priority: 0, computedUs: 0 });
     recorder.close();
@@ -90,10 +110,17 @@ describe('the live recorder', function () {
     recorder.onMessage(0, {
       type: 'ended',
       story: {
-        ...{ request: 'a/1', askedWallUs: 0, endedWallUs: 1, model: 'm', detail: '' },
-        ...{ outcome: 'OVERLOADED', servedBy: null, server: null },
+        request: 'a/1',
+        askedWallUs: 0,
+        endedWallUs: 1,
+        model: 'm',
+        detail: '',
+        outcome: 'OVERLOADED',
+        servedBy: null,
+        server: null,
       },
-      ...{ priority: null, computedUs: null },
+      priority: null,
+      computedUs: null,
     });
     expect(await until(() => frames.length === 1, 3_000)).to.equal(true);
     expect(frames[0]).to.deep.include({ outcomes: { OVERLOADED: 1 }, open: 1 });
@@ -104,13 +131,30 @@ describe('the live recorder', function () {
     const recorder = new LiveRecorder(HEADER, NAMES);
     const { source } = recorder;
     const rules = {
-      ...{ cluster: 'france', sinceUs: 5, operators: [], threshold: 1, quorum: 2, tracks: [], settings: [] },
+      cluster: 'france',
+      sinceUs: 5,
+      operators: [],
+      threshold: 1,
+      quorum: 2,
+      tracks: [],
+      settings: [],
     };
     const proposal = {
-      ...{ id: 'a1', cluster: 'france', title: 'one', author: 'operator 1', track: 'policy', changes: [] },
-      ...{ proposedUs: 10, opensUs: 10, closesUs: 20, extendedUs: null, droppedUs: null },
+      id: 'a1',
+      cluster: 'france',
+      title: 'one',
+      author: 'operator 1',
+      track: 'policy',
+      changes: [],
+      proposedUs: 10,
+      opensUs: 10,
+      closesUs: 20,
+      extendedUs: null,
+      droppedUs: null,
       said: [{ atUs: 12, operator: 'operator 1', choice: 'yes' as const, to: null }],
-      ...{ tallies: [], polls: [], entries: [] },
+      tallies: [],
+      polls: [],
+      entries: [],
     };
     const tell = (node: number, height: number | null, proposedUs: number, ballots: number): void => {
       recorder.onMessage(node, { ...reportOf([]), decisions: height });
@@ -146,7 +190,11 @@ describe('the models and trust levels of a live federation', () => {
   };
   const trustOf = (node: number, level: number) => ({ id: NAMES[node]!, level, claimed: 4, vouchers: [] });
   const standingOf = (node: number, more: Partial<StandingReport> = {}): StandingReport => ({
-    ...{ own: trustOf(node, 3), listed: [], ceilings: [], models: [], releases: null },
+    own: trustOf(node, 3),
+    listed: [],
+    ceilings: [],
+    models: [],
+    releases: null,
     ...more,
   });
   const ALL = [true, true, true, true];
@@ -175,7 +223,11 @@ describe('the models and trust levels of a live federation', () => {
   it('does not report a version that a node already had as newly published', () => {
     const standings = new LiveStandings(header, NAMES);
     const release = (version: number) => ({
-      ...{ model: 'm', version, stableAt: version, hasFailed: false, withdrawnWallMs: null },
+      model: 'm',
+      version,
+      stableAt: version,
+      hasFailed: false,
+      withdrawnWallMs: null,
     });
     standings.take(0, standingOf(0));
     const first = standings.takeNews(ALL)!;

@@ -27,9 +27,19 @@ function demand(model: string, server: string, cluster: string, hops: number): S
   const typical = { contextTokens: 50, generatedTokens: 10 };
   const transitUs = hops * 40_000 + 5_000;
   return {
-    ...{ gateway: 'paris', model, count: 100, answered: 100, people: 8, deadlineUs: 30e6, streamedShare: 0 },
-    ...{ meanGapUs: 1e6, gapsUs: flat(1e6), contextTokens: flat(50), generatedTokens: flat(10) },
-    ...{ medianUs: transitUs + 20_000, p95Us: transitUs + 25_000 },
+    gateway: 'paris',
+    model,
+    count: 100,
+    answered: 100,
+    people: 8,
+    deadlineUs: 30e6,
+    streamedShare: 0,
+    meanGapUs: 1e6,
+    gapsUs: flat(1e6),
+    contextTokens: flat(50),
+    generatedTokens: flat(10),
+    medianUs: transitUs + 20_000,
+    p95Us: transitUs + 25_000,
     asks: [{ minTrust: 1, regions: ['eu'], count: 100 }],
     servers: [
       { id: server, cluster, region: 'eu/fr', count: 100, time, typical, transitsUs: flat(transitUs) },
@@ -46,13 +56,11 @@ const SURVEY: Survey = {
   ],
   partners: [
     {
-      ...{
-        cluster: 'germany',
-        region: 'eu/de',
-        imports: ['a/far', 'a/unused'],
-        exports: ['*'],
-        maxInFlight: 8,
-      },
+      cluster: 'germany',
+      region: 'eu/de',
+      imports: ['a/far', 'a/unused'],
+      exports: ['*'],
+      maxInFlight: 8,
       bridges: [{ id: 'bonn', region: 'eu/de', address: '', isUp: true, rttUs: 0 }],
     },
   ],
@@ -146,7 +154,8 @@ describe('an exported scenario', function () {
 describe('the statistics of an export', () => {
   it('fit token times in spite of a slow first request', () => {
     const jobs = Array.from({ length: 60 }, (_, i) => {
-      const [contextTokens, generatedTokens] = [20 + ((i * 37) % 400), 5 + ((i * 11) % 90)];
+      const contextTokens = 20 + ((i * 37) % 400);
+      const generatedTokens = 5 + ((i * 11) % 90);
       const computedUs = 30_000 + 500 * contextTokens + 20_000 * generatedTokens + (i === 0 ? 9e6 : 0);
       return { contextTokens, generatedTokens, computedUs };
     });

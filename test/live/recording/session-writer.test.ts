@@ -19,17 +19,33 @@ const frameAt = (second: number): Frame => ({
   timeUs: second * 1e6,
   states: HEADER.nodes.map(() => 'up'),
   loads: HEADER.nodes.map(() => 0),
-  ...{ cuts: [], traffic: [], open: 0, outcomes: { OK: 1 } },
+  cuts: [],
+  traffic: [],
+  open: 0,
+  outcomes: { OK: 1 },
   servedBy: { local: 1, cluster: 0, federation: 0 },
 });
 
 /** Has an identifier in every field that could carry one. Every other request ends before its predecessor. */
 const storyAt = (second: number): RequestStory => ({
-  ...{ id: SECRET, model: SECRET, server: SECRET, detail: SECRET, cluster: 'france', gateway: NODE },
-  ...{ askedUs: 0, endedUs: (second + 2 * (second % 2)) * 1e6, outcome: 'UNKNOWN_MODEL', servedBy: null },
+  id: SECRET,
+  model: SECRET,
+  server: SECRET,
+  detail: SECRET,
+  cluster: 'france',
+  gateway: NODE,
+  askedUs: 0,
+  endedUs: (second + 2 * (second % 2)) * 1e6,
+  outcome: 'UNKNOWN_MODEL',
+  servedBy: null,
   steps: [
     {
-      ...{ timeUs: 0, node: NODE, what: 'asked', stage: 'local', about: SECRET, refusal: null },
+      timeUs: 0,
+      node: NODE,
+      what: 'asked',
+      stage: 'local',
+      about: SECRET,
+      refusal: null,
       struck: [{ node: SECRET, cluster: 'france', reason: 'busy' }],
     },
   ],
@@ -39,7 +55,8 @@ describe('the recording of a live dashboard', () => {
   let folder: string;
   let errors: unknown[];
   beforeEach(() => {
-    [folder, errors] = [makeFolder(), []];
+    folder = makeFolder();
+    errors = [];
   });
   afterEach(() => removeFolder(folder));
 

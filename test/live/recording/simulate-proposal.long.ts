@@ -10,7 +10,8 @@ import { readIdentity } from '../../../live/base/identity.ts';
 import { cli, eventually, Hosts, must, peer, type Host } from '../hosts.ts';
 
 const COMMAND = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
-const [NEAR, FAR] = ['pilot/near-v1', 'pilot/far-v1'];
+const NEAR = 'pilot/near-v1';
+const FAR = 'pilot/far-v1';
 
 describe('simulating a proposal on separate hosts', function () {
   this.timeout(300_000);

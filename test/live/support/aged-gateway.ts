@@ -86,7 +86,8 @@ export class AgedGateway {
 
   /** Starts the node, and kills it once the migration has written a tenth of the log's size. */
   async killMidway(): Promise<void> {
-    const [draft, { size }] = [this.path('usage.mdb.new'), statSync(this.path('records.log'))];
+    const draft = this.path('usage.mdb.new');
+    const { size } = statSync(this.path('records.log'));
     this.host.start();
     await this.waitFor(() => existsSync(draft) && statSync(draft).size > size / 10);
     await this.host.stop('SIGKILL');

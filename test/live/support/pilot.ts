@@ -18,8 +18,14 @@ const QUICK = { heartbeatUs: 300_000, sessionUs: 300_000, offersUs: 500_000 };
 /** Lengthens the protocol's timeouts, so that a test about something else does not mistake a slow node for a dead one. */
 export function withLongTimeouts(scenario: ResolvedScenario): ResolvedScenario {
   const timeouts = {
-    ...{ probeUs: 20e6, probeTimeoutUs: 10e6, silentAfterUs: 60e6, sessionSilentUs: 60e6 },
-    ...{ findTimeoutUs: 10e6, silenceUs: 10e6, podSilenceUs: 30e6, podLeaseUs: 60e6 },
+    probeUs: 20e6,
+    probeTimeoutUs: 10e6,
+    silentAfterUs: 60e6,
+    sessionSilentUs: 60e6,
+    findTimeoutUs: 10e6,
+    silenceUs: 10e6,
+    podSilenceUs: 30e6,
+    podLeaseUs: 60e6,
   };
   return { ...scenario, parameters: { ...scenario.parameters, ...timeouts } };
 }

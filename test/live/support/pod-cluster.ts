@@ -21,7 +21,8 @@ export function seededBytes(seed: number, size: number): ByteSource {
   const key = Buffer.alloc(BLOCK_BYTES);
   key.writeDoubleBE(seed);
   const read = (start: number, end: number): Promise<Uint8Array> => {
-    const [counter, skipped] = [Buffer.alloc(BLOCK_BYTES), start % BLOCK_BYTES];
+    const counter = Buffer.alloc(BLOCK_BYTES);
+    const skipped = start % BLOCK_BYTES;
     counter.writeUInt32BE(Math.floor(start / BLOCK_BYTES), BLOCK_BYTES - 4);
     const bytes = createCipheriv('aes-128-ctr', key, counter).update(Buffer.alloc(end - start + skipped));
     // Yield as a file would, or hashing a large source would block the scripted model in this process.
@@ -161,7 +162,8 @@ export class Chat {
 
   private async ask(client: Client, n: number): Promise<void> {
     const startMs = performance.now();
-    let [text, firstMs] = ['', Infinity];
+    let text = '';
+    let firstMs = Infinity;
     const question = {
       model: MODEL,
       text: `Question ${n}`,

@@ -20,8 +20,13 @@ export function refOf(bytes: Uint8Array): Ref {
 export function replicaOf(pod: string, chunks: readonly Ref[], versionCount = 1): DiskWrite {
   const parts = { content: chunks.at(-1)!, chunks: chunks.length > 1 ? chunks.slice(0, -1) : null };
   const versions = Array.from({ length: versionCount }, (_, i) => ({
-    ...{ ...parts, dot: { host: OWNER, epoch: 1, n: i + 1 }, context: [] },
-    ...{ writer: OWNER, writerBoot: 1, n: i + 1, wallUs: 1 },
+    ...parts,
+    dot: { host: OWNER, epoch: 1, n: i + 1 },
+    context: [],
+    writer: OWNER,
+    writerBoot: 1,
+    n: i + 1,
+    wallUs: 1,
   }));
   return { key: podKey(pod), record: recordOf({ pod: { pod, copy: { ...EMPTY_COPY, versions } } }) };
 }

@@ -28,7 +28,9 @@ export async function seedPods(
   for (const { folder } of holders) mkdirSync(join(folder, CONTENTS_FOLDER), { recursive: true });
   let lines = '';
   for (const [i, size] of sizes.entries()) {
-    const [n, pod, source] = [first + i, owner.podId(first + i), seededBytes(first + i, size)];
+    const n = first + i;
+    const pod = owner.podId(first + i);
+    const source = seededBytes(first + i, size);
     const chunks: Ref[] = [];
     for (let at = 0; at < size; at += CHUNK_BYTES) {
       const bytes = await source.read(at, Math.min(size, at + CHUNK_BYTES));
@@ -40,8 +42,12 @@ export async function seedPods(
     const request = { writer: owner.peer, writerBoot: 1, n };
     const content = chunks.pop()!;
     const version = {
-      ...{ content, chunks: chunks.length === 0 ? null : chunks, ...request },
-      ...{ dot: { host, epoch: 1, n }, context: [], wallUs: policy.terms.sinceWallUs - 60e6 },
+      content,
+      chunks: chunks.length === 0 ? null : chunks,
+      ...request,
+      dot: { host, epoch: 1, n },
+      context: [],
+      wallUs: policy.terms.sinceWallUs - 60e6,
     };
     const copy = { ...EMPTY_COPY, versions: [version], recent: [request] };
     lines += log.lineOf([

@@ -11,7 +11,9 @@ const ticks = (fromMs: number, count: number, gapMs: number) =>
 function measure(answer: Answerer, signal = new AbortController().signal, batches = [4, 8]) {
   let index = 0;
   const time = async (promptTokens: number, maxTokens: number) => ({
-    ...{ promptTokens, generatedTokens: maxTokens, sentMs: 0 },
+    promptTokens,
+    generatedTokens: maxTokens,
+    sentMs: 0,
     ...answer(index++, maxTokens),
   });
   const settings = batches.map((batch) => ({ batch, promptTokens: 100 }));

@@ -16,7 +16,8 @@ export interface RouteCheck {
 }
 
 const check: RouteCheck = JSON.parse(process.argv[2]!);
-const [operator, node] = [readIdentity(check.operator), readIdentity(check.node)];
+const operator = readIdentity(check.operator);
+const node = readIdentity(check.node);
 for (const target of check.targets) {
   const { call, expectRefused, close } = routeCalls(() => target);
   if (check.areRemoved) {

@@ -1,8 +1,12 @@
 /** Reads the TCP streams in a capture file, and searches them for text. */
 import { readFileSync } from 'node:fs';
 
-const [FILE_HEADER, PACKET_HEADER, ETHERNET_HEADER] = [24, 16, 14];
-const [IPV4, TCP, SYN] = [0x0800, 6, 2];
+const FILE_HEADER = 24;
+const PACKET_HEADER = 16;
+const ETHERNET_HEADER = 14;
+const IPV4 = 0x0800;
+const TCP = 6;
+const SYN = 2;
 
 /** One direction of a connection. */
 export interface Stream {

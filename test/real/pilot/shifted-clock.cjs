@@ -17,7 +17,8 @@ globalThis.Date = new Proxy(Date, {
     Reflect.construct(target, args.length > 0 ? args : [Date.now()], subclass),
 });
 
-const [uptimeMs, firstOffsetMs] = [performance.now.bind(performance), offsetMs()];
+const uptimeMs = performance.now.bind(performance);
+const firstOffsetMs = offsetMs();
 performance.now = () => uptimeMs() + offsetMs() - firstOffsetMs;
 
 // Node writes the Date header from its own copy of the real clock.

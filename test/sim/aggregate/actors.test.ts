@@ -41,7 +41,8 @@ describe('clusters as actors', function () {
   this.timeout(60_000);
 
   it('limits a free rider to lifelines after the due date and the notice', () => {
-    const [fair, free] = [pair(), pair(pays('share: 0%'))];
+    const fair = pair();
+    const free = pair(pays('share: 0%'));
     const months = free.of('valley');
     expect(months[1].limited).to.equal(0);
     expect(months[2].limited).to.be.closeTo((2 * 730 - 720 - 336) / 730, 1e-6);
@@ -181,7 +182,8 @@ describe('clusters as actors', function () {
           `aggregate.insolvency={ name: credit-limit, months: ${credit} }`,
           'aggregate.exit={ name: net-contribution, memory: 5 }',
         );
-        const [sum, closing] = [sumsOver(months), sumsOver(months.slice(-2))];
+        const sum = sumsOver(months);
+        const closing = sumsOver(months.slice(-2));
         const costs = sum('spent') - sum('levy') - sum('toOthers');
         expect(closing('cash') + closing('levyFund')).to.be.closeTo(
           sum('revenue') + sum('sales') - costs,
@@ -245,7 +247,8 @@ describe('representation in a council', function () {
         .warnings.filter((one) => one.includes('seat'))
         .join();
     const fourth = 'clusters.bonn={ region: eu/de, nodes: { door: 1 } }';
-    const [free, unweighted] = ['aggregate.mandate=free', 'governance.council.people.0.weight=1'];
+    const free = 'aggregate.mandate=free';
+    const unweighted = 'governance.council.people.0.weight=1';
     expect(warnings()).to.equal('');
     expect(warnings(fourth, free, unweighted)).to.equal('');
     for (const other of [free, unweighted]) expect(warnings(fourth, other)).to.contain('(bonn has 0)');

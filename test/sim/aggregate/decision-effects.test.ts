@@ -49,13 +49,14 @@ function federation(scope: (typeof SCOPES)[number], fields: string, passes = tru
   const seats = scope === 'appointed council' ? 'seats: [town, rio, tokyo], yes: 51%,' : '';
   return load(
     TOWN,
-    ...[
-      `fidelity=${fidelity}`,
-      'duration=8mo',
-      'peerings=full-mesh',
-      'models.big={ memory: 1GB, reads: 1, writes: 1, size: 1MB }',
-    ],
-    ...['users.0.in=[town, rio]', 'users.0.people=5', 'users.0.rate=50/d', 'users.0.asks.0.regions=anywhere'],
+    `fidelity=${fidelity}`,
+    'duration=8mo',
+    'peerings=full-mesh',
+    'models.big={ memory: 1GB, reads: 1, writes: 1, size: 1MB }',
+    'users.0.in=[town, rio]',
+    'users.0.people=5',
+    'users.0.rate=50/d',
+    'users.0.asks.0.regions=anywhere',
     `clusters={
       town: { region: eu/fr, exports: all, operators: { count: 9 }, nodes: { door: 1, gpu: 9 },
         economy: { tariffs: { dear: { from: 2mo, fixed: 3.1EUR }, dearer: { from: 6mo, fixed: 3.3EUR } } },

@@ -58,7 +58,10 @@ governance:
       expect(last).to.deep.equal({
         use: [2 * 300 * 36, 36, 'town', 'subscriber 300 of town'],
         churn: [300 * 36, 36, 'town', 'subscriber 300 of town'],
-        ...{ invest: monthly, sell: monthly, fails: monthly, check: monthly },
+        invest: monthly,
+        sell: monthly,
+        fails: monthly,
+        check: monthly,
         leaves: [1, 1, 'town', null],
         shift: [60, 5, 'town', 'operator 30 of town'],
         vote: [4, 5, 'town', 'operator 3 of town'],

@@ -76,7 +76,8 @@ describe('input in aggregate mode', () => {
       'users.0.asks.0.model=meta/llama-2-70b',
     ];
     // The message level answers 94.7 % on an H100 and 53.1 % on an A100, whose full batches take almost half the deadline.
-    const [fast, slow] = [town(...on('h100')), town(...on('a100'))];
+    const fast = town(...on('h100'));
+    const slow = town(...on('a100'));
     expect(fast.metric('answered, %')).to.be.closeTo(94.7, 5);
     expect(fast.warnings).to.deep.equal([]);
     expect(slow.metric('answered, %')).to.be.closeTo(53.1, 11);
@@ -113,7 +114,8 @@ describe('input in aggregate mode', () => {
   it('reports discarded delegations, and counts them under a higher limit', () => {
     const people =
       'governance.people=[{ operators: town, are: delegating, to: 1 }, { operators: 1, are: honest }]';
-    const [limited, free] = [town(VOTE, people), town(VOTE, people, 'governance.delegateLimit=29')];
+    const limited = town(VOTE, people);
+    const free = town(VOTE, people, 'governance.delegateLimit=29');
     expect([limited.votes[0].turnout, free.votes[0].turnout]).to.deep.equal([4, 30]);
     expect(limited.warnings[0]).to.contain('the limit of 3 per delegate discarded 26');
     expect(free.warnings).to.deep.equal([]);
@@ -123,7 +125,8 @@ describe('input in aggregate mode', () => {
   });
 
   it('leaves out an incomplete last month, and warns of it', () => {
-    const [year, longer] = [town('duration=365d'), town('duration=366d')];
+    const year = town('duration=365d');
+    const longer = town('duration=366d');
     expect(longer.months.map(({ left }) => left)).to.deep.equal(year.months.map(({ left }) => left));
     expect(subjectsOf(longer.warnings)).to.deep.equal(['duration']);
     expect(subjectsOf(town('duration=1d', 'parameters.billingMonth=1mo').warnings)).to.deep.equal([

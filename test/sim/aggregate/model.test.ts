@@ -50,7 +50,8 @@ describe('aggregate mode', function () {
   });
 
   it('loses subscribers in an outage, which then changes a vote and the tariff', () => {
-    const [calm, hit] = [town(RAISE), town(RAISE, OUTAGE)];
+    const calm = town(RAISE);
+    const hit = town(RAISE, OUTAGE);
     expect(hit.months[12].answered / hit.months[12].sent).to.be.closeTo(1 - 480 / 730, 0.01);
     expect(hit.months[12].left).to.be.above(calm.months[12].left + 20);
     expect([calm.votes[0].outcome, hit.votes[0].outcome]).to.deep.equal(['rejected', 'passed']);
@@ -76,7 +77,8 @@ describe('aggregate mode', function () {
       'users.0.rate=30000/d',
       'economy.blocks.0.price=0.001EUR',
     ];
-    const [bought, fixed] = [town(...growing), town(...growing, 'aggregate.investment=none')];
+    const bought = town(...growing);
+    const fixed = town(...growing, 'aggregate.investment=none');
     const first = bought.months.findIndex(({ nodesBought }) => nodesBought > 0);
     expect(bought.months.slice(first + 2, first + 4).map(({ nodes }) => nodes > 2)).to.deep.equal([
       false,

@@ -71,7 +71,8 @@ describe('the populations of aggregate metrics', () => {
 
   it('omits a warm-up from the metrics, but not from the months', () => {
     const set = ['aggregate.churn=none', 'faults=[{ at: 1mo, for: 10mo, crash: town/gpu }]'];
-    const [warm, calm] = [town(...set, 'warmUp=1y'), town(set[0])];
+    const warm = town(...set, 'warmUp=1y');
+    const calm = town(set[0]);
     expect(warm.months).to.deep.equal(town(...set).months);
     for (const name of [
       'demand met, %',

@@ -10,7 +10,12 @@ describe('message body sizes', () => {
   const signatures = [{ operator: 7, signature: 'signed' }];
   const certificate = { genesis: 'g', subject: 1, fromWallUs: 0, untilWallUs: 2 ** 40, signatures };
   const memberOf = (peer: number, address: string, isNew: boolean): Member => ({
-    ...{ peer, incarnation: peer * 1_000, state: ALIVE, types: 1, address, from: isNew ? null : peer },
+    peer,
+    incarnation: peer * 1_000,
+    state: ALIVE,
+    types: 1,
+    address,
+    from: isNew ? null : peer,
     certificate: isNew ? certificate : null,
   });
 

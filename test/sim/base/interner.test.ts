@@ -29,7 +29,8 @@ describe('interned values', () => {
 
   it('are shared between disks until one disk overwrites its record', () => {
     const values = interner();
-    const [left, right] = [new RecordInventory(), new RecordInventory()];
+    const left = new RecordInventory();
+    const right = new RecordInventory();
     for (const inventory of [left, right]) {
       inventory.set('node', record(1));
       inventory.share(values);

@@ -9,7 +9,8 @@ describe('the configuration of a simulated node', () => {
   const [one, other] = machines.filter(({ spec }) => spec.cluster === machines[0].spec.cluster);
 
   it('shares cluster-wide values, and caches its own manifest and certificate', () => {
-    const [left, right] = [one.node.config, other.node.config];
+    const left = one.node.config;
+    const right = other.node.config;
     expect(left.parameters).to.equal(right.parameters);
     expect(left.genesis).to.equal(right.genesis);
     expect([left.manifest.id, right.manifest.id]).to.deep.equal([one.peer, other.peer]);

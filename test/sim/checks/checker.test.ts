@@ -30,10 +30,13 @@ function verdictOf(expectations: Partial<ResolvedExpectations>, changes: Partial
  * departures or model distribution.
  */
 const IDLE = [
-  ...['streams-whole', 'streams-relayed', 'cancels-obeyed'],
+  'streams-whole',
+  'streams-relayed',
+  'cancels-obeyed',
   'canary-evidence',
   'levels-earned',
-  ...['api-key-limits', 'remittances-merged'],
+  'api-key-limits',
+  'remittances-merged',
   'agents-consented',
   'agents-stopped',
   'agent-steps-once',

@@ -17,7 +17,8 @@ describe('invariant dispatch', () => {
     const all = createInvariants(new Lineage(), true);
     const { handled, sent, noted, step, tick } = dispatchOf(all);
     const world = new World(tinyScenario());
-    const [envelope, machine] = [new Envelope(), world.machines[0]];
+    const envelope = new Envelope();
+    const machine = world.machines[0];
     const calls: unknown[] = [];
     for (const one of all)
       for (const hook of ['onHandled', 'onSent', 'onNoted', 'onStep', 'onTick'] as const)

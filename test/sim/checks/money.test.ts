@@ -148,7 +148,8 @@ describe('the financial report', () => {
     expect(days).to.have.length(4);
     const sumUp = (of: (day: LifelineReport) => number): number =>
       days.reduce((all, day) => all + of(day), 0);
-    const [lifelines, others] = [sumUp((day) => day.lifelines), sumUp((day) => day.others)];
+    const lifelines = sumUp((day) => day.lifelines);
+    const others = sumUp((day) => day.others);
     expect(lifelines + others).to.equal(free.users.requests.filter(({ code }) => code >= 0).length);
     expect(lifelines)
       .to.be.above(others)

@@ -7,7 +7,8 @@ import type { Curve, Timings } from '../../../sim/scenario/base/profile-schema.t
 const upTo = (max: number, min = 0) => fc.integer({ min, max });
 const curves = (step: number) =>
   fc.array(fc.tuple(upTo(step, 1), upTo(9)), { minLength: 1, maxLength: 4 }).map((steps): Curve => {
-    let [size, us] = [0, 1];
+    let size = 0;
+    let us = 1;
     return steps.map(([more, longer]) => [(size += more), (us += longer)]);
   });
 const requests = fc.array(
@@ -28,7 +29,8 @@ function runStepByStep(
   capacity: number,
 ): number[][] {
   const jobs = all.map((one) => ({ ...one, made: 0, endUs: -1, isCached: false }));
-  let [pass, freeAtUs] = [[] as typeof jobs, 0];
+  let pass = [] as typeof jobs;
+  let freeAtUs = 0;
   for (let nowUs = 0; jobs.some(({ endUs }) => endUs < 0); nowUs++) {
     if (nowUs === freeAtUs)
       for (const job of pass) if (job.endUs < 0 && ++job.made >= job.tokens) job.endUs = nowUs;
@@ -60,7 +62,8 @@ function runByEvents(
   const batch = new Batch(timings, capacity);
   const jobs = all.map((one) => ({ ...one, sequence: new Sequence(one.prompt, one.tokens), endUs: -1 }));
   const times = all.flatMap(({ atUs, stayUs }) => [atUs, atUs + (stayUs ?? Infinity)]);
-  let [events, preemptions] = [0, 0];
+  let events = 0;
+  let preemptions = 0;
   for (let nowUs = 0; nowUs < Infinity; events++) {
     const steps = batch.countEndedSteps(nowUs);
     const running = jobs.filter(({ sequence, endUs }) => sequence.phase === 'decode' && endUs < 0);

@@ -16,7 +16,8 @@ function compareCaches(
   capacity: number,
   jobs: { prompt: CacheablePrompt; ids: number[]; answer: number[] }[],
 ): number {
-  const [simulated, live] = [new PrefixCache(capacity), new PromptCache<null>(capacity)];
+  const simulated = new PrefixCache(capacity);
+  const live = new PromptCache<null>(capacity);
   let hits = 0;
   for (const { prompt, ids, answer } of jobs) {
     const { partition } = prompt;

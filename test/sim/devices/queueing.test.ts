@@ -33,7 +33,8 @@ const CASES = [
 /** Returns the mean wait of an M/M/c queue, from the Erlang C formula. */
 function erlangWaitUs(servers: number, load: number): number {
   const offered = servers * load;
-  let [term, sum] = [1, 0];
+  let term = 1;
+  let sum = 0;
   for (let k = 0; k < servers; k++) {
     sum += term;
     term *= offered / (k + 1);

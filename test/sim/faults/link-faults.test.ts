@@ -413,7 +413,9 @@ describe('determinism under link faults', () => {
         .filter(isWhile(15 * S, 25 * S))
         .sort((left, right) => left.sentUs - right.sentUs)
         .map(({ atUs }) => atUs);
-    const [none, once, twice] = [arrivals(), arrivals(delay), arrivals(delay, delay)];
+    const none = arrivals();
+    const once = arrivals(delay);
+    const twice = arrivals(delay, delay);
     expect(none).to.have.length(10);
     none.forEach((atUs, i) => {
       expect(twice[i] - once[i]).to.be.within(0, S);

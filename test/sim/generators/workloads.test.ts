@@ -24,7 +24,8 @@ describe('random generation of model, governance and billing events', () => {
 
   it('releases good and bad versions, with orders and faults inside the fault window', () => {
     const scenario = loadScenario('scenarios/bad-model.yaml');
-    const [kinds, fates] = [new Set<string>(), new Set<boolean>()];
+    const kinds = new Set<string>();
+    const fates = new Set<boolean>();
     for (const seed of SEEDS) {
       const { catalogue, orders, faults } = drawReleases(scenario, STORM, seed);
       const { models } = withCatalogue(scenario, catalogue);

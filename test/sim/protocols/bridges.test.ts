@@ -83,7 +83,8 @@ describe('bridges', () => {
     const simulation = simulate(clustersInARow(['france', 'brazil'], { peerings: [terms] }));
     const { world } = simulation;
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
-    const [before, , after] = [okOf(world, 0, 19e6), okOf(world, 20e6, 30e6), okOf(world, 30e6)];
+    const before = okOf(world, 0, 19e6);
+    const after = okOf(world, 30e6);
     expect([before[0], after[0]]).to.deep.equal([0, 0]);
     const [ok, all] = okOf(world, 22 * SECOND_US, 29 * SECOND_US);
     expect([ok, all > 20]).to.deep.equal([all, true]);

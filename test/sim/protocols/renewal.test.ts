@@ -161,8 +161,15 @@ describe('the newcomers scenario', () => {
       .filter(({ peer }) => table.find(peer) >= 0 && table.isLiveAt(table.find(peer)))
       .map(({ spec }) => spec.name.slice('france/'.length));
     expect(members).to.have.members([
-      ...['gateway-1', 'gateway-2', 'index-1', 'index-2', 'guide-1'],
-      ...['helper-1', 'helper-2', 'helper-3', 'patient-1'],
+      'gateway-1',
+      'gateway-2',
+      'index-1',
+      'index-2',
+      'guide-1',
+      'helper-1',
+      'helper-2',
+      'helper-3',
+      'patient-1',
     ]);
     for (const name of ['early-1', 'early-2', 'walled-1', 'forgotten-1'])
       expect(nodeOf(name).membership, name).to.equal(null);

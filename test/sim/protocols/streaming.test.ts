@@ -24,12 +24,10 @@ function scenarioOf(
     workloads: [
       {
         ...workload,
-        ...{
-          meanGapUs: 6e6,
-          gapQuantiles: [1e6, 1e6],
-          contextTokens: [100, 100],
-          generatedTokens: [100, 100],
-        },
+        meanGapUs: 6e6,
+        gapQuantiles: [1e6, 1e6],
+        contextTokens: [100, 100],
+        generatedTokens: [100, 100],
         deadlineUs: 3e6,
         asks: workload.asks.slice(0, 2),
         streaming: {

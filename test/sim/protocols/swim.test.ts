@@ -38,7 +38,12 @@ function crashMany(): Noticed[] {
       all[i][what] = Math.min(all[i][what], (world.nowUs - fault.atUs) / S);
   };
   const scenario = tinyScenario({
-    ...{ start: 'settled', durationUs: CRASHES * EVERY_US, workloads: [], peerings: [], nodes, faults },
+    start: 'settled',
+    durationUs: CRASHES * EVERY_US,
+    workloads: [],
+    peerings: [],
+    nodes,
+    faults,
     clusters: [base.clusters[0]],
   });
   const world = new World(scenario, {

@@ -33,7 +33,11 @@ describe('a Redis URL', () => {
     const place = parseRedisUrl('rediss://ann:s%23cret@queue.example/2', {});
     expect(place.name).to.equal('queue.example:6379');
     expect(place.options).to.deep.equal({
-      ...{ host: 'queue.example', port: 6379, db: 2, username: 'ann', password: 's#cret' },
+      host: 'queue.example',
+      port: 6379,
+      db: 2,
+      username: 'ann',
+      password: 's#cret',
       tls: { servername: 'queue.example' },
     });
     const given = parseRedisUrl('redis://[::1]:7000', { REDISCLI_AUTH: 'secret' });

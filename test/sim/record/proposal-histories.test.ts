@@ -85,7 +85,9 @@ describe('the recording of decisions', () => {
     });
     const { identities } = one!.world;
     const stories = new ProposalHistories({
-      ...{ cluster: 'france', pure: identities, parameters: one!.world.scenario.parameters },
+      cluster: 'france',
+      pure: identities,
+      parameters: one!.world.scenario.parameters,
       operatorOf: (peer) => identities.names[peer]!,
       nodeOf: (peer) => identities.names[peer]!,
       timeOf: (wallUs) => wallUs - WALL_EPOCH_US,
@@ -101,7 +103,9 @@ describe('the recording of decisions', () => {
       51 * SECOND_US,
     ]);
     const keeper = {
-      ...{ pure: identities, archive, keep: () => undefined },
+      pure: identities,
+      archive,
+      keep: () => undefined,
       now: { monoUs: 0, wallUs: WALL_EPOCH_US + 52 * SECOND_US },
     };
     const [decision] = other!.archive.decisions;

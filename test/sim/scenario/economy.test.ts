@@ -24,7 +24,11 @@ describe('the economy section of a scenario', () => {
     expect(currency).to.equal('KES');
     expect(
       tariffs.map(({ name, fromUs, announcedUs, fixedMicros, lifelineRequests }) => [
-        ...[name, fromUs / SECOND_US, announcedUs / SECOND_US, fixedMicros, lifelineRequests],
+        name,
+        fromUs / SECOND_US,
+        announcedUs / SECOND_US,
+        fixedMicros,
+        lifelineRequests,
       ]),
     ).to.deep.equal([
       ['first', 0, 0, 2_000_000, 27],

@@ -42,7 +42,8 @@ describe('fitting an accelerator profile', () => {
   });
 
   it('gives a valid profile for any rows, in any order', () => {
-    const [size, time] = [fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 3_600_000_000 })];
+    const size = fc.integer({ min: 1, max: 9 });
+    const time = fc.integer({ min: 1, max: 3_600_000_000 });
     const row = fc.record({ batch: size, promptTokens: size, prefillUs: time, decodeUs: time });
     const property = fc.property(fc.array(row, { minLength: 1 }), (rows) => {
       const { prefill, decode, decodePer1000Tokens } = fitProfile(rows);

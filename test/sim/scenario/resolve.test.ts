@@ -76,8 +76,12 @@ describe('a resolved scenario', () => {
       'front: 1, helper: { count: 2, slots: 4 }, spare: { like: helper, trust: { claims: verified, attested: peer } }';
     const resolved = load(smallScenarioWith('front: 1, helper: 2', nodes)).nodes;
     expect(resolved.map(({ name }) => name)).to.deep.equal([
-      ...['france/front-1', 'france/helper-1', 'france/helper-2', 'france/spare-1'],
-      ...['us-east/front-1', 'us-east/helper-1'],
+      'france/front-1',
+      'france/helper-1',
+      'france/helper-2',
+      'france/spare-1',
+      'us-east/front-1',
+      'us-east/helper-1',
     ]);
     expect(resolved.map(({ slots }) => slots)).to.deep.equal([1, 4, 4, 1, 1, 1]);
     expect(resolved[3]).to.include({ claimedTrust: 4, attestedTrust: 2 });
@@ -284,8 +288,14 @@ describe('the shipped files', () => {
       join(FOLDER, 'quickstart.yaml'),
     );
     expect(clusters.map(({ region }) => region)).to.deep.equal([
-      ...['eu/fr', 'eu/de', 'americas/us-east', 'americas/us-west', 'americas/brazil'],
-      ...['asia-pac/japan', 'asia-pac/korea', 'asia-pac/australia'],
+      'eu/fr',
+      'eu/de',
+      'americas/us-east',
+      'americas/us-west',
+      'americas/brazil',
+      'asia-pac/japan',
+      'asia-pac/korea',
+      'asia-pac/australia',
     ]);
     expect(nodes).to.have.length.at.least(100);
     expect(peerings).to.have.length(28);

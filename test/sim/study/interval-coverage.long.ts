@@ -209,7 +209,8 @@ describe('the coverage of 95 % confidence intervals', function () {
     );
     const starred = (all: number[][]) =>
       (100 * all.filter((ps) => ps.some((p) => p < 0.05)).length) / STUDIES;
-    const [raw, adjusted] = [starred(studies), starred(studies.map(adjustByHolm))];
+    const raw = starred(studies);
+    const adjusted = starred(studies.map(adjustByHolm));
     console.log(`      ${JSON.stringify({ raw, adjusted })}`);
     expect(raw).to.be.above(50);
     expect(adjusted).to.be.at.most(100 - ACCEPTED);

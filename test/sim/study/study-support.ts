@@ -78,7 +78,12 @@ export function town(costs: number) {
     duration: '3y',
     parameters: { lifelineRequests: 0 },
     economy: {
-      ...{ fixed: '1EUR', lifeline: 0, prepaid: 0, levy: '0%', jobs: '0%', blocks: [{ price: '0.003EUR' }] },
+      fixed: '1EUR',
+      lifeline: 0,
+      prepaid: 0,
+      levy: '0%',
+      jobs: '0%',
+      blocks: [{ price: '0.003EUR' }],
       spending: [{ at: '0s', every: '1mo', for: 'operations', amount: `${costs}EUR` }],
     },
     aggregate: { spread: '60%', insolvency: { name: 'credit-limit', months: 1 } },

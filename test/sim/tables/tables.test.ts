@@ -39,12 +39,19 @@ function tablesOf(scenario: ResolvedScenario, untilUs?: number) {
 
 describe('the tables of a run', () => {
   const flapping: ResolvedFault = {
-    ...{ kind: 'cut', from: ['france'], to: ['us-east'], bothWays: true },
-    ...{ atUs: 20 * SECOND_US, untilUs: 30 * SECOND_US },
+    kind: 'cut',
+    from: ['france'],
+    to: ['us-east'],
+    bothWays: true,
+    atUs: 20 * SECOND_US,
+    untilUs: 30 * SECOND_US,
     flap: { onUs: [2 * SECOND_US, 2 * SECOND_US], offUs: [SECOND_US, SECOND_US] },
   };
   const late: ResolvedFault = {
-    ...{ kind: 'crash', nodes: ['france/compute'], atUs: 0, untilUs: null },
+    kind: 'crash',
+    nodes: ['france/compute'],
+    atUs: 0,
+    untilUs: null,
     after: { event: 'request.asked', of: [], nth: 1, delayUs: 5 * SECOND_US, forUs: 4 * SECOND_US },
   };
   const { record, of } = tablesOf(withFaults(flapping, late), 40 * SECOND_US);
@@ -121,8 +128,13 @@ governance:
 
   it('name the evidence that raised a node’s trust level and the factor that limits it', () => {
     const vouch = {
-      ...{ voucher: 1, subject: 9, version: 1, level: 3 },
-      ...{ fromWallUs: 0, untilWallUs: 9, signature: '' },
+      voucher: 1,
+      subject: 9,
+      version: 1,
+      level: 3,
+      fromWallUs: 0,
+      untilWallUs: 9,
+      signature: '',
     };
     const backed = {
       vouch,

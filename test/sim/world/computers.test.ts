@@ -163,7 +163,7 @@ describe('computers and costs in a scenario', () => {
   });
 
   it('are rejected with a position if a node is unknown or on two computers', () => {
-    const [lines] = [SMALL.split('\n').length];
+    const lines = SMALL.split('\n').length;
     expect(problemLinesOf(`${SMALL}computers: [{ nodes: spain, cores: 2 }]\n`)).to.deep.equal([
       `small.yaml:${lines}:22: there is no node "spain"`,
     ]);

@@ -151,7 +151,8 @@ describe('faults', () => {
       faults: [],
       expectations: { okAtLeastPpm: 0, sometimes: [], never: [] },
     });
-    let [mostWaiting, latestUs] = [0, 0];
+    let mostWaiting = 0;
+    let latestUs = 0;
     const onStep = (_: World, { spec, node, inbox }: Machine, monoUs: number): void => {
       if (spec.name !== front.name || node.phase !== READY) return;
       mostWaiting = Math.max(mostWaiting, inbox?.size ?? 0);

@@ -5,7 +5,12 @@ import { because } from '../../../core/wording/reason.ts';
 import { upgradeFact, upgradeTrace } from '../../../viz/data/released-runs.ts';
 
 const factOf = (sort: Fact['sort'], what: string, why: string): Fact => ({
-  ...{ timeUs: 0, node: 'a', subject: 'a', about: null, level: 0, others: [] },
+  timeUs: 0,
+  node: 'a',
+  subject: 'a',
+  about: null,
+  level: 0,
+  others: [],
   sort,
   what,
   why,

@@ -196,7 +196,8 @@ describe('the explorer, when higher costs close the dearest cluster', () => {
   });
 
   it('marks an event differently in the baseline, in the chosen settings and in both', () => {
-    const [open, closed] = [runs.baseline, runs.chosen];
+    const open = runs.baseline;
+    const closed = runs.chosen;
     const fills = [
       [open, closed],
       [closed, open],

@@ -19,7 +19,8 @@ const TRANSFERS = QUANTITIES.findIndex(({ name }) => name === 'transfers');
 describe('the figures of aggregate runs', function () {
   this.timeout(90_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-aggregate-figures-'));
-  const [low, high] = [join(folder, 'low'), join(folder, 'high')];
+  const low = join(folder, 'low');
+  const high = join(folder, 'high');
   let pair: AggregatePair;
 
   before(async () => {

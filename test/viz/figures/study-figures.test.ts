@@ -16,7 +16,8 @@ import { CO_OP, readCsv, watershed } from '../support/study-folders.ts';
 describe('the figures of a study', function () {
   this.timeout(90_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-figures-'));
-  const [grid, figures] = [join(folder, 'grid'), join(folder, 'figures')];
+  const grid = join(folder, 'grid');
+  const figures = join(folder, 'figures');
   const OPTIONS = ['--metrics', 'monthly bill', '--label', 'fixed==</title></script><b id=injected>&amp;'];
   const read = (path: string, limits = VIEW_LIMITS) => readStudyData(path, openStudy(path), limits);
 
@@ -119,7 +120,8 @@ describe('the figures of a study', function () {
   });
 
   it('are the same for tables in the dialect of Excel', async () => {
-    const [copy, again] = [join(folder, 'excel'), join(folder, 'again')];
+    const copy = join(folder, 'excel');
+    const again = join(folder, 'again');
     cpSync(grid, copy, { recursive: true });
     for (const name of ['measures.csv', 'months.csv'])
       writeFileSync(join(copy, name), BYTE_ORDER_MARK + forExcel(readFileSync(join(grid, name), 'utf8')));
@@ -170,7 +172,8 @@ describe('the figures of a study', function () {
 
   it("are also in the report that runStudy writes, which never replaces a user's file", async () => {
     const { runStudy } = await import(new URL('../../../dist/index.js', import.meta.url).href);
-    const [out, path] = [join(folder, 'library'), join(folder, 'library', 'report.html')];
+    const out = join(folder, 'library');
+    const path = join(folder, 'library', 'report.html');
     const options = {
       variants: [{ file: join(folder, 'co-op.yaml') }],
       seeds: { from: 1, to: 2 },

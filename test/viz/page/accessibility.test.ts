@@ -190,7 +190,10 @@ describe('dashboard layout and navigation @browser', function () {
     const frame: Omit<Frame, 'timeUs'> = {
       states: header.nodes.map(() => 'up' as const),
       loads: header.nodes.map(() => 0),
-      ...{ cuts: [], traffic: [], outcomes: {}, open: 0 },
+      cuts: [],
+      traffic: [],
+      outcomes: {},
+      open: 0,
       servedBy: { local: 0, cluster: 0, federation: 0 },
     };
     source.pushFrame({ ...frame, timeUs: 1_000_000 });

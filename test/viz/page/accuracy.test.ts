@@ -146,7 +146,10 @@ describe('dashboard accuracy @browser', function () {
         timeUs: seconds * SECOND_US,
         states: header.nodes.map(() => 'up' as const),
         loads: header.nodes.map(() => 0),
-        ...{ cuts: [], traffic: [], outcomes: {}, open: 0 },
+        cuts: [],
+        traffic: [],
+        outcomes: {},
+        open: 0,
         servedBy: { local: 0, cluster: 0, federation: 0 },
       });
       return source;
@@ -183,7 +186,8 @@ describe('dashboard accuracy @browser', function () {
     const still = {
       states: header.nodes.map(() => 'up' as const),
       loads: header.nodes.map(() => 0),
-      ...{ cuts: [], traffic: [] },
+      cuts: [],
+      traffic: [],
       servedBy: { local: 1, cluster: 0, federation: 0 },
     };
     source.pushFrame({ ...still, timeUs: SECOND_US, outcomes: { OK: 1 }, open: 3 });

@@ -95,7 +95,9 @@ describe('the policy explorer @browser', function () {
       hasText: 'Capital, the richest cluster, leaves',
     });
     const levy = Number(/in every run at (\d+)/.exec((await finding.textContent())!)![1]);
-    const [baseline, below, chosen] = [await runCli(10), await runCli(levy - 1), await runCli(levy)];
+    const baseline = await runCli(10);
+    const below = await runCli(levy - 1);
+    const chosen = await runCli(levy);
     const hasLeft = ({ events }: CliRun) =>
       events.some((one) => one.cluster === 'capital' && one.kind === 'left');
     expect([below.every(hasLeft), chosen.every(hasLeft)]).to.deep.equal([false, true]);

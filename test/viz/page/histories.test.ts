@@ -96,7 +96,8 @@ describe('status of pods, models and trust in the dashboard @browser', function 
   it('a pod whose last replica is wiped is reported as lost, not as unwritten', () => {
     const histories = new Histories();
     const header = headerOf(podScenario({ people: 1, policies: [HOME] }));
-    const [{ name }, node] = [header.pods![0], 'france/host-1'];
+    const { name } = header.pods![0];
+    const node = 'france/host-1';
     const fact = { node, about: null, level: 0, others: [] };
     histories.take(
       upgradeFact({ ...fact, timeUs: 1, sort: 'pod', subject: name, what: 'pod-kept', why: '' }),

@@ -58,7 +58,8 @@ describe('metrics over time', function () {
   });
 
   it('records queued jobs as a subset of all jobs', async () => {
-    const [queue, jobs] = [total(await series('streams', 'queue')), total(await series('streams', 'jobs'))];
+    const queue = total(await series('streams', 'queue'));
+    const jobs = total(await series('streams', 'jobs'));
     expect(queue).to.be.within(1, jobs - 1);
   });
 

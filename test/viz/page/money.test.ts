@@ -47,7 +47,8 @@ describe('the Money view @browser', function () {
 
   before(async function () {
     browser = await startBrowser(this);
-    const [source, pageFolder] = [join(folder, 'run'), join(folder, 'page')];
+    const source = join(folder, 'run');
+    const pageFolder = join(folder, 'page');
     summary = recordRun(source, load(PAYING));
     await buildPage(pageFolder);
     served = await serveView({ source, port: 0, pageFolder });
@@ -167,12 +168,15 @@ describe('the Money view @browser', function () {
     const [before, now] = [-40, -10].map((days, i) => {
       const { chargedMicros, fixedMicros, incomeMicros, spentMicros, leakedMicros } = summary.money![i]!;
       const known = { chargedMicros, fixedMicros, incomeMicros, spentMicros, leakedMicros };
-      const [name, fromUs] = [`2026-1${i + 1}`, days * 86_400_000_000];
+      const name = `2026-1${i + 1}`;
+      const fromUs = days * 86_400_000_000;
       return { cluster: 'france', currency: 'EUR', name, fromUs, reserveMicros: 0, ...known };
     });
     const day = { ...summary.lifelines![0]!, fromUs: -5, name: '2026-12-24', lifelines: 3, begunSoon: 2 };
     const tariffs = [-50, 20].map((days, i) => ({
-      ...{ ...summary.tariffs![0]!, fromUs: days * 86_400_000_000, fixedMicros: (i + 3) * 1_000_000 },
+      ...summary.tariffs![0]!,
+      fromUs: days * 86_400_000_000,
+      fixedMicros: (i + 3) * 1_000_000,
     }));
     source.readMoney = async () => ({ money: [before!, now!], lifelines: [day], tariffs });
     source.pushFrame({ ...frame!, timeUs: 2_000_000, isPriced: true });

@@ -202,8 +202,13 @@ describe('the opening screen of a run @browser', function () {
     );
     const nodes = names.map((name) => ({ ...tiny.nodes[0], name: `${cluster}/${name}`, cluster }));
     const source = new MemoryFrameSource({
-      ...{ ...tiny, nodes, clusters: tiny.clusters.slice(0, 1), peerings: [], faults: [] },
-      ...{ source: 'live', startedWallMs: Date.now() },
+      ...tiny,
+      nodes,
+      clusters: tiny.clusters.slice(0, 1),
+      peerings: [],
+      faults: [],
+      source: 'live',
+      startedWallMs: Date.now(),
     });
     const live = await serveView({ source, port: 0, pageFolder });
     try {
@@ -238,7 +243,12 @@ describe('the opening screen of a run @browser', function () {
       startedWallMs: Date.now(),
     });
     const frame: Frame = {
-      ...{ timeUs: 1_000_000, cuts: [], traffic: [], outcomes: {}, open: 0, quarantined: [502] },
+      timeUs: 1_000_000,
+      cuts: [],
+      traffic: [],
+      outcomes: {},
+      open: 0,
+      quarantined: [502],
       states: nodes.map(() => 'up'),
       loads: nodes.map((_, i) => (i < 40 ? 2 : 0)),
       servedBy: { local: 0, cluster: 0, federation: 0 },

@@ -269,7 +269,12 @@ describe('the dashboard @browser', function () {
       await rows.first().click();
       await watched.waitForSelector(`${at('reasons')}:has-text("as of")`);
       source.pushFrame({
-        ...{ timeUs: 1_000_000, loads: nodes.map(() => 0), cuts: [], traffic: [], outcomes: {}, open: 0 },
+        timeUs: 1_000_000,
+        loads: nodes.map(() => 0),
+        cuts: [],
+        traffic: [],
+        outcomes: {},
+        open: 0,
         servedBy: { local: 0, cluster: 0, federation: 0 },
         states: nodes.map((_, i) => (i === 1 ? 'down' : 'up')),
         pods: [[0, 3, 2, 1]],
@@ -280,8 +285,12 @@ describe('the dashboard @browser', function () {
       await watched.click(at('back'));
       await watched.waitForSelector(`${at('entry-node')}:has-text("3 pods")`);
       expect(await rows.locator('span').allTextContents()).to.deep.equal([
-        ...[first, '3 pods', `2 under-replicated · 1 deletion not confirmed by ${second}`],
-        ...[second, 'down', ''],
+        first,
+        '3 pods',
+        `2 under-replicated · 1 deletion not confirmed by ${second}`,
+        second,
+        'down',
+        '',
       ]);
     } finally {
       await watched.close();

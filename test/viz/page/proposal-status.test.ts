@@ -14,7 +14,13 @@ import { describeConditions } from '../../../viz/page/protocol-changes.ts';
 const SECOND_US = 1_000_000;
 
 const tallyOf = (second: number, yes: number, no: number): TallyRecord => ({
-  ...{ atUs: second * SECOND_US, yes, no, abstained: 0, electorate: 4, votesNeeded: 2, yesNeeded: 2 },
+  atUs: second * SECOND_US,
+  yes,
+  no,
+  abstained: 0,
+  electorate: 4,
+  votesNeeded: 2,
+  yesNeeded: 2,
 });
 const entryOf = (
   second: number,
@@ -22,15 +28,30 @@ const entryOf = (
   more: Partial<EntryRecord> = {},
 ): EntryRecord => ({
   ...tallyOf(second, 2, 1),
-  ...{ height: 1, outcome, contestedUs: null, settledUs: null, stands: true, ...more },
+  height: 1,
+  outcome,
+  contestedUs: null,
+  settledUs: null,
+  stands: true,
+  ...more,
 });
 
 /** Discussed from 10 s on, voted on from 20 to 40 s. */
 const proposalOf = (more: Partial<ProposalHistory> = {}): ProposalHistory => ({
-  ...{ id: 'a1', cluster: 'france', title: 'patience', author: 'operator 1', track: 'policy' },
+  id: 'a1',
+  cluster: 'france',
+  title: 'patience',
+  author: 'operator 1',
+  track: 'policy',
   changes: [{ what: 'parameter', name: 'heartbeatUs', value: 2_000_000, before: 1_000_000, operator: null }],
-  ...{ proposedUs: 10 * SECOND_US, opensUs: 20 * SECOND_US, closesUs: 40 * SECOND_US },
-  ...{ extendedUs: null, droppedUs: null, said: [], polls: [], entries: [] },
+  proposedUs: 10 * SECOND_US,
+  opensUs: 20 * SECOND_US,
+  closesUs: 40 * SECOND_US,
+  extendedUs: null,
+  droppedUs: null,
+  said: [],
+  polls: [],
+  entries: [],
   tallies: [tallyOf(10, 0, 0), tallyOf(25, 1, 0), tallyOf(30, 2, 1)],
   ...more,
 });
@@ -38,7 +59,12 @@ const decisionsOf = (proposal: ProposalHistory): Decisions => ({
   proposals: [proposal],
   rules: [
     {
-      ...{ cluster: 'france', sinceUs: 0, threshold: 1, quorum: 3, tracks: [], settings: [] },
+      cluster: 'france',
+      sinceUs: 0,
+      threshold: 1,
+      quorum: 3,
+      tracks: [],
+      settings: [],
       operators: [1, 2, 3, 4].map((n) => ({
         name: `operator ${n}`,
         node: `france/node-${n}`,
@@ -56,7 +82,11 @@ describe('proposal status', () => {
   it('follows the proposal’s schedule and then its decision', () => {
     const proposal = proposalOf({ entries: [entryOf(45, 'passed')] });
     expect(standings(proposal, 5, 15, 25, 42, 45)).to.deep.equal([
-      ...['later', 'discussed', 'voting', 'counting', 'passed'],
+      'later',
+      'discussed',
+      'voting',
+      'counting',
+      'passed',
     ]);
   });
 
@@ -98,12 +128,10 @@ describe('proposal status', () => {
     const voters = (second: number): string[] =>
       describeVoters(decisionsOf(proposal), proposal, second * SECOND_US);
     expect(voters(28)).to.deep.equal([
-      ...[
-        'yes: operator 1',
-        'delegated to operator 1: operator 2',
-        'no: operator 3',
-        'not voted: operator 4',
-      ],
+      'yes: operator 1',
+      'delegated to operator 1: operator 2',
+      'no: operator 3',
+      'not voted: operator 4',
     ]);
     expect(voters(30)).to.include('void (conflicting ballots): operator 3');
   });
@@ -111,7 +139,8 @@ describe('proposal status', () => {
   it('lists the unmet conditions of a protocol change that has passed', () => {
     const noted = (second: number, what: string, name: string, value = 1): ProposalHistory =>
       proposalOf({
-        ...{ id: `${second}`, author: 'operator 2' },
+        id: `${second}`,
+        author: 'operator 2',
         changes: [{ what, name, value, before: null, operator: null }],
         entries: [entryOf(second, 'passed', { height: second })],
       });
@@ -119,9 +148,12 @@ describe('proposal status', () => {
     const proposals = [
       change,
       ...['france', 'japan'].map((name, i) => noted(41 + i, 'cluster', name)),
-      ...[noted(50, 'objection', 'overflow'), noted(55, 'implementation', 'overflow acme-2 a1')],
-      ...[noted(60, 'objection', 'overflow', 0), noted(65, 'implementation', 'overflow other-7 b2')],
-      ...[noted(70, 'ready', 'overflow france'), noted(75, 'ready', 'overflow japan')],
+      noted(50, 'objection', 'overflow'),
+      noted(55, 'implementation', 'overflow acme-2 a1'),
+      noted(60, 'objection', 'overflow', 0),
+      noted(65, 'implementation', 'overflow other-7 b2'),
+      noted(70, 'ready', 'overflow france'),
+      noted(75, 'ready', 'overflow japan'),
     ];
     const tellAt = (second: number): string[] =>
       describeConditions({ ...decisionsOf(change), proposals }, change, second * SECOND_US);
@@ -140,12 +172,20 @@ describe('proposal status', () => {
 
   it('includes a council’s settings unless the cluster has overridden them', () => {
     const settingOf = (what: string, name: string, value: number): SettingRecord => ({
-      ...{ what, name, value, before: null, operator: null },
-      ...{ proposal: 'a1', fromUs: 0, untilUs: null },
+      what,
+      name,
+      value,
+      before: null,
+      operator: null,
+      proposal: 'a1',
+      fromUs: 0,
+      untilUs: null,
     });
     const [rules] = decisionsOf(proposalOf()).rules;
     const wanted = [
-      ...[settingOf('peering', 'japan', 0), settingOf('peering', 'france', 0), settingOf('seat', 'eu.1', 1)],
+      settingOf('peering', 'japan', 0),
+      settingOf('peering', 'france', 0),
+      settingOf('seat', 'eu.1', 1),
       settingOf('limit', 'retries.most', 3),
     ];
     const council = { ...rules!, cluster: 'council', settings: wanted };

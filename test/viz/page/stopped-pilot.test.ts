@@ -13,7 +13,8 @@ import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
 
 const at = (name: string): string => `[data-test="${name}"]`;
-const [POD, PROMPT] = ['diary-of-ann', 'my secret diagnosis'];
+const POD = 'diary-of-ann';
+const PROMPT = 'my secret diagnosis';
 
 describe('a stopped pilot @browser', function () {
   this.timeout(90_000);

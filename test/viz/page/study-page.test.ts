@@ -33,7 +33,8 @@ describe('the page of a study @browser', function () {
   this.timeout(120_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-study-page-'));
   const servers: ChildProcess[] = [];
-  let [requested, errors] = [[] as string[], [] as string[]];
+  let requested = [] as string[];
+  let errors = [] as string[];
   let browser: TestBrowser;
   let page: Page;
 
@@ -93,7 +94,8 @@ describe('the page of a study @browser', function () {
       await once(child, 'close');
     }
     const seen = errors;
-    [requested, errors] = [[], []];
+    requested = [];
+    errors = [];
     expect(seen).to.deep.equal([]);
   });
 

@@ -189,7 +189,11 @@ describe('dashboard views @browser', function () {
     const source = new MemoryFrameSource(header);
     const push = (second: number, answered: number): void => {
       const frame: Frame = {
-        ...{ timeUs: second * SECOND_US, loads: header.nodes.map(() => 0), cuts: [], traffic: [], open: 0 },
+        timeUs: second * SECOND_US,
+        loads: header.nodes.map(() => 0),
+        cuts: [],
+        traffic: [],
+        open: 0,
         states: header.nodes.map(() => 'up' as const),
         outcomes: answered === 0 ? {} : { OK: answered },
         servedBy: { local: answered, cluster: 0, federation: 0 },
@@ -204,9 +208,17 @@ describe('dashboard views @browser', function () {
     await page.click(at('view-requests'));
     await page.waitForSelector(`${at('request-table')}:has-text("No matching requests in this range.")`);
     const story = {
-      ...{ id: 'live-1', askedUs: SECOND_US, endedUs: 2 * SECOND_US, gateway: 'france/front', model: 'a' },
-      ...{ cluster: 'france', outcome: 'OK', servedBy: 'local' as const, server: 'france/compute' },
-      ...{ detail: '', steps: [] },
+      id: 'live-1',
+      askedUs: SECOND_US,
+      endedUs: 2 * SECOND_US,
+      gateway: 'france/front',
+      model: 'a',
+      cluster: 'france',
+      outcome: 'OK',
+      servedBy: 'local' as const,
+      server: 'france/compute',
+      detail: '',
+      steps: [],
     };
     source.pushStory(story);
     await page.waitForSelector(`${at('request-row')}[data-id="live-1"]`);

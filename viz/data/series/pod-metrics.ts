@@ -12,17 +12,23 @@ interface PodMetric extends Pick<MetricInfo, 'id' | 'label' | 'unit' | 'about'> 
 
 const METRICS: readonly PodMetric[] = [
   {
-    ...{ id: 'replicas', label: 'Replicas', unit: 'replicas' },
+    id: 'replicas',
+    label: 'Replicas',
+    unit: 'replicas',
     about: 'Replicas of the cluster’s pods, including those on the disks of hosts that are down.',
     of: ({ copies }) => copies.size,
   },
   {
-    ...{ id: 'under-replicated', label: 'Under-replicated pods', unit: 'pods' },
+    id: 'under-replicated',
+    label: 'Under-replicated pods',
+    unit: 'pods',
     about: 'Pods that have fewer replicas on their assigned hosts than they should have.',
     of: (pod, wanted) => Number(replicationOf(pod, wanted).isShort),
   },
   {
-    ...{ id: 'deleting', label: 'Pending deletions', unit: 'pods' },
+    id: 'deleting',
+    label: 'Pending deletions',
+    unit: 'pods',
     about: 'Pods whose deletion has begun and is not yet certified.',
     of: ({ deletionSinceUs, deletedUs }) => Number(deletionSinceUs !== null && deletedUs === null),
   },

@@ -29,25 +29,33 @@ function timings(id: string, label: string, about: string, of: RequestMetric['of
 
 const METRICS: readonly RequestMetric[] = [
   {
-    ...{ id: 'answered', label: 'Answered requests', unit: 'requests per second' },
+    id: 'answered',
+    label: 'Answered requests',
+    unit: 'requests per second',
     about: 'Requests of the cluster’s users that were answered.',
     of: ({ outcome }) => Number(outcome === 'OK'),
     reduce: perSecond,
   },
   {
-    ...{ id: 'failed', label: 'Failed requests', unit: 'requests per second' },
+    id: 'failed',
+    label: 'Failed requests',
+    unit: 'requests per second',
     about: 'Requests of the cluster’s users that ended with an error.',
     of: ({ outcome }) => Number(outcome !== 'OK'),
     reduce: perSecond,
   },
   {
-    ...{ id: 'success', label: 'Success rate', unit: '%' },
+    id: 'success',
+    label: 'Success rate',
+    unit: '%',
     about: 'The share of the requests of the cluster’s users that were answered.',
     of: ({ outcome }) => (outcome === 'OK' ? 100 : 0),
     reduce: meanOf,
   },
   {
-    ...{ id: 'abroad', label: 'Answered by other clusters', unit: '%' },
+    id: 'abroad',
+    label: 'Answered by other clusters',
+    unit: '%',
     about: 'The share of the answers to the cluster’s users that another cluster computed.',
     of: ({ servedBy }) => (servedBy === null ? null : servedBy === 'federation' ? 100 : 0),
     reduce: meanOf,

@@ -90,7 +90,9 @@ function search({ header, decisions, faults, happenings }: Store, query: string)
     })),
     ...faults.map(({ number, label, atUs }) => ({ ...named('fault', String(number), label), atUs })),
     ...happenings.map(({ kind, text, atUs, subject }) => ({
-      ...{ kind: `${EVENT_LABELS[kind]}, ${formatClock(atUs)}`, text, atUs },
+      kind: `${EVENT_LABELS[kind]}, ${formatClock(atUs)}`,
+      text,
+      atUs,
       ...(subject === null ? {} : { subject }),
     })),
   ];

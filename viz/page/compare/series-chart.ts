@@ -66,7 +66,11 @@ const QUANTITIES: readonly Quantity[] = [
 ];
 
 const MAX_POINTS = 60;
-const [HEIGHT, TOP, BOTTOM, LEFT, RIGHT] = [190, 8, 154, 46, 18];
+const HEIGHT = 190;
+const TOP = 8;
+const BOTTOM = 154;
+const LEFT = 46;
+const RIGHT = 18;
 
 export class SeriesChart {
   readonly root = element('div', 'panel over-time');

@@ -34,16 +34,24 @@ const MARK_WIDTH = 14;
 const FONT = "system-ui, 'Segoe UI', Helvetica, Arial, sans-serif";
 /** Properties that are written only where they differ from the parent's. */
 const INHERITED = [
-  ...['fill', 'fill-opacity', 'fill-rule', 'stroke', 'stroke-width', 'stroke-opacity', 'stroke-dasharray'],
-  ...[
-    'stroke-dashoffset',
-    'stroke-linecap',
-    'stroke-linejoin',
-    'paint-order',
-    'visibility',
-    'shape-rendering',
-  ],
-  ...['font-size', 'font-weight', 'font-style', 'text-anchor', 'dominant-baseline'],
+  'fill',
+  'fill-opacity',
+  'fill-rule',
+  'stroke',
+  'stroke-width',
+  'stroke-opacity',
+  'stroke-dasharray',
+  'stroke-dashoffset',
+  'stroke-linecap',
+  'stroke-linejoin',
+  'paint-order',
+  'visibility',
+  'shape-rendering',
+  'font-size',
+  'font-weight',
+  'font-style',
+  'text-anchor',
+  'dominant-baseline',
 ];
 /** Other properties, with the values that need not be written. */
 const DEFAULTS = { opacity: '1', 'stop-color': 'rgb(0, 0, 0)', 'stop-opacity': '1', 'vector-effect': 'none' };
@@ -70,7 +78,8 @@ export function standaloneSvg({ title, subtitle = '', svg, legend }: Figure, cap
   for (const chart of charts) if (chart.hasAttribute('data-offscreen')) chart.remove();
   y = drawLegend(canvas, legend, y, width);
   y = drawText(canvas, `Watershed: ${caption}`, y + 4, width);
-  const [fullWidth, fullHeight] = [width + 2 * MARGIN, Math.ceil(y + MARGIN)];
+  const fullWidth = width + 2 * MARGIN;
+  const fullHeight = Math.ceil(y + MARGIN);
   background.attr('width', fullWidth).attr('height', fullHeight);
   canvas
     .attr('width', fullWidth)
@@ -138,12 +147,16 @@ function drawText(
 
 /** Draws legend entries in rows, and returns the y coordinate below them. */
 function drawLegend(canvas: Canvas, legend: readonly LegendEntry[], top: number, width: number): number {
-  let [x, y] = [0, top];
+  let x = 0;
+  let y = top;
   for (const { label, colour, shape = 'box', path, mark } of legend) {
     const box = mark?.getBoundingClientRect();
     const indent = box !== undefined ? box.width + 5 : colour === undefined ? 0 : MARK_WIDTH + 5;
     const needed = indent + measure(label, 12, 400);
-    if (x > 0 && x + needed > width) [x, y] = [0, y + LINE_HEIGHT];
+    if (x > 0 && x + needed > width) {
+      x = 0;
+      y = y + LINE_HEIGHT;
+    }
     const middle = y + LINE_HEIGHT / 2;
     if (mark !== undefined) place(canvas, mark, MARGIN + x, middle - box!.height / 2);
     else if (colour !== undefined && path !== undefined) {

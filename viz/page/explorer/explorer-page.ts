@@ -194,7 +194,8 @@ export class ExplorerPage {
   private drawChoice(): void {
     const { plan, parts } = this;
     const { paired: runs, error } = this.runner;
-    const [done, all] = [runs.chosen.length, plan.seeds.length];
+    const done = runs.chosen.length;
+    const all = plan.seeds.length;
     this.isChoiceStale = false;
     this.root.dataset['choice'] =
       error !== undefined ? 'failed' : done === 0 ? 'waiting' : done < all ? 'running' : 'done';

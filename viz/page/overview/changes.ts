@@ -26,7 +26,8 @@ function quote({ atUs, text, subject }: TimelineEvent): Phrase {
 }
 
 export function modelsTopic(evidence: Evidence): Topic | null {
-  const [releases, rollbacks] = [eventsOf(evidence, 'release'), eventsOf(evidence, 'rollback')];
+  const releases = eventsOf(evidence, 'release');
+  const rollbacks = eventsOf(evidence, 'rollback');
   const event = rollbacks[0] ?? releases.at(-1);
   if (event === undefined) return null;
   const opening = { view: 'map', atUs: event.atUs, options: { tab: 'models' } };

@@ -21,8 +21,18 @@ export interface Overview {
 }
 
 const TOPICS: readonly ((evidence: Evidence) => Topic | null)[] = [
-  ...[verdictTopic, decisionsTopic, debtTopic, moneyTopic, podsTopic, modelsTopic, trustTopic],
-  ...[byzantineTopic, agentsTopic, requestsTopic, membershipTopic, faultsTopic],
+  verdictTopic,
+  decisionsTopic,
+  debtTopic,
+  moneyTopic,
+  podsTopic,
+  modelsTopic,
+  trustTopic,
+  byzantineTopic,
+  agentsTopic,
+  requestsTopic,
+  membershipTopic,
+  faultsTopic,
 ];
 
 /** The number of sentences between the first one and the one about the checks. */

@@ -159,7 +159,8 @@ export class Timeline {
     if (this.storySpan === null) return;
     this.storySpan.selectAll('*').remove();
     if (story === null) return;
-    const [x1, x2] = [this.x(story.askedUs), this.x(story.endedUs)];
+    const x1 = this.x(story.askedUs);
+    const x2 = this.x(story.endedUs);
     this.storySpan
       .append('rect')
       .attr('x', x1)

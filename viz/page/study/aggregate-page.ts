@@ -79,7 +79,8 @@ export function showAggregatePair(root: HTMLElement, pair: AggregatePair): void 
   }
   const [before, after] = runs.map(metricsOf);
   const rows = [...new Set([...before.keys(), ...after.keys()])].flatMap((name) => {
-    const [a, b] = [before.get(name) ?? null, after.get(name) ?? null];
+    const a = before.get(name) ?? null;
+    const b = after.get(name) ?? null;
     const cells = [a, b].map((value) => (value === null ? 'no value' : formatNumber(value)));
     return a === b ? [] : [[name, ...cells, a === null || b === null ? '' : formatSigned(b - a)]];
   });

@@ -81,7 +81,8 @@ function listen(svg: SVGSVGElement, marks: Marks, onOpen: (target: Target) => vo
     if (tip.hidden) return;
     tip.textContent = marks.get(mark)!.label;
     tip.style.left = '0';
-    const [box, frame] = [mark.getBoundingClientRect(), svg.getBoundingClientRect()];
+    const box = mark.getBoundingClientRect();
+    const frame = svg.getBoundingClientRect();
     const left = box.left + box.width / 2 - frame.left - tip.offsetWidth / 2;
     tip.style.left = `${Math.max(0, Math.min(left, frame.width - tip.offsetWidth))}px`;
     tip.style.top = `${box.top - frame.top - tip.offsetHeight - 6}px`;

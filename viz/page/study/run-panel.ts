@@ -100,7 +100,8 @@ export class RunPanel {
       this.say("The digest equals the study's. ", link);
       return location.assign(url);
     }
-    const [before, now] = [this.study.build, this.viewer!.build];
+    const before = this.study.build;
+    const now = this.viewer!.build;
     const cause =
       before === now
         ? 'The build is the same, so study.json was edited or an extension is not deterministic.'

@@ -78,7 +78,9 @@ function showMetric(
   const { metrics, variants } = study;
   const options = metrics.map((metric) => [metric.column, labelOf(metric)] as const);
   const picker = pickerOf('metric', 'Metric', options, study.headline.metric);
-  const [meaning, charts, table] = [element('span', 'muted'), element('div', 'cards'), element('div', '')];
+  const meaning = element('span', 'muted');
+  const charts = element('div', 'cards');
+  const table = element('div', '');
   const hint = `Click a dot or a cell to ${canOpen ? 'open' : 'identify'} its run. With a keyboard, use Tab, the arrow keys and Enter.`;
   const controls = element('div', 'controls', picker.label, meaning);
   const section = root.appendChild(

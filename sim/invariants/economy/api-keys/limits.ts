@@ -12,7 +12,8 @@ import { PerBoot } from '../../support/per-boot.ts';
 import { isBeyondModel, keyHostsOf } from './revocation.ts';
 import { mayBeVoid } from '../../support/salvages.ts';
 
-const [KEY_SUBMIT, KEY_SUBMITTED] = [kindOf('REQUEST', 30), kindOf('ANNOUNCE', 31)];
+const KEY_SUBMIT = kindOf('REQUEST', 30);
+const KEY_SUBMITTED = kindOf('ANNOUNCE', 31);
 const KEY_SPEND = kindOf('REQUEST', 31);
 
 /** Checks each gateway's view of an API key against the grant that the owner signed and the tokens that it used. */
@@ -36,7 +37,8 @@ export class KeyLimitsCheck extends InternalCheck {
       );
       return;
     }
-    const [{ id, tokens }, gateway] = [body as KeySpend, world.machines[to]];
+    const { id, tokens } = body as KeySpend;
+    const gateway = world.machines[to];
     this.used.set(id, (this.used.get(id) ?? 0) + tokens);
     const least = this.least.of(gateway);
     if (least.has(id) && world.operators.isMember(gateway) && gateway.node.membership !== null)
@@ -44,11 +46,9 @@ export class KeyLimitsCheck extends InternalCheck {
   }
 
   override onSent(world: World, { from, body }: Envelope): void {
-    const [{ fault, stored, needed }, key, gateway] = [
-      body as KeySubmitted,
-      this.revoked,
-      world.machines[from],
-    ];
+    const { fault, stored, needed } = body as KeySubmitted;
+    const key = this.revoked;
+    const gateway = world.machines[from];
     if (key === undefined || fault !== '' || stored < needed || isBeyondModel(world, key)) return;
     this.checked++;
     const hosts = keyHostsOf(world, key.cluster);
@@ -83,7 +83,8 @@ export class KeyLimitsCheck extends InternalCheck {
     { spent, revocation }: KeyRecord,
   ): string | null {
     const counted = spent.reduce((sum, { tokens }) => sum + tokens, 0);
-    const [least, most] = [this.least.of(gateway).get(id) ?? 0, this.used.get(id) ?? 0];
+    const least = this.least.of(gateway).get(id) ?? 0;
+    const most = this.used.get(id) ?? 0;
     this.least.of(gateway).set(id, counted);
     if (counted < least || counted > most)
       return `counts ${counted} tokens for an API key instead of ${least} to ${most}`;

@@ -45,7 +45,8 @@ export function keyHostsOf({ machines }: World, cluster: number): Machine[] {
 
 /** Returns true if, since the key was issued, its hosts have forged messages or may have undone a revocation. Lost disks never revive a key. */
 export function isBeyondModel(world: World, { cluster, grant }: OwnedKey): boolean {
-  const [hosts, sinceUs] = [keyHostsOf(world, cluster), grant.issuedWallUs - WALL_EPOCH_US];
+  const hosts = keyHostsOf(world, cluster);
+  const sinceUs = grant.issuedWallUs - WALL_EPOCH_US;
   return (
     mayBeUndone(world, hosts, Infinity) ||
     hadAdversary(world, (one) => hosts.includes(one), ['document-forger'], sinceUs)

@@ -22,7 +22,9 @@ const BUSY: readonly ReturnType<typeof codeOf>[] = ['ledger-full', 'disk-busy', 
 const MAY_LEAVE: readonly number[] = [0, 1];
 const REBATE = 4;
 /** The kinds of entry that a reversal can name. */
-const [TARIFF, SUBSCRIPTION, PAYMENT] = [0, 1, 2];
+const TARIFF = 0;
+const SUBSCRIPTION = 1;
+const PAYMENT = 2;
 
 /** The expected result for a document: '' if valid, the reason if invalid, or null if either result is acceptable. */
 type Expected = string | null;
@@ -67,7 +69,8 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
     const { name } = machine.spec;
     const { faults } = envelope.body as LedgerSubmitted;
     told.documents.forEach((document, i) => {
-      const [said, expected] = [faults[i], told.expected[i]];
+      const said = faults[i];
+      const expected = told.expected[i];
       const what = Object.entries(document).find(([, one]) => one !== null)?.[0] ?? 'blank document';
       this.checked++;
       if (said === '') {

@@ -54,7 +54,8 @@ export class LedgerDoubleEntryCheck extends Guarantee {
     if (billingDayUs === 0 || billingMonthUs === 0) return;
     const expected = balancesOf(world, treasurer.papers!);
     for (const account of new Set([...expected.keys(), ...balances.keys()])) {
-      const [has, due] = [balances.get(account) ?? 0, expected.get(account) ?? 0];
+      const has = balances.get(account) ?? 0;
+      const due = expected.get(account) ?? 0;
       if (has !== due)
         this.violate(world, `${name}: ${account} has ${has} micros in the books instead of ${due}`);
     }

@@ -9,7 +9,8 @@ import { Guarantee } from '../../support/invariant.ts';
 import { countDocuments, countNames, indexOfWrittenLedger } from '../support/ledger-index.ts';
 import { writtenBy } from '../../support/written-records.ts';
 
-const [LEDGER_QUERY, LEDGER_PAGE] = [kindOf('DISCOVER', 8), kindOf('RESPONSE', 26)];
+const LEDGER_QUERY = kindOf('DISCOVER', 8);
+const LEDGER_PAGE = kindOf('RESPONSE', 26);
 
 /** Payments are private, but a reader who audits the books or a bill must see all relevant documents (R2-10). */
 export class LedgerVisibilityCheck extends Guarantee {
@@ -36,7 +37,8 @@ export class LedgerVisibilityCheck extends Guarantee {
     )).has(to);
     if (isSubscriber && !documents.every((document) => isOpenTo(document, to)))
       this.violate(world, `${name} shows a subscriber the documents of others`);
-    const [after, reader] = [this.after.get(from)!, ownPeerOf(world, machine, to)];
+    const after = this.after.get(from)!;
+    const reader = ownPeerOf(world, machine, to);
     // The right to read follows the decisions that this node knows, so a removed operator loses it.
     // The node may apply a change of operators a little before or after its clock says so.
     const isOperator = [-CLOCKS_APART_US, 0, CLOCKS_APART_US].every(

@@ -11,7 +11,8 @@ import { isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { indexOfWrittenLedger } from '../support/ledger-index.ts';
 import { writtenBy } from '../../support/written-records.ts';
 
-const [REDEEM, REDEEMED] = [kindOf('REQUEST', 15), kindOf('ANNOUNCE', 14)];
+const REDEEM = kindOf('REQUEST', 15);
+const REDEEMED = kindOf('ANNOUNCE', 14);
 
 export class VoucherCheck extends Guarantee {
   readonly name = 'voucher-single-use';

@@ -23,7 +23,9 @@ export class CrossingRecordsCheck extends InternalCheck {
 
   override onSent(world: World, { from, to, body }: Envelope): void {
     if (this.broughtIn !== world.events) return;
-    const [source, bridge, sink] = [world.machines[this.broughtBy], world.machines[from], world.machines[to]];
+    const source = world.machines[this.broughtBy];
+    const bridge = world.machines[from];
+    const sink = world.machines[to];
     if (source === undefined || bridge === undefined || bridge.adversary !== null) return;
     const isServed = sink !== undefined && sink.cluster !== bridge.cluster;
     if (isServed) this.check(world, bridge, sink, true, body as Answer);

@@ -97,7 +97,8 @@ function findLimit(
     const endUs = (Math.floor(entry.wallUs / billingMonthUs) + 1) * billingMonthUs - 1;
     debts.push({ endUs, micros: entry.micros });
   }
-  let [sum, limitedWallUs] = [0, null as number | null];
+  let sum = 0;
+  let limitedWallUs = null as number | null;
   for (const { endUs, micros } of debts.sort((left, right) => left.endUs - right.endUs)) {
     if (endUs + debtDueUs > wallUs) break;
     sum += micros;

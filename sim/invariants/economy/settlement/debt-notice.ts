@@ -37,7 +37,8 @@ export class DebtNoticeCheck extends Guarantee {
   private readonly announced = new PerBoot(() => new Map<string, number | undefined>());
 
   override onNoted({ machines, scenario }: World, { from, body }: Envelope): void {
-    const [announced, { model: debtor }] = [this.announced.of(machines[from]), body as Noted];
+    const announced = this.announced.of(machines[from]);
+    const { model: debtor } = body as Noted;
     if (scenario.clusters.some(({ name }) => name === debtor))
       announced.set(debtor, writtenBy(machines[from])?.settlementWrites);
     // A bridge that has just booted lacks the debtor's record, and so cannot name it.
@@ -45,7 +46,8 @@ export class DebtNoticeCheck extends Guarantee {
   }
 
   override onHandled(world: World, envelope: Envelope): void {
-    const [asker, bridge] = [world.machines[envelope.from], world.machines[envelope.to]];
+    const asker = world.machines[envelope.from];
+    const bridge = world.machines[envelope.to];
     const writes = bridge && writtenBy(bridge)?.settlementWrites;
     if (!writes || asker.cluster === bridge.cluster) return;
     const isLimited = this.announced.of(bridge).get(asker.spec.cluster) === writes && isFixed(world, bridge);
@@ -56,9 +58,11 @@ export class DebtNoticeCheck extends Guarantee {
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
-    const [speaker, hearer] = [world.machines[from], world.machines[to]];
+    const speaker = world.machines[from];
+    const hearer = world.machines[to];
     if (speaker === undefined || hearer === undefined || speaker.cluster === hearer.cluster) return;
-    const [own, other] = [speaker.spec.cluster, hearer.spec.cluster];
+    const own = speaker.spec.cluster;
+    const other = hearer.spec.cluster;
     if (kind === ANSWER) {
       const isLimited = this.limited.size > 0 && this.limited.get(requestAt(from, envelope)) === true;
       if (isLimited && speaker.adversary === null)

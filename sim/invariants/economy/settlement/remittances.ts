@@ -8,7 +8,8 @@ import type { World } from '../../../world/world.ts';
 import { InternalCheck } from '../../support/invariant.ts';
 import { accountsAt } from './agreed-prices.ts';
 
-const [REMITTANCE, REMITTANCE_RESULT] = [kindOf('REQUEST', 12), kindOf('RESPONSE', 27)];
+const REMITTANCE = kindOf('REQUEST', 12);
+const REMITTANCE_RESULT = kindOf('RESPONSE', 27);
 
 /** Checks the payments that bridges record against the totals that creditors signed (R2-9). */
 export class RemittancesCheck extends InternalCheck {
@@ -29,7 +30,9 @@ export class RemittancesCheck extends InternalCheck {
   }
 
   override onSent(world: World, { from, to, body }: Envelope): void {
-    const [bridge, submitted, { fault }] = [world.machines[from], this.submitted!, body as RemittanceResult];
+    const bridge = world.machines[from];
+    const submitted = this.submitted!;
+    const { fault } = body as RemittanceResult;
     const { left, right, currency, number, micros, operator } = submitted;
     const held = accountsAt(bridge).find(
       ({ account }) => account.left === left && account.right === right && account.currency === currency,
@@ -39,7 +42,8 @@ export class RemittancesCheck extends InternalCheck {
     this.checked++;
     const isByLeft = (left === bridge.node.bridge!.agreements.own) === (operator === to);
     const owed = (statement.leftMicros - statement.rightMicros) * (isByLeft ? 1 : -1);
-    const [isValid, kept] = [owed > 0 && micros <= owed, held!.remittances.get(number)];
+    const isValid = owed > 0 && micros <= owed;
+    const kept = held!.remittances.get(number);
     if (isValid && (kept === undefined || compareRemittances(kept, submitted) < 0))
       this.violate(world, `${bridge.spec.name} does not record a valid payment of statement ${number}`);
     if (!isValid && kept?.signature === submitted.signature)

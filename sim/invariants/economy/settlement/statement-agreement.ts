@@ -22,7 +22,8 @@ export class StatementAgreementCheck extends Guarantee {
   private readonly judged = new Map<string, number>();
 
   override onSent(world: World, { from, to, origin, originBoot, n, body }: Envelope): void {
-    const [server, served] = [world.machines[from], world.machines[to]];
+    const server = world.machines[from];
+    const served = world.machines[to];
     if (server === undefined || served === undefined || server.cluster === served.cluster) return;
     const { contextTokens, generatedTokens } = body as Answer;
     for (const [currency, micros] of pricesOf(world, server.spec.cluster, served.spec.cluster)) {

@@ -75,7 +75,9 @@ function chargeTokens(
   uses: readonly UsageRecord[],
 ): number {
   const lifelines = new Map<number, number>();
-  let [prepaid, metered, thousandths] = [0, 0, 0];
+  let prepaid = 0;
+  let metered = 0;
+  let thousandths = 0;
   const inOrder = uses.toSorted((left, right) => left.wallUs - right.wallUs || (left.id < right.id ? -1 : 1));
   for (const { wallUs, contextTokens, generatedTokens, mibHours } of inOrder) {
     const tariff = lastOf(tariffs, wallUs)?.tariff;
@@ -101,7 +103,8 @@ function chargeTokens(
 
 /** Returns the price of the first `tokens` tokens of a month, in billionths of the currency. */
 function priceUpTo({ blocks }: Tariff, tokens: number): number {
-  let [sum, from] = [0, 0];
+  let sum = 0;
+  let from = 0;
   blocks.forEach(({ upToTokens, microsPerThousand }, i) => {
     const end = i === blocks.length - 1 ? tokens : Math.min(tokens, upToTokens);
     if (end > from) sum += (end - from) * microsPerThousand;

@@ -83,6 +83,7 @@ export class HostMeteringCheck extends InternalCheck {
         );
     }
     if (day !== dayEnd.day) dayEnd.counted = [];
-    [dayEnd.day, dayEnd.due] = [day, due];
+    dayEnd.day = day;
+    dayEnd.due = due;
   }
 }

@@ -25,7 +25,8 @@ export class LifelineAllowanceCheck extends Guarantee {
   private readonly isDue = new PerBoot(() => new WeakMap<UserRequest, boolean>());
 
   override onHandled(world: World, envelope: Envelope): void {
-    const [machine, request] = [world.machines[envelope.to], world.users.requestOf(envelope)];
+    const machine = world.machines[envelope.to];
+    const request = world.users.requestOf(envelope);
     if (world.treasurers.list.length === 0 || machine === undefined || request === null) return;
     const day = `${request.user} ${dayOf(world, world.stepper.clockOf(machine).wallUs)}`;
     this.byDay.set(day, (this.byDay.get(day) ?? new Set<UserRequest>()).add(request));
@@ -45,7 +46,8 @@ export class LifelineAllowanceCheck extends Guarantee {
   override onSent(world: World, envelope: Envelope): void {
     if (this.byDay.size === 0) return;
     const { kind, from, body } = envelope;
-    const [machine, request] = [world.machines[from], world.users.requestOf(envelope)];
+    const machine = world.machines[from];
+    const request = world.users.requestOf(envelope);
     if (machine === undefined || request === null) return;
     const isDue = this.isDue.of(machine);
     // A retry gets its priority afresh.

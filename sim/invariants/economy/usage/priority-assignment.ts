@@ -182,15 +182,18 @@ export class PriorityAssignmentCheck extends InternalCheck {
   /** Checks the accounts that have usage records. Only gateways are checked, since other nodes forward their records. */
   private checkAccounts(world: World, machine: Machine, subscribers: ReadonlySet<Peer>): void {
     const { features, gateway } = machine.node;
-    const [ledger, usage] = [features['ledger'] as Ledger | null, features['usage'] as Usage | null];
+    const ledger = features['ledger'] as Ledger | null;
+    const usage = features['usage'] as Usage | null;
     if (gateway === null || ledger === null || usage === null) return;
     const observed = (this.observed[machine.index] ??= new Map());
     const { lives } = machine;
-    const [documents, tariffs] = [ledger.documents.size, this.accounts.tariffsOf(world, machine).length];
+    const documents = ledger.documents.size;
+    const tariffs = this.accounts.tariffsOf(world, machine).length;
     for (const [peer, account] of usage.accounts) {
       const user = worldPeerOf(world, machine, peer);
       if (account.records === 0 || !subscribers.has(user)) continue;
-      let [uses, tokens] = [0, 0];
+      let uses = 0;
+      let tokens = 0;
       for (const use of usesAt(machine.node, peer).values()) {
         uses++;
         tokens += tokensOf(use);

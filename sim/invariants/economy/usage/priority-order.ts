@@ -26,7 +26,8 @@ export class PriorityOrderCheck extends Guarantee {
     const job = this.work.onSent(world, envelope);
     const machine = world.machines[envelope.from];
     if (job?.kind !== RUN || machine.adversary !== null) return;
-    const [want, priority] = [job.body as Run, priorityOf(job)];
+    const want = job.body as Run;
+    const priority = priorityOf(job);
     const check = (does: string, isWrong: (other: Run, rank: number) => boolean): void => {
       this.checked++;
       // An agent's step may have left the queue without a message.

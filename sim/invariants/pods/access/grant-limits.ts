@@ -41,7 +41,8 @@ export class GrantLimitsCheck extends Guarantee {
   private readonly divisions = new Map<string, string>();
 
   override onHandled(world: World, envelope: Envelope): void {
-    const [host, ground] = [world.machines[envelope.to], this.grounds.get(keyOf(envelope))];
+    const host = world.machines[envelope.to];
+    const ground = this.grounds.get(keyOf(envelope));
     const use = `${envelope.to} ${keyOf(envelope)}`;
     if (ground === undefined || usesOf(ground) === 0 || host.spec.podStorage === null) return;
     const version = policiesOn(host, ground.flow.pod.id)?.policy?.terms.version;
@@ -66,10 +67,8 @@ export class GrantLimitsCheck extends Guarantee {
     this.checkEnd(world, host, ground);
     // A download is one use, however many chunks it has. `receipts-true` checks that a read has preceded them.
     if (usesOf(ground) === 0 || world.podOwners.isChunkCall(envelope)) return;
-    const [use, division] = [
-      `${from} ${key}`,
-      divisionAt(world, host, (body as PodFound).policy.terms.version),
-    ];
+    const use = `${from} ${key}`;
+    const division = divisionAt(world, host, (body as PodFound).policy.terms.version);
     // A host counts a use before it replicates the receipt. If the division changes meanwhile, either may have applied.
     const shares = (this.divisions.get(use) ?? division) === division ? division : use;
     this.checkCount(world, host, ground, use, shares);
@@ -78,7 +77,8 @@ export class GrantLimitsCheck extends Guarantee {
 
   /** Hosts cannot always coordinate, so uses are divided among them in advance. At most n hosts may serve a grant of n uses. */
   private checkShare(world: World, host: Machine, ground: UsedConsent, shares: string): void {
-    const [{ pod }, uses] = [ground.flow, usesOf(ground)];
+    const { pod } = ground.flow;
+    const uses = usesOf(ground);
     if (circleOn(host).length !== podHostsOf(world, host.cluster).length) return;
     const key = `${pod.index} ${shares} ${uses}`;
     const givers = this.givers.get(key) ?? new Set();

@@ -16,7 +16,8 @@ import { mayBeExpired } from '../support/retention-period.ts';
 import { OVERLOADED } from '../../support/constants.ts';
 import { isLeaving, knowsAlive, viewOf } from '../support/host-views.ts';
 
-const [EXPLICIT, EMERGENCY] = [0, 3];
+const EXPLICIT = 0;
+const EMERGENCY = 3;
 /** Maximum receipts per reader. If a host has fewer receipts than this in total, they cannot explain an overload error. */
 const MOST_OF_ONE = 128;
 /** Interval at which a host repeats a replica offer. */

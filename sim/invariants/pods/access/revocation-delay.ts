@@ -148,7 +148,8 @@ export class RevocationDelayCheck extends InternalCheck {
       const { signature, missing } = body as PodDeleted;
       return signature !== '' && !missing.includes(host.peer);
     }
-    const [update, flow] = [this.updates.get(keyOf(envelope)), world.consentFlows.flowOf(proposal)];
+    const update = this.updates.get(keyOf(envelope));
+    const flow = world.consentFlows.flowOf(proposal);
     return update !== undefined && flow !== undefined && hasWithdrawal(update, flow, proposal);
   }
 }

@@ -46,7 +46,8 @@ export class PolicyEnforcementCheck extends InternalCheck {
 
   private checkTrust(world: World, envelope: Envelope): void {
     const { kind, from, to } = envelope;
-    const [sender, taker] = [world.machines[from], world.machines[to]];
+    const sender = world.machines[from];
+    const taker = world.machines[to];
     if (!isKnown(world, taker) || isEmptyChunk(envelope)) return;
     this.checked++;
     const what = kind === kinds.POD_WRITE ? 'a write' : kind === kinds.POD_KEY_COPY ? 'a key' : 'a replica';

@@ -16,7 +16,8 @@ import { codeOf } from '../../../../core/wording/reason.ts';
 /** Time for earlier messages to arrive or be lost. */
 const SETTLED_US = 3 * SECOND_US;
 /** With all nodes up and no packet loss, a request on a pod of up to `SMALL_BYTES` takes less than `PROMPT_US`. */
-const [PROMPT_US, SMALL_BYTES] = [3 * SECOND_US, 1_000_000];
+const PROMPT_US = 3 * SECOND_US;
+const SMALL_BYTES = 1_000_000;
 /** A request with a shorter deadline may legitimately time out. */
 const ENOUGH_US = 9 * SECOND_US;
 /** A limit on open requests at or below this number may really be reached, which excuses a rejection. */

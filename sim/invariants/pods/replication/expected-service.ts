@@ -18,9 +18,13 @@ import { COMMUNITY } from '../../support/constants.ts';
 
 const AGENT_USE = 1;
 /** Below these counts, a host has room for one more concurrent version, version or receipt. */
-const [MOST_SIBLINGS, MOST_VERSIONS, MOST_RECEIPTS] = [7, 250, 100];
+const MOST_SIBLINGS = 7;
+const MOST_VERSIONS = 250;
+const MOST_RECEIPTS = 100;
 /** Below these counts, a host has room for another consent record: proposals, proposals per proposer, and withdrawals. */
-const [MOST_MATTERS, MOST_OF_ONE, MOST_WITHDRAWALS] = [15, 3, 30];
+const MOST_MATTERS = 15;
+const MOST_OF_ONE = 3;
+const MOST_WITHDRAWALS = 30;
 /** An expired consent record takes up space for this long. */
 const KEPT_US = 2 * CLOCKS_APART_US + 30_000_000;
 

@@ -42,7 +42,8 @@ export class VerifiedErasuresCheck extends Guarantee {
 
   /** `sort` is the type of the erased parts' names: a key has a number, and a chunk a hash. */
   private check(world: World, host: Machine, id: string, sort: 'number' | 'string'): void {
-    const [pod, copy] = [world.podOwners.podOf(id), copyOn(host, id)];
+    const pod = world.podOwners.podOf(id);
+    const copy = copyOn(host, id);
     if (pod === undefined || copy === null || host.adversary !== null) return;
     const others = podHostsOf(world, host.cluster).filter((other) => other !== host);
     if (pod.deletedUs < Infinity || mayBeExpired(world, pod)) return;

@@ -26,7 +26,8 @@ import {
 } from '../../../live/support/pilot.ts';
 
 const CLI = fileURLToPath(new URL('../../../../cli/watershed.js', import.meta.url));
-const [PARIS, LYON] = ['france/paris', 'france/lyon'];
+const PARIS = 'france/paris';
+const LYON = 'france/lyon';
 const DATE = new Date('2024-05-06T07:08:09Z');
 /** Larger than an archive's in-memory limit for one resource. */
 const VIDEO = Buffer.alloc(17_000_000, 'by the river.');

@@ -21,7 +21,8 @@ describe('watershed pod after user mistakes', function () {
   this.timeout(240_000);
   const folder = makeFolder();
   let federation: Federation;
-  let [here, there] = ['', ''];
+  let here = '';
+  let there = '';
 
   before(async () => {
     const host = (name: string, region: string) => pilotNode(name, region, ['gateway', 'pod-host', 'index']);
@@ -33,7 +34,8 @@ describe('watershed pod after user mistakes', function () {
     federation = await startFederation(pilotOf(nodes), { folder: join(folder, 'federation') });
     const [paris, berlin, lyon] = federation.nodes;
     await metricsWhen([paris!, berlin!], 'members', ({ alive }) => alive === 2, 30_000);
-    [here, there] = [`--at ${paris!.url},${berlin!.url}`, `--at ${lyon!.url}`];
+    here = `--at ${paris!.url},${berlin!.url}`;
+    there = `--at ${lyon!.url}`;
   });
   after(async () => {
     await federation?.stop();

@@ -17,7 +17,8 @@ describe('API keys', () => {
 
   it('reach every gateway, and survive a restart of the whole cluster', () => {
     const rig = new KeyCluster();
-    const [kept, revoked] = [rig.create('a'), rig.create('b')];
+    const kept = rig.create('a');
+    const revoked = rig.create('b');
     expect(rig.statuses(kept)).to.deep.equal(everywhere('active'));
     expect(rig.revoke('c', revoked).isConfirmed).to.equal(true);
     for (const name of rig.names) rig.crash(name);
@@ -97,7 +98,8 @@ describe('API keys', () => {
 describe('revoking an API key', () => {
   it('stops a partitioned gateway within 30 seconds, even after it forgets the members and restarts', () => {
     const rig = new KeyCluster(undefined, { forgetUs: 60 * SECOND_US });
-    const [grant, other] = [rig.create('a'), rig.create('a')];
+    const grant = rig.create('a');
+    const other = rig.create('a');
     rig.cutOff = ['c'];
     expect(rig.revoke('a', grant).isConfirmed).to.equal(true);
     expect(rig.statuses(grant)).to.deep.equal(['revoked', 'revoked', 'active']);
@@ -113,7 +115,8 @@ describe('revoking an API key', () => {
 
   it('is not confirmed in a minority or on full disks, but spreads later', () => {
     const rig = new KeyCluster();
-    const [first, second] = [rig.create('a'), rig.create('a')];
+    const first = rig.create('a');
+    const second = rig.create('a');
     rig.cutOff = ['a'];
     expect(rig.revoke('a', first)).to.include({ stored: 1, needed: 2 });
     rig.cutOff = [];
@@ -127,7 +130,8 @@ describe('revoking an API key', () => {
 
   it('holds if a restored backup forms a majority with a gateway that missed the revocation', () => {
     const rig = new KeyCluster();
-    const [grant, other] = [rig.create('a'), rig.create('a')];
+    const grant = rig.create('a');
+    const other = rig.create('a');
     const restore = rig.backUp('b');
     rig.crash('c');
     expect(rig.revoke('a', grant).isConfirmed).to.equal(true);

@@ -36,9 +36,17 @@ export class KeyCluster extends Rig {
   grant(changes: Partial<Grant> = {}, signer = OWNER): Grant {
     const issuedWallUs = this.nowUs + this.wallOffsetUs;
     const terms = {
-      ...{ genesis: genesisHash(this.cast, this.node('a').config.genesis), owner: this.peer(OWNER) },
-      ...{ secretHash: '', label: `key ${this.n++}`, regions: ['eu'], minTrust: 1, quotaTokens: null },
-      ...{ requestsPerMinute: 60, issuedWallUs, untilWallUs: issuedWallUs + DAY_US, ...changes },
+      genesis: genesisHash(this.cast, this.node('a').config.genesis),
+      owner: this.peer(OWNER),
+      secretHash: '',
+      label: `key ${this.n++}`,
+      regions: ['eu'],
+      minTrust: 1,
+      quotaTokens: null,
+      requestsPerMinute: 60,
+      issuedWallUs,
+      untilWallUs: issuedWallUs + DAY_US,
+      ...changes,
     };
     return { ...terms, signature: this.cast.sign(this.peer(signer), idOfGrant(this.cast, terms)) };
   }
@@ -77,7 +85,9 @@ export class KeyCluster extends Rig {
   supplyBoard(name: string, hosts = this.names, departed: readonly string[] = []): void {
     const { attestations, record, seeds, models } = this.node(name).given;
     this.tell(name, DOCUMENTS, {
-      ...{ admitted: [], certificate: null, partners: [] },
+      admitted: [],
+      certificate: null,
+      partners: [],
       overrides: { attestations, record, seeds, models, peerings: [] },
       keyHosts: hosts.map((one) => this.peer(one)),
       departed: departed.map((one) => this.peer(one)),

@@ -44,7 +44,8 @@ describe('API keys under random faults', () => {
       const restore = rig.backUp('a');
       rig.wait(2);
       for (const { action, pick, seconds } of schedule) {
-        const [name, grant] = [rig.names[pick % size]!, grants[(pick >> 4) % grants.length]!];
+        const name = rig.names[pick % size]!;
+        const grant = grants[(pick >> 4) % grants.length]!;
         if (action === 'create') {
           const fresh = rig.grant();
           if (rig.submit(name, fresh).isConfirmed) grants.push(fresh);

@@ -22,14 +22,18 @@ import {
 const tariff = tariffOf({
   lifelineRequests: 2,
   blocks: blocksOf([10_000, 1_001], [0, 2_500]),
-  ...{ renewalPpm: 200_000, jobsPpm: 100_000, levyPpm: 10_000 },
+  renewalPpm: 200_000,
+  jobsPpm: 100_000,
+  levyPpm: 10_000,
 });
 const subscription = subscriptionOf(ANN, { prepaidTokens: 1_000 });
 const documents = [documentOf({ tariff }), documentOf({ subscription })];
 const uses = [
-  ...[useOf(ANN, '2026-01-01T08:00', 500), useOf(ANN, '2026-01-01T09:00', 700)],
+  useOf(ANN, '2026-01-01T08:00', 500),
+  useOf(ANN, '2026-01-01T09:00', 700),
   useOf(ANN, '2026-01-01T23:59', 1_500),
-  ...[useOf(ANN, '2026-01-02T00:00', 100), useOf(ANN, '2026-01-02T01:00', 100)],
+  useOf(ANN, '2026-01-02T00:00', 100),
+  useOf(ANN, '2026-01-02T01:00', 100),
   useOf(ANN, '2026-01-02T02:00', 10_000),
   useOf(ANN, '2026-01-02T03:00', 1),
 ];

@@ -44,8 +44,12 @@ const ppm = fc.integer({ min: 0, max: 333_333 });
 
 const tariffs = fc
   .record({
-    ...{ fromWallUs: wallUs, fixedMicros: micros, lifelineRequests: fc.integer({ min: 0, max: 1 }) },
-    ...{ renewalPpm: ppm, jobsPpm: ppm, levyPpm: ppm },
+    fromWallUs: wallUs,
+    fixedMicros: micros,
+    lifelineRequests: fc.integer({ min: 0, max: 1 }),
+    renewalPpm: ppm,
+    jobsPpm: ppm,
+    levyPpm: ppm,
     prices: fc.tuple(fc.integer({ min: 0, max: 3_000 }), fc.integer({ min: 0, max: 3_000 })),
     upToTokens: fc.integer({ min: 1, max: 5_000 }),
   })

@@ -23,7 +23,11 @@ const NODES = ['n1', 'n2', 'n3', 'n4'];
 /** Starts four nodes. Documents that need several signatures need those of all operators. */
 function open(operators = 2, parameters: NodeSpec['parameters'] = {}): Treasury {
   const specs = NODES.map((name, i): NodeSpec => ({
-    ...{ name, cluster: 'home', region: 'eu/fr', operators, parameters },
+    name,
+    cluster: 'home',
+    region: 'eu/fr',
+    operators,
+    parameters,
     types: i === 0 ? ['gateway', 'index'] : ['compute'],
   }));
   return new Treasury(new Rig(specs).start());
@@ -80,7 +84,8 @@ describe('the ledger of a cluster', () => {
     const treasury = open();
     const { rig } = treasury;
     rig.drops = ({ kind }) => kind === LEDGER_GOSSIP || kind === LEDGER_SYNC;
-    const [first, second] = [payments(treasury, 90), payments(treasury, 50, { reference: 'second' })];
+    const first = payments(treasury, 90);
+    const second = payments(treasury, 50, { reference: 'second' });
     for (let i = 0; i < 90; i += 30) treasury.bring(first.slice(i, i + 30));
     for (let i = 0; i < 50; i += 25) treasury.bring(second.slice(i, i + 25), 'n2');
     rig.advance(5 * SECOND_US);
@@ -112,7 +117,8 @@ describe('the ledger of a cluster', () => {
   it('rejects documents with too few signatures or invalid contents', () => {
     const treasury = open();
     const { rig, wallUs } = treasury;
-    const [ann, tariff] = [rig.peer('ann'), tariffOf({ fromWallUs: wallUs })];
+    const ann = rig.peer('ann');
+    const tariff = tariffOf({ fromWallUs: wallUs });
     const payment = paymentOf(ann, 5);
     const foreign = treasury.sign({ payment }, 1);
     const none = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };

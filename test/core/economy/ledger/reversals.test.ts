@@ -119,7 +119,9 @@ describe('the reversal of a ledger entry', () => {
         1,
         2,
       );
-    const [mistyped, first, later] = [tariffFrom(0, 35), tariffFrom(0, 3_500), tariffFrom(MONTH_US, 3_600)];
+    const mistyped = tariffFrom(0, 35);
+    const first = tariffFrom(0, 3_500);
+    const later = tariffFrom(MONTH_US, 3_600);
     const account = treasury.sign({ subscription: subscriptionOf(treasury.rig.peer('ann')) }, 1);
     const accepted = [mistyped, reversalOf(treasury, mistyped, [1, 2]), first, account, later];
     expect(accepted.map(bring)).to.deep.equal(['', '', '', '', '']);

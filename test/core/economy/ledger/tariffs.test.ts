@@ -12,7 +12,8 @@ const MONTH_US = 30 * 24 * HOUR_US;
 const first = tariffOf({ blocks: blocksOf([1_000, 100], [0, 200]) });
 const changed = (from: string, changes: Partial<Tariff> = {}): Tariff => ({
   ...first,
-  ...{ fromWallUs: at(from), noticeUs: MONTH_US },
+  fromWallUs: at(from),
+  noticeUs: MONTH_US,
   ...changes,
 });
 const faultOf = (tariff: Tariff, ...before: Tariff[]): string | null =>
@@ -96,7 +97,8 @@ describe('a tariff', () => {
 
   it('R2-8: with the latest start date wins if one decision enacts several at once', () => {
     for (const fixedMicros of [1, 2, 3, 4]) {
-      const [early, late] = [changed('2026-02-01', { fixedMicros }), changed('2026-02-02')];
+      const early = changed('2026-02-01', { fixedMicros });
+      const late = changed('2026-02-02');
       const decidedFrom = at('2026-03-01');
       const fromWallUs = new Map([early, late].map((one) => [nameOf(cast, 'tariff', one), decidedFrom]));
       const documents = [first, late, early].map((tariff) => documentOf({ tariff }));
@@ -106,7 +108,8 @@ describe('a tariff', () => {
   });
 
   it('R2-8: needs no vote if it was announced before the charter', () => {
-    const [announced, later] = [changed('2026-06-01'), changed('2026-07-01', { fixedMicros: 1 })];
+    const announced = changed('2026-06-01');
+    const later = changed('2026-07-01', { fixedMicros: 1 });
     const documents = [first, announced, later].map((tariff) => documentOf({ tariff }));
     const { tariffs } = collectRecords(cast, documents, [], {
       sinceWallUs: at('2026-05-20'),

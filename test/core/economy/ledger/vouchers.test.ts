@@ -15,7 +15,8 @@ import { documentOf, subscriptionOf } from '../fixtures.ts';
 import { Treasury } from '../treasury.ts';
 
 const NODES = ['n1', 'n2'];
-const [ANN, BEN] = ['ann', 'attestor of home'];
+const ANN = 'ann';
+const BEN = 'attestor of home';
 let n = 0;
 
 function open(): Rig {
@@ -31,9 +32,15 @@ function open(): Rig {
 function sign(rig: Rig, changes: Partial<Voucher> = {}): Voucher {
   const { given, self, epoch } = rig.node('n1');
   const terms = {
-    ...{ genesis: genesisHash(rig.cast, given.genesis), operator: given.genesis.operators[0], gateway: self },
-    ...{ epoch, nonce: String(++n), invitee: '', prepaidTokens: 7 },
-    ...{ untilWallUs: rig.nowUs + rig.wallOffsetUs + 600 * SECOND_US, ...changes },
+    genesis: genesisHash(rig.cast, given.genesis),
+    operator: given.genesis.operators[0],
+    gateway: self,
+    epoch,
+    nonce: String(++n),
+    invitee: '',
+    prepaidTokens: 7,
+    untilWallUs: rig.nowUs + rig.wallOffsetUs + 600 * SECOND_US,
+    ...changes,
   };
   return { ...terms, signature: rig.cast.sign(terms.operator, nameOf(rig.cast, 'voucher', terms)) };
 }
@@ -90,7 +97,8 @@ describe('a voucher', () => {
 
   it('is refused after a withdrawal at another node and a restart, and only operators see the memo', () => {
     const rig = open();
-    const [voucher, treasury] = [sign(rig), new Treasury(rig, 'n2')];
+    const voucher = sign(rig);
+    const treasury = new Treasury(rig, 'n2');
     const reversal = { ...memoTerms('withdrawal', voucher.nonce, 1), genesis: '', signatures: [] };
     expect(treasury.bring([treasury.sign({ reversal }, 1)])).to.deep.equal(['']);
     rig.advance(2 * SECOND_US);

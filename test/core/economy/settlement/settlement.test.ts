@@ -222,10 +222,8 @@ describe('settlement between clusters', () => {
     const signers = (): [left: string, right: string] => {
       const { account } = trade.held('france-1', 'spain')!;
       const isLeft = account.left === trade.rig.node('france-1').bridge!.agreements.own;
-      const [france, spain] = [
-        trade.bridgesOf('france', 'spain')[0]!,
-        trade.bridgesOf('spain', 'france')[0]!,
-      ];
+      const france = trade.bridgesOf('france', 'spain')[0]!;
+      const spain = trade.bridgesOf('spain', 'france')[0]!;
       return isLeft ? [france, spain] : [spain, france];
     };
     beforeEach(() => {
@@ -317,12 +315,11 @@ describe('settlement between clusters', () => {
         const sum = items.reduce((total, { micros }) => total + micros, 0);
         const isLeft = statement!.leftMicros > 0;
         const terms = {
-          ...{
-            ...statement!,
-            count: items.length,
-            items: hashItems({ node } as unknown as SettlementStep, [items]),
-          },
-          ...{ leftMicros: isLeft ? sum : 0, rightMicros: isLeft ? 0 : sum },
+          ...statement!,
+          count: items.length,
+          items: hashItems({ node } as unknown as SettlementStep, [items]),
+          leftMicros: isLeft ? sum : 0,
+          rightMicros: isLeft ? 0 : sum,
         };
         const hash = nameOf(cast, 'statement', terms);
         names.push(hash);

@@ -38,13 +38,17 @@ export class TradingClusters {
     const bridges = clusters.flatMap((cluster) => [`${cluster}-1`, `${cluster}-2`]);
     const specs = clusters.flatMap((cluster): NodeSpec[] => {
       const common = {
-        ...{ cluster, region: `eu/${cluster}`, exports: ['*'] },
+        cluster,
+        region: `eu/${cluster}`,
+        exports: ['*'],
         parameters: { billingMonthUs: MONTH_US, ...parameters },
       };
       const peered = bridges.filter((name) => !name.startsWith(cluster));
       const bridge = (i: number): NodeSpec => ({
         ...common,
-        ...{ name: `${cluster}-${i}`, types: ['gateway', 'index', 'bridge'], peered },
+        name: `${cluster}-${i}`,
+        types: ['gateway', 'index', 'bridge'],
+        peered,
       });
       return [
         bridge(1),

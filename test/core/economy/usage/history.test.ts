@@ -48,7 +48,9 @@ const uses = fc
   )
   .map(([n, wallUs, amount, sort]) =>
     useOf(n < 22 ? ANN : BEN, '2026-01-01', sort === 'answer' ? amount : 0, {
-      ...{ id: `${n}`, wallUs, mibHours: sort === 'storage' ? amount : null },
+      id: `${n}`,
+      wallUs,
+      mibHours: sort === 'storage' ? amount : null,
     }),
   );
 const changes = fc.array(fc.record({ use: uses, isDropped: fc.constantFrom(false, false, false, true) }));
@@ -73,7 +75,8 @@ describe('the usage history of an account', () => {
       fc.array(fc.tuple(changes, fc.array(documents, { maxLength: 1 }), dates), { minLength: 4 }),
     ),
     ([billing, steps]) => {
-      const [archive, model] = [new SimulatedArchive(), new Map<string, UsageRecord>()];
+      const archive = new SimulatedArchive();
+      const model = new Map<string, UsageRecord>();
       const tariff = tariffOf({ lifelineRequests: 1, blocks: blocksOf([0, 777]) });
       const ledger = [documentOf({ tariff }), documentOf({ subscription: subscriptionOf(ANN) })];
       for (const [batch, entered, cutUs] of steps) {
@@ -162,7 +165,8 @@ describe('a keeper with a long usage history', () => {
 
   it('R2-11: repairs a recent gap without resending the whole month', () => {
     const rig = startMetered();
-    const [[first, second], all] = [keepersIn(rig), oldUses(rig, 1_000)];
+    const [first, second] = keepersIn(rig);
+    const all = oldUses(rig, 1_000);
     rig.drops = ({ kind }) => kind === CATCH_UP;
     restartWith(rig, first, all);
     rig.advance(2 * SECOND_US);
@@ -176,7 +180,8 @@ describe('a keeper with a long usage history', () => {
 
   it('applies maxUses only to the records that wait for its disk', () => {
     const rig = startMetered({ parameters: { maxUses: 2 } });
-    const [[keeper, other], all] = [keepersIn(rig), oldUses(rig, 10)];
+    const [keeper, other] = keepersIn(rig);
+    const all = oldUses(rig, 10);
     restartWith(rig, keeper, all.slice(0, 5));
     rig.advance(5 * SECOND_US);
     rig.failsToStore = () => DISK_FULL;

@@ -43,7 +43,10 @@ describe('the usage record of a request', () => {
     expect(stored).to.deep.equal([true]);
     const [use] = receiptsOf(rig);
     expect([use.subscriber, use.contextTokens, use.generatedTokens, use.cluster]).to.deep.equal([
-      ...[rig.peer('ann'), 100, 10, 'france'],
+      rig.peer('ann'),
+      100,
+      10,
+      'france',
     ]);
     expect(rig.cast.verify(use.gateway, nameOf(rig.cast, 'use', use), use.signature)).to.equal(true);
   });
@@ -163,7 +166,8 @@ function keepersOf(rig: Rig): string[] {
 }
 
 function readPage(rig: Rig, reader: string, gateway: string): UsesPage {
-  const [from, to] = [rig.peer(reader), rig.peer(gateway)];
+  const from = rig.peer(reader);
+  const to = rig.peer(gateway);
   rig.deliver(envelopeOf(USES_QUERY, from, to, { subscriber: null, after: null }, { n: 99 }));
   rig.pump();
   return rig.mail.findLast(({ kind }) => kind === USES_PAGE)!.body as UsesPage;

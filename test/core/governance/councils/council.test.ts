@@ -24,11 +24,9 @@ const CLUSTERS = ['france', 'brazil', 'japan'];
  */
 const QUICK_COUNCIL = COUNCIL_TRACKS.map((track) => ({
   ...track,
-  ...{
-    ballotUs: 60 * SECOND_US,
-    swingUs: 0,
-    timelockUs: track.timelockUs === 0 && track.name !== 'seats' ? 0 : 30 * SECOND_US,
-  },
+  ballotUs: 60 * SECOND_US,
+  swingUs: 0,
+  timelockUs: track.timelockUs === 0 && track.name !== 'seats' ? 0 : 30 * SECOND_US,
   lastsUs: Math.min(track.lastsUs, 240 * SECOND_US),
 }));
 
@@ -154,20 +152,23 @@ describe('a council', () => {
     const taken = (name: string): Change => change('seat', { name, subject: 1, teller: 2 });
     const inForce = ['asia.1@1 acme', 'americas.3@9 acme'].map((name) => {
       const effect: Effect = {
-        ...{
-          change: taken(name),
-          decision: '',
-          height: 1,
-          fromWallUs: 0,
-          untilWallUs: 9,
-          votesFromWallUs: 0,
-        },
+        change: taken(name),
+        decision: '',
+        height: 1,
+        fromWallUs: 0,
+        untilWallUs: 9,
+        votesFromWallUs: 0,
       };
       return [keyOf(effect.change), effect] as const;
     });
     const election = { method: 0, seatsOfController: 2 };
     const rules = {
-      ...{ seats: [], council: null, threshold: 0, tracks: [], election, untilWallUs: 9 },
+      seats: [],
+      council: null,
+      threshold: 0,
+      tracks: [],
+      election,
+      untilWallUs: 9,
       effects: new Map(inForce),
     };
     const faultOf = (name: string): string | null =>
@@ -183,7 +184,9 @@ describe('a council', () => {
 
   it('R8.2-9: seats a candidate only after its region has elected it', () => {
     const clusters = CLUSTERS.map((name, i) => ({
-      ...{ name, region: `${REGIONS[i]}/x`, operators: name === 'france' ? 4 : 3 },
+      name,
+      region: `${REGIONS[i]}/x`,
+      operators: name === 'france' ? 4 : 3,
     }));
     federation = new Federation(clusters).foundClusters();
     const seats = federation.everybody.filter((name) => name !== 'france-4');

@@ -24,7 +24,9 @@ const CLUSTERS = ['france', 'brazil', 'japan'];
 /** Tracks whose ballots and final comment periods last one minute. */
 const QUICK_COUNCIL = COUNCIL_TRACKS.map((track) => ({
   ...track,
-  ...{ discussionUs: 0, ballotUs: 60 * SECOND_US, swingUs: 0 },
+  discussionUs: 0,
+  ballotUs: 60 * SECOND_US,
+  swingUs: 0,
   timelockUs: track.name === 'protocol' ? 60 * SECOND_US : 0,
 }));
 const overflow = change('protocol', { name: 'overflow', value: 1 });

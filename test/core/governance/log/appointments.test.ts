@@ -47,8 +47,12 @@ describe('operators that appoint the same node', () => {
     const { cast } = assembly.rig;
     const { chain } = assembly.stateOf('n1').archive;
     const appointments = [1, 2].map((by) => ({
-      ...{ chain: chain.id, operator: assembly.operator(by), teller: assembly.rig.peer('n4') },
-      ...{ boot: 1, version: 1, signature: '' },
+      chain: chain.id,
+      operator: assembly.operator(by),
+      teller: assembly.rig.peer('n4'),
+      boot: 1,
+      version: 1,
+      signature: '',
     }));
     const next = extendChain(cast, chain, { entry: makeRoster(chain, appointments)!, votes: [] });
     for (const appointed of [next.appointed, new Map([...next.appointed].reverse())]) {

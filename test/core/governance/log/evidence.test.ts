@@ -75,8 +75,12 @@ describe('vote counting with late or missing documents', () => {
     rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
     assembly.advance(7);
     const terms = {
-      ...{ proposal, operator: assembly.operator(3), isEarly: false, wallUs: assembly.wallUs },
-      ...{ ballots: [{ operator: assembly.operator(3), choice: [NO] }], delegations: [] },
+      proposal,
+      operator: assembly.operator(3),
+      isEarly: false,
+      wallUs: assembly.wallUs,
+      ballots: [{ operator: assembly.operator(3), choice: [NO] }],
+      delegations: [],
     };
     const poll = { ...terms, signature: assembly.sign(rig.peer('n3'), nameOf(rig.cast, 'poll', terms)) };
     for (const node of assembly.nodes) expect(assembly.bring({ poll }, node)).to.equal('');
@@ -98,8 +102,12 @@ describe('vote counting with late or missing documents', () => {
     rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
     assembly.advance(4);
     const terms = {
-      ...{ proposal, operator: assembly.operator(2), isEarly: false, wallUs: assembly.wallUs + 2_000_000 },
-      ...{ ballots: [{ operator: assembly.operator(2), choice: [NO] }], delegations: [] },
+      proposal,
+      operator: assembly.operator(2),
+      isEarly: false,
+      wallUs: assembly.wallUs + 2_000_000,
+      ballots: [{ operator: assembly.operator(2), choice: [NO] }],
+      delegations: [],
     };
     const poll = { ...terms, signature: assembly.sign(rig.peer('n2'), nameOf(rig.cast, 'poll', terms)) };
     for (const node of assembly.nodes) expect(assembly.bring({ poll }, node)).to.equal('');

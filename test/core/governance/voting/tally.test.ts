@@ -58,7 +58,8 @@ describe('counting ballots', () => {
         for (const of of [1, 3, 4, 7])
           for (let votes = 0; votes <= of; votes++)
             for (let agree = 0; agree <= votes; agree++) {
-              const [all, voters] = [operators(of), operators(votes)];
+              const all = operators(of);
+              const voters = operators(votes);
               const ballots = [...yes(...voters.slice(0, agree)), ...no(...voters.slice(agree))];
               const count = countBallots(track, all, ballots, []);
               const [votesNeeded, yesNeeded] = findVotesNeeded(track, count);

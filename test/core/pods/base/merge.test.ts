@@ -3,7 +3,8 @@ import { mergeReplicas } from '../../../../core/pods/base/merge.ts';
 import { MAX_RECENT_WRITES, type PodCopy } from '../../../../core/schema/pod-records.ts';
 
 const node = { pure: { rank: (peer: number) => peer } } as never;
-const [HOST, WRITER] = [1, 7];
+const HOST = 1;
+const WRITER = 7;
 
 /** Returns a replica after the given number of sequential writes. */
 function copyAfter(writes: number): PodCopy {
@@ -13,14 +14,17 @@ function copyAfter(writes: number): PodCopy {
   return {
     versions: [{ content, dot: dot(writes), context: [dot(writes - 1)], ...write(writes), wallUs: 0 }],
     recent: Array.from({ length: writes }, (_, i) => write(i + 1)).slice(-MAX_RECENT_WRITES),
-    ...{ receipts: [], taken: [], spent: [] },
+    receipts: [],
+    taken: [],
+    spent: [],
   };
 }
 
 describe('two replicas of a pod', () => {
   for (const behind of [1, 5, 2 * MAX_RECENT_WRITES])
     it(`merge to the latest writes in either order when one is ${behind} behind`, () => {
-      const [early, late] = [copyAfter(20), copyAfter(20 + behind)];
+      const early = copyAfter(20);
+      const late = copyAfter(20 + behind);
       expect(mergeReplicas(node, late, early, false).recent).to.deep.equal(late.recent);
       expect(mergeReplicas(node, early, late, false).recent).to.deep.equal(late.recent);
     });

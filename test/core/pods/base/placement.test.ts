@@ -8,7 +8,9 @@ import { contentOf, holdersOf, podCluster, PodOwner, propose, signPolicy } from 
 import { envelopeOf, Rig, SECOND_US } from '../../../support/rig.ts';
 import { inEnglish } from '../../../support/reasons.ts';
 
-const [PEER, COMMUNITY, VERIFIED] = [2, 3, 4];
+const PEER = 2;
+const COMMUNITY = 3;
+const VERIFIED = 4;
 /** Each pod ranks the hosts differently. Eight pods cover the relevant orders. */
 const NUMBERS = [1, 2, 3, 4, 5, 6, 7, 8];
 
@@ -169,7 +171,8 @@ describe('pod hosts with different trust levels or regions', () => {
   ] as const)
     it(`a single-use consent allows exactly one read when some hosts ${others}`, () => {
       const rig = start();
-      const [ann, bob] = [new PodOwner(rig), new PodOwner(rig, 'bob')];
+      const ann = new PodOwner(rig);
+      const bob = new PodOwner(rig, 'bob');
       for (const number of NUMBERS) {
         const pod = ann.podId(number);
         ann.write(signPolicy(rig.cast, ann.peer, number, 1, terms), 'first');

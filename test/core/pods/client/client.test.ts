@@ -36,7 +36,8 @@ describe('a gateway handling a pod read', () => {
 describe('a gateway handling a consent proposal', () => {
   it('asks each host only once if the pod’s consent log is full', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr'])).start();
-    const [ann, ben] = [new PodOwner(rig), new PodOwner(rig, 'ben')];
+    const ann = new PodOwner(rig);
+    const ben = new PodOwner(rig, 'ben');
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'first');
     const submit = (number: number) => {
       const proposal = propose(rig.cast, ben.peer, [ann.podId()], { number });

@@ -28,7 +28,8 @@ describe('API keys in a live cluster', function () {
   const ann = openIdentity(join(folder, 'ann'));
   const tokens: string[] = [];
   let federation: Federation;
-  let [one, two] = ['', ''];
+  let one = '';
+  let two = '';
 
   const key = (line: string, owner = 'ann') =>
     runCommandLine(`key ${line} --owner ~/${owner} --at ${one}`, folder);
@@ -84,13 +85,17 @@ describe('API keys in a live cluster', function () {
   it('bills a streamed chat and a retried request once each, to the owner', async () => {
     const apiKey = await create('chat');
     const stream = await new OpenAI({ baseURL: `${one}/openai/v1`, apiKey }).chat.completions.create({
-      ...{ model: CHAT, messages: [{ role: 'user', content: QUESTION.text }], max_tokens: 8 },
-      ...{ stream: true, stream_options: { include_usage: true } },
+      model: CHAT,
+      messages: [{ role: 'user', content: QUESTION.text }],
+      max_tokens: 8,
+      stream: true,
+      stream_options: { include_usage: true },
     });
     let chatTokens = 0;
     for await (const { usage } of stream) chatTokens += usage?.total_tokens ?? 0;
     const retry = () => askWith(apiKey, one, {}, { 'idempotency-key': 'same' });
-    const [first, second] = [await retry(), await retry()];
+    const first = await retry();
+    const second = await retry();
     expect(second.body['receipt']).to.deep.equal(first.body['receipt']).and.include({ subscriber: ann.id });
     const askTokens = first.body['tokens'].context + first.body['tokens'].generated;
     const billed = (await receipts()).map((use) => use['contextTokens'] + use['generatedTokens']);
@@ -160,7 +165,8 @@ describe('API keys in a live cluster', function () {
   });
 
   it('does not revive a revoked key at a gateway that is restored from a backup', async () => {
-    const [doomed, kept] = [await create('doomed'), await create('kept')];
+    const doomed = await create('doomed');
+    const kept = await create('kept');
     const records = join(federation.nodes[1]!.folder, 'records.log');
     await federation.kill('france/two');
     cpSync(records, `${records}.backup`);

@@ -6,8 +6,10 @@ import { makeFolder, pilotNode, pilotOf, removeFolder } from '../../support/pilo
 
 const SOCKET = '/socket.io/?EIO=4&transport=websocket';
 const UPGRADE = {
-  ...{ connection: 'Upgrade', upgrade: 'websocket' },
-  ...{ 'sec-websocket-version': '13', 'sec-websocket-key': Buffer.alloc(16).toString('base64') },
+  connection: 'Upgrade',
+  upgrade: 'websocket',
+  'sec-websocket-version': '13',
+  'sec-websocket-key': Buffer.alloc(16).toString('base64'),
 };
 
 describe('the loopback listener', function () {

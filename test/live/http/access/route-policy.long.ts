@@ -30,7 +30,8 @@ describe('the route policy in a cluster of three nodes', function () {
   });
 
   it('refuses a removed operator and a removed node', async () => {
-    const [operator, node] = [readIdentity(keys[2]!), readIdentity(doomed.folder)];
+    const operator = readIdentity(keys[2]!);
+    const node = readIdentity(doomed.folder);
     const isServed = async (caller: Caller) => (await call('GET /v1/decisions', caller)).status === 200;
     expect([await isServed({ signer: operator }), await isServed({ tlsKey: node })]).to.deep.equal([
       true,

@@ -81,7 +81,8 @@ describe('the user port', () => {
   });
 
   it('reloads certificate files, and keeps the old pair while the new one is incomplete', async () => {
-    const [first, second] = [issue('first'), issue('second')];
+    const first = issue('first');
+    const second = issue('second');
     const users = usersSchema.parse({ ...LOCAL, certificateFile: 'first.crt', keyFile: 'first.key' });
     const listener = await open(users);
     copyFileSync(join(folder, 'second.crt'), join(folder, 'first.crt'));

@@ -32,7 +32,9 @@ const PRODUCTS = 70;
 const QUICK = { podLeaseUs: 1_500_000, podRenewUs: 400_000, podWarmUs: 1_000_000, podSilenceUs: 700_000 };
 const HOSTS = ['france/paris', 'france/lyon'];
 const WORKER = 'france/worker';
-const [DIARY, LETTERS, UNKNOWN] = [1, 2, 99];
+const DIARY = 1;
+const LETTERS = 2;
+const UNKNOWN = 99;
 /** Enough steps that the agent is still running when consent is withdrawn. */
 const MANY = 30;
 const LOCKS = { understood: true, authorise: 'execute' };

@@ -131,10 +131,8 @@ describe('agents with a language model', function () {
       steps: [{ ...signed.plan.steps[0]!, prompt: prompt! }],
     };
     const { terms, understanding, authorisation } = locksOf(ann.ids, plan, ann.peer);
-    const [understood, authorised] = [
-      signHash(ann.identity, understanding),
-      signHash(ann.identity, authorisation),
-    ];
+    const understood = signHash(ann.identity, understanding);
+    const authorised = signHash(ann.identity, authorisation);
     const begun = await agents.send({
       plan: { ...signed, plan, consent: { ...terms, understood, authorised } },
       texts,

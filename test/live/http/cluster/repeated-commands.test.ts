@@ -7,7 +7,8 @@ import { startFederation, type Federation } from '../../../../live/pilot/federat
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../../support/pilot.ts';
 import { runCommandLine } from '../../support/terminal.ts';
 
-const [COMPOSED, DECOMPOSED] = ['caf\u00e9', 'cafe\u0301'];
+const COMPOSED = 'caf\u00e9';
+const DECOMPOSED = 'cafe\u0301';
 
 describe('governance commands', function () {
   this.timeout(90_000);

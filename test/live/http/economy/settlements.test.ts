@@ -67,7 +67,8 @@ describe('settlement of debts between clusters (R2-9)', () => {
   it('allocates a payment to the oldest months first, on top of earlier payments', () => {
     const statement = { wallUs: 0, takenMicros: 0 };
     const told = {
-      ...{ cluster: 'france', currency: 'EUR' },
+      cluster: 'france',
+      currency: 'EUR',
       statements: [
         { ...statement, number: 1, givenMicros: 5, paidMicros: 5 },
         { ...statement, number: 2, givenMicros: 5, paidMicros: 1 },

@@ -43,7 +43,8 @@ describe('the prompt cache behind a gateway', function () {
       await waitUntilServed(url, CHAT);
       const keys = new ApiKeyClient(readIdentity(join(folder, 'operators', 'france', '1')), [url]);
       const create = async (label: string) => (await keys.create({ ...LIMITS, label })).token;
-      const [one, two] = [await create('one'), await create('two')];
+      const one = await create('one');
+      const two = await create('two');
       const callers = [
         [one, {}],
         [two, {}],

@@ -132,7 +132,8 @@ describe('pod access control over HTTP', function () {
   it('R6.2-1: a frequent reader cannot lock out the owner or other readers, and the owner keeps the full log', async () => {
     const records = new PodRecords(join(folder, 'people', 'ann'), ann);
     records.heed(await ann.pods());
-    const [ben, eve] = [personCalled('ben', 3_000), personCalled('eve')];
+    const ben = personCalled('ben', 3_000);
+    const eve = personCalled('eve');
     const bens = allow(ben, 'care\n\u001b[31mred');
     const most = MAX_OPEN_RECEIPTS / 2;
     for (let i = 0; i < most; i += 16)
@@ -211,7 +212,9 @@ describe('pod access control over HTTP', function () {
       const call = { method: 'GET', path: `/v1/pods/${many.id}${query}`, patienceMs: 5_000 } as const;
       return JSON.parse(Buffer.from(await calls.ask(call)).toString()) as ReturnType<typeof ask>;
     };
-    const [all, first, rest] = [await ask(''), await ask('?from=0'), await ask('?from=257')];
+    const all = await ask('');
+    const first = await ask('?from=0');
+    const rest = await ask('?from=257');
     expect([all.pods.length, all.next]).to.deep.equal([260, undefined]);
     expect([first.pods.length, first.next]).to.deep.equal([256, 257]);
     expect([rest.pods.map(({ number }) => number), rest.next]).to.deep.equal([

@@ -32,8 +32,16 @@ function essence(scenario: ResolvedScenario): object {
     return [first, ...more.map((sides) => ({ ...first, ...sides }))];
   });
   return {
-    ...{ durationUs, start, parameters, nodes, malice, suspends: expectations.suspends },
-    ...{ startsWithinUs, computers, vouches: scenario.vouches, audits: scenario.audits },
+    durationUs,
+    start,
+    parameters,
+    nodes,
+    malice,
+    suspends: expectations.suspends,
+    startsWithinUs,
+    computers,
+    vouches: scenario.vouches,
+    audits: scenario.audits,
     clusters: scenario.clusters.map(({ operators, auditors, detector }) => ({
       operators,
       auditors,
@@ -47,7 +55,9 @@ function essence(scenario: ResolvedScenario): object {
     people: people.map(({ untilUs }) => Math.min(untilUs, durationUs)),
     agents: (scenario.agents ?? []).map(({ untilUs: _, ...group }) => group),
     pods: (scenario.pods ?? []).map(({ untilUs: _, ...group }) => ({
-      ...{ secondDevicePpm: 0, againPpm: 0, meanwhilePpm: 0 },
+      secondDevicePpm: 0,
+      againPpm: 0,
+      meanwhilePpm: 0,
       ...group,
     })),
     governance: [

@@ -12,7 +12,10 @@ describe('shrinking', () => {
   it('returns an empty schedule if every schedule fails', () => {
     for (const storm of HARMFUL)
       expect(shrinkWhile(storm, () => true).storm).to.deep.equal({
-        ...{ faults: [], malice: [], orders: [], parameters: {} },
+        faults: [],
+        malice: [],
+        orders: [],
+        parameters: {},
         durationUs: 1_000_000,
       });
   });

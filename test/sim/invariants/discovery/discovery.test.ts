@@ -32,8 +32,15 @@ import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_COMPUTE, US_FRONT }
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 const LOAD = {
-  ...{ running: 1, queued: 0, slots: 4, room: 19, serviceUs: 1_000_000, freeMemoryBytes: 0 },
-  ...{ installedModels: ['a'], loadedModels: ['a'], draining: false },
+  running: 1,
+  queued: 0,
+  slots: 4,
+  room: 19,
+  serviceUs: 1_000_000,
+  freeMemoryBytes: 0,
+  installedModels: ['a'],
+  loadedModels: ['a'],
+  draining: false,
 };
 
 describe('discovery-true', () => {
@@ -48,8 +55,14 @@ describe('discovery-true', () => {
     const find = { model: 'a', withBridges: false, minTrust: 4, allowedRegions: ['eu'] };
     invariant.onHandled(world, envelopeOf(FIND, FRANCE_FRONT, FRANCE_FRONT, find));
     const candidate = {
-      ...{ peer: FRANCE_COMPUTE, region: 'eu/fr', trust: 4, gpuMemoryBytes: 24e9, isOffered: true },
-      ...{ isLoaded: true, load: LOAD, ageUs: 1_000_000 },
+      peer: FRANCE_COMPUTE,
+      region: 'eu/fr',
+      trust: 4,
+      gpuMemoryBytes: 24e9,
+      isOffered: true,
+      isLoaded: true,
+      load: LOAD,
+      ageUs: 1_000_000,
     };
     const candidates = changes === null ? [] : [{ ...candidate, ...changes }];
     const found = { candidates, bridges: [], isModelKnown: true };
@@ -233,7 +246,9 @@ describe('refused-for-cause', () => {
       );
       return told(invariant);
     };
-    const [UNREACHABLE, NOT_READY, NOT_CAPABLE] = [5, 10, 1];
+    const UNREACHABLE = 5;
+    const NOT_READY = 10;
+    const NOT_CAPABLE = 1;
     for (const code of [UNREACHABLE, NOT_READY])
       expect(giveUp(code)[0]).to.match(/us-east\/front fails the request without trying us-east\/front/);
     expect(giveUp(NOT_CAPABLE), 'other bridges would return the same error').to.deep.equal([]);
@@ -344,7 +359,8 @@ describe('borders-told for peerings', () => {
       invariant.onSent(world, envelopeOf(REFUSED, FRANCE_FRONT, US_FRONT, { code }));
       return invariant.violated;
     };
-    const [NO_ELIGIBLE_NODE, OVERLOADED] = [2, 3];
+    const NO_ELIGIBLE_NODE = 2;
+    const OVERLOADED = 3;
     expect([refuse(1, OVERLOADED), refuse(0, NO_ELIGIBLE_NODE), refuse(0, OVERLOADED, true)]).to.deep.equal([
       0, 0, 0,
     ]);
@@ -363,7 +379,12 @@ describe('levels-earned', () => {
     const say = (version: number, level: number): Vouch => {
       const untilWallUs = WALL_EPOCH_US * 2;
       const vouch: Vouch = {
-        ...{ voucher: FRANCE_FRONT, subject: FRANCE_COMPUTE, version, level, fromWallUs: 0, untilWallUs },
+        voucher: FRANCE_FRONT,
+        subject: FRANCE_COMPUTE,
+        version,
+        level,
+        fromWallUs: 0,
+        untilWallUs,
         signature: `${version}`,
       };
       const testimony = { speaker: FRANCE_FRONT, attestations: [], vouches: [vouch], audits: [] };
@@ -425,7 +446,8 @@ describe('levels-earned', () => {
       invariant.onTick(world);
       return told(invariant);
     };
-    const [s, name] = [1_000_000, 'france/front miscounts the uptime of us-east/compute'];
+    const s = 1_000_000;
+    const name = 'france/front miscounts the uptime of us-east/compute';
     for (let i = 0; i < 5; i++) expect(pass(s, s)).to.deep.equal([]);
     expect(pass(0, 0)).to.deep.equal([`${name}: it has observed the node for 1000000 µs more but counts 0`]);
     for (let i = 0; i < 6; i++) pass(s, 0);

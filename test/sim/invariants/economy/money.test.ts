@@ -163,7 +163,8 @@ describe('ledger invariants', () => {
   it('totals-true reports receipts and bills that differ from the records on disk', () => {
     const { uses } = archiveOf(first.node)!;
     const judge = (change: Partial<UsageRecord>): Invariant => {
-      const [invariant, before] = [new UsageTotalsCheck(new Lineage()), [...uses]];
+      const invariant = new UsageTotalsCheck(new Lineage());
+      const before = [...uses];
       for (const [user, own] of before)
         uses.set(user, new Map([...own].map(([id, use]) => [id, { ...use, ...change }])));
       for (let i = 0; i < 10 * uses.size; i++) invariant.onTick(world);

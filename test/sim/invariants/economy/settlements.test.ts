@@ -34,7 +34,8 @@ describe('settlement invariants', () => {
     const [request] = world.users.requests;
     const bridgeOf = (cluster: string) =>
       world.machines.find(({ spec }) => spec.name === `${cluster}/bridge-1`)!;
-    const [france, brazil] = [bridgeOf('france').peer, bridgeOf('brazil').peer];
+    const france = bridgeOf('france').peer;
+    const brazil = bridgeOf('brazil').peer;
     const say = (kind: number, from: number, body: object): number => {
       const to = from === france ? brazil : france;
       invariant.onSent(world, said(request!, { kind, from, to, body }));
@@ -152,7 +153,8 @@ describe('settlement invariants', () => {
 
   it('settlements-whole detects a bridge that reports items from after the end of the period', () => {
     const bridges = world.machines.flatMap(({ spec }, i) => (spec.types.includes('bridge') ? [i] : []));
-    const [asker, teller] = [bridges[0]!, bridges.at(-1)!];
+    const asker = bridges[0]!;
+    const teller = bridges.at(-1)!;
     const held = [
       ...(world.machines[teller]!.node.features['settlement'] as Settlement).accounts.values(),
     ][0]!;

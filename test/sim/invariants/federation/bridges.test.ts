@@ -120,7 +120,8 @@ describe('records-authentic', () => {
 
   it('detects a missing session between bridges of peered clusters, as does borders-told', () => {
     const { world, lineage } = createStage();
-    const [invariant, internal] = [new ClusterRecordsCheck(lineage), new BridgeSessionsCheck(lineage)];
+    const invariant = new ClusterRecordsCheck(lineage);
+    const internal = new BridgeSessionsCheck(lineage);
     const pass = (): string[] => {
       for (let i = 0; i < 2; i++) {
         world.nowUs += 1_000_000;

@@ -48,7 +48,8 @@ describe('governance invariants', () => {
     before(() => (decided = setDecided()));
 
     it('rules-followed detects an electorate, rules or dates that do not follow from the chain', () => {
-      const [{ archive }, read] = [decided.held[0]!, readerOf(decided.world)];
+      const { archive } = decided.held[0]!;
+      const read = readerOf(decided.world);
       const { chain } = archive;
       const look = (changes: Partial<typeof chain>): string => {
         archive.chain = read.chain = { ...chain, ...changes };
@@ -176,7 +177,10 @@ describe('governance invariants', () => {
     const { operator } = chain.electorate.find(({ teller }) => teller === machine!.peer)!;
     const terms = { chain: chain.id, height: chain.height + 1, operator, signature: '' };
     const voteOf = (round: number, isPrecommit: boolean, entry: string): Vote => ({
-      ...{ ...terms, round, isPrecommit, entry },
+      ...terms,
+      round,
+      isPrecommit,
+      entry,
     });
     const sign = (one: Partial<GovernanceDocument>): string | undefined => {
       signing.set(1, documentOf(one));
@@ -246,7 +250,7 @@ describe('governance invariants', () => {
     const listed = polls.map((poll) => ({ poll: { ...poll, proposal: '0' } }));
     const cast = ballots.map((ballot) => ({ ballot: { ...ballot, proposal: '0' } }));
     const { chain, height } = entry;
-    const vote = { ...{ chain, height: height + 1, round: 0, isPrecommit: false, entry: '' }, signature: '' };
+    const vote = { chain, height: height + 1, round: 0, isPrecommit: false, entry: '', signature: '' };
     const votes = archive.chain.electorate.map((seat) => ({ vote: { ...vote, operator: seat.operator } }));
     expect(look([{ proposal }, ...cast, ...listed])).to.deep.equal(['vote on the count of “proposal-1”']);
     expect(look([{ proposal }, ...cast, ...listed, ...votes])).to.deep.equal([]);
@@ -316,7 +320,10 @@ describe('governance invariants', () => {
     }));
     // Each operator ranks itself first, except the last, which prefers operator 0.
     const ballots = operators.map((operator, i) => ({
-      ...{ proposal: '', operator, signature: '', choice: i === 3 ? [0, 3] : [i] },
+      proposal: '',
+      operator,
+      signature: '',
+      choice: i === 3 ? [0, 3] : [i],
     }));
     writtenBy(world.machines[0]!)!.logs.get('cluster')!.decisions[0] = {
       votes,
@@ -325,7 +332,11 @@ describe('governance invariants', () => {
     let fromWallUs = archive.chain.wallUs;
     const look = (...elected: number[]): string[] => {
       const effects = elected.map((place, i) => ({
-        ...{ decision: '', height: 1, fromWallUs, untilWallUs: NEVER_US, votesFromWallUs: 0 },
+        decision: '',
+        height: 1,
+        fromWallUs,
+        untilWallUs: NEVER_US,
+        votesFromWallUs: 0,
         change: { ...changes[place]!, what: 13, name: `eu.${i + 1}@1` },
       }));
       readerOf(world).chain = { ...archive.chain, effects };

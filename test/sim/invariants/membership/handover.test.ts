@@ -9,7 +9,12 @@ import type { World } from '../../../../sim/world/world.ts';
 /** Lets the first nodes leave together, given the keys on all disks and each leaver's report. */
 function violationsOf(disks: string[][], ...reports: (Reason[] | null)[]): string[] {
   const machines = disks.map((keys, i) => ({
-    ...{ spec: { name: `node-${i}` }, cluster: 0, lives: 1, isUp: true, adversary: null, diskLostUs: -1 },
+    spec: { name: `node-${i}` },
+    cluster: 0,
+    lives: 1,
+    isUp: true,
+    adversary: null,
+    diskLostUs: -1,
     platter: { records: new Set(keys) },
   }));
   const world = {

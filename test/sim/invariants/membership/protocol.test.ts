@@ -99,7 +99,8 @@ describe('probes-kept', () => {
       probe(invariant, world, 1_001);
       if (aloneUs !== null) {
         world.nowUs += aloneUs;
-        const [rank, incarnation] = [world.identities.rank(FRANCE_COMPUTE), table.incarnationAt(1)];
+        const rank = world.identities.rank(FRANCE_COMPUTE);
+        const incarnation = table.incarnationAt(1);
         table.setState(1, rank, incarnation, DEAD);
         invariant.onNoted(world, noted(NOTE_DEAD, FRANCE_FRONT, FRANCE_COMPUTE, []));
         table.setState(1, rank, incarnation + 1, ALIVE);

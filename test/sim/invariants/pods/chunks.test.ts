@@ -15,7 +15,10 @@ import type { Invariant } from '../../../../sim/invariants/support/invariant.ts'
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
 
-const [FRONT, HOST, ABROAD, DISK] = [0, 1, 4, -1];
+const FRONT = 0;
+const HOST = 1;
+const ABROAD = 4;
+const DISK = -1;
 
 function setUp() {
   const { world, checker } = simulate(podScenario({ chunkBytes: 300, abandonedPpm: 300_000 }));

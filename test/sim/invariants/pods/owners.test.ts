@@ -133,7 +133,8 @@ describe('invariants for pod owners', () => {
     const { records } = world.machines[HOST].platter;
     const record = records.under('pod-law', pod.id)!;
     records.set(`pod-law/${pod.id}`, { ...record, podLaw: { ...record.podLaw!, policy: moved } });
-    const [silent, told] = [new DataResidencyCheck(lineage), new DataResidencyCheck(lineage)];
+    const silent = new DataResidencyCheck(lineage);
+    const told = new DataResidencyCheck(lineage);
     told.onNoted(world, say(NOTED, HOST, { model: pod.id }));
     const passTo = (untilUs: number): void => {
       for (; world.nowUs < untilUs; world.nowUs += 1_000_000)

@@ -13,7 +13,8 @@ import type { ConsentFlow } from '../../../../sim/people/consent/consent-flow.ts
 import type { World } from '../../../../sim/world/world.ts';
 import { hostViews } from '../../../../sim/invariants/pods/support/host-views.ts';
 
-const [HOST, WORKER] = [1, 6];
+const HOST = 1;
+const WORKER = 6;
 const say = (kind: number, from: number, to: number, body: object = {}): Envelope =>
   Object.assign(new Envelope(), { kind, from, to, body, originBoot: 1, n: 3 });
 

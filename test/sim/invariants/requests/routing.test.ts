@@ -4,7 +4,8 @@ import { STAGE_CLUSTER } from '../../../../core/schema/outcomes.ts';
 import { LoadBalancingCheck } from '../../../../sim/invariants/requests/load-balancing.ts';
 import { createStage, FRANCE_FRONT, said, US_COMPUTE, US_FRONT } from '../stage.ts';
 
-const [SOONER, LATER] = [US_FRONT, US_COMPUTE];
+const SOONER = US_FRONT;
+const LATER = US_COMPUTE;
 const LOAD = { running: 4, slots: 4, room: 1, serviceUs: 1_000_000, installedModels: ['a'], draining: false };
 
 /** Gives the gateway a search that has just asked one of two nodes, which have 4 and 14 jobs queued. */
@@ -14,12 +15,31 @@ function stageSearch(asked: number, changes: object, conversation: number | null
   const run = said(stage.worldly, { kind: RUN, from: FRANCE_FRONT, to: asked });
   const { origin, originBoot, n, attempt } = run;
   const candidates = [SOONER, LATER].map((peer, i) => ({
-    ...{ peer, region: 'americas', trust: 4, gpuMemoryBytes: 24e9, isOffered: true, ageUs: 0 },
+    peer,
+    region: 'americas',
+    trust: 4,
+    gpuMemoryBytes: 24e9,
+    isOffered: true,
+    ageUs: 0,
     load: { ...LOAD, queued: 4 + 10 * i },
   }));
   const search = {
-    ...{ origin, originBoot, n, attempt, asked, tried: [asked], crossed: [], struck: [], bridges: [] },
-    ...{ candidates, stage: STAGE_CLUSTER, hasLeft: false, foundUs: 1, askedUs: 1, waitUs: 0, withinUs: 0 },
+    origin,
+    originBoot,
+    n,
+    attempt,
+    asked,
+    tried: [asked],
+    crossed: [],
+    struck: [],
+    bridges: [],
+    candidates,
+    stage: STAGE_CLUSTER,
+    hasLeft: false,
+    foundUs: 1,
+    askedUs: 1,
+    waitUs: 0,
+    withinUs: 0,
     want: { ...stage.worldly.want, conversation },
     ...changes,
   };

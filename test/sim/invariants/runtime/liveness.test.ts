@@ -28,7 +28,11 @@ import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 
 const S = 1_000_000;
 const french = (name: string, types: string[]) => tinyNode(`france/${name}`, 'france', 'eu/fr', types);
-const [FRONT, US_COMPUTE, SECOND, NEWCOMER, DOOR] = [0, 3, 4, 5, 6];
+const FRONT = 0;
+const US_COMPUTE = 3;
+const SECOND = 4;
+const NEWCOMER = 5;
+const DOOR = 6;
 
 /**
  * A newcomer joins, receives a vouch and leaves. Meanwhile the index nodes crash and restart, a peering is

@@ -35,8 +35,17 @@ function hold({ world, worldly }: Stage, asked: number, changes: Partial<Search>
   const before = searches.get(worldly.user, 0, worldly.n);
   if (before !== undefined) searches.delete(before);
   const search = {
-    ...{ key: searches.takeKey(), origin: worldly.user, originBoot: 0, n: worldly.n, want: worldly.want },
-    ...{ asked, attempt: 0, isFinding: false, isRetrying: false, candidates: null, deadlineUs: Infinity },
+    key: searches.takeKey(),
+    origin: worldly.user,
+    originBoot: 0,
+    n: worldly.n,
+    want: worldly.want,
+    asked,
+    attempt: 0,
+    isFinding: false,
+    isRetrying: false,
+    candidates: null,
+    deadlineUs: Infinity,
     tried: [] as number[],
     ...changes,
   } as Search;
@@ -110,7 +119,9 @@ describe('invariants for cached and persisted state', () => {
     const struck = [{ peer: FRANCE_COMPUTE, cluster: 'france', reason: REJECTED_BUSY }];
     const refuse = (from: number, to: number, retryAfterUs: number): void => {
       const envelope = said(worldly, {
-        ...{ kind: REFUSED, from, to },
+        kind: REFUSED,
+        from,
+        to,
         body: { code: 3, retryAfterUs, struck, detail: '' },
       });
       if (to === worldly.user) invariant.onSent(world, envelope);

@@ -45,8 +45,14 @@ describe('audits', () => {
     const { world, checker } = attestFront();
     const { node } = world.machines[0]!;
     const audit = {
-      ...{ auditor: 1, subject: node.self, report: 'r', disclosure: 'd', promisedPpm: 1e6 },
-      ...{ fromWallUs: 0, untilWallUs: Infinity, signature: '' },
+      auditor: 1,
+      subject: node.self,
+      report: 'r',
+      disclosure: 'd',
+      promisedPpm: 1e6,
+      fromWallUs: 0,
+      untilWallUs: Infinity,
+      signature: '',
     };
     for (const audits of [[audit], []]) {
       node.config = { ...node.config, ruled: new Map([[node.self, { ceiling: 4, grant: null, audits }]]) };

@@ -52,7 +52,8 @@ describe('consent flows between pod owners and requesters', () => {
 
   it('R6.2-4: new standing consent works after all earlier consent was withdrawn twice', () => {
     const withdraw = (atUs: number) => ({
-      ...{ kind: 'withdrawConsents' as const, atUs },
+      kind: 'withdrawConsents' as const,
+      atUs,
       pods: ['p1', 'p2', 'p3', 'p4'],
     });
     const orders = [withdraw(40e6), withdraw(41e6)];

@@ -50,7 +50,10 @@ describe('orders', () => {
       {
         kind: 'peer',
         atUs: 30e6,
-        ...{ between: ['france', 'us-east'], exports: [[], ['*']], untilUs: null, maxInFlight: 2 },
+        between: ['france', 'us-east'],
+        exports: [[], ['*']],
+        untilUs: null,
+        maxInFlight: 2,
       },
     ]);
   });
@@ -71,7 +74,8 @@ describe('orders', () => {
   });
 
   it('make a node remove and pull a model, then leave and rejoin', () => {
-    const [nodes, model] = [['japan/osaka-1'], MODEL];
+    const nodes = ['japan/osaka-1'];
+    const model = MODEL;
     const orders: ResolvedOrder[] = [
       { kind: 'remove', atUs: 20e6, nodes, model },
       { kind: 'pull', atUs: 30e6, nodes, model },
@@ -117,9 +121,16 @@ describe('orders', () => {
 
   itLong('change parameters at run time, and invariants use the new values', () => {
     const parameters = {
-      ...{ breakerFailures: 1, breakerPool: 1, workingUs: 20e6, silenceUs: 50e6, podLeaseUs: 30e6 },
-      ...{ suspicionMult: 1, suspicionMaxMult: 1, probeTimeoutUs: 100e3 },
-      ...{ risePeerUs: 1e6, riseCommunityUs: 1e6 },
+      breakerFailures: 1,
+      breakerPool: 1,
+      workingUs: 20e6,
+      silenceUs: 50e6,
+      podLeaseUs: 30e6,
+      suspicionMult: 1,
+      suspicionMaxMult: 1,
+      probeTimeoutUs: 100e3,
+      risePeerUs: 1e6,
+      riseCommunityUs: 1e6,
     };
     const nodes = story.nodes.map(({ name }) => name);
     const orders = [{ kind: 'set' as const, atUs: 12e6, nodes, parameters }];
@@ -144,12 +155,10 @@ describe('orders', () => {
 
   it('set policies, delete pods and withdraw all consent', () => {
     const policy = {
-      ...{
-        allowedRegions: ['eu/de'],
-        requiredRegion: null,
-        crossBorderAllowed: true,
-        encryptionRequired: false,
-      },
+      allowedRegions: ['eu/de'],
+      requiredRegion: null,
+      crossBorderAllowed: true,
+      encryptionRequired: false,
       retention: { maxDays: null, legalHold: false },
     };
     const all = story.pods!.flatMap(({ people, each }) => Array(people * each).fill(0) as number[]);
@@ -176,7 +185,10 @@ describe('orders', () => {
 
   it('R6.1-4: make owners rewrite plaintext pods when a new policy requires encryption', () => {
     const policy = {
-      ...{ allowedRegions: [], requiredRegion: null, crossBorderAllowed: false, encryptionRequired: true },
+      allowedRegions: [],
+      requiredRegion: null,
+      crossBorderAllowed: false,
+      encryptionRequired: true,
       retention: { maxDays: null, legalHold: false },
     };
     const { world } = after(75, [{ kind: 'setPolicy', atUs: 45e6, pods: ['p1'], policy }]);

@@ -10,7 +10,8 @@ const trace = (times: string[], keys = {}) => ({
   model: MODEL,
   ...keys,
 });
-const [EARLY, LATE] = [trace([at('09:00'), at('09:01')]), trace([at('11:00'), at('11:01')])];
+const EARLY = trace([at('09:00'), at('09:01')]);
+const LATE = trace([at('11:00'), at('11:01')]);
 const outages = [{ text: `start,end,node\n${at('11:00')},${at('11:02')},berlin\n` }];
 const grid = { text: `time,value\n${at('08:00')},1\n${at('11:00')},2\n` };
 

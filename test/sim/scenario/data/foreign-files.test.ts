@@ -57,13 +57,16 @@ describe('data files with unfamiliar names', () => {
     const path = `my ${'long '.repeat(3)}study/own.yaml`;
     const text = JSON.stringify({ ...BASE, traces: [{ text: GERMAN, model: MODEL }] });
     const printed = (isTTY: boolean) => {
-      const [{ error }, was] = [console, process.stderr.isTTY];
+      const { error } = console;
+      const was = process.stderr.isTTY;
       let all = '';
-      [console.error, process.stderr.isTTY] = [(told) => (all = told), isTTY];
+      console.error = (told) => (all = told);
+      process.stderr.isTTY = isTTY;
       try {
         reportProblems(path, () => loadScenarioText(text, path, { readData: exampleFile }));
       } finally {
-        [console.error, process.stderr.isTTY] = [error, was];
+        console.error = error;
+        process.stderr.isTTY = was;
       }
       return all.split('\n');
     };

@@ -145,7 +145,8 @@ describe('a topology', () => {
 
   it('gives the same digest in a partitioned world', () => {
     const scenario = loadScenario(file);
-    const [whole, parted] = [new World(scenario), new PartitionedWorld(scenario, [0, 1, 2])];
+    const whole = new World(scenario);
+    const parted = new PartitionedWorld(scenario, [0, 1, 2]);
     for (const world of [whole, parted]) {
       world.start();
       world.run(scenario.durationUs);

@@ -39,7 +39,8 @@ const ANONYMOUS =
 const NO_GATEWAY =
   'This dashboard has no gateway to send prompts to. Open the dashboard of a node with the gateway role.';
 /** A trace is complete a moment after its request has ended. */
-const [TRACE_TRIES, TRACE_PAUSE_MS] = [40, 250];
+const TRACE_TRIES = 40;
+const TRACE_PAUSE_MS = 250;
 
 const FIELDS = ['prompt', 'model', 'gateway', 'regions', 'tokens', 'key'];
 /** Each dashboard's field values while another view is open. They stay in memory until the page closes. */
@@ -155,7 +156,8 @@ class AskPage {
   /** Shows the answer as it arrives. Returns the request's id, if the gateway accepted the request. */
   private async stream(signal: AbortSignal): Promise<string | undefined> {
     const [send, stop, answer] = ['send', 'stop', 'answer'].map((name) => this.field(name));
-    [send.disabled, stop.hidden] = [true, false];
+    send.disabled = true;
+    stop.hidden = false;
     this.say('The gateway is looking for a compute node…', 'waiting');
     const onPiece = (text: string): void => {
       if (!answer.hasChildNodes()) this.say('Receiving the answer…', 'waiting');
@@ -176,7 +178,8 @@ class AskPage {
       );
       return undefined;
     } finally {
-      [send.disabled, stop.hidden] = [false, true];
+      send.disabled = false;
+      stop.hidden = true;
     }
   }
 

@@ -14,7 +14,8 @@ const BOW_PER_PX = 0.00026;
 const MOST_BOW = 0.34;
 
 export function arcBetween(x1: number, y1: number, x2: number, y2: number, mostBow = MOST_BOW): Arc {
-  const [dx, dy] = [x2 - x1, y2 - y1];
+  const dx = x2 - x1;
+  const dy = y2 - y1;
   const bow = Math.min(LEAST_BOW + BOW_PER_PX * Math.hypot(dx, dy), mostBow);
   // Choose the side by west-east direction, so that A→B and B→A give the same curve.
   const side = dx >= 0 ? 1 : -1;

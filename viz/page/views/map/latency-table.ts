@@ -20,7 +20,8 @@ export function drawLatencies(store: Store, signal: AbortSignal): HTMLTableEleme
     heading.scope = 'row';
     heading.textContent = label;
     row.append(heading);
-    const [soFar, inAll] = [row.insertCell(), row.insertCell()];
+    const soFar = row.insertCell();
+    const inAll = row.insertCell();
     soFar.dataset['test'] = `latency-${name}`;
     inAll.textContent = store.isLive ? '' : formatMs(store.summary?.latencyMs?.[name]);
     return soFar;

@@ -31,7 +31,8 @@ const PANEL_BOW = 0.04;
 function linksOf(header: FrameHeader, { places, cell }: MapLayout): Link[] {
   const placeOf = new Map(places.map((place) => [place.cluster, place]));
   return linkStatesOf(header).flatMap((state) => {
-    const [a, b] = [placeOf.get(state.left), placeOf.get(state.right)];
+    const a = placeOf.get(state.left);
+    const b = placeOf.get(state.right);
     if (a === undefined || b === undefined) return [];
     return { ...state, arc: arcBetween(a.x, a.y, b.x, b.y, cell === null ? undefined : PANEL_BOW) };
   });

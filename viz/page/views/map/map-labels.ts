@@ -31,8 +31,10 @@ export function placeLabels(
   height: number,
 ): Label[] {
   const taken: Box[] = places.map(({ x, y, radius }) => ({
-    ...{ left: x - radius, right: x + radius },
-    ...{ top: y - radius, bottom: y + radius },
+    left: x - radius,
+    right: x + radius,
+    top: y - radius,
+    bottom: y + radius,
   }));
   return places.map(({ x, y, radius }, i) => {
     const lines = breakName(names[i], fontSize * MOST_WIDTH, fontSize);
@@ -50,8 +52,10 @@ export function placeLabels(
       Math.min(Math.max(middleY, high / 2), height - high / 2),
     ]);
     const boxes = middles.map(([middleX, middleY]) => ({
-      ...{ left: middleX - wide / 2, right: middleX + wide / 2 },
-      ...{ top: middleY - high / 2, bottom: middleY + high / 2 },
+      left: middleX - wide / 2,
+      right: middleX + wide / 2,
+      top: middleY - high / 2,
+      bottom: middleY + high / 2,
     }));
     const covered = boxes.map((box) => taken.reduce((sum, other) => sum + sharedArea(box, other), 0));
     const best = covered.indexOf(Math.min(...covered));

@@ -231,7 +231,8 @@ export class WorldMap {
     const views = new Map(frame.regards);
     const unwell = marks.filter(({ node }) => frame.states[node] !== 'up' || views.has(node));
     const named = unwell.slice(0, MAX_NAMED).map(({ node }) => {
-      const [state, view] = [frame.states[node], views.get(node)];
+      const state = frame.states[node];
+      const view = views.get(node);
       const words = [
         ...(state === 'up' ? [] : [state]),
         ...(view === undefined ? [] : [MEMBERSHIP_LABELS[view]]),

@@ -146,7 +146,8 @@ export function updateMarks(
   const views = new Map(frame?.regards);
   groups.each(function ({ node }) {
     const state = frame?.states[node] ?? 'starting';
-    const [view, replica] = [views.get(node), replicas.get(header.nodes[node].name)];
+    const view = views.get(node);
+    const replica = replicas.get(header.nodes[node].name);
     const own = conditions.get(node) ?? [];
     const load = frame?.loads[node] ?? 0;
     // Most nodes do not change from one frame to the next, and writing attributes is the main cost of playback.

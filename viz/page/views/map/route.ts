@@ -38,7 +38,8 @@ function drawHop(
   points: ReadonlyMap<string, Point>,
   scale: number,
 ): void {
-  const [from, to] = [points.get(hop.from)!, points.get(hop.to)!];
+  const from = points.get(hop.from)!;
+  const to = points.get(hop.to)!;
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   if (length < 1) return;
   const gap = Math.min((7 * scale) / length, 0.3);

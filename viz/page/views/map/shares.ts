@@ -41,7 +41,8 @@ export function updateShares(
 ): void {
   clusters.each(function ({ marks, radius }) {
     const counts = { up: 0, affected: 0, starting: 0, paused: 0, down: 0 };
-    let [computing, busy] = [0, 0];
+    let computing = 0;
+    let busy = 0;
     for (const { node } of marks) {
       const state = frame?.states[node] ?? 'starting';
       counts[state === 'up' && conditions.has(node) ? 'affected' : state]++;

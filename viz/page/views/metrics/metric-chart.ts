@@ -10,7 +10,9 @@ import { clipText, widthOf } from '../../text-width.ts';
 import { hideTip, showTip } from '../../tooltip.ts';
 import type { Zoom } from './zoom.ts';
 
-const [TOP, RIGHT, BOTTOM] = [38, 28, 36];
+const TOP = 38;
+const RIGHT = 28;
+const BOTTOM = 36;
 /** The number of `--line-N` colours. A second round of them is dashed, and further lines are grey. */
 const COLOURS = 7;
 const TICK_SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 86_400];
@@ -79,7 +81,8 @@ export class MetricChart {
     const { width, height } = svg.getBoundingClientRect();
     x.domain(this.zoom.range);
     const values = series.lines.flatMap(({ points }) => points.flatMap(([, value]) => value ?? []));
-    const [low, high] = [Math.min(0, min(values) ?? 0), Math.max(0, max(values) ?? 0)];
+    const low = Math.min(0, min(values) ?? 0);
+    const high = Math.max(0, max(values) ?? 0);
     y.domain([low, high === low ? 1 : high])
       .range([height - BOTTOM, TOP])
       .nice(height / 60);

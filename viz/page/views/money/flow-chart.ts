@@ -40,7 +40,8 @@ export function drawFlows(svg: SVGSVGElement, flows: readonly Flow[], about: str
     .y0(([, y]) => y)
     .curve(curveBumpX);
   for (const { from, to, micros } of flows) {
-    const [source, target] = [boxes.get(from)!, boxes.get(to)!];
+    const source = boxes.get(from)!;
+    const target = boxes.get(to)!;
     const thickness = thicknessOf(micros);
     const ends = [
       [source.x + WIDTH, source.y + source.right],

@@ -49,7 +49,8 @@ function drawMeter(name: string, what: string, count: number, of: number, target
 
 /** Draws the meters as SVG, because those on the page are HTML. */
 export function gaugeFigure(day: LifelineDay | undefined, subtitle: string): Figure {
-  const [width, rowHeight] = [480, 40];
+  const width = 480;
+  const rowHeight = 40;
   const meters =
     day === undefined
       ? []

@@ -172,7 +172,8 @@ class MoneyPage {
     const i = own.findLastIndex(({ fromUs }) => fromUs <= positionUs);
     const name = own[i]?.name;
     if (name !== undefined) return [own[i], name];
-    const [from, until] = [Math.max(0, own[i]?.fromUs ?? 0), own[i + 1]?.fromUs ?? endUs];
+    const from = Math.max(0, own[i]?.fromUs ?? 0);
+    const until = own[i + 1]?.fromUs ?? endUs;
     return [own[i], `from ${formatClock(from)} to ${formatClock(until)}`];
   }
 

@@ -206,7 +206,9 @@ function dataOf(parts: readonly Part[]): ChartData {
   return {
     columns: ['from_s', 'until_s', 'answered', 'median_ms', 'p95_ms', 'slowest_ms', 'slowest_request'],
     rows: parts.map(({ fromUs, untilUs, count, p50Us, p95Us, slowest }) => [
-      ...[fromUs / 1e6, untilUs / 1e6, count],
+      fromUs / 1e6,
+      untilUs / 1e6,
+      count,
       ...[p50Us, p95Us, slowest?.spanUs].map(msOf),
       slowest?.id ?? null,
     ]),

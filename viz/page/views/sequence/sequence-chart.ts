@@ -173,8 +173,15 @@ export function sequenceData({ rows }: Sequence): ChartData {
   return {
     columns: ['time_s', 'from', 'to', 'what', 'detail', 'duration_ms', 'lost', 'count', 'causal'],
     rows: rows.map(({ timeUs, from, to, label, detail, spanUs, dropped, count, isCausal }) => [
-      ...[timeUs / 1_000_000, from, to, label, detail, spanUs === null ? null : spanUs / 1_000],
-      ...[dropped === null ? null : LOSS_REASONS[dropped], count, isCausal],
+      timeUs / 1_000_000,
+      from,
+      to,
+      label,
+      detail,
+      spanUs === null ? null : spanUs / 1_000,
+      dropped === null ? null : LOSS_REASONS[dropped],
+      count,
+      isCausal,
     ]),
   };
 }
