@@ -184,6 +184,7 @@ const INVARIANTS_MAY_CALL = [
   'sim/base/clocks.ts',
   'sim/base/contents.ts',
   'core/kernel/check.ts',
+  'core/kernel/payload.ts',
 ];
 
 /** Returns the reason why one file may not import another, or null. Both paths are relative to this folder. */

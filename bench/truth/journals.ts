@@ -2,19 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeEnvelope } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import {
-  ACK,
-  ANSWER,
-  INFER,
-  INFERRED,
-  NOTED,
-  PING,
-  RUN,
-  type Answer,
-  type Infer,
-  type Noted,
-} from '../../core/schema/kinds.ts';
-import type { RequestSpec } from '../../core/schema/request-spec.ts';
+import { ACK, ANSWER, INFER, INFERRED, NOTED, PING, RUN } from '../../core/schema/kinds.ts';
 import { readRoster } from '../../live/node/config.ts';
 import type { RunningNode } from '../../live/pilot/federation.ts';
 import { LiveIds, namesOf } from '../../live/base/identity.ts';
@@ -92,13 +80,13 @@ class JournalReader {
 
   private takeInput({ monoUs, wallUs }: JournalEntry): void {
     const { kind, body } = this.envelope;
-    if (kind === RUN) this.begin('served', monoUs, (body as RequestSpec).prompt.sizeBytes);
+    if (kind === RUN) this.begin('served', monoUs, body.prompt.sizeBytes);
     if (kind === ACK) this.end('probe', monoUs, (tookUs) => this.heard.probes.push({ wallUs, tookUs }));
     if (kind === INFERRED)
       this.end('work', monoUs, (tookUs, bytes) => this.heard.works.push({ wallUs, tookUs, bytes }));
     if (kind === ANSWER)
       this.end('asked', monoUs, (tookUs, bytes) => {
-        const answerBytes = (body as Answer).answer.sizeBytes;
+        const answerBytes = body.answer.sizeBytes;
         this.asked.set(this.requestOf(), { wallUs, tookUs, bytes: bytes + answerBytes });
       });
   }
@@ -106,14 +94,14 @@ class JournalReader {
   private takeOutput({ monoUs, wallUs }: JournalEntry): void {
     const { kind, body, attempt } = this.envelope;
     if (kind === PING && attempt === 0) this.begin('probe', monoUs, 0);
-    if (kind === INFER) this.begin('work', monoUs, (body as Infer).prompt.sizeBytes);
-    if (kind === RUN) this.begin('asked', monoUs, (body as RequestSpec).prompt.sizeBytes);
+    if (kind === INFER) this.begin('work', monoUs, body.prompt.sizeBytes);
+    if (kind === RUN) this.begin('asked', monoUs, body.prompt.sizeBytes);
     if (kind === ANSWER)
       this.end('served', monoUs, (tookUs, bytes) =>
         this.served.set(this.requestOf(), { wallUs, tookUs, bytes }),
       );
     if (kind !== NOTED) return;
-    const { note, chosen } = body as Noted;
+    const { note, chosen } = body;
     this.heard.notes.push({ wallUs, note, about: this.names.get(this.ids.idOf(chosen)) ?? '' });
   }
 

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import { NOTE_DEAD, NOTE_REMOVED, NOTE_SUSPECTED, type Noted } from '../../core/schema/kinds.ts';
+import { NOTE_DEAD, NOTE_REMOVED, NOTE_SUSPECTED } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { writeCosts } from '../../sim/scenario/places/write-computers.ts';
@@ -173,7 +173,7 @@ export function sampleDetectionTimes(
         watchers: [
           {
             onNoted: ({ nowUs, identities }, { body }) => {
-              const { note, chosen } = body as Noted;
+              const { note, chosen } = body;
               notes.push({ atUs: nowUs, note, about: identities.names[chosen] ?? '' });
             },
           },

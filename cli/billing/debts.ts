@@ -1,10 +1,6 @@
 /** `watershed ledger settle`: shows the debts between a cluster and its peers, and records payments (R2-9). */
 import { isSameText } from '../../live/client/name-matching.ts';
-import {
-  REMITTANCE,
-  REMITTANCE_RESULT,
-  type RemittanceResult,
-} from '../../core/economy/settlement/remittances.ts';
+import { REMITTANCE, REMITTANCE_RESULT } from '../../core/economy/settlement/remittances.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Remittance } from '../../core/economy/ledger/settlement-documents.ts';
 import { LiveIds, readIdentity, signHash, type Identity } from '../../live/base/identity.ts';
@@ -66,7 +62,7 @@ export async function settleDebts(
       const terms = { left, right, currency, ...total };
       const signature = signHash(identity, nameOf(ids, 'remittance', terms));
       const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };
-      const { fault } = await caller.ask<RemittanceResult>(REMITTANCE, remittance, REMITTANCE_RESULT);
+      const { fault } = await caller.ask(REMITTANCE, remittance, REMITTANCE_RESULT);
       if (fault !== '')
         throw new CallFailed(`${caller.card.name} rejected the payment: ${explainReceived(fault)}`);
     }

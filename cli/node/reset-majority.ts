@@ -1,6 +1,6 @@
 /** `watershed node reset-majority`: continues without hosts that are permanently lost (R6.1-11). */
 import type { MajorityReset, ResetMajority } from '../../core/schema/host-sets.ts';
-import { RESET_MAJORITY } from '../../core/schema/kinds.ts';
+import { RESET_MAJORITY, MAJORITY_RESET } from '../../core/schema/kinds.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { OwnNode } from '../../live/client/own-node.ts';
 import { AdminError } from '../../live/folder/admin-socket.ts';
@@ -12,7 +12,7 @@ const NOT_DONE = 1;
 export async function resetMajority(folder: string, isConfirmed: boolean): Promise<number> {
   const order: ResetMajority = { isPreview: !isConfirmed };
   try {
-    return report(await new OwnNode(folder).ask<MajorityReset>(RESET_MAJORITY, order), isConfirmed);
+    return report(await new OwnNode(folder).ask(RESET_MAJORITY, order, MAJORITY_RESET), isConfirmed);
   } catch (error) {
     if (!(error instanceof AdminError || error instanceof CallFailed)) throw error;
     printError(error.message);

@@ -1,7 +1,7 @@
 /** `watershed trust attest`, `revoke` and `renew`: signs rulings, and checks that the members have stored them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hashRuling, type Ruling, type RulingTerms } from '../../core/rulings/ruling.ts';
-import { RULE, TRUST_RESULT, type TrustResult } from '../../core/rulings/rulings.ts';
+import { RULE, TRUST_RESULT } from '../../core/rulings/rulings.ts';
 import { COMMUNITY, EXPERIMENTAL, TRUST_LEVELS, VERIFIED } from '../../core/trust/attestation.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { signHash } from '../../live/base/identity.ts';
@@ -149,7 +149,7 @@ export async function rule(
         audit,
       };
       const ruling = { ...terms, signature: signHash(identity, hashRuling(ids, terms)) };
-      const { fault } = await caller.ask<TrustResult>(RULE, { ruling }, TRUST_RESULT);
+      const { fault } = await caller.ask(RULE, { ruling }, TRUST_RESULT);
       if (fault !== '')
         throw new CallFailed(
           `${caller.card.name} reports a problem with the change: ${explainReceived(fault)}`,

@@ -33,9 +33,6 @@ import {
   AGENT_STOPPED,
   MAX_LISTED_AGENTS,
   type AgentRecord,
-  type AskStep,
-  type Plan,
-  type StopAgent,
 } from '../schema/agent-plan.ts';
 import { FIRST_ATTEMPT, isStep } from '../schema/agent-plan.ts';
 import { agentKey, findPlanFault, podsOfStep } from '../consent/agent-proposal.ts';
@@ -63,9 +60,9 @@ import { codeOf, type Reason } from '../wording/reason.ts';
 const RETRY_US = 1_000_000;
 
 /** Accepts or rejects a new agent. The host replies and starts the agent only once its checkpoint is on disk. */
-export function onAgent(step: Step, envelope: Envelope): void {
+export function onAgent(step: Step, envelope: Envelope<typeof kinds.AGENT>): void {
   const { node, now } = step;
-  const plan = envelope.body as Plan;
+  const plan = envelope.body;
   const { agents } = hostOf(node);
   const { origin, originBoot, n, from: asker, attempt } = envelope;
   const known = agents.get(origin, originBoot, n);
@@ -90,13 +87,13 @@ export function onAgent(step: Step, envelope: Envelope): void {
 }
 
 /** Stops an agent or revokes its consent at the owner's request. A running step is aborted. */
-export function onStop(step: Step, envelope: Envelope): void {
+export function onStop(step: Step, envelope: Envelope<typeof kinds.AGENT_STOP>): void {
   const agent = findAgent(step.node, envelope);
   if (agent === undefined) {
     onList(step, envelope);
     return;
   }
-  const { isRevoked } = envelope.body as StopAgent;
+  const { isRevoked } = envelope.body;
   if (agent.state === AGENT_BEGUN) end(step, agent, isRevoked ? AGENT_REVOKED : AGENT_STOPPED, OK);
   replyWhenStored(step, agent, envelope.from, envelope.attempt);
 }
@@ -111,8 +108,8 @@ export function onList(step: Step, envelope: Envelope): void {
 }
 
 /** Resends the result of a step to an owner that missed it. */
-export function onStep(step: Step, envelope: Envelope): void {
-  const { step: stepIndex } = envelope.body as AskStep;
+export function onStep(step: Step, envelope: Envelope<typeof kinds.STEP>): void {
+  const { step: stepIndex } = envelope.body;
   const agent = findAgent(step.node, envelope);
   // A result that is not on disk yet could be computed again after a crash, and differ.
   if (agent === undefined || stepIndex >= agent.released) onList(step, envelope);
@@ -146,7 +143,7 @@ export function onStepAnswered(step: Step, envelope: Envelope): boolean {
 
   agent.attempt = 0;
   if (envelope.kind === kinds.ANSWER) {
-    const { answer, contextTokens, generatedTokens } = envelope.body as kinds.Answer;
+    const { answer, contextTokens, generatedTokens } = envelope.body;
     notePromptTokens(agent, contextTokens);
     agent.results.push({ answer, generatedTokens });
     agent.spentTokens += contextTokens + generatedTokens;
@@ -154,7 +151,7 @@ export function onStepAnswered(step: Step, envelope: Envelope): boolean {
     if (agent.results.length === agent.plan.plan.steps.length) end(step, agent, AGENT_DONE, OK);
     else save(step, agent);
   } else if (envelope.kind === kinds.REFUSED) {
-    const { code, detail } = envelope.body as kinds.Refused;
+    const { code, detail } = envelope.body;
     const isFinal = !isRetryable(code) || agent.tries > node.config.parameters.retries;
     // A pod's owner withdrew consent. The agent ends as if its own owner had revoked it.
     if (mark('agent-consent-lost', code === CONSENT_REQUIRED)) end(step, agent, AGENT_REVOKED, code, detail);

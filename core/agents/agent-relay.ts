@@ -1,7 +1,7 @@
 import type { Peer } from '../kernel/peers.ts';
 import { hasMemberType, liveMembersOf } from '../membership/members.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { AGENTS, AGENTS_FOUND, REFUSED, type Refused } from '../schema/kinds.ts';
+import { AGENTS, AGENTS_FOUND, REFUSED, type Refused, type AGENT_STOP, type STEP } from '../schema/kinds.ts';
 import type { Step } from './node.ts';
 import { reply } from '../base/send.ts';
 import { NO_ELIGIBLE_NODE } from '../schema/outcomes.ts';
@@ -10,13 +10,16 @@ import { because } from '../wording/reason.ts';
 
 /** Relays messages between owners and agent hosts (R4-6). The relay is stateless, so owners can switch gateways. */
 
-export function relayFromOwner(step: Step, envelope: Envelope): void {
+export function relayFromOwner(
+  step: Step,
+  envelope: Envelope<typeof AGENTS | typeof AGENT_STOP | typeof STEP>,
+): void {
   if (envelope.kind === AGENTS) askAll(step, envelope);
   else askHost(step, envelope);
 }
 
-function askHost(step: Step, envelope: Envelope): void {
-  const { host } = envelope.body as { readonly host: Peer };
+function askHost(step: Step, envelope: Envelope<typeof AGENT_STOP | typeof STEP>): void {
+  const { host } = envelope.body;
   if (hasMemberType(step.node, host, 'compute')) {
     forward(step, envelope, host);
     return;

@@ -33,7 +33,7 @@ export const AGENT_MESSAGES: readonly Message<Step>[] = [
     costUs: CHECK_US + 15,
     saidBy: 'users',
     isPersonal: true,
-    on: fromOwner(onStop),
+    on: fromOwner(onStop, toHost),
   },
   {
     kind: kinds.AGENTS,
@@ -46,7 +46,7 @@ export const AGENT_MESSAGES: readonly Message<Step>[] = [
     saidBy: 'users',
     isPersonal: true,
     expectsReply: true,
-    on: fromOwner(onList),
+    on: fromOwner(onList, toHost),
   },
   {
     kind: kinds.AGENTS_FOUND,
@@ -69,7 +69,7 @@ export const AGENT_MESSAGES: readonly Message<Step>[] = [
     costUs: CHECK_US + 15,
     saidBy: 'users',
     isPersonal: true,
-    on: fromOwner(onStep),
+    on: fromOwner(onStep, toHost),
   },
   {
     kind: kinds.STEP_RESULT,
@@ -85,15 +85,19 @@ export const AGENT_MESSAGES: readonly Message<Step>[] = [
 ];
 
 /** Handles a message that the owner sends to a gateway, and that the gateway forwards to a host. */
-function fromOwner(
-  onHost: (step: Step, envelope: Envelope) => void,
-  onGateway: RoleHandler<Step, Gateway> = (step, _, envelope) => relayFromOwner(step, envelope),
-): Handler<Step> {
+function fromOwner<E extends Envelope>(
+  onHost: (step: Step, envelope: E) => void,
+  onGateway: RoleHandler<Step, Gateway, E>,
+): Handler<Step, E> {
   return (step, _, envelope) => {
     const { gateway, compute } = step.node;
     if (gateway !== null && envelope.from === envelope.origin) return onGateway(step, gateway, envelope);
     return compute !== null && onHost(step, envelope);
   };
+}
+
+function toHost(step: Step, _: Gateway, envelope: Parameters<typeof relayFromOwner>[1]): void {
+  relayFromOwner(step, envelope);
 }
 
 function toOwner(step: Step, _: unknown, envelope: Envelope): boolean {

@@ -2,10 +2,10 @@
  * Batches keep-alives: a node sends each calling node one WORKING that lists all its open requests. The caller still
  * times each request separately, so it notices when one is missing from the list.
  */
-import { Envelope } from '../kernel/envelope.ts';
+import { Envelope, setPayload } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { WORKING } from '../schema/kinds.ts';
-import { MAX_OTHER_CALLS, type OpenCall, type Working } from '../schema/request-bodies.ts';
+import { MAX_OTHER_CALLS, type OpenCall } from '../schema/request-bodies.ts';
 import type { Step } from './node.ts';
 
 /** Collects the keep-alives of one timer tick. */
@@ -44,20 +44,18 @@ export class KeepAlives {
 }
 
 /** Returns one WORKING for each request that this one lists. */
-export function splitKeepAlive(envelope: Envelope): Envelope[] {
-  const { by, ahead, others = null } = envelope.body as Working;
+export function splitKeepAlive(envelope: Envelope<typeof WORKING>): Envelope<typeof WORKING>[] {
+  const { by, ahead, others = null } = envelope.body;
   if (others === null) return [envelope];
-  const single = (call: Omit<OpenCall, 'ahead'>, position: number): Envelope => {
+  const single = (call: Omit<OpenCall, 'ahead'>, position: number): Envelope<typeof WORKING> => {
     const one = new Envelope();
-    one.kind = WORKING;
     one.from = envelope.from;
     one.to = envelope.to;
     one.origin = call.origin;
     one.originBoot = call.originBoot;
     one.n = call.n;
     one.attempt = call.attempt;
-    one.body = { by, ahead: position, others: null };
-    return one;
+    return setPayload(one, WORKING, { by, ahead: position, others: null });
   };
   const all = [single(envelope, ahead)];
   // A device is never the origin of a request.

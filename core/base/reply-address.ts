@@ -1,4 +1,5 @@
 import type { Envelope } from '../kernel/envelope.ts';
+import type { BodyFor, Kind } from '../kernel/payload.ts';
 import type { Step } from './node.ts';
 import { integer, peer, record, type Of } from '../kernel/shape.ts';
 
@@ -17,11 +18,11 @@ export function replyAddressOf({ from, origin, originBoot, n, attempt }: Envelop
   return { to: from, origin, originBoot, n, attempt };
 }
 
-export function replyTo(
+export function replyTo<K extends Kind>(
   { node, out }: Step,
   { to, origin, originBoot, n, attempt }: ReplyAddress,
-  kind: number,
-  body: unknown,
+  kind: K,
+  body: BodyFor<K>,
 ): void {
   out.send(kind, node.self, to, origin, originBoot, n, attempt, body);
 }

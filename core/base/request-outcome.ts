@@ -1,4 +1,5 @@
 import type { Envelope } from '../kernel/envelope.ts';
+import type { BodyOf } from '../kernel/payload.ts';
 import { AGENT_STATE, ANSWER, REFUSED, type Answer, type Refused } from '../schema/kinds.ts';
 import type { Step } from './node.ts';
 import { reply } from './send.ts';
@@ -12,15 +13,17 @@ export type Outcome =
   | { readonly answer: null; readonly refused: Refused; readonly agent: null }
   | { readonly answer: null; readonly refused: null; readonly agent: AgentState };
 
+type OutcomeKind = typeof ANSWER | typeof AGENT_STATE | typeof REFUSED;
+
 export function replyOutcome(step: Step, envelope: Envelope, outcome: Outcome): void {
   reply(step, envelope, kindOfOutcome(outcome), bodyOf(outcome));
 }
 
-export function kindOfOutcome({ answer, agent }: Outcome): number {
+export function kindOfOutcome({ answer, agent }: Outcome): OutcomeKind {
   return answer !== null ? ANSWER : agent !== null ? AGENT_STATE : REFUSED;
 }
 
-export function bodyOf({ answer, refused, agent }: Outcome): unknown {
+export function bodyOf({ answer, refused, agent }: Outcome): BodyOf<OutcomeKind> {
   return answer ?? agent ?? refused;
 }
 

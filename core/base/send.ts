@@ -1,4 +1,5 @@
 import { OBSERVER, type Peer } from '../kernel/peers.ts';
+import type { BodyFor, Kind } from '../kernel/payload.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Step } from './node.ts';
@@ -7,13 +8,18 @@ import type { Reason } from '../wording/reason.ts';
 export type ReplyTarget = Pick<Envelope, 'from' | 'origin' | 'originBoot' | 'n' | 'attempt'>;
 
 /** Replies to the sender of `envelope`, with the same request id and attempt. */
-export function reply({ node, out }: Step, envelope: ReplyTarget, kind: number, body: unknown): void {
+export function reply<K extends Kind>(
+  { node, out }: Step,
+  envelope: ReplyTarget,
+  kind: K,
+  body: BodyFor<K>,
+): void {
   const { from, origin, originBoot, n, attempt } = envelope;
   out.send(kind, node.self, from, origin, originBoot, n, attempt, body);
 }
 
 /** Sends a message under a new request id. Returns its sequence number, which any reply will carry. */
-export function send({ node, out }: Step, kind: number, to: Peer, body: unknown): number {
+export function send<K extends Kind>({ node, out }: Step, kind: K, to: Peer, body: BodyFor<K>): number {
   const n = node.nextN++;
   out.send(kind, node.self, to, node.self, node.bootCount, n, 0, body);
   return n;

@@ -44,8 +44,8 @@ export function onExchangeAlarm(step: Step, index: IndexNode): void {
   }
 }
 
-export function onDirectory(step: Step, index: IndexNode, envelope: Envelope): void {
-  const body = envelope.body as DirectoryPart;
+export function onDirectory(step: Step, index: IndexNode, envelope: Envelope<typeof DIRECTORY>): void {
+  const body = envelope.body;
   if (body.sums.length > 0) answerChecksums(step, index, envelope.from, body.sums);
   if (body.untilRank > 0) compareHeld(step, index, envelope.from, body);
   if (body.wanted.length > 0) sendWanted(step, index, envelope.from, body.wanted);

@@ -19,10 +19,11 @@ import {
   MAX_CANDIDATES,
   OFFERED,
   REFUSED,
-  type Announcement,
-  type Beat,
   type Candidate,
   type Find,
+  type MANIFEST,
+  type BEAT,
+  type FIND,
 } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { flag, integer, optional, own, peer, record, shared, table, type Of } from '../kernel/shape.ts';
@@ -89,9 +90,9 @@ export function nextIndexAlarm({ nextSweepUs, nextExchangeUs, nextPassUs }: Inde
 }
 
 /** Handles an announcement. A node announces itself to a few index nodes, which forward it to the rest (R5.2-3). */
-export function onManifest(step: Step, index: IndexNode, envelope: Envelope): void {
+export function onManifest(step: Step, index: IndexNode, envelope: Envelope<typeof MANIFEST>): void {
   const { node, now } = step;
-  const announced = envelope.body as Announcement;
+  const announced = envelope.body;
   const { id } = announced.manifest;
   const mergeResult = mergeAnnouncement(step, index, announced, now.monoUs);
   if (mergeResult === 'refused') return;
@@ -104,9 +105,9 @@ export function onManifest(step: Step, index: IndexNode, envelope: Envelope): vo
   index.directory.hear(node.pure, slot, null, now.monoUs);
 }
 
-export function onBeat(step: Step, index: IndexNode, envelope: Envelope): void {
+export function onBeat(step: Step, index: IndexNode, envelope: Envelope<typeof BEAT>): void {
   const { node, now } = step;
-  const { version, load } = envelope.body as Beat;
+  const { version, load } = envelope.body;
   onSignOfLife(step, envelope.from);
   const { directory } = index;
   const slot = directory.slotOf(envelope.from);
@@ -122,9 +123,9 @@ export function onBeat(step: Step, index: IndexNode, envelope: Envelope): void {
 }
 
 /** Answers a lookup immediately, even if the result is empty (R3-3). During warm-up the answer is NOT_READY. */
-export function onFind(step: Step, index: IndexNode, envelope: Envelope): void {
+export function onFind(step: Step, index: IndexNode, envelope: Envelope<typeof FIND>): void {
   const { node, now } = step;
-  const find = envelope.body as Find;
+  const find = envelope.body;
   const { directory } = index;
   const forwarding = forwardingOperation(find.minTrust);
   const refusal =

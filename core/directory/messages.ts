@@ -1,6 +1,6 @@
 /** The messages to, from and between index nodes. */
 import { atRole, CHECK_US, type Message } from '../base/message.ts';
-import { copyEnvelope, Envelope, Outbox } from '../kernel/envelope.ts';
+import { Envelope, Outbox, createEnvelope } from '../kernel/envelope.ts';
 import { record } from '../kernel/shape.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { findTester } from '../membership/testers.ts';
@@ -167,14 +167,13 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
 ];
 
 /** Runs the index node's handlers on a temporary directory, so that no real lookup can return the tester. */
-function onTesterFind(step: Step, _: unknown, envelope: Envelope): boolean {
+function onTesterFind(step: Step, _: unknown, envelope: Envelope<typeof kinds.FIND>): boolean {
   if (step.node.index === null) return false;
   const { announced, beat } = findTester(step.node, envelope.from)!;
   const index = createIndexNode();
   const muted = { ...step, out: new Outbox() };
   if (announced !== null) mergeAnnouncement(muted, index, announced, step.now.monoUs);
-  const heartbeat = Object.assign(copyEnvelope(envelope, new Envelope()), { body: beat });
-  if (beat !== null) onBeat(muted, index, heartbeat);
+  if (beat !== null) onBeat(muted, index, createEnvelope(envelope, kinds.BEAT, beat));
   onFind(step, index, envelope);
   return true;
 }

@@ -26,7 +26,6 @@ import {
   type Evidence,
   type EvidenceFound,
   type Row,
-  type Rows,
 } from '../schema/registry-bodies.ts';
 import { findFault } from '../schema/manifest-faults.ts';
 
@@ -146,8 +145,8 @@ export function dropMember(step: Step, index: IndexNode, peer: Peer): void {
 }
 
 /** Verifies evidence from another index node before accepting it, so that no node can be framed (R4-3). */
-export function onEvidence(step: Step, index: IndexNode, envelope: Envelope): void {
-  const { evidence, hopsLeft } = envelope.body as EvidenceFound;
+export function onEvidence(step: Step, index: IndexNode, envelope: Envelope<typeof EVIDENCE>): void {
+  const { evidence, hopsLeft } = envelope.body;
   if (index.evidence.has(evidence.first.manifest.id)) return;
   if (!isProof(step.node, evidence)) {
     countRefusal(step.node, REFUSAL_FORGED);
@@ -238,10 +237,10 @@ export function sendRows(step: Step, to: Peer, rows: readonly Row[]): void {
 }
 
 /** Merges entries from another index node. A relayed entry supplies a manifest and load, but is no proof of liveness. */
-export function onRows(step: Step, index: IndexNode, envelope: Envelope): void {
+export function onRows(step: Step, index: IndexNode, envelope: Envelope<typeof ROWS>): void {
   const { node, now } = step;
   const { directory } = index;
-  const { rows } = envelope.body as Rows;
+  const { rows } = envelope.body;
   for (const { announced, load, ageUs, hopsLeft } of rows) {
     const { id } = announced.manifest;
     if (!directory.has(id) && isGone(node, ageUs)) continue;

@@ -24,12 +24,7 @@ import {
   vouchedIn,
   type StandingLog,
 } from '../trust/standing-log.ts';
-import {
-  type LevelReport,
-  type Testimony,
-  type TestimonyMessage,
-  type TestimonySum,
-} from '../schema/standing-documents.ts';
+import { type Testimony, type TestimonySum } from '../schema/standing-documents.ts';
 import { hashAudit, hashVouch } from '../trust/standing-hashes.ts';
 import { indexNodesOf, isIndexNode, announcementTargets } from '../membership/members.ts';
 import { otherIndexNodes } from './registry.ts';
@@ -83,9 +78,9 @@ function sendTestimony(step: Step, to: Peer, testimony: Testimony, hopsLeft: num
 }
 
 /** Merges testimony from its author or from another index node, verifying each document separately. */
-export function onTestimony(step: Step, index: IndexNode, envelope: Envelope): void {
+export function onTestimony(step: Step, index: IndexNode, envelope: Envelope<typeof TESTIMONY>): void {
   const { node, now } = step;
-  const { testimony, hopsLeft } = envelope.body as TestimonyMessage;
+  const { testimony, hopsLeft } = envelope.body;
   if (envelope.from !== testimony.speaker && !isIndexNode(node, envelope.from)) {
     countRefusal(node, REFUSAL_MISPLACED);
     return;
@@ -233,8 +228,8 @@ export function trustAt({ config }: Node, index: IndexNode, now: Now, slot: numb
 }
 
 /** Records the trust level that an index node reports for this node. The report expires unless it is repeated. */
-export function onLevel(node: Node, now: Now, envelope: Envelope): void {
-  const { level, holdsUs } = envelope.body as LevelReport;
+export function onLevel(node: Node, now: Now, envelope: Envelope<typeof LEVEL>): void {
+  const { level, holdsUs } = envelope.body;
   // The message format allows 0, which is not a trust level.
   node.presence.toldLevel = Math.max(EXPERIMENTAL, level);
   node.presence.toldUntilUs = now.monoUs + Math.min(holdsUs, node.config.parameters.levelUs);
@@ -247,8 +242,12 @@ export function sendTestimonyChecksum(step: Step, book: StandingLog | null, to: 
   send(step, TESTIMONY_SUM, to, body);
 }
 
-export function onTestimonySum(step: Step, { book }: IndexNode, envelope: Envelope): void {
-  const { sum, asks } = envelope.body as TestimonySum;
+export function onTestimonySum(
+  step: Step,
+  { book }: IndexNode,
+  envelope: Envelope<typeof TESTIMONY_SUM>,
+): void {
+  const { sum, asks } = envelope.body;
   if (sum === sumOf(step.node, book)) return;
   if (asks === 1) sendTestimonyChecksum(step, book, envelope.from, 0);
   if (book === null) return;

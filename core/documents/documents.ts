@@ -26,6 +26,12 @@ import { withRecordedAdmissions } from '../trust/genesis.ts';
 
 export const DOCUMENTS = kindOf('ANNOUNCE', 23);
 
+declare module '../kernel/payload.ts' {
+  interface Bodies {
+    [DOCUMENTS]: SuppliedDocuments;
+  }
+}
+
 export const MAX_ADMITTED = 256;
 export const MAX_PARTNERS = 64;
 export const MAX_KNOWN_MODELS = 1_024;

@@ -67,6 +67,15 @@ export const LEDGER_SUBMITTED = kindOf('RESPONSE', 28);
 export const LEDGER_QUERY = kindOf('DISCOVER', 8);
 export const LEDGER_PAGE = kindOf('RESPONSE', 26);
 
+declare module '../kernel/payload.ts' {
+  interface Bodies {
+    [LEDGER_SUBMIT]: LedgerSubmit;
+    [LEDGER_SUBMITTED]: LedgerSubmitted;
+    [LEDGER_QUERY]: LedgerQuery;
+    [LEDGER_PAGE]: Page;
+  }
+}
+
 /** Documents per page. Kept small because anyone may ask, and the reply is larger than the request. */
 const MAX_PAGE = 8;
 /** Maximum number of ledger documents, visible or not, between a page's cursor and the next. */

@@ -1,6 +1,7 @@
 import type { Holding } from '../base/holding.ts';
 import { sign } from '../base/device-calls.ts';
 import type { Outbox } from '../kernel/envelope.ts';
+import type { BodyFor, Kind } from '../kernel/payload.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { writeDocument } from '../kernel/document-codec.ts';
 import type { Shape } from '../kernel/shape.ts';
@@ -67,15 +68,20 @@ export interface Feature<State = unknown, Saved = unknown> {
   findExportFault?(step: Step<State>, cluster: string, priority: Priority | null): Reason | null;
 }
 
+/** A feature as the core sees it, without the types of its messages. */
+export interface RegisteredFeature<State = unknown> extends Omit<Feature<State>, 'messages'> {
+  readonly messages?: readonly { readonly kind: Kind }[];
+}
+
 /** The step context of a feature. It adds the feature's state, and the actions available to it. */
 export class Step<State> implements StepContext<Node> {
   readonly node: Node;
   /** Use `wallUs` for times that outlive a restart. `monoUs` never jumps, but resets at each boot. */
   readonly now: Now;
   readonly out: Outbox;
-  private readonly feature: Feature<State>;
+  private readonly feature: RegisteredFeature<State>;
 
-  constructor(feature: Feature<State>, { node, now, out }: StepContext<Node>) {
+  constructor(feature: RegisteredFeature<State>, { node, now, out }: StepContext<Node>) {
     forgetNextWake(node);
     this.feature = feature;
     this.node = node;
@@ -94,11 +100,11 @@ export class Step<State> implements StepContext<Node> {
   }
 
   /** Sends a message and returns its request number. */
-  get send(): (kind: number, to: Peer, body: unknown) => number {
+  get send(): <K extends Kind>(kind: K, to: Peer, body: BodyFor<K>) => number {
     return (kind, to, body) => send(this, kind, to, body);
   }
 
-  get reply(): (envelope: ReplyTarget, kind: number, body: unknown) => void {
+  get reply(): <K extends Kind>(envelope: ReplyTarget, kind: K, body: BodyFor<K>) => void {
     return (envelope, kind, body) => reply(this, envelope, kind, body);
   }
 

@@ -14,6 +14,13 @@ import { noteLogLength } from './sole-validator.ts';
 export const GOVERNANCE_GOSSIP = kindOf('REPLICATE', 2);
 export const GOVERNANCE_SYNC = kindOf('REPLICATE', 3);
 
+declare module '../kernel/payload.ts' {
+  interface Bodies {
+    [GOVERNANCE_GOSSIP]: DocumentBatch;
+    [GOVERNANCE_SYNC]: GovernanceSync;
+  }
+}
+
 const GOSSIP_US = 200_000;
 const ROUND_US = 5_000_000;
 export const MAX_PER_MESSAGE = 32;

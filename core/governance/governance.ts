@@ -74,6 +74,15 @@ export const GOVERNANCE_SUBMITTED = kindOf('RESPONSE', 8);
 export const GOVERNANCE_QUERY = kindOf('DISCOVER', 6);
 export const GOVERNANCE_PAGE = kindOf('RESPONSE', 15);
 
+declare module '../kernel/payload.ts' {
+  interface Bodies {
+    [GOVERNANCE_SUBMIT]: DocumentBatch;
+    [GOVERNANCE_SUBMITTED]: GovernanceSubmitted;
+    [GOVERNANCE_QUERY]: GovernanceQuery;
+    [GOVERNANCE_PAGE]: Page;
+  }
+}
+
 /** Documents per page. Kept small because anyone may ask, and the reply is larger than the request. */
 const MAX_PAGE = 8;
 const submittedShape = record({ faults: list(reasonShape(256), MAX_PER_MESSAGE) });

@@ -2,7 +2,15 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import { mark } from '../kernel/marks.ts';
 import { drainReasonOf } from '../membership/affiliation.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { ANSWER, REFUSED, WORKING, type Answer, type Inferred } from '../schema/kinds.ts';
+import {
+  ANSWER,
+  REFUSED,
+  WORKING,
+  type Answer,
+  type Inferred,
+  type RUN,
+  type INFERRED,
+} from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { optional, integer, list, record, type Of } from '../kernel/shape.ts';
@@ -125,9 +133,14 @@ function ownCompute(node: Node, compute: Compute): Compute {
 }
 
 /** Handles a RUN. `agentTerms` is null unless the request is a step of an agent. */
-export function onRun(step: Step, compute: Compute, envelope: Envelope, agentTerms: StepTerms | null): void {
+export function onRun(
+  step: Step,
+  compute: Compute,
+  envelope: Envelope<typeof RUN>,
+  agentTerms: StepTerms | null,
+): void {
   const { node, now } = step;
-  const want = envelope.body as Run;
+  const want = envelope.body;
   if (compute.jobs.some((job) => isSameJob(job, envelope))) {
     reply(step, envelope, WORKING, { by: node.self, ahead: 0 });
     return;
@@ -136,7 +149,7 @@ export function onRun(step: Step, compute: Compute, envelope: Envelope, agentTer
   // Only the original caller gets the cached answer. Others get a new run, which is safe: inference has no side
   // effects.
   if (known !== undefined && known.askers.includes(envelope.from)) {
-    reply(step, envelope, ANSWER, known.answer);
+    reply(step, envelope, ANSWER, known.answer!);
     return;
   }
   const fault =
@@ -147,9 +160,14 @@ export function onRun(step: Step, compute: Compute, envelope: Envelope, agentTer
   else accept(step, ownCompute(node, compute), envelope, agentTerms);
 }
 
-function accept(step: Step, compute: Compute, envelope: Envelope, agentTerms: StepTerms | null): void {
+function accept(
+  step: Step,
+  compute: Compute,
+  envelope: Envelope<typeof RUN>,
+  agentTerms: StepTerms | null,
+): void {
   const { node, now } = step;
-  const want = envelope.body as Run;
+  const want = envelope.body;
   const { priority = null } = want;
   const place = findDisplaced(node, compute, now, want);
   // The rate limiter has already counted the evicted job, so the new job is not counted again.
@@ -205,7 +223,7 @@ function displace(step: Step, compute: Compute, place: number): void {
 /** A model that has read no token of a prompt after this long is considered hung. */
 const HUNG_US = 10_000_000;
 
-export function onInferred(step: Step, compute: Compute, envelope: Envelope): void {
+export function onInferred(step: Step, compute: Compute, envelope: Envelope<typeof INFERRED>): void {
   const { node, now } = step;
   const at = compute.jobs.findIndex((job) => job.isStarted && job.number === envelope.n);
   if (envelope.originBoot !== node.bootCount || at < 0) {
@@ -216,7 +234,7 @@ export function onInferred(step: Step, compute: Compute, envelope: Envelope): vo
   const job = compute.jobs[at];
   compute.jobs.splice(at, 1);
   countRunning(compute, now, -1);
-  const inferred = envelope.body as Inferred;
+  const inferred = envelope.body;
   if (isTrialJob(job)) {
     countTrialJob(node, job, inferred.answer !== null);
     fillSlots(step, compute);

@@ -3,9 +3,9 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import { hasMemberType, liveMembersOf } from '../membership/members.ts';
 import { isStep } from '../schema/agent-plan.ts';
 import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
-import { POD_CHECK } from '../schema/kinds.ts';
+import { POD_CHECK, type POD_CHECKED } from '../schema/kinds.ts';
 import { isRetryable, NOT_READY, type ErrorCode } from '../schema/outcomes.ts';
-import type { PodCheck, PodChecked } from '../schema/pod-records.ts';
+import type { PodCheck } from '../schema/pod-records.ts';
 import { MIN_JOB_RETRY_US, sendRefusal, STOP_AND_DISCARD, type Job } from './jobs.ts';
 import type { Node, Step } from './node.ts';
 import { discardJob } from './stopping.ts';
@@ -63,7 +63,7 @@ function askHosts({ node, now, out }: Step, job: Job): void {
 }
 
 /** Handles a pod host's reply to a consent check. Returns false if the sender is not a pod host. */
-export function onConsentChecked(step: Step, envelope: Envelope): boolean {
+export function onConsentChecked(step: Step, envelope: Envelope<typeof POD_CHECKED>): boolean {
   const { node, now } = step;
   const { from, origin, originBoot, n, attempt, body } = envelope;
   if (node.compute === null || !hasMemberType(node, from, 'pod-host')) return false;
@@ -71,7 +71,7 @@ export function onConsentChecked(step: Step, envelope: Envelope): boolean {
   const fetch = job?.fetches.at(attempt);
   if (job === undefined || fetch === undefined || origin !== node.self || originBoot !== node.bootCount)
     return true;
-  const { refusal } = body as PodChecked;
+  const { refusal } = body;
   if (refusal === null) fetch.freshUntilUs = confirmedUntilUs(node, now);
   else endJob(step, job, refusal.code, refusal.detail);
   return true;

@@ -1,7 +1,7 @@
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { Digest } from '../kernel/digest.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { MAX_KEPT_PIECES, PIECE, type Piece, type Resend } from '../schema/kinds.ts';
+import { MAX_KEPT_PIECES, PIECE, type Piece, type RESEND } from '../schema/kinds.ts';
 import { isSameJob, STOP_AND_DISCARD, type Job } from './jobs.ts';
 import type { Node, Step } from './node.ts';
 import { regionOfModel } from './upstreams.ts';
@@ -13,7 +13,7 @@ export function runIdOf(node: Node, job: Job): number {
   return new Digest().text(node.pure.idOf(node.self)).integer(node.bootCount).integer(job.number).low >>> 0;
 }
 
-export function onJobPiece(step: Step, jobs: readonly Job[], envelope: Envelope): void {
+export function onJobPiece(step: Step, jobs: readonly Job[], envelope: Envelope<typeof PIECE>): void {
   const { node } = step;
   const job = jobs.find(({ isStarted, number }) => isStarted && number === envelope.n);
   const isWanted = job?.want.isStreamed === true && job.stop !== STOP_AND_DISCARD;
@@ -21,7 +21,7 @@ export function onJobPiece(step: Step, jobs: readonly Job[], envelope: Envelope)
     countRefusal(node, REFUSAL_LATE);
     return;
   }
-  const { index, content, provider = null } = envelope.body as Piece;
+  const { index, content, provider = null } = envelope.body;
   const { config, self } = node;
   const source =
     index === 0
@@ -40,11 +40,11 @@ export function onJobPiece(step: Step, jobs: readonly Job[], envelope: Envelope)
 }
 
 /** Handles a RESEND. Returns false if its sender has no such job here. */
-export function onResendPieces(step: Step, jobs: readonly Job[], envelope: Envelope): boolean {
+export function onResendPieces(step: Step, jobs: readonly Job[], envelope: Envelope<typeof RESEND>): boolean {
   const job = jobs.find((one) => isSameJob(one, envelope));
   if (job === undefined) return false;
   const pieces = job.pieces ?? [];
-  const first = pieces.findIndex(({ index }) => index === (envelope.body as Resend).index);
+  const first = pieces.findIndex(({ index }) => index === envelope.body.index);
   // Without the missing piece, the later ones are of no use to the gateway.
   if (first >= 0) for (const piece of pieces.slice(first)) sendPiece(step, job, piece);
   return true;

@@ -1,12 +1,12 @@
 import type { Peer } from '../kernel/peers.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { POD_FOUND, POD_READ, type Refused } from '../schema/kinds.ts';
+import { POD_FOUND, POD_READ, type Refused, REFUSED } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { flag, integer, list, record, ref, type Of } from '../kernel/shape.ts';
 import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
 import { MAX_PODS_OF_REQUEST, type RequestSpec } from '../schema/request-spec.ts';
 import { isStep } from '../schema/agent-plan.ts';
-import type { PodFound, PodRead } from '../schema/pod-records.ts';
+import type { PodRead } from '../schema/pod-records.ts';
 import { MAX_SIBLINGS, onePerWrite } from '../schema/pod-version.ts';
 import { send } from '../base/send.ts';
 
@@ -94,8 +94,8 @@ export function applyPodReply<J extends Job>(
   if (from !== node.self || originBoot !== node.bootCount || attempt !== 0) return null;
   const job = jobs.find(({ fetches }) => fetches.some((fetch) => fetch.n === n && !fetch.isHere));
   if (job === undefined) return null;
-  if (kind !== POD_FOUND) return { job, refused: body as Refused };
-  const { copy, leftUs } = body as PodFound;
+  if (kind !== POD_FOUND) return kind === REFUSED ? { job, refused: body } : null;
+  const { copy, leftUs } = body;
   const fetch = job.fetches.find((one) => one.n === n)!;
   fetch.isHere = true;
   fetch.freshUntilUs = fetch.askedUs + leftUs;

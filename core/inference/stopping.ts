@@ -1,6 +1,6 @@
 import type { Envelope } from '../kernel/envelope.ts';
 import { ACCELERATOR } from '../kernel/peers.ts';
-import { CANCEL, type Cancel } from '../schema/kinds.ts';
+import { CANCEL } from '../schema/kinds.ts';
 import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
 import {
   isSameJob,
@@ -16,10 +16,10 @@ import { because } from '../wording/reason.ts';
 /** Ending jobs early on a compute node (R5.3-6). A running job keeps its slot until the accelerator has answered. */
 
 /** Handles a CANCEL. Returns false if its sender has no such job here. */
-export function onCancelJob(step: Step, jobs: Job[], envelope: Envelope): boolean {
+export function onCancelJob(step: Step, jobs: Job[], envelope: Envelope<typeof CANCEL>): boolean {
   const job = jobs.find((one) => isSameJob(one, envelope));
   if (job === undefined) return false;
-  if ((envelope.body as Cancel).isAbandoned === true) {
+  if (envelope.body.isAbandoned === true) {
     discardJob(step, jobs, job);
     // Reply, because this CANCEL may be a delayed one and the caller may be waiting again under the same attempt
     // number.

@@ -20,12 +20,11 @@ import { DRAINING, isDeparting, noteHandoverProgress, type Leaving } from '../me
 import { isLiveState, LEFT } from '../membership/member.ts';
 import { membersOf, memberStateOf } from '../membership/members.ts';
 import { verifyCopy } from '../models/verification.ts';
-import { CLAIMS, CLAIMS_HELD, VERIFY_RECORDS } from '../schema/kinds.ts';
+import { CLAIMS, CLAIMS_HELD, VERIFY_RECORDS, type RECORDS_VERIFIED } from '../schema/kinds.ts';
 import { NODE_TYPES } from '../schema/manifest.ts';
 import type { Reason } from '../wording/reason.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { MAX_READ_BACKS } from '../membership/membership-state.ts';
-import type { RecordsVerified } from '../schema/pod-chunks.ts';
 
 const ROUND_US = 500_000;
 /** The number of members that are asked about one holding in a round. */
@@ -91,9 +90,9 @@ export function reviewHandover(step: Step, leaving: Leaving): void {
 }
 
 /** Tells a leaving member which of its items this node has on disk. */
-export function onClaims(step: Step, envelope: Envelope): void {
+export function onClaims(step: Step, envelope: Envelope<typeof CLAIMS>): void {
   const { node, now } = step;
-  const asked = (envelope.body as Claims).items;
+  const asked = envelope.body.items;
   const isLeaving = isDeparting(node);
   mark('joint-departure', isLeaving);
   const holdings = isLeaving || asked.length === 0 ? [] : node.hooks.listHoldings(node, now);
@@ -124,22 +123,22 @@ function confirmAfterReadBack(step: Step, envelope: Envelope, claims: Claims): v
 }
 
 /** Handles the disk's verdict on its records. Returns false if no leaving member is waiting for it. */
-export function onClaimsVerified(step: Step, { n, body }: Envelope): boolean {
+export function onClaimsVerified(step: Step, { n, body }: Envelope<typeof RECORDS_VERIFIED>): boolean {
   const pending = step.node.membership?.readBacks ?? [];
   const at = pending.findIndex(({ asking }) => asking === n);
   if (at < 0) return false;
   const [{ address, claims }] = pending.splice(at, 1);
   const isLeaving = isDeparting(step.node);
-  const items = (body as RecordsVerified).isIntact && !isLeaving ? claims.items : [];
+  const items = body.isIntact && !isLeaving ? claims.items : [];
   replyTo(step, address, CLAIMS_HELD, { items, isLeaving } satisfies Claims);
   return true;
 }
 
-export function onClaimsHeld(step: Step, envelope: Envelope): void {
+export function onClaimsHeld(step: Step, envelope: Envelope<typeof CLAIMS_HELD>): void {
   const { from, originBoot, n } = envelope;
   const leaving = step.node.affiliation?.leaving;
   if (leaving?.stage !== DRAINING || originBoot !== step.node.bootCount || n < leaving.firstN) return;
-  const { items, isLeaving } = envelope.body as Claims;
+  const { items, isLeaving } = envelope.body;
   const others = leaving.leavers.filter((peer) => peer !== from);
   leaving.leavers = isLeaving ? [from, ...others].slice(0, MAX_CLAIMS) : others;
   if (items.some(({ key }) => key === VERIFYING.key)) leaving.progressUs = step.now.monoUs;

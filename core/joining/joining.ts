@@ -1,9 +1,9 @@
-import type { Join, Joined, Pending } from '../membership/affiliation-bodies.ts';
+import type { Join } from '../membership/affiliation-bodies.ts';
 import { mark } from '../kernel/marks.ts';
 import { NETWORK, NOBODY } from '../kernel/peers.ts';
 import { MAX_KNOWN_MEMBERS } from '../schema/disk-records.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { DIAL, JOIN, JOINED, PENDING, REFUSED, ROUTE, type Dialled, type Refused } from '../schema/kinds.ts';
+import { DIAL, JOIN, JOINED, PENDING, REFUSED, ROUTE, type Refused, type DIALLED } from '../schema/kinds.ts';
 import type { Node, Step } from '../directory/node.ts';
 import { countRefusal, REFUSAL_LATE, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply, send } from '../base/send.ts';
@@ -34,7 +34,7 @@ import { because, codeOf, type Reason } from '../wording/reason.ts';
 const MAX_UNANSWERED_POLLS = 3;
 
 /** Handles the operator's join command (R5.1-2). For a member it is a no-op, except that a later certificate renews it. */
-export function onJoinCommand(step: Step, envelope: Envelope): void {
+export function onJoinCommand(step: Step, envelope: Envelope<typeof JOIN>): void {
   const { node, now } = step;
   if (!mayCommand(node, envelope.from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
@@ -43,7 +43,7 @@ export function onJoinCommand(step: Step, envelope: Envelope): void {
     return;
   }
 
-  const order = envelope.body as Join;
+  const order = envelope.body;
   if (order.certificate !== null && isCertificateExpired(order.certificate, now)) {
     countRefusal(node, REFUSAL_LATE);
     reply(step, envelope, REFUSED, refusalOf(NOT_ADMITTED, because('certificate-expired')));
@@ -161,7 +161,7 @@ function apply(step: Step, joining: Joining): void {
 }
 
 /** Handles the result of dialling a seed. Returns false if the node is not waiting for it. */
-export function onSeedDialled(step: Step, envelope: Envelope): boolean {
+export function onSeedDialled(step: Step, envelope: Envelope<typeof DIALLED>): boolean {
   const { affiliation } = step.node;
   const joining = affiliation?.joining ?? null;
   if (
@@ -171,7 +171,7 @@ export function onSeedDialled(step: Step, envelope: Envelope): boolean {
     !isAwaited(step.node, joining, envelope)
   )
     return false;
-  const { peer, isReached } = envelope.body as Dialled;
+  const { peer, isReached } = envelope.body;
   if (!isReached || peer === null || peer === step.node.self) tryNext(step, affiliation, joining);
   else {
     joining.asked = peer;
@@ -194,7 +194,7 @@ export function onSponsorAnswer(step: Step, envelope: Envelope): boolean {
     return false;
 
   if (envelope.kind === JOINED) {
-    const { certificate } = envelope.body as Joined;
+    const { certificate } = envelope.body;
     if (admit(node.pure, node.config.genesis, certificate, node.self, now) === null)
       completeJoin(step, affiliation, joining, certificate);
     else {
@@ -206,7 +206,7 @@ export function onSponsorAnswer(step: Step, envelope: Envelope): boolean {
     }
   } else if (envelope.kind === PENDING) {
     const before = joining.pending;
-    joining.pending = envelope.body as Pending;
+    joining.pending = envelope.body;
     joining.silent = 0;
     joining.dueUs = now.monoUs + node.config.parameters.pollTicketUs;
     // A sponsor issues a new ticket after a restart or a change of operators. Only the new ticket can be signed.
@@ -214,7 +214,7 @@ export function onSponsorAnswer(step: Step, envelope: Envelope): boolean {
   } else if (envelope.kind !== REFUSED) {
     return false;
   } else {
-    const { code, detail } = envelope.body as Refused;
+    const { code, detail } = envelope.body;
     if (codeOf(detail) === 'sponsor-not-member' && mayResumeAlone(step, joining))
       completeJoin(step, affiliation, joining, joining.certificate!);
     else if (isRetryable(code)) tryNext(step, affiliation, joining);

@@ -1,6 +1,6 @@
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { LEFT } from '../schema/kinds.ts';
+import { LEFT, type LEAVE } from '../schema/kinds.ts';
 import type { Node, Step } from '../directory/node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
@@ -20,7 +20,7 @@ import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { listHeirless, reviewHandover } from './handover.ts';
 import { endJoining } from './joining.ts';
 import { movePods, hasHandedOver, noteUnmovedPods } from '../pods/replication/handover.ts';
-import { MAX_UNMOVED_PODS, type Leave, type Left } from '../membership/affiliation-bodies.ts';
+import { MAX_UNMOVED_PODS, type Left } from '../membership/affiliation-bodies.ts';
 import { isDepartureSpread, announceDeparture, stopDetector } from '../membership/detector.ts';
 import { isStarted } from '../membership/members.ts';
 import { because, type Reason } from '../wording/reason.ts';
@@ -34,13 +34,13 @@ const ASK_US = 2_000_000;
  * The node stops accepting work, finishes open requests and hands over its state, each within a time limit. It then
  * gossips the LEFT state, which overrides all other member states, so it is never suspected.
  */
-export function onLeaveCommand(step: Step, envelope: Envelope): void {
+export function onLeaveCommand(step: Step, envelope: Envelope<typeof LEAVE>): void {
   const { node, now } = step;
   const affiliation = affiliationOf(node);
   const { joining, leaving } = affiliation;
   if (joining !== null) endJoining(step, affiliation, joining, OVERLOADED, because('told-to-leave'));
   const { drainUs, podMoveUs, leaveUs } = node.config.parameters;
-  const isHeld = (envelope.body as Leave).isHeld === true;
+  const isHeld = envelope.body.isHeld === true;
   if (leaving !== null && leaving.stage !== GONE) {
     leaving.order = replyAddressOf(envelope);
     if (!leaving.isHeld || isHeld) return;

@@ -179,7 +179,7 @@ export function onAffiliationAlarm(step: Step, affiliation: Affiliation): void {
 }
 
 /** The network device sends this in reply to DIAL, or with number 0 when any connection is refused. */
-function onDialled(step: Step, { peer }: kinds.Dialled, envelope: Envelope): void {
+function onDialled(step: Step, { peer }: kinds.Dialled, envelope: Envelope<typeof kinds.DIALLED>): void {
   if (envelope.n === 0) onConnectionRefused(step.node, step.now, peer);
   else if (!onSeedDialled(step, envelope) && !onApplicantDialled(step, envelope))
     countRefusal(step.node, REFUSAL_LATE);

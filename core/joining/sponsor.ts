@@ -1,9 +1,18 @@
-import type { Application, Approve, Join, Joined, Pending } from '../membership/affiliation-bodies.ts';
+import type { Application, Joined, Pending } from '../membership/affiliation-bodies.ts';
 import { mark } from '../kernel/marks.ts';
 import { NETWORK, type Peer } from '../kernel/peers.ts';
 import { SECOND_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { DIAL, JOINED, PENDING, REFUSED, type Dialled, type Refused } from '../schema/kinds.ts';
+import {
+  DIAL,
+  JOINED,
+  PENDING,
+  REFUSED,
+  type Refused,
+  type JOIN,
+  type DIALLED,
+  type APPROVE,
+} from '../schema/kinds.ts';
 import type { Node, Step } from '../directory/node.ts';
 import {
   countRefusal,
@@ -33,9 +42,9 @@ import { findTesterFault, isForTester } from '../trust/tester-certificate.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /** Handles an application: verifies the applicant's identity, then dials it back before admitting it (R5.1-2). */
-export function onApplication(step: Step, envelope: Envelope, application: Application): void {
+export function onApplication(step: Step, envelope: Envelope<typeof JOIN>, application: Application): void {
   const { node, now } = step;
-  const { certificate } = envelope.body as Join;
+  const { certificate } = envelope.body;
   if (!isOwnAdmitted(node, now) || isDeparting(node)) {
     refuse(step, envelope, NOT_READY, REFUSAL_OUTSIDE, because('sponsor-not-member'));
     return;
@@ -80,12 +89,12 @@ export function onApplication(step: Step, envelope: Envelope, application: Appli
 }
 
 /** Handles the result of dialling an applicant back. Returns false if no application is waiting for it. */
-export function onApplicantDialled(step: Step, envelope: Envelope): boolean {
+export function onApplicantDialled(step: Step, envelope: Envelope<typeof DIALLED>): boolean {
   const { affiliation } = step.node;
   const candidacy = affiliation?.candidacies.find(({ dialN }) => dialN === envelope.n);
   if (affiliation === null || candidacy === undefined || envelope.originBoot !== step.node.bootCount)
     return false;
-  const { isReached, detail } = envelope.body as Dialled;
+  const { isReached, detail } = envelope.body;
   candidacy.dialN = 0;
   if (isReached) report(step, affiliation, candidacy);
   else {
@@ -98,9 +107,9 @@ export function onApplicantDialled(step: Step, envelope: Envelope): boolean {
 }
 
 /** Handles an operator's signature for a pending ticket. */
-export function onApprove(step: Step, envelope: Envelope): void {
+export function onApprove(step: Step, envelope: Envelope<typeof APPROVE>): void {
   const { node } = step;
-  const { ticket, signature } = envelope.body as Approve;
+  const { ticket, signature } = envelope.body;
   const { pure, config } = node;
   const { from } = envelope;
   if (!config.genesis.operators.includes(from)) {

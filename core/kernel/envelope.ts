@@ -1,11 +1,9 @@
 import { assert } from './assert.ts';
+import type { BodyFor, BodyOf, Kind } from './payload.ts';
 import { NOBODY, type Peer } from './peers.ts';
 
-/**
- * A message between peers or devices. The protocol table defines the shape of `body` for each kind. Drivers reuse
- * envelope objects, so a step must not retain one. The body is immutable and may be retained and shared.
- */
-export class Envelope {
+/** The fields of an envelope. Code that handles any message can fill them in through this type. */
+export class AnyEnvelope {
   /** The number of the message's type and operation; see `kindOf`. */
   kind = 0;
   from: Peer = NOBODY;
@@ -21,7 +19,39 @@ export class Envelope {
   body: unknown = null;
 }
 
-export function copyEnvelope(from: Envelope, into: Envelope): Envelope {
+export interface TypedEnvelope<K extends number, Body> extends AnyEnvelope {
+  readonly kind: K;
+  body: Body;
+}
+
+type Envelopes = { [K in Kind]: TypedEnvelope<K, BodyOf<K>> };
+
+/**
+ * A message between peers or devices, of one of the kinds K. Comparing `kind` narrows `body`. Drivers reuse envelope
+ * objects, so a step must not retain one. The body is immutable and may be retained and shared.
+ */
+export type Envelope<K extends Kind = Kind> = Envelopes[K];
+export const Envelope = AnyEnvelope as new () => Envelope;
+
+/** An envelope's addresses, request id and size. */
+export type Header = Omit<AnyEnvelope, 'kind' | 'body'>;
+
+export function setPayload<K extends Kind>(envelope: AnyEnvelope, kind: K, body: BodyFor<K>): Envelope<K> {
+  envelope.kind = kind;
+  envelope.body = body;
+  return envelope as Envelope<K>;
+}
+
+/** Creates an envelope. `header` may be another envelope. */
+export function createEnvelope<K extends Kind>(
+  header: Partial<Header>,
+  kind: K,
+  body: BodyFor<K>,
+): Envelope<K> {
+  return setPayload(Object.assign(new AnyEnvelope(), header), kind, body);
+}
+
+export function copyEnvelope<E extends AnyEnvelope>(from: E, into: AnyEnvelope): E {
   into.kind = from.kind;
   into.from = from.from;
   into.to = from.to;
@@ -31,7 +61,7 @@ export function copyEnvelope(from: Envelope, into: Envelope): Envelope {
   into.attempt = from.attempt;
   into.sizeBytes = from.sizeBytes;
   into.body = from.body;
-  return into;
+  return into as E;
 }
 
 /** The maximum number of envelopes that one step may send. Only a bug can reach it. */
@@ -39,11 +69,11 @@ const MAX_OUTBOX = 4_096;
 
 /** The envelopes that a step sends, in order. Each driver has one outbox, and clears it after every step. */
 export class Outbox {
-  private readonly envelopes: Envelope[] = [];
+  private readonly envelopes: AnyEnvelope[] = [];
   count = 0;
 
   at(i: number): Envelope {
-    return this.envelopes[i];
+    return this.envelopes[i] as Envelope;
   }
 
   clear(): void {
@@ -51,15 +81,15 @@ export class Outbox {
     this.count = 0;
   }
 
-  send(
-    kind: number,
+  send<K extends Kind>(
+    kind: K,
     from: Peer,
     to: Peer,
     origin: Peer,
     originBoot: number,
     n: number,
     attempt: number,
-    body: unknown,
+    body: BodyFor<K>,
   ): void {
     assert(this.count < MAX_OUTBOX, 'one step sent more than MAX_OUTBOX envelopes');
     if (this.count === this.envelopes.length) this.envelopes.push(new Envelope());

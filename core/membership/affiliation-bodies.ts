@@ -21,6 +21,7 @@ import {
   termsShape,
 } from '../schema/admission-documents.ts';
 import { manifestShape, manifestVersionShape } from '../schema/manifest.ts';
+import type * as kinds from '../schema/kinds.ts';
 
 const applicationShape = record({
   manifest: manifestShape,
@@ -79,3 +80,16 @@ export const claimsShape = record({
   isLeaving: flag,
 });
 export type Claims = Readonly<Of<typeof claimsShape>>;
+
+declare module '../kernel/payload.ts' {
+  interface Bodies {
+    [kinds.CLAIMS]: Claims;
+    [kinds.CLAIMS_HELD]: Claims;
+    [kinds.JOIN]: Join;
+    [kinds.LEAVE]: Leave;
+    [kinds.APPROVE]: Approve;
+    [kinds.JOINED]: Joined;
+    [kinds.PENDING]: Pending;
+    [kinds.LEFT]: Left;
+  }
+}

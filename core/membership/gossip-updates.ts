@@ -77,10 +77,10 @@ export function mergeUpdates(step: Step, membership: Membership, from: Peer, upd
   }
 }
 
-export function onGossip(step: Step, membership: Membership, envelope: Envelope): void {
+export function onGossip(step: Step, membership: Membership, envelope: Envelope<typeof GOSSIP>): void {
   const row = membership.table.find(envelope.from);
   if (row >= 0) membership.table.see(row, step.now.monoUs, envelope.originBoot);
-  mergeUpdates(step, membership, envelope.from, envelope.body as GossipUpdates);
+  mergeUpdates(step, membership, envelope.from, envelope.body);
 }
 
 export function nextGossipUs(membership: Membership): number {

@@ -1,6 +1,7 @@
 import { flag, list, peer, record, word, type Of } from '../kernel/shape.ts';
 import { name } from '../schema/manifest.ts';
 import { memberShape } from './member.ts';
+import type * as kinds from '../schema/kinds.ts';
 
 /** The maximum number of membership updates in one message. */
 export const MAX_GOSSIP_UPDATES = 24;
@@ -22,3 +23,14 @@ export type GossipUpdates = Readonly<Of<typeof gossipUpdatesShape>>;
 export type PingReq = Readonly<Of<typeof pingReqShape>>;
 export type FindMembers = Readonly<Of<typeof findMembersShape>>;
 export type Members = Readonly<Of<typeof membersShape>>;
+
+declare module '../kernel/payload.ts' {
+  interface Bodies {
+    [kinds.FIND_MEMBERS]: FindMembers;
+    [kinds.MEMBERS]: Members;
+    [kinds.PING]: GossipUpdates;
+    [kinds.PING_REQ]: PingReq;
+    [kinds.ACK]: GossipUpdates;
+    [kinds.GOSSIP]: GossipUpdates;
+  }
+}

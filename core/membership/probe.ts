@@ -4,7 +4,6 @@ import { drawBelow } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { ACK, NACK, PING, PING_REQ } from '../schema/kinds.ts';
-import { type GossipUpdates, type PingReq } from './member-messages.ts';
 import type { Node, Step } from './node.ts';
 import {
   countRefusal,
@@ -117,12 +116,12 @@ export function notifySuspect(step: Step, membership: Membership, peer: Peer): v
   send(step, PING, peer, body);
 }
 
-export function onPing(step: Step, membership: Membership, envelope: Envelope): void {
+export function onPing(step: Step, membership: Membership, envelope: Envelope<typeof PING>): void {
   const { table } = membership;
   const { from, origin } = envelope;
   const row = table.find(from);
   if (row >= 0) table.see(row, step.now.monoUs, origin === from ? envelope.originBoot : 0);
-  mergeUpdates(step, membership, from, envelope.body as GossipUpdates);
+  mergeUpdates(step, membership, from, envelope.body);
   const isToBeTold = row >= 0 && isSuspectOrDead(table, row);
   reply(step, envelope, ACK, takeUpdates(step.node, membership, MAX_PIGGYBACK, isToBeTold ? row : -1, true));
 }
@@ -132,7 +131,7 @@ export function isSuspectOrDead(table: MemberTable, row: number): boolean {
   return state !== ALIVE && state !== LEFT;
 }
 
-export function onAck(step: Step, membership: Membership, envelope: Envelope): void {
+export function onAck(step: Step, membership: Membership, envelope: Envelope<typeof ACK>): void {
   const { node, now } = step;
   const { probe, table } = membership;
   const { from, origin, originBoot, n } = envelope;
@@ -142,7 +141,7 @@ export function onAck(step: Step, membership: Membership, envelope: Envelope): v
     return;
   }
   table.see(row, now.monoUs, 0);
-  mergeUpdates(step, membership, from, envelope.body as GossipUpdates);
+  mergeUpdates(step, membership, from, envelope.body);
   if (origin !== node.self) forwardAck(step, membership, envelope);
   else if (probe.peer !== NOBODY && probe.n === n && originBoot === node.bootCount)
     noteAnswer(node, membership, now, from);
@@ -165,9 +164,13 @@ function noteAnswer(node: Node, membership: Membership, now: Now, from: Peer): v
   membership.score = changeScore(membership.score, -1, healthMax);
 }
 
-export function onPingReq({ node, now, out }: Step, membership: Membership, envelope: Envelope): void {
+export function onPingReq(
+  { node, now, out }: Step,
+  membership: Membership,
+  envelope: Envelope<typeof PING_REQ>,
+): void {
   const { relays } = membership;
-  const { target } = envelope.body as PingReq;
+  const { target } = envelope.body;
   const { from, originBoot, n } = envelope;
   if (relays.length >= MAX_RELAYS || envelope.origin !== from) {
     countRefusal(node, envelope.origin === from ? REFUSAL_FULL : REFUSAL_FORGED);

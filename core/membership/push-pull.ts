@@ -135,9 +135,13 @@ function askMembers(step: Step, membership: Membership, to: Peer): void {
 }
 
 /** Handles a table sync request. There is no reply if the checksums match. */
-export function onFindMembers(step: Step, membership: Membership, envelope: Envelope): void {
+export function onFindMembers(
+  step: Step,
+  membership: Membership,
+  envelope: Envelope<typeof FIND_MEMBERS>,
+): void {
   const { node, now } = step;
-  const { cluster, own, liveHigh, liveLow } = envelope.body as FindMembers;
+  const { cluster, own, liveHigh, liveLow } = envelope.body;
   const { table } = membership;
   const isOfCluster = cluster === node.config.manifest.cluster;
   if (!isOfCluster || own.peer !== envelope.from || own.from !== null) {
@@ -157,9 +161,9 @@ export function onFindMembers(step: Step, membership: Membership, envelope: Enve
   sendTable(step, membership, envelope.from, wantsBack);
 }
 
-export function onMembers(step: Step, membership: Membership, envelope: Envelope): void {
+export function onMembers(step: Step, membership: Membership, envelope: Envelope<typeof MEMBERS>): void {
   const { node } = step;
-  const { rows, isLast, wantsBack, liveHigh, liveLow } = envelope.body as Members;
+  const { rows, isLast, wantsBack, liveHigh, liveLow } = envelope.body;
   const { table } = membership;
   const { from } = envelope;
   if (table.find(from) < 0 && !knownContactsOf(node).includes(from)) {

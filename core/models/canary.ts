@@ -40,8 +40,8 @@ export function isCanaryTurn(step: Step, model: string, current: ActiveVersion, 
   return false;
 }
 
-export function onFindCanary(step: Step, host: ModelHost, envelope: Envelope): void {
-  const { model, id } = envelope.body as FindCanary;
+export function onFindCanary(step: Step, host: ModelHost, envelope: Envelope<typeof FIND_CANARY>): void {
+  const { model, id } = envelope.body;
   const body: Canary = { model, id, isWilling: isWilling(step.node, host, model, id) };
   reply(step, envelope, CANARY, body);
   const current = host.currents.get(model);
@@ -63,8 +63,8 @@ function isWilling(node: Node, host: ModelHost, model: string, id: string): bool
   );
 }
 
-export function onCanary(node: Node, host: ModelHost, { from, body }: Envelope): void {
-  const { model, id, isWilling } = body as Canary;
+export function onCanary(node: Node, host: ModelHost, { from, body }: Envelope<typeof CANARY>): void {
+  const { model, id, isWilling } = body;
   const current = host.currents.get(model);
   // Do not wait for another canary if an update command has arrived since the poll began.
   if (!isWilling || current === undefined || current.pollFor !== id || current.waitUntilUs === 0) return;
@@ -77,8 +77,12 @@ export function onCanary(node: Node, host: ModelHost, { from, body }: Envelope):
 }
 
 /** Restarts the wait for a canary that is still collecting evidence, so that no further canary starts (R7.2-4). */
-export function onCanaryWaiting({ node, now }: Step, host: ModelHost, { from, body }: Envelope): void {
-  const { model, id } = body as FindCanary;
+export function onCanaryWaiting(
+  { node, now }: Step,
+  host: ModelHost,
+  { from, body }: Envelope<typeof CANARY_WAITING>,
+): void {
+  const { model, id } = body;
   const current = host.currents.get(model);
   if (current?.pollFor !== id || current.waitUntilUs === 0 || !current.ahead.includes(from)) return;
   const waitUs = POLL_US + POLL_AGAIN_US + current.ahead.length * node.config.parameters.canaryWaitUs;

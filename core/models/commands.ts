@@ -3,7 +3,7 @@ import type { Now } from '../kernel/time.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { liveMembersOf } from '../membership/members.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { FIND_HOLDERS, MODEL_STATE, REFUSED } from '../schema/kinds.ts';
+import { FIND_HOLDERS, MODEL_STATE, REFUSED, type MODEL, type HOLDER } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { reply, send } from '../base/send.ts';
 import { coversRegion } from '../schema/regions.ts';
@@ -22,8 +22,6 @@ import {
   ORDER_REMOVE,
   ORDER_UPDATE,
   type FindHolders,
-  type Holder,
-  type ModelOrder,
   type ModelState,
 } from '../schema/model-bodies.ts';
 import { entryOf, MAX_WAITING, stableVersionOf, type ActiveVersion, type ModelHost } from './model-state.ts';
@@ -36,8 +34,8 @@ const RETRY_US = 1_000_000;
 /** The time limit for other holders to confirm their copies during a removal. */
 const REMOVAL_US = 3_000_000;
 
-export function onModelCommand(step: Step, host: ModelHost, envelope: Envelope): void {
-  const { order, model } = envelope.body as ModelOrder;
+export function onModelCommand(step: Step, host: ModelHost, envelope: Envelope<typeof MODEL>): void {
+  const { order, model } = envelope.body;
   if (order === ORDER_CHECK) reply(step, envelope, MODEL_STATE, stateOf(host, model));
   else if (order === ORDER_REMOVE) remove(step, host, envelope, model);
   else installOrUpdate(step, host, envelope, model, order === ORDER_UPDATE);
@@ -46,7 +44,7 @@ export function onModelCommand(step: Step, host: ModelHost, envelope: Envelope):
 function installOrUpdate(
   step: Step,
   host: ModelHost,
-  envelope: Envelope,
+  envelope: Envelope<typeof MODEL>,
   model: string,
   isUpdate: boolean,
 ): void {
@@ -83,7 +81,7 @@ function installOrUpdate(
   }
   host.waiting.push({
     owed: replyAddressOf(envelope),
-    order: (envelope.body as ModelOrder).order,
+    order: envelope.body.order,
     name: model,
   });
 }
@@ -202,9 +200,9 @@ function remove(step: Step, host: ModelHost, envelope: Envelope, model: string):
 }
 
 /** Handles a holder's promise to keep its copy, and completes the removal once all guaranteed regions are covered. */
-export function onKeepPromise(step: Step, host: ModelHost, envelope: Envelope): void {
+export function onKeepPromise(step: Step, host: ModelHost, envelope: Envelope<typeof HOLDER>): void {
   const { removal } = host;
-  const { id, keeps, region } = envelope.body as Holder;
+  const { id, keeps, region } = envelope.body;
   // A reply to an earlier boot belongs to an earlier removal.
   if (removal === null || !keeps || removal.id !== id || envelope.originBoot !== step.node.bootCount) return;
   removal.open = removal.open.filter((promised) => !coversRegion(promised, region));

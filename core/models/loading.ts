@@ -2,11 +2,11 @@ import { ACCELERATOR } from '../kernel/peers.ts';
 import { mark } from '../kernel/marks.ts';
 import type { Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { LOAD_MODEL, UNLOAD_MODEL } from '../schema/kinds.ts';
+import { LOAD_MODEL, UNLOAD_MODEL, type MODEL_LOADED, type MODEL_UNLOADED } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { chunksOf, hasCompleteCopy } from './local-copies.ts';
-import type { LoadModel, ModelLoaded } from '../schema/model-bodies.ts';
+import type { LoadModel } from '../schema/model-bodies.ts';
 import { entryOf, LEAVING, LOADED, LOADING, type ActiveVersion, type ModelHost } from './model-state.ts';
 import { planLoad, reservableBytes, type Reservation } from './reservations.ts';
 import { send } from '../base/send.ts';
@@ -83,8 +83,13 @@ export function unload(step: Step, host: ModelHost, id: string): void {
 }
 
 /** Handles the accelerator's reply to a load. Returns the error, or '' if there is none. */
-export function onModelLoaded(node: Node, host: ModelHost, now: Now, envelope: Envelope): Reason {
-  const { id, error, isUnread } = envelope.body as ModelLoaded;
+export function onModelLoaded(
+  node: Node,
+  host: ModelHost,
+  now: Now,
+  envelope: Envelope<typeof MODEL_LOADED>,
+): Reason {
+  const { id, error, isUnread } = envelope.body;
   const load = host.loads.find((one) => one.id === id && one.state === LOADING);
   if (load === undefined) {
     countRefusal(node, REFUSAL_LATE);
@@ -104,8 +109,12 @@ export function onModelLoaded(node: Node, host: ModelHost, now: Now, envelope: E
   return error;
 }
 
-export function onModelUnloaded(node: Node, host: ModelHost, envelope: Envelope): void {
-  const { id } = envelope.body as { id: string };
+export function onModelUnloaded(
+  node: Node,
+  host: ModelHost,
+  envelope: Envelope<typeof MODEL_UNLOADED>,
+): void {
+  const { id } = envelope.body;
   const load = host.loads.find((one) => one.id === id && one.state === LEAVING);
   if (load === undefined) countRefusal(node, REFUSAL_LATE);
   else host.loads.splice(host.loads.indexOf(load), 1);

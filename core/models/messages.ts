@@ -7,6 +7,7 @@ import {
   type Message,
   type RoleHandler,
 } from '../base/message.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import { CONTROL, DEVICES, REPLICATION } from '../schema/message-classes.ts';
 import * as bodies from '../schema/model-bodies.ts';
@@ -247,7 +248,7 @@ export const MODEL_MESSAGES: readonly Message<Step>[] = [
 ];
 
 /** Handles the accelerator's reply if it belongs to this boot, and has the host review its models at once. */
-function afterLoadChange(handle: RoleHandler<Step, ModelHost>): Handler<Step> {
+function afterLoadChange<E extends Envelope>(handle: RoleHandler<Step, ModelHost, E>): Handler<Step, E> {
   return atHost((step, host, envelope) => {
     if (envelope.originBoot !== step.node.bootCount) return false;
     handle(step, host, envelope);

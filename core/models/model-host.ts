@@ -2,11 +2,11 @@ import { drawBelow } from '../kernel/rng.ts';
 import { mark } from '../kernel/marks.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
+import type { MODEL_LOADED } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { idOfEntry } from './hashes.ts';
 import { checkRestored, hasCompleteCopy, restoreLocalCopy } from './local-copies.ts';
 import { isLoaded, onModelLoaded, ensureLoaded } from './loading.ts';
-import type { ModelLoaded } from '../schema/model-bodies.ts';
 import { noteStarted } from './model-notes.ts';
 import type { ModelRecord } from '../schema/model-record.ts';
 import { createModelHost, createTally, keysInOrder, type ModelHost } from './model-state.ts';
@@ -83,9 +83,9 @@ export function startModels(step: Step): void {
 }
 
 /** Handles a load result. A version on trial that fails to load gets a bad verdict; an unreadable one is fetched again. */
-export function onLoadEnded(step: Step, host: ModelHost, envelope: Envelope): void {
+export function onLoadEnded(step: Step, host: ModelHost, envelope: Envelope<typeof MODEL_LOADED>): void {
   if (onModelLoaded(step.node, host, step.now, envelope) === '') return;
-  const { id, isUnread } = envelope.body as ModelLoaded;
+  const { id, isUnread } = envelope.body;
   if (isUnread) return discardDamagedCopy(step, host, id);
   for (const [name, current] of host.currents)
     if (current.id === id && current.isTrial && host.signing === null)

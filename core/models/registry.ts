@@ -105,9 +105,9 @@ function put<V>(node: Node, into: Map<string, V>, key: string, value: V): boolea
   return true;
 }
 
-export function onModelNews(step: Step, host: ModelHost, envelope: Envelope): void {
+export function onModelNews(step: Step, host: ModelHost, envelope: Envelope<typeof MODEL_NEWS>): void {
   const { node, now } = step;
-  const news = envelope.body as ModelNews;
+  const news = envelope.body;
   const { registry } = host;
   const update = mergeModelDocuments(step, host, news);
   if (countNews(update) > 0) {
@@ -170,8 +170,8 @@ export function onRoundAlarm(step: Step, host: ModelHost): void {
   if (node.bridge !== null) sendToPeeredCluster(step, allOf(host.registry));
 }
 
-export function onModelRound(step: Step, host: ModelHost, envelope: Envelope): void {
-  if ((envelope.body as ModelRound).sum === registryChecksum(host.registry)) return;
+export function onModelRound(step: Step, host: ModelHost, envelope: Envelope<typeof MODEL_ROUND>): void {
+  if (envelope.body.sum === registryChecksum(host.registry)) return;
   sendDocuments(step, [envelope.from], allOf(host.registry), true);
 }
 

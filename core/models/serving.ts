@@ -1,9 +1,16 @@
 import type { Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { CHUNK, HOLDER, MODEL_PAGE } from '../schema/kinds.ts';
+import {
+  CHUNK,
+  HOLDER,
+  MODEL_PAGE,
+  type FIND_HOLDERS,
+  type PAGE_WANTED,
+  type CHUNK_WANTED,
+} from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { reply } from '../base/send.ts';
-import type { ChunkReply, ChunkWanted, FindHolders, Holder, PageReply } from '../schema/model-bodies.ts';
+import type { ChunkReply, Holder, PageReply } from '../schema/model-bodies.ts';
 import { entryOf, type ModelHost } from './model-state.ts';
 import { extendRelay, requestRelay, maySendCopy } from './relay.ts';
 import { hasCompleteCopy, refOfChunk } from './local-copies.ts';
@@ -12,9 +19,9 @@ import { ownTrust } from '../trust/attestation.ts';
 import { isPermitted } from '../trust/permissions.ts';
 
 /** Tells the caller whether this node can serve a version, and promises to keep the copy for a while if asked to. */
-export function onFindHolders(step: Step, host: ModelHost, envelope: Envelope): void {
+export function onFindHolders(step: Step, host: ModelHost, envelope: Envelope<typeof FIND_HOLDERS>): void {
   const { node, now } = step;
-  const { id, isToKeep, isToPass } = envelope.body as FindHolders;
+  const { id, isToKeep, isToPass } = envelope.body;
   if (isToPass) requestRelay(node, host, now, envelope.from, id);
   const has = maySeed(node, host, now, envelope.from, id);
   // Promise nothing while removing this copy. Otherwise two nodes could each rely on the other's copy and remove both.
@@ -25,8 +32,8 @@ export function onFindHolders(step: Step, host: ModelHost, envelope: Envelope): 
   reply(step, envelope, HOLDER, body);
 }
 
-export function onPageWanted(step: Step, host: ModelHost, envelope: Envelope): void {
-  const { id, page } = envelope.body as { id: string; page: number };
+export function onPageWanted(step: Step, host: ModelHost, envelope: Envelope<typeof PAGE_WANTED>): void {
+  const { id, page } = envelope.body;
   const has = maySeed(step.node, host, step.now, envelope.from, id);
   const held = has ? (host.held.get(id)!.pages[page] ?? null) : null;
   if (held === null) {
@@ -37,9 +44,9 @@ export function onPageWanted(step: Step, host: ModelHost, envelope: Envelope): v
   reply(step, envelope, MODEL_PAGE, body);
 }
 
-export function onChunkWanted(step: Step, host: ModelHost, envelope: Envelope): void {
+export function onChunkWanted(step: Step, host: ModelHost, envelope: Envelope<typeof CHUNK_WANTED>): void {
   const { node, now } = step;
-  const { id, page, place } = envelope.body as ChunkWanted;
+  const { id, page, place } = envelope.body;
   const entry = entryOf(host, id);
   const has = maySeed(node, host, now, envelope.from, id);
   const hash = has ? host.held.get(id)!.pages[page]?.hashes.hashes[place] : undefined;

@@ -5,14 +5,23 @@ import { NEVER_US } from '../kernel/time.ts';
 import { liveMembersOf } from '../membership/members.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { CHUNK_WANTED, FIND_HOLDERS, NOTE_LIED, PAGE_WANTED } from '../schema/kinds.ts';
+import {
+  CHUNK_WANTED,
+  FIND_HOLDERS,
+  NOTE_LIED,
+  PAGE_WANTED,
+  type HOLDER,
+  type MODEL_PAGE,
+  type CHUNK,
+  type CONTENT_FALSE,
+} from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { note, send } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { MAX_PAGE, type ModelEntry } from '../schema/model-documents.ts';
 import { hasAllChunks, refOfChunk, storePage, takePage } from './local-copies.ts';
-import type { ChunkReply, CorruptContent, FindHolders, Holder, PageReply } from '../schema/model-bodies.ts';
+import type { FindHolders } from '../schema/model-bodies.ts';
 import { notePulled } from './model-notes.ts';
 import { entryOf, MAX_HOLDERS, type ModelHost, type Pull, type Wanted } from './model-state.ts';
 import { canHold, findForeignSources, findTestSources, notifyWaiters } from './relay.ts';
@@ -50,9 +59,9 @@ export function onPullAlarm(step: Step, host: ModelHost): void {
     check('pulls-proceed', page?.count === page?.have.filter(Boolean).length, 'chunks are miscounted');
 }
 
-export function onHolder(step: Step, host: ModelHost, envelope: Envelope): void {
+export function onHolder(step: Step, host: ModelHost, envelope: Envelope<typeof HOLDER>): void {
   const { pull } = host;
-  const { id, region, isWhole, busy } = envelope.body as Holder;
+  const { id, region, isWhole, busy } = envelope.body;
   const { from } = envelope;
   if (pull === null || pull.id !== id) return;
   const entry = entryOf(host, id);
@@ -77,8 +86,8 @@ export function onHolder(step: Step, host: ModelHost, envelope: Envelope): void 
   proceed(step, host, pull);
 }
 
-export function onModelPage(step: Step, host: ModelHost, envelope: Envelope): void {
-  const { id, page, hashes } = envelope.body as PageReply;
+export function onModelPage(step: Step, host: ModelHost, envelope: Envelope<typeof MODEL_PAGE>): void {
+  const { id, page, hashes } = envelope.body;
   const found = takeWanted(step.node, host, envelope, id, page, MAX_PAGE);
   if (found === null) return;
   const { pull, wanted, entry } = found;
@@ -90,8 +99,8 @@ export function onModelPage(step: Step, host: ModelHost, envelope: Envelope): vo
   proceed(step, host, pull);
 }
 
-export function onChunk(step: Step, host: ModelHost, envelope: Envelope): void {
-  const { id, page, place, chunk } = envelope.body as ChunkReply;
+export function onChunk(step: Step, host: ModelHost, envelope: Envelope<typeof CHUNK>): void {
+  const { id, page, place, chunk } = envelope.body;
   const found = takeWanted(step.node, host, envelope, id, page, place);
   if (found === null) return;
   const { pull, wanted, entry } = found;
@@ -112,9 +121,9 @@ export function onChunk(step: Step, host: ModelHost, envelope: Envelope): void {
 }
 
 /** The driver dropped a chunk whose bytes did not match its own hash: blame the holder that sent it. */
-export function onCorruptChunk(step: Step, host: ModelHost, envelope: Envelope): void {
+export function onCorruptChunk(step: Step, host: ModelHost, envelope: Envelope<typeof CONTENT_FALSE>): void {
   const { pull } = host;
-  const { peer } = envelope.body as CorruptContent;
+  const { peer } = envelope.body;
   const wanted = pull?.wanted.find(
     ({ holder, n, storing }) => holder === peer && n === envelope.n && storing === 0,
   );

@@ -2,7 +2,7 @@
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { HOLDER, REFUSED } from '../schema/kinds.ts';
+import { HOLDER, REFUSED, type MODEL_STOCK } from '../schema/kinds.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import type { Node, Step } from './node.ts';
 import { reply } from '../base/send.ts';
@@ -34,9 +34,9 @@ import { because, type Reason } from '../wording/reason.ts';
 
 const RETRY_US = 1_000_000;
 
-export function onModelUpload(step: Step, host: ModelHost, envelope: Envelope): void {
+export function onModelUpload(step: Step, host: ModelHost, envelope: Envelope<typeof MODEL_STOCK>): void {
   const { node, now } = step;
-  const body = envelope.body as PageUpload;
+  const body = envelope.body;
   const { entry, page } = body;
   const id = idOfEntry(node.pure, entry);
   const refuse = (code: ErrorCode, detail: Reason): void => {

@@ -3,8 +3,7 @@ import { send } from '../base/send.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { DISK } from '../kernel/peers.ts';
 import { SECOND_US } from '../kernel/time.ts';
-import { VERIFY } from '../schema/kinds.ts';
-import type { Verified } from '../schema/pod-chunks.ts';
+import { VERIFY, type VERIFIED } from '../schema/kinds.ts';
 import { chunksOf, deleteLocalCopy } from './local-copies.ts';
 import type { ModelHost } from './model-state.ts';
 import type { Step } from './node.ts';
@@ -30,12 +29,12 @@ function readChunk(step: Step, host: ModelHost, id: string, count: number): void
 }
 
 /** Handles the disk's verdict on a chunk. Returns false if no model is waiting for it. */
-export function onModelChunkVerified(step: Step, { n, body }: Envelope): boolean {
+export function onModelChunkVerified(step: Step, { n, body }: Envelope<typeof VERIFIED>): boolean {
   const host = step.node.models;
   if (host === null || n === 0) return false;
   for (const [id, { verification }] of host.held) {
     if (verification?.asking !== n) continue;
-    if ((body as Verified).isIntact) readChunk(step, host, id, verification.count + 1);
+    if (body.isIntact) readChunk(step, host, id, verification.count + 1);
     else discardDamagedCopy(step, host, id);
     return true;
   }

@@ -1,7 +1,7 @@
 import { DocumentEncoder, Decoder, numberOf, renumber, sizeOfValue } from '../kernel/document-codec.ts';
 import { type Ids } from '../kernel/peers.ts';
 import { measureVarint, type Refusal } from '../kernel/bytes.ts';
-import { Envelope } from '../kernel/envelope.ts';
+import { Envelope, type AnyEnvelope } from '../kernel/envelope.ts';
 import { typeOfKind, isKnownType } from '../schema/kinds.ts';
 import { KINDS } from './protocol.ts';
 /** The wire format version. The decoder rejects any other. */
@@ -29,7 +29,7 @@ export class Encoder extends DocumentEncoder {
 }
 
 /** Decodes into `into`. Returns null, or an error, which leaves `into` invalid and allocates no peer numbers in `ids`. */
-export function decodeEnvelope(bytes: Uint8Array, ids: Ids, into: Envelope): Refusal | null {
+export function decodeEnvelope(bytes: Uint8Array, ids: Ids, into: AnyEnvelope): Refusal | null {
   if (bytes.length > MAX_ENVELOPE_BYTES) return 'too-large';
   const decoder = new Decoder(bytes);
   const { reader } = decoder;
@@ -54,7 +54,7 @@ export function decodeEnvelope(bytes: Uint8Array, ids: Ids, into: Envelope): Ref
   into.n = decoder.n;
   into.attempt = decoder.attempt;
   into.body = renumber(entry.body, body, numbers);
-  into.sizeBytes = sizeOfEnvelope(into);
+  into.sizeBytes = sizeOfEnvelope(into as Envelope);
   return null;
 }
 

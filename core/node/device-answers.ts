@@ -7,7 +7,7 @@ import { onMembershipStored } from '../membership/incarnation.ts';
 import { onModelSigned, onModelStored } from '../models/model-host.ts';
 import { onPodSigned, onPodStored } from '../pods/host.ts';
 import { onWitnessStored } from '../pods/client/witness.ts';
-import type { Signed, Stored } from '../schema/kinds.ts';
+import type { STORED, SIGNED } from '../schema/kinds.ts';
 import { onFeatureSigned, onFeatureStored } from './feature-steps.ts';
 import type { Node, Step } from './node-state.ts';
 
@@ -32,16 +32,16 @@ const ON_SIGNED: Readonly<Partial<Record<DeviceCaller, OnSigned>>> = {
   pods: onPodSigned,
 };
 
-export function onStored(step: Step, envelope: Envelope): void {
+export function onStored(step: Step, envelope: Envelope<typeof STORED>): void {
   const asker = takeDeviceCaller(step.node, envelope);
-  if (asker !== null) ON_STORED[asker](step, envelope.n, (envelope.body as Stored).condition);
+  if (asker !== null) ON_STORED[asker](step, envelope.n, envelope.body.condition);
 }
 
 /** Routes a signature. Returns false if no subsystem is waiting for it. */
-export function onSigned(step: Step, envelope: Envelope): boolean {
+export function onSigned(step: Step, envelope: Envelope<typeof SIGNED>): boolean {
   const asker = takeDeviceCaller(step.node, envelope);
   if (asker === null) return false;
-  return ON_SIGNED[asker]!(step, envelope.n, (envelope.body as Signed).signature);
+  return ON_SIGNED[asker]!(step, envelope.n, envelope.body.signature);
 }
 
 /** Rebuilds the map of pending device calls for a node that was restored from a file. */

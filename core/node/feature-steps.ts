@@ -2,7 +2,7 @@ import { NEVER_US } from '../kernel/time.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import type { DiskRecord } from '../schema/disk-records.ts';
-import { Step as FeatureStep, type Feature } from '../feature/feature.ts';
+import { Step as FeatureStep, type RegisteredFeature } from '../feature/feature.ts';
 import { endWrite, nextWriteUs, retryWrites } from '../feature/feature-writes.ts';
 import { readDocument } from '../kernel/document-codec.ts';
 import { NO_FEATURES, ownFeatures } from './feature-states.ts';
@@ -13,26 +13,29 @@ import type { AnsweredRequest, CrossClusterAnswer, Ranking } from '../requests/n
 import type { Priority } from '../schema/priority.ts';
 import type { Node, Step } from './node-state.ts';
 import type { Reason } from '../wording/reason.ts';
-import type { Handler, Message } from '../base/message.ts';
+import type { Declaration, Handler } from '../base/message.ts';
 
 /** The features' messages, with handlers that take the node's step. */
-export const FEATURE_MESSAGES: readonly Message<Step>[] = FEATURES.flatMap((feature) =>
-  (feature.messages ?? []).map(({ on, tester, ...message }) => {
-    const bind =
-      (handle: Handler<FeatureStep<unknown>>): Handler<Step> =>
-      (step, body, envelope) =>
-        handle(new FeatureStep(feature, step), body, envelope);
-    const { on: onTester, ...allowed } = tester ?? {};
-    return {
-      ...message,
-      ...(on && { on: bind(on) }),
-      ...(tester && { tester: onTester ? { on: bind(onTester) } : allowed }),
-    };
-  }),
+export const FEATURE_MESSAGES: readonly Declaration<Step>[] = FEATURES.flatMap((feature) =>
+  ((feature.messages ?? []) as readonly Declaration<FeatureStep<unknown>>[]).map(
+    ({ on, tester, ...message }) => {
+      const bind =
+        (handle: Handler<FeatureStep<unknown>>): Handler<Step> =>
+        (step, body, envelope) =>
+          handle(new FeatureStep(feature, step), body, envelope);
+      const { on: onTester, ...allowed } = tester ?? {};
+      return {
+        ...message,
+        ...(on && { on: bind(on) }),
+        ...(tester && { tester: onTester ? { on: bind(onTester) } : allowed }),
+      };
+    },
+  ),
 );
 
 /** Precomputes the features that implement a hot-path hook. Most features implement none. */
-const having = (hook: keyof Feature): Feature[] => FEATURES.filter((feature) => feature[hook] !== undefined);
+const having = (hook: keyof RegisteredFeature): RegisteredFeature[] =>
+  FEATURES.filter((feature) => feature[hook] !== undefined);
 const WAKING = having('nextWakeUs');
 const RANKING = having('rank');
 const HOLDING = having('holdsAnswer');
@@ -83,7 +86,7 @@ export function nextFeaturesUs(node: Node): number {
   return nextUs;
 }
 
-function nextFeatureUs({ name, nextWakeUs }: Feature, { features }: Node): number {
+function nextFeatureUs({ name, nextWakeUs }: RegisteredFeature, { features }: Node): number {
   return nextWakeUs === undefined || features[name] === null ? NEVER_US : nextWakeUs(features[name]);
 }
 

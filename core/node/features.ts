@@ -8,10 +8,10 @@ import { storage } from '../economy/usage/storage-metering.ts';
 import { governance } from '../governance/governance.ts';
 import { rulings } from '../rulings/rulings.ts';
 import { settings } from '../settings/settings.ts';
-import type { Feature } from './feature.ts';
+import type { RegisteredFeature } from './feature.ts';
 import { voiding } from '../voiding/voiding.ts';
 
-export const FEATURES: readonly Feature[] = [
+export const FEATURES: readonly RegisteredFeature[] = [
   // One feature per line. If two change the same configuration value, the later one wins.
   settings,
   governance,

@@ -1,6 +1,7 @@
 /** The protocol table, which collects the messages that the roles and features declare. */
-import type { Message } from '../base/message.ts';
+import type { Declaration } from '../base/message.ts';
 import { assert } from '../kernel/assert.ts';
+import type { Kind } from '../kernel/payload.ts';
 import { mayHoldRefs } from '../kernel/shape.ts';
 import { typeOfKind, TYPES } from '../schema/message-types.ts';
 import type { Step } from './node-state.ts';
@@ -19,25 +20,25 @@ import { FEATURE_MESSAGES } from './feature-steps.ts';
 import { SHARED_MESSAGES } from './shared-messages.ts';
 import { MAJORITY_MESSAGES } from './majorities.ts';
 
-const MESSAGES: readonly Message<Step>[] = [
-  ...MEMBERSHIP_MESSAGES,
-  ...PEERING_MESSAGES,
-  ...DIRECTORY_MESSAGES,
-  ...MODEL_MESSAGES,
-  ...POD_MESSAGES,
-  ...POD_CHUNK_MESSAGES,
-  ...POD_KEY_MESSAGES,
-  ...INFERENCE_MESSAGES,
-  ...REQUEST_MESSAGES,
-  ...AGENT_MESSAGES,
-  ...JOINING_MESSAGES,
-  ...MAJORITY_MESSAGES,
-  ...SHARED_MESSAGES,
-  ...FEATURE_MESSAGES,
+const TABLES: readonly (readonly { readonly kind: Kind }[])[] = [
+  MEMBERSHIP_MESSAGES,
+  PEERING_MESSAGES,
+  DIRECTORY_MESSAGES,
+  MODEL_MESSAGES,
+  POD_MESSAGES,
+  POD_CHUNK_MESSAGES,
+  POD_KEY_MESSAGES,
+  INFERENCE_MESSAGES,
+  REQUEST_MESSAGES,
+  AGENT_MESSAGES,
+  JOINING_MESSAGES,
+  MAJORITY_MESSAGES,
+  SHARED_MESSAGES,
+  FEATURE_MESSAGES,
 ];
 
 /** Fills in a declaration's defaults and derived fields. All entries get the same layout, which keeps dispatch fast. */
-function entryOf(message: Message<Step>) {
+function entryOf(message: Declaration<Step>) {
   const { kind, operation, direction, section = '', body, costUs, saidBy, tester, on } = message;
   const type = TYPES[typeOfKind(kind)];
   return {
@@ -69,7 +70,7 @@ export type KindEntry = Readonly<ReturnType<typeof entryOf>>;
 type Protocol = readonly (KindEntry | undefined)[];
 
 /** Indexes messages by number. Throws if two have the same number or name, because they could not be told apart. */
-export function createProtocol(messages: readonly Message<Step>[]): Protocol {
+export function createProtocol(messages: readonly Declaration<Step>[]): Protocol {
   const length = 1 + Math.max(...messages.map(({ kind }) => kind));
   const entries = Array.from({ length }, (): KindEntry | undefined => undefined);
   const names = new Set<string>();
@@ -89,7 +90,7 @@ export function createProtocol(messages: readonly Message<Step>[]): Protocol {
 }
 
 /** Every message kind, indexed by number. Unknown operations are undefined. */
-export const KINDS: Protocol = createProtocol(MESSAGES);
+export const KINDS: Protocol = createProtocol(TABLES.flat() as Declaration<Step>[]);
 
 /** The messages that cross the network, by ascending number. */
 export const NETWORK_KINDS: readonly KindEntry[] = KINDS.filter(

@@ -1,7 +1,7 @@
 import type { Now } from '../kernel/time.ts';
 import { mark } from '../kernel/marks.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { REFUSED, CROSS, isReadForModel, PING, type Cross } from '../schema/kinds.ts';
+import { REFUSED, CROSS, isReadForModel, PING } from '../schema/kinds.ts';
 import { KINDS, type KindEntry } from './protocol.ts';
 import type { Node, Step } from './node-state.ts';
 import {
@@ -137,7 +137,7 @@ function isFromMember(node: Node, envelope: Envelope): boolean {
   if (node.bridge === null) return false;
   if (KINDS[kind]!.isOfBridges) return sessionWith(node.bridge.sessions, from) !== null;
   if (kind !== CROSS) return false;
-  return (body as Cross).path.length > 0 || sessionWith(node.bridge.sessions, from) !== null;
+  return body.path.length > 0 || sessionWith(node.bridge.sessions, from) !== null;
 }
 
 /** Returns true if the member table may be incomplete, because the node has just started or cannot reach its contacts. */

@@ -6,13 +6,12 @@ import { atRole, CHECK_US, type Message } from '../base/message.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { onPodReadResult, onRun } from '../inference/compute.ts';
 import { onSponsorAnswer } from '../joining/joining.ts';
-import { Envelope } from '../kernel/envelope.ts';
 import { isTestRequest } from '../membership/testers.ts';
 import { onModelChunkVerified } from '../models/verification.ts';
 import { atClientOrHost, onClientReply } from '../pods/handlers.ts';
 import { onVerified, onRecordsVerified } from '../pods/replication/verification.ts';
 import { abandonSender } from '../requests/cancellation.ts';
-import { receiveForSearch } from '../requests/replies.ts';
+import { receiveForSearch, type SearchReply } from '../requests/replies.ts';
 import { agentStateShape } from '../schema/agent-plan.ts';
 import {
   loadBody,
@@ -222,7 +221,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
 ];
 
 /** Routes a reply to the operation that awaits it. If there is none, the reply is counted as late. */
-function onReply(step: Step, _: unknown, envelope: Envelope): void {
+function onReply(step: Step, _: unknown, envelope: SearchReply): void {
   const { node } = step;
   if (envelope.origin === node.self && onSponsorAnswer(step, envelope)) return;
   if (envelope.from === node.self && onStepAnswered(step, envelope)) return;

@@ -56,10 +56,10 @@ export function receiveWhileStarting(step: Step, envelope: Envelope): void {
     return;
   }
   if (node.phase === LOADING && envelope.kind === kinds.LOADED) {
-    onLoaded(step, envelope.body as kinds.Loaded);
+    onLoaded(step, envelope.body);
   } else if (node.phase === STORING && envelope.kind === kinds.STORED) {
     // Sign a manifest only once its version number is stored, or a crash could reuse the number for another one (R4-3).
-    if ((envelope.body as kinds.Stored).condition !== DISK_FINE) {
+    if (envelope.body.condition !== DISK_FINE) {
       mark('boot-write-failed');
       retryLater(step);
       return;
@@ -68,7 +68,7 @@ export function receiveWhileStarting(step: Step, envelope: Envelope): void {
     const version = { epoch: node.epoch, version: node.manifestVersion };
     send(step, kinds.SIGN, KEYS, { hash: hashManifest(node, node.config.manifest, version) });
   } else if (node.phase === SIGNING && envelope.kind === kinds.SIGNED) {
-    node.signature = (envelope.body as kinds.Signed).signature;
+    node.signature = envelope.body.signature;
     node.phase = READY;
     if (!hasLeft(node)) startHeartbeats(node, now);
     startDetector(step);

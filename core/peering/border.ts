@@ -12,10 +12,10 @@ import type { Envelope } from '../kernel/envelope.ts';
 import {
   CLUSTERS,
   MAX_CLUSTERS_LISTED,
-  type ClusterNews,
-  type FindClusters,
   type ListedCluster,
-  type PeeringNews,
+  type CLUSTER_NEWS,
+  type PEERING,
+  type FIND_CLUSTERS,
 } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_MISPLACED } from '../base/refusals.ts';
@@ -93,10 +93,10 @@ export function onBorderAlarm(step: Step, border: Border): void {
 }
 
 /** Merges cluster records from another bridge, and replies with the known records if it asked for them. */
-export function onClusterNews(step: Step, border: Border, envelope: Envelope): void {
+export function onClusterNews(step: Step, border: Border, envelope: Envelope<typeof CLUSTER_NEWS>): void {
   const { node, now } = step;
   const { directory, agreements } = border;
-  const { records, asks } = envelope.body as ClusterNews;
+  const { records, asks } = envelope.body;
   const mergeContext = mergeContextOf(node, border);
   const newKeys = mergeClusterRecords(step, directory, mergeContext, envelope.from, records);
   const peered = newKeys.filter((key) => agreements.held.has(key));
@@ -107,11 +107,11 @@ export function onClusterNews(step: Step, border: Border, envelope: Envelope): v
 }
 
 /** Merges a received peering. Only its signatures matter, not its sender. */
-export function onPeering(step: Step, border: Border, envelope: Envelope): void {
+export function onPeering(step: Step, border: Border, envelope: Envelope<typeof PEERING>): void {
   const { node, now } = step;
   const { agreements, directory } = border;
   if (node.config.hasSuppliedDocuments === true) return;
-  const body = envelope.body as PeeringNews;
+  const body = envelope.body;
   const key = otherSideOf(body.peering, agreements.own)?.genesis;
   const record = key === undefined ? null : recordOf(directory, key);
   if (!takeSignatureBudget(node, directory, mergeContextOf(node, border), now, envelope.from)) return;
@@ -134,9 +134,9 @@ function sessionsOf({ sessions }: Border, key: string): SessionState[] {
 }
 
 /** Replies with one page of the known clusters, starting with the bridge's own. */
-export function onFindClusters(step: Step, border: Border, envelope: Envelope): void {
+export function onFindClusters(step: Step, border: Border, envelope: Envelope<typeof FIND_CLUSTERS>): void {
   const { directory, agreements } = border;
-  const { from } = envelope.body as FindClusters;
+  const { from } = envelope.body;
   const entries = byKey(directory);
   entries.sort(
     ([leftKey, left], [rightKey, right]) =>

@@ -144,8 +144,8 @@ function beat({ node, now, out }: Step, { sessions, agreements }: Border, sessio
   out.send(SESSION, node.self, session.peer, node.self, node.bootCount, sessions.beats, 0, body);
 }
 
-export function onSession(step: Step, border: Border, envelope: Envelope): void {
-  const body = envelope.body as Session;
+export function onSession(step: Step, border: Border, envelope: Envelope<typeof SESSION>): void {
+  const body = envelope.body;
   // A record may falsely list another cluster's bridge, so also match the cluster that the bridge itself names.
   const session = border.sessions.sessions.find(
     ({ peer, genesis }) => peer === envelope.from && genesis === body.genesis,
@@ -199,13 +199,17 @@ export function sendPeering(step: Step, to: Peer, { peering, revocation }: Agree
   send(step, PEERING, to, body);
 }
 
-export function onExports(node: Node, { sessions, agreements }: Border, envelope: Envelope): void {
+export function onExports(
+  node: Node,
+  { sessions, agreements }: Border,
+  envelope: Envelope<typeof EXPORTS>,
+): void {
   const session = sessionWith(sessions, envelope.from);
   if (session === null) {
     countRefusal(node, REFUSAL_UNPEERED);
     return;
   }
-  const { version, models } = envelope.body as Exports;
+  const { version, models } = envelope.body;
   const side = otherSideOf(agreements.held.get(session.genesis)!.peering, agreements.own)!;
   session.exportsVersion = version;
   session.models = models.filter((model) => doesExport(side, model));

@@ -3,7 +3,6 @@ import type { Handler, RoleHandler } from '../base/message.ts';
 import { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
-import type { PodRead } from '../schema/pod-records.ts';
 import { because } from '../wording/reason.ts';
 import { classOfOperation, findSlot } from './base/capacity.ts';
 import { fault, refuse } from './base/errors.ts';
@@ -17,12 +16,16 @@ import { watchOwnRemoval } from './metadata/removals.ts';
 import type { Node, Step } from './node.ts';
 import { displaceOperation } from './operations/operations.ts';
 
-type HostHandler = RoleHandler<Step, PodHost>;
+type HostHandler<E> = RoleHandler<Step, PodHost, E>;
+type PodRequest = Envelope<kinds.PodRequestKind>;
 /** Returns false to leave the message to the pod host. */
-type ClientHandler<S> = (step: S, envelope: Envelope) => boolean;
+type ClientHandler<S, E> = (step: S, envelope: E) => boolean;
 
 /** Offers a message to the client side, and then to the pod host, which first checks whether it must enter quarantine. */
-export function atClientOrHost<S extends Step>(onClient: ClientHandler<S>, onHost?: HostHandler): Handler<S> {
+export function atClientOrHost<S extends Step, E extends Envelope>(
+  onClient: ClientHandler<S, E>,
+  onHost?: HostHandler<E>,
+): Handler<S, E> {
   return (step, _, envelope) => {
     const { pods } = step.node;
     if (pods !== null) watchClock(step, pods);
@@ -33,16 +36,19 @@ export function atClientOrHost<S extends Step>(onClient: ClientHandler<S>, onHos
   };
 }
 
-export function atHost(handle: HostHandler): Handler<Step> {
+export function atHost<E extends Envelope>(handle: HostHandler<E>): Handler<Step, E> {
   return atClientOrHost(() => false, handle);
 }
 
-export function fromPeerHost(handle: HostHandler): HostHandler {
+export function fromPeerHost<E extends Envelope>(handle: HostHandler<E>): HostHandler<E> {
   return (step, pods, envelope) => isPeerHost(step.node, envelope.from) && handle(step, pods, envelope);
 }
 
 /** Refuses a request while the host is starting or in quarantine. */
-export function whenServing(handle: HostHandler, { isAllowedInQuarantine = false } = {}): HostHandler {
+export function whenServing<E extends Envelope>(
+  handle: HostHandler<E>,
+  { isAllowedInQuarantine = false } = {},
+): HostHandler<E> {
   return (step, pods, envelope) => {
     if (pods.isQuarantined && !isAllowedInQuarantine) refuse(step, envelope, QUARANTINED);
     else if (step.now.monoUs >= pods.readyUs) handle(step, pods, envelope);
@@ -51,8 +57,11 @@ export function whenServing(handle: HostHandler, { isAllowedInQuarantine = false
 }
 
 /** Handles a user's request: the pod client forwards it, and the pod host runs it as an operation. */
-export function asOperation(start: HostHandler, options?: { isAllowedInQuarantine: boolean }): Handler<Step> {
-  const onHost: HostHandler = (step, pods, envelope) => startOperation(step, pods, envelope, start);
+export function asOperation<E extends PodRequest>(
+  start: HostHandler<E>,
+  options?: { isAllowedInQuarantine: boolean },
+): Handler<Step, E> {
+  const onHost: HostHandler<E> = (step, pods, envelope) => startOperation(step, pods, envelope, start);
   return atClientOrHost(forwardRequest, whenServing(onHost, options));
 }
 
@@ -61,7 +70,7 @@ export function onClientReply(step: Step, envelope: Envelope): boolean {
   return step.node.podClient !== null && onPodAnswer(step, step.node.podClient, envelope);
 }
 
-function forwardRequest(step: Step, envelope: Envelope): boolean {
+function forwardRequest(step: Step, envelope: PodRequest): boolean {
   const { node } = step;
   const { from, origin } = envelope;
   // Another compute node's read has already passed through its own pod client, so it is for this node's pod host.
@@ -79,7 +88,12 @@ function isOwnReading({ self, compute }: Node, { kind, from, attempt }: Envelope
   return compute !== null && kind === kinds.POD_READ && from === self && attempt === 0;
 }
 
-function startOperation(step: Step, pods: PodHost, envelope: Envelope, start: HostHandler): void {
+function startOperation<E extends PodRequest>(
+  step: Step,
+  pods: PodHost,
+  envelope: E,
+  start: HostHandler<E>,
+): void {
   const operation = pods.works.get(envelope.origin, envelope.originBoot, envelope.n);
   if (operation !== undefined) {
     // A retry, possibly through another gateway. The reply goes to the latest sender.
@@ -87,7 +101,7 @@ function startOperation(step: Step, pods: PodHost, envelope: Envelope, start: Ho
     operation.attempt = envelope.attempt;
     if (operation.read !== null && envelope.kind === kinds.POD_READ) {
       // The new gateway has its own region and wrapping key. The rest of the request is unchanged.
-      const { region, opening, agreement } = envelope.body as PodRead;
+      const { region, opening, agreement } = envelope.body;
       operation.read = { ...operation.read, region, opening, agreement };
     }
     return;

@@ -1,4 +1,5 @@
 import { store } from '../base/device-calls.ts';
+import type { BodyFor, Kind } from '../kernel/payload.ts';
 import { DISK } from '../kernel/peers.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
@@ -30,7 +31,6 @@ import {
   metadataKey,
   savedCountersKey,
   podKey,
-  type PodMetadataUpdate,
 } from '../schema/pod-records.ts';
 import { DELETING } from './base/request-state.ts';
 import {
@@ -175,8 +175,8 @@ function restartLostCounters(step: Step, pods: PodHost): void {
 }
 
 /** Handles metadata from another host, and confirms it only once it is on disk. */
-export function onPodMetadata(step: Step, pods: PodHost, envelope: Envelope): void {
-  const { law, seq } = envelope.body as PodMetadataUpdate;
+export function onPodMetadata(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.POD_LAW>): void {
+  const { law, seq } = envelope.body;
   const entry = learnMetadata(step, pods, law);
   if (entry === null) return;
   const isStored = entry.storing === 0 && entry.storedLawSeq === entry.lawSeq;
@@ -251,7 +251,12 @@ function runTask(step: Step, pods: PodHost, entry: PodEntry, task: Task, conditi
   } else sendTaskReply(step, task, kinds.POD_LAW_KEPT, confirmationOf(pods, entry, task.revision, step.now));
 }
 
-function sendTaskReply({ node, out }: Step, { to, boot, n }: Task, kind: number, body: unknown): void {
+function sendTaskReply<K extends Kind>(
+  { node, out }: Step,
+  { to, boot, n }: Task,
+  kind: K,
+  body: BodyFor<K>,
+): void {
   out.send(kind, node.self, to, to, boot, n, 0, body);
 }
 

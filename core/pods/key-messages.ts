@@ -1,5 +1,6 @@
 /** The messages between a node and its KEYS device about pod data keys (R6.1-4). */
 import type { Handler, Message, RoleHandler } from '../base/message.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import { CONTROL, DEVICES } from '../schema/message-classes.ts';
 import { onKeysListed, onKeyStored, onWrapped } from './access/keys.ts';
@@ -34,7 +35,7 @@ export const POD_KEY_MESSAGES: readonly Message<Step>[] = [
     on: atPodRoles({
       client: onClientAgreed,
       host(_, pods, { body }) {
-        pods.agreement = (body as kinds.Agreed).agreement;
+        pods.agreement = body.agreement;
       },
     }),
   },
@@ -90,7 +91,7 @@ export const POD_KEY_MESSAGES: readonly Message<Step>[] = [
     class: DEVICES,
     costUs: 40,
     saidBy: 'KEYS',
-    on: atPodRoles({ host: (step, pods, { body }) => onKeysListed(step, pods, body as kinds.KeysListed) }),
+    on: atPodRoles({ host: (step, pods, { body }) => onKeysListed(step, pods, body) }),
   },
   {
     kind: kinds.DESTROY_KEYS,
@@ -175,10 +176,10 @@ export const POD_KEY_MESSAGES: readonly Message<Step>[] = [
 ];
 
 /** Passes the device's reply to the pod client and to the pod host, if the node has them. */
-function atPodRoles(handlers: {
-  client?: RoleHandler<Step, PodClient>;
-  host?: RoleHandler<Step, PodHost>;
-}): Handler<Step> {
+function atPodRoles<E extends Envelope>(handlers: {
+  client?: RoleHandler<Step, PodClient, E>;
+  host?: RoleHandler<Step, PodHost, E>;
+}): Handler<Step, E> {
   return (step, _, envelope) => {
     const { pods, podClient } = step.node;
     if (podClient !== null) handlers.client?.(step, podClient, envelope);

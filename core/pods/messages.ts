@@ -299,34 +299,34 @@ function onConsentCheck(step: Step, body: bodies.PodCheck, envelope: Envelope): 
   return true;
 }
 
-function onLeaseRequest(step: Step, pods: PodHost, envelope: Envelope): boolean {
+function onLeaseRequest(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.LEASE>): boolean {
   if (memberStateOf(step.node, envelope.from) === null) return false;
   // Refuse a metadata request from an unknown host, so that it retries. An empty reply would look complete.
-  if ((envelope.body as bodies.Lease).wantsLaws && !isPeerHost(step.node, envelope.from)) return false;
+  if (envelope.body.wantsLaws && !isPeerHost(step.node, envelope.from)) return false;
   onLease(step, pods, envelope);
   return true;
 }
 
-function onClientLeased({ node, now }: Step, envelope: Envelope): boolean {
+function onClientLeased({ node, now }: Step, envelope: Envelope<typeof kinds.LEASED>): boolean {
   return node.podClient !== null && onPodClientLeased(node, node.podClient, now, envelope);
 }
 
-function onHostLeased(step: Step, pods: PodHost, envelope: Envelope): void {
+function onHostLeased(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.LEASED>): void {
   onLeased(step, pods, envelope);
   advanceMajority(step, pods);
-  const { isComplete, laws } = envelope.body as bodies.Leased;
+  const { isComplete, laws } = envelope.body;
   if (isComplete || laws.length === 0) askInventory(step, pods, envelope.from);
 }
 
-function onReplicaStored(step: Step, pods: PodHost, envelope: Envelope): void {
+function onReplicaStored(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.POD_KEPT>): void {
   const entry = onPodKept(step, pods, envelope);
   if (entry === null) return;
-  onSurplusAck(step, pods, entry, (envelope.body as bodies.PodKept).isVerified === true);
+  onSurplusAck(step, pods, entry, envelope.body.isVerified === true);
   onReplicaAck(step, pods, entry);
 }
 
-function onMetadataStored(step: Step, pods: PodHost, envelope: Envelope): void {
-  const { pod, circle, majority = null } = envelope.body as bodies.PodMetadataAck;
+function onMetadataStored(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.POD_LAW_KEPT>): void {
+  const { pod, circle, majority = null } = envelope.body;
   const entry = pods.entries.get(pod);
   if (entry === undefined) return;
   if (!acceptReport(step.node, pods, envelope.from, majority)) return;

@@ -1,6 +1,7 @@
 /** Sends one attempt of a search to a peer, within the limits on retries. */
 import { noteRequest } from '../base/send.ts';
 import { check } from '../kernel/check.ts';
+import type { Kind, BodyFor } from '../kernel/payload.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { CROSS, NOTE_ASKED, RUN } from '../schema/kinds.ts';
@@ -22,13 +23,13 @@ export function mayAttempt({ config: { parameters } }: Node, searcher: Searcher,
 }
 
 /** Sends the request to a peer. Returns false if no further attempt is allowed. */
-export function ask(
+export function ask<K extends Kind>(
   step: Step,
   searcher: Searcher,
   search: Search,
   asked: Peer,
-  kind: number,
-  body: unknown,
+  kind: K,
+  body: BodyFor<K>,
 ): boolean {
   const { node, now, out } = step;
   const { parameters } = node.config;

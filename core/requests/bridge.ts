@@ -15,7 +15,7 @@ import {
   type SessionState,
 } from '../peering/sessions.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { ANSWER, FIND_OFFERS, type Cross, type Offered } from '../schema/kinds.ts';
+import { ANSWER, FIND_OFFERS, type CROSS, type OFFERED } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED, REFUSAL_UNPEERED } from '../base/refusals.ts';
 import { reply, send } from '../base/send.ts';
@@ -89,9 +89,9 @@ export function startBridge(step: Step, bridge: Bridge): void {
   bridge.nextOffersUs = step.now.monoUs + 1;
 }
 
-export function onCross(step: Step, bridge: Bridge, envelope: Envelope): void {
+export function onCross(step: Step, bridge: Bridge, envelope: Envelope<typeof CROSS>): void {
   const { node, now } = step;
-  const cross = envelope.body as Cross;
+  const cross = envelope.body;
   const { want, path, priority = null } = cross;
   const isFromOutside = path.length > 0 || sessionWith(bridge.sessions, envelope.from) !== null;
   const refused =
@@ -228,7 +228,7 @@ export function endCrossing(
 function answerAgain(step: Step, envelope: Envelope, { askers, answer }: CachedOutcome): void {
   const { from } = envelope;
   if (askers.some((asker) => asker === from || isOfOneCluster(step.node, asker, from)))
-    reply(step, envelope, ANSWER, answer);
+    reply(step, envelope, ANSWER, answer!);
   else replyOutcome(step, envelope, refusalFor(step.node, REJECTED_CROSSED, because('duplicate-route')));
 }
 
@@ -247,8 +247,8 @@ function findPeeredNamed({ agreements }: Bridge, name: string | undefined): stri
   return peeredKeys(agreements).find(isNamed) ?? null;
 }
 
-export function onOffered(step: Step, bridge: Bridge, envelope: Envelope): void {
-  const { models } = envelope.body as Offered;
+export function onOffered(step: Step, bridge: Bridge, envelope: Envelope<typeof OFFERED>): void {
+  const { models } = envelope.body;
   const withheld = step.node.config.decided?.withheldModels ?? [];
   const offered = models.filter((model) => !withheld.includes(model));
   setOffers(step, bridge, offered);

@@ -1,7 +1,7 @@
 import type { Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { memoryOf } from '../models/registry.ts';
-import { CLUSTERS, FIND_CLUSTERS, NOTE_OUTCOME } from '../schema/kinds.ts';
+import { CLUSTERS, FIND_CLUSTERS, NOTE_OUTCOME, type ASK, type AGENT } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_FORGED } from '../base/refusals.ts';
 import { optional, record, type Of } from '../kernel/shape.ts';
@@ -67,16 +67,16 @@ export function createGateway(): Gateway {
   return { searcher: createSearcher(), remembered: createDuplicateCache(), full: null };
 }
 
-export function onAsk(step: Step, gateway: Gateway, envelope: Envelope): void {
-  const spec = envelope.body as RequestSpec;
+export function onAsk(step: Step, gateway: Gateway, envelope: Envelope<typeof ASK>): void {
+  const spec = envelope.body;
   const { pods } = spec;
   const minTrust = minTrustOf(spec.minTrust, pods.length > 0);
   acceptRequest(step, gateway, envelope, SCOPE_ALL, pods.length > 0 ? { ...spec, minTrust } : spec, null);
 }
 
 /** Handles an owner's request to start an agent. One host of this cluster starts it, at most once (R4-6). */
-export function onAskAgent(step: Step, gateway: Gateway, envelope: Envelope): void {
-  const plan = envelope.body as Plan;
+export function onAskAgent(step: Step, gateway: Gateway, envelope: Envelope<typeof AGENT>): void {
+  const plan = envelope.body;
   acceptRequest(step, gateway, envelope, SCOPE_AGENT, specOfPlan(plan, step.now), plan);
 }
 
@@ -197,7 +197,7 @@ export function onGatewayAlarm(step: Step, gateway: Gateway): void {
 }
 
 /** Forwards a cluster listing request to a local bridge, because gateways do not track other clusters (R5.1-5). */
-export function relayFindClusters(step: Step, envelope: Envelope): void {
+export function relayFindClusters(step: Step, envelope: Envelope<typeof FIND_CLUSTERS>): void {
   const { from, origin, originBoot, n, attempt } = envelope;
   const bridges = step.node.config.record?.bridges ?? [];
   if (bridges.length === 0 || from !== origin) {
@@ -211,7 +211,7 @@ export function relayFindClusters(step: Step, envelope: Envelope): void {
 }
 
 /** Forwards a bridge's cluster listing to the user. Returns false if the message is not such a reply. */
-export function onClusters({ node, out }: Step, envelope: Envelope): boolean {
+export function onClusters({ node, out }: Step, envelope: Envelope<typeof CLUSTERS>): boolean {
   const { from, origin, originBoot, n, attempt } = envelope;
   const isOfBridge = node.config.record?.bridges.some(({ peer }) => peer === from) === true;
   if (node.gateway === null || !isOfBridge || origin === node.self) return false;

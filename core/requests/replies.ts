@@ -10,14 +10,24 @@ import type { Step } from './node.ts';
 import type { Search, Searcher } from './search-state.ts';
 import { findWaitingSearch, onAgentStarted, onAnswer, onFound, onPiece, onRefused } from './search.ts';
 
-export function receivePiece(step: Step, envelope: Envelope): void {
+/** The replies that a search can wait for. */
+export type SearchReply = Envelope<
+  | typeof kinds.FOUND
+  | typeof kinds.WORKING
+  | typeof kinds.PIECE
+  | typeof kinds.ANSWER
+  | typeof kinds.AGENT_STATE
+  | typeof kinds.REFUSED
+>;
+
+export function receivePiece(step: Step, envelope: SearchReply): void {
   if (receiveForSearch(step, envelope)) return;
   abandonSender(step, envelope);
   countRefusal(step.node, REFUSAL_LATE);
 }
 
 /** Returns false if no search is waiting for this envelope. */
-export function receiveForSearch(step: Step, envelope: Envelope): boolean {
+export function receiveForSearch(step: Step, envelope: SearchReply): boolean {
   const { gateway, bridge } = step.node;
   if (gateway !== null) {
     const search = findWaitingSearch(gateway.searcher, envelope);
@@ -39,7 +49,7 @@ export function receiveForSearch(step: Step, envelope: Envelope): boolean {
   return false;
 }
 
-function outcomeOf(step: Step, searcher: Searcher, search: Search, envelope: Envelope) {
+function outcomeOf(step: Step, searcher: Searcher, search: Search, envelope: SearchReply) {
   switch (envelope.kind) {
     case kinds.FOUND:
       return onFound(step, searcher, search, envelope);

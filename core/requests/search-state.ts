@@ -1,5 +1,6 @@
 import type { Step } from '../base/node.ts';
 import { promptTokensOf } from '../inference/service-times.ts';
+import type { BodyFor, Kind } from '../kernel/payload.ts';
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { name } from '../schema/manifest.ts';
@@ -150,7 +151,12 @@ export function countUnreadTokens({ searches }: Searcher): Map<Peer, number> {
 }
 
 /** Sends a message about the request to the peer that the search is waiting for. */
-export function sendToAwaitedPeer({ node, out }: Step, search: Search, kind: number, body: unknown): void {
+export function sendToAwaitedPeer<K extends Kind>(
+  { node, out }: Step,
+  search: Search,
+  kind: K,
+  body: BodyFor<K>,
+): void {
   out.send(kind, node.self, search.asked, search.origin, search.originBoot, search.n, search.attempt, body);
 }
 

@@ -6,7 +6,7 @@ import * as kinds from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED } from '../base/refusals.ts';
 import { note, noteRequest, reply } from '../base/send.ts';
-import type { AgentState, Plan } from '../schema/agent-plan.ts';
+import type { Plan } from '../schema/agent-plan.ts';
 import { noteFailure, noteJob, noteSuccess } from './breaker.ts';
 import {
   ANY_CLUSTER,
@@ -147,9 +147,14 @@ export function findWaitingSearch(searcher: Searcher, envelope: Envelope): Searc
   return search;
 }
 
-export function onFound(step: Step, searcher: Searcher, search: Search, envelope: Envelope): Outcome | null {
+export function onFound(
+  step: Step,
+  searcher: Searcher,
+  search: Search,
+  envelope: Envelope<typeof kinds.FOUND>,
+): Outcome | null {
   if (!search.isFinding) return null;
-  const found = envelope.body as kinds.Found;
+  const found = envelope.body;
   releasePeer(searcher, search);
   cacheLookup(step.node, searcher.recall, step.now, envelope.from, search.want, found);
   search.candidates = found.candidates;
@@ -158,10 +163,15 @@ export function onFound(step: Step, searcher: Searcher, search: Search, envelope
   return advance(step, searcher, search);
 }
 
-export function onPiece(step: Step, searcher: Searcher, search: Search, envelope: Envelope): Outcome | null {
+export function onPiece(
+  step: Step,
+  searcher: Searcher,
+  search: Search,
+  envelope: Envelope<typeof kinds.PIECE>,
+): Outcome | null {
   if (search.isFinding || search.want.isStreamed !== true) return null;
   if (isPastDeadline(search, step.now)) return tooLate(search, step.now, because('first-piece-late'));
-  const outcome = takePiece(step, search, envelope.body as kinds.Piece);
+  const outcome = takePiece(step, search, envelope.body);
   if (outcome !== null) return outcome;
   // A piece counts as a keep-alive, but not as a round-trip sample.
   search.askedUs = 0;
@@ -178,10 +188,10 @@ export function onAnswer(
   searcher: Searcher,
   search: Search,
   now: Now,
-  envelope: Envelope,
+  envelope: Envelope<typeof kinds.ANSWER>,
 ): Outcome | null {
   if (search.isFinding) return null;
-  const answer = envelope.body as kinds.Answer;
+  const answer = envelope.body;
   learnFromAnswer(node, searcher, search, now, answer);
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
@@ -229,21 +239,25 @@ function forwardedAnswer(received: kinds.Answer, { want, stage }: Search): kinds
   };
 }
 
-export function onAgentStarted(searcher: Searcher, search: Search, envelope: Envelope): Outcome | null {
+export function onAgentStarted(
+  searcher: Searcher,
+  search: Search,
+  envelope: Envelope<typeof kinds.AGENT_STATE>,
+): Outcome | null {
   if (search.isFinding) return null;
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
-  return { answer: null, refused: null, agent: envelope.body as AgentState };
+  return { answer: null, refused: null, agent: envelope.body };
 }
 
 export function onRefused(
   step: Step,
   searcher: Searcher,
   search: Search,
-  envelope: Envelope,
+  envelope: Envelope<typeof kinds.REFUSED>,
 ): Outcome | null {
   const { node, now } = step;
-  const { code, struck, detail, retryAfterUs } = envelope.body as kinds.Refused;
+  const { code, struck, detail, retryAfterUs } = envelope.body;
   const isFinding = search.isFinding;
   if (!isFinding) noteRefusal(step, searcher, search, code);
   releasePeer(searcher, search);
@@ -374,7 +388,7 @@ function clusterOf(node: Node, asked: Peer): string {
 /** Returns true if another bridge of the caller's cluster retries the same request. No other node may take it over (R5.2-4). */
 function mayTakeOver(node: Node, { asker, want }: Search, envelope: Envelope): boolean {
   if (envelope.kind !== kinds.CROSS || envelope.from === asker) return false;
-  const { prompt } = (envelope.body as kinds.Cross).want;
+  const { prompt } = envelope.body.want;
   return isOfOneCluster(node, asker, envelope.from) && prompt.hash === want.prompt.hash;
 }
 

@@ -7,17 +7,17 @@ import { abandoned, cancelSearch, findSearchOfSender } from './cancellation.ts';
 import { onUserCancel } from './gateway.ts';
 import { sendToAwaitedPeer } from './search-state.ts';
 import { NOBODY } from '../kernel/peers.ts';
-import { RESEND, type Cancel } from '../schema/kinds.ts';
+import { RESEND, type CANCEL } from '../schema/kinds.ts';
 import type { Step } from './node.ts';
 
 /** Routes a CANCEL to the role that holds the request. Only the peer that sent the request may cancel it. */
-export function receiveCancel(step: Step, envelope: Envelope): void {
+export function receiveCancel(step: Step, envelope: Envelope<typeof CANCEL>): void {
   const { gateway, bridge, compute } = step.node;
   if (compute !== null && onCancelJob(step, compute.jobs, envelope)) return;
   for (const searcher of bridge === null ? [] : [bridge.outward, bridge.inward]) {
     const search = findSearchOfSender(searcher, envelope);
     if (search === null) continue;
-    const { isAbandoned } = envelope.body as Cancel;
+    const { isAbandoned } = envelope.body;
     const outcome = isAbandoned === true ? abandoned(search) : cancelSearch(step, search);
     endCrossing(step, bridge!, searcher, search, outcome);
     return;
@@ -26,7 +26,7 @@ export function receiveCancel(step: Step, envelope: Envelope): void {
   else countRefusal(step.node, REFUSAL_LATE);
 }
 
-export function receiveResend(step: Step, envelope: Envelope): void {
+export function receiveResend(step: Step, envelope: Envelope<typeof RESEND>): void {
   const { bridge, compute } = step.node;
   if (compute !== null && onResendPieces(step, compute.jobs, envelope)) return;
   const search =

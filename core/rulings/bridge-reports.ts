@@ -13,6 +13,12 @@ import { NO_RECORD, updateRulings, type BridgeReport, type Rulings, type Rulings
 
 export const DEMOTED_BRIDGES = kindOf('ANNOUNCE', 13);
 
+declare module '../kernel/payload.ts' {
+  interface Bodies {
+    [DEMOTED_BRIDGES]: BridgeReport;
+  }
+}
+
 /** Sends this bridge's report to every peered bridge, if any of the cluster's bridges has a ruling. */
 export function reportBridges({ node, now, send }: RulingsStep): void {
   const { bridge, config } = node;

@@ -27,6 +27,13 @@ import { because, type Reason } from '../wording/reason.ts';
 export const RULINGS_GOSSIP = kindOf('REPLICATE', 12);
 export const RULINGS_SYNC = kindOf('REPLICATE', 13);
 
+declare module '../kernel/payload.ts' {
+  interface Bodies {
+    [RULINGS_GOSSIP]: Gossip;
+    [RULINGS_SYNC]: Sync;
+  }
+}
+
 const MAX_PER_MESSAGE = 32;
 export const gossipShape = record({
   rulings: list(shared(rulingShape), MAX_PER_MESSAGE),

@@ -54,6 +54,14 @@ export const VOUCH = kindOf('REQUEST', 28);
 /** The reply to a submitted ruling or vouch: an error, or '' once the document is on disk. */
 export const TRUST_RESULT = kindOf('ANNOUNCE', 12);
 
+declare module '../kernel/payload.ts' {
+  interface Bodies {
+    [RULE]: Of<typeof ruleShape>;
+    [VOUCH]: Of<typeof vouchBodyShape>;
+    [TRUST_RESULT]: TrustResult;
+  }
+}
+
 const ruleShape = record({ ruling: rulingShape });
 const vouchBodyShape = record({ vouch: vouchShape });
 const resultShape = record({ fault: reasonShape(256) });

@@ -5,16 +5,16 @@
  * `core/schema/` defines the data that layers share: message bodies (`*-bodies.ts`), signed documents
  * (`*-documents.ts`), disk records, configuration and parameters.
  */
-import type { Envelope } from '../kernel/envelope.ts';
+import type { Payload } from '../kernel/payload.ts';
 import { record, type Of } from '../kernel/shape.ts';
 import { AGENT_USE, COMPUTE_USE } from './consent-documents.ts';
 import { loadShape, manifestVersionShape } from './manifest.ts';
 import { kindOf } from './message-types.ts';
-import type { PodRead } from './pod-records.ts';
 
 export const beatBody = record({ version: manifestVersionShape, load: loadShape });
 export type Beat = Readonly<Of<typeof beatBody>>;
 export type { Announcement } from './registry-bodies.ts';
+export type * from './kind-bodies.ts';
 export * from './border-bodies.ts';
 export * from './request-bodies.ts';
 export * from './device-bodies.ts';
@@ -170,11 +170,12 @@ export const VERIFY_RECORDS = kindOf('DEVICE', 36);
 export const RECORDS_VERIFIED = kindOf('DEVICE', 37);
 
 /** The pod requests that users send through a gateway. */
-export const POD_REQUESTS: readonly number[] = [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT];
+export const POD_REQUESTS = [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT] as const;
+export type PodRequestKind = (typeof POD_REQUESTS)[number];
 
 /** Returns true for a compute node's read of model input, in which the compute node supplies the region and agreement key. */
-export function isReadForModel({ kind, body }: Pick<Envelope, 'kind' | 'body'>): boolean {
+export function isReadForModel({ kind, body }: Payload): boolean {
   if (kind !== POD_READ) return false;
-  const { use } = body as PodRead;
+  const { use } = body;
   return use === AGENT_USE || use === COMPUTE_USE;
 }

@@ -21,8 +21,37 @@ export const FIRST_EXTENDED_OPERATION = BLOCK_OPERATIONS;
 export const OPERATION_COUNT = 256;
 const KIND_COUNT = (OPERATION_COUNT / BLOCK_OPERATIONS) * BLOCK_KINDS;
 
+type MessageType = (typeof TYPES)[number];
+
+/** The result of `kindOf` as a literal type. Types cannot add numbers, so these join tuples and take the length. */
+type KindNumber<Type, Operation extends number> = number extends Operation
+  ? number
+  : [...TypeOffset<Type>, ...OperationOffset<Tuple<Operation>>]['length'];
+
+type Tuple<Length, Items extends 0[] = []> = Items['length'] extends Length
+  ? Items
+  : Tuple<Length, [...Items, 0]>;
+
+type TypeOffset<Type, Types = typeof TYPES> = Types extends readonly [
+  Exclude<MessageType, Type>,
+  ...infer Later,
+]
+  ? [...Tuple<typeof BLOCK_OPERATIONS>, ...TypeOffset<Type, Later>]
+  : [];
+
+type OperationOffset<Items extends unknown[]> = Items extends [
+  ...Tuple<typeof BLOCK_OPERATIONS>,
+  ...infer Rest,
+]
+  ? [...Tuple<typeof BLOCK_KINDS>, ...OperationOffset<Rest>]
+  : Items;
+
 /** Returns the number of a message. `npm run kinds` gives the next free operation of each type. */
-export function kindOf(type: (typeof TYPES)[number], operation: number): number {
+export function kindOf<Type extends MessageType, Operation extends number>(
+  type: Type,
+  operation: Operation,
+): KindNumber<Type, Operation>;
+export function kindOf(type: MessageType, operation: number): number {
   assert(
     Number.isInteger(operation) && operation >= 0 && operation < OPERATION_COUNT,
     `${type} ${operation}: an operation is an integer from 0 to ${OPERATION_COUNT - 1}`,

@@ -62,6 +62,7 @@ export const canaryBody = record({
 export type Canary = Readonly<Of<typeof canaryBody>>;
 
 export const pageWantedBody = record({ id: versionId, page: upTo(MAX_PAGES - 1) });
+export type PageWanted = Readonly<Of<typeof pageWantedBody>>;
 export const chunkWantedBody = record({
   id: versionId,
   page: upTo(MAX_PAGES - 1),
@@ -120,6 +121,7 @@ export const loadModelBody = record({
 });
 export type LoadModel = Readonly<Of<typeof loadModelBody>>;
 export const unloadModelBody = record({ id: versionId });
+export type UnloadModel = Readonly<Of<typeof unloadModelBody>>;
 export const modelLoadedBody = record({
   id: versionId,
   /** The reason for a failed load; '' on success. */

@@ -10,6 +10,13 @@ import { integer, list, optional, record, text, type Of } from '../kernel/shape.
 export const SET = kindOf('REQUEST', 9);
 export const SETTINGS = kindOf('RESPONSE', 13);
 
+declare module '../kernel/payload.ts' {
+  interface Bodies {
+    [SET]: Wanted;
+    [SETTINGS]: Settings;
+  }
+}
+
 const MAX_SETTINGS = Object.keys(PARAMETERS).length;
 const name = text(32);
 const settingShape = record({ name, value: integer });

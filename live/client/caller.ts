@@ -1,7 +1,8 @@
 /** A client, such as an operator's console or a publisher, that sends signed envelopes to one node. */
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
-import { Envelope } from '../../core/kernel/envelope.ts';
-import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
+import { expectBody, type BodyFor, type Kind, type BodyOf } from '../../core/kernel/payload.ts';
+import { Envelope, createEnvelope } from '../../core/kernel/envelope.ts';
+import { REFUSED } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { clientFetch, type ClientRequest } from '../base/http-client.ts';
 import { joinContents, toBase64, type FrameContent, type OutgoingFrame } from '../base/frames.ts';
@@ -75,7 +76,7 @@ export class Caller {
   }
 
   /** Sends a message without waiting for a reply. If the node refuses the request, the next `ask` or `read` rejects. */
-  say(kind: number, body: unknown, contents: FrameContent[] = []): void {
+  say<K extends Kind>(kind: K, body: BodyFor<K>, contents: FrameContent[] = []): void {
     const frame = this.frameOf(kind, body, contents);
     this.said = this.said.then(() => this.post(frame, null, ANSWER_MS));
     this.said.catch(() => undefined);
@@ -85,19 +86,19 @@ export class Caller {
    * Sends a request and resolves to the reply's body. Rejects on refusal or timeout. If `withinMs` exceeds a minute, the
    * request must be idempotent, because it is repeated each time that an HTTP request times out.
    */
-  ask<T>(
-    kind: number,
-    body: unknown,
-    wanted: number,
+  ask<K extends Kind, Reply extends Kind>(
+    kind: K,
+    body: BodyFor<K>,
+    wanted: Reply,
     contents: FrameContent[] = [],
     withinMs = ANSWER_MS,
-  ): Promise<T> {
+  ): Promise<BodyOf<Reply>> {
     const frame = this.frameOf(kind, body, contents);
     const { signal } = this.closed;
     return new Promise((resolve, reject) => {
       this.said
         .then(() => this.post(frame, wanted, withinMs))
-        .then(({ reply }) => signal.aborted || resolve(this.bodyOf(reply, wanted) as T))
+        .then(({ reply }) => signal.aborted || resolve(this.bodyOf(reply, wanted)))
         .catch((error: Error) => signal.aborted || reject(error));
     });
   }
@@ -109,9 +110,14 @@ export class Caller {
   }
 
   /** Like `ask`, for an order that only the node's owner or admins may give. */
-  async order<T>(kind: number, body: unknown, wanted: number, withinMs = ANSWER_MS): Promise<T> {
+  async order<K extends Kind, Reply extends Kind>(
+    kind: K,
+    body: BodyFor<K>,
+    wanted: Reply,
+    withinMs = ANSWER_MS,
+  ): Promise<BodyOf<Reply>> {
     try {
-      return await this.ask<T>(kind, body, wanted, [], withinMs);
+      return await this.ask(kind, body, wanted, [], withinMs);
     } catch (error) {
       if (!this.card.isGuarded || (error as CallFailed).code !== 'NOT_ADMITTED') throw error;
       throw new CallFailed(
@@ -125,10 +131,10 @@ export class Caller {
     this.closed.abort();
   }
 
-  private frameOf(kind: number, body: unknown, contents: FrameContent[]): OutgoingFrame {
+  private frameOf<K extends Kind>(kind: K, body: BodyFor<K>, contents: FrameContent[]): OutgoingFrame {
     const from = this.ids.peerOf(this.identity.id);
     const place = { from, origin: from, to: this.ids.peerOf(this.card.id) };
-    const envelope = Object.assign(new Envelope(), { kind, body }, place);
+    const envelope = createEnvelope(place, kind, body);
     return { bytes: new Encoder(this.ids).envelope(envelope), contents };
   }
 
@@ -153,13 +159,13 @@ export class Caller {
   }
 
   /** Throws CallFailed unless the reply has the wanted kind. */
-  private bodyOf(reply: unknown, wanted: number): unknown {
+  private bodyOf<Reply extends Kind>(reply: unknown, wanted: Reply): BodyOf<Reply> {
     const envelope = new Envelope();
     const isValid = decodeEnvelope(Buffer.from(String(reply), 'base64'), this.ids, envelope) === null;
-    if (isValid && envelope.kind === wanted) return envelope.body;
+    if (isValid && envelope.kind === wanted) return expectBody(envelope, wanted);
     if (!isValid || envelope.kind !== REFUSED)
       throw new CallFailed(`${this.card.name} sent an invalid reply`);
-    const { code, detail } = envelope.body as Refused;
+    const { code, detail } = envelope.body;
     throw rejection(ERROR_CODES[code], detail, ERROR_CODES[code]);
   }
 }

@@ -1,6 +1,6 @@
 /** The typed client of `watershed/live`. It signs requests with one key, and reaches a cluster through its gateways. */
 import { randomUUID } from 'node:crypto';
-import { CLUSTERS, FIND_CLUSTERS, type Clusters } from '../../core/schema/kinds.ts';
+import { CLUSTERS, FIND_CLUSTERS } from '../../core/schema/kinds.ts';
 import { describeCluster, type Cluster } from '../node/cluster-discovery.ts';
 import { trustCertificates } from '../base/http-client.ts';
 import { readIdentity, type Identity } from '../base/identity.ts';
@@ -121,11 +121,7 @@ export class Client {
     try {
       const found: Cluster[] = [];
       for (;;) {
-        const { clusters, total } = await caller.ask<Clusters>(
-          FIND_CLUSTERS,
-          { from: found.length },
-          CLUSTERS,
-        );
+        const { clusters, total } = await caller.ask(FIND_CLUSTERS, { from: found.length }, CLUSTERS);
         found.push(...clusters.map(describeCluster));
         if (clusters.length === 0 || found.length >= total) return found;
       }

@@ -4,11 +4,7 @@ import type { Chain } from '../../core/governance/log/chain.ts';
 import { findChangeFault } from '../../core/governance/log/change-validation.ts';
 import type { Change } from '../../core/governance/documents/changes.ts';
 import type { GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
-import {
-  GOVERNANCE_SUBMIT,
-  GOVERNANCE_SUBMITTED,
-  type GovernanceSubmitted,
-} from '../../core/governance/governance.ts';
+import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
 import { nameOf, type DocumentKind } from '../../core/governance/documents/hashes.ts';
 import { mayDecide, type Track } from '../../core/governance/documents/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -168,11 +164,7 @@ export async function submitDocument(
   document: Partial<GovernanceDocument>,
 ): Promise<boolean> {
   const documents = [documentOf(document)];
-  const { faults } = await caller.ask<GovernanceSubmitted>(
-    GOVERNANCE_SUBMIT,
-    { documents },
-    GOVERNANCE_SUBMITTED,
-  );
+  const { faults } = await caller.ask(GOVERNANCE_SUBMIT, { documents }, GOVERNANCE_SUBMITTED);
   const fault = faults[0] ?? '';
   const isNew = codeOf(fault) !== 'already-recorded';
   if (fault !== '' && isNew) throw rejection(`${caller.card.name} rejected the document`, fault);

@@ -1,6 +1,14 @@
 /** Gives orders to a node on this machine through its admin socket, which only the owner of its folder can open. */
 import { KINDS } from '../../core/node/protocol.ts';
-import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
+import {
+  expectBody,
+  type BodyFor,
+  type Kind,
+  type BodyOf,
+  type Payload,
+  payloadOf,
+} from '../../core/kernel/payload.ts';
+import { REFUSED } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import {
   DiscoveryRefused,
@@ -88,24 +96,27 @@ export class OwnNode implements ClusterDiscovery, ModelSync {
   }
 
   /** Sends a protocol message to the core, and resolves to the reply's body. Rejects with CallFailed on a refusal. */
-  async ask<T>(kind: number, body: unknown): Promise<T> {
+  async ask<K extends Kind, Reply extends Kind>(
+    kind: K,
+    body: BodyFor<K>,
+    wanted: Reply,
+  ): Promise<BodyOf<Reply>> {
     const reply = await this.order(kind, body);
-    if (reply.kind !== REFUSED) return reply.body as T;
-    const { code, detail } = reply.body as Refused;
+    if (reply.kind !== REFUSED) return expectBody(reply, wanted);
+    const { code, detail } = reply.body;
     throw rejection(ERROR_CODES[code], detail, ERROR_CODES[code]);
   }
 
-  private async order(kind: number, body: unknown): Promise<{ kind: number; body: unknown }> {
+  private async order<K extends Kind>(kind: K, body: BodyFor<K>): Promise<Payload> {
     const json = { kind, body: toJson(KINDS[kind]!.body, body, (peer) => this.ids.idOf(peer)) };
     const reply = await callAdmin<typeof json>(this.folder, 'POST', '/orders', json, ORDER_MS);
-    return { kind: reply.kind, body: fromJson(KINDS[reply.kind]!.body, reply.body, this.ids, 'reply') };
+    return payloadOf<Kind>(reply.kind, fromJson(KINDS[reply.kind]!.body, reply.body, this.ids, 'reply'));
   }
 
   private sync<T>(act: (models: ModelSync) => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const models = new NodeModels({
-        ask: (kind, body, hear) =>
-          void this.order(kind, body).then((one) => hear(one.kind, one.body), reject),
+        ask: (kind, body, hear) => void this.order(kind, body).then(hear, reject),
       });
       act(models).then(resolve, reject);
     });

@@ -19,7 +19,7 @@ import {
   withdrawalHash,
 } from '../../core/models/hashes.ts';
 import { refOfChunk } from '../../core/models/local-copies.ts';
-import type { Holder, ModelNews, PageUpload } from '../../core/schema/model-bodies.ts';
+import type { ModelNews, PageUpload } from '../../core/schema/model-bodies.ts';
 import { CallFailed, fetchFrom, readFrom, type Caller } from './caller.ts';
 import { pathOf } from '../net/content-fetch.ts';
 import { signUpload } from '../node/content-upload.ts';
@@ -193,7 +193,7 @@ export class Publisher {
     // Identical chunks are sent once, which is what the receiver expects.
     const different = [...new Map(listed.map((content) => [content.hash, content])).values()];
     const carried = different.map((content) => (isOutOfBand(MODEL_STOCK, content) ? null : small.shift()!));
-    await this.caller.ask<Holder>(MODEL_STOCK, body, HOLDER, carried);
+    await this.caller.ask(MODEL_STOCK, body, HOLDER, carried);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Signs an operator's ledger documents locally and submits them to a node, which distributes them. */
 import { takesOneSignature } from '../../core/economy/ledger/validation.ts';
-import { LEDGER_SUBMIT, LEDGER_SUBMITTED, type LedgerSubmitted } from '../../core/economy/ledger.ts';
+import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { memoTerms } from '../../core/economy/ledger/memos.ts';
 import { nameOfDocument } from '../../core/economy/ledger/records.ts';
@@ -68,7 +68,7 @@ export class Treasurer {
 
   /** Submits documents. Rejects with the node's reason if one is invalid. A duplicate is not an error. */
   async bring(...documents: LedgerDocument[]): Promise<void> {
-    const { faults } = await this.caller.ask<LedgerSubmitted>(LEDGER_SUBMIT, { documents }, LEDGER_SUBMITTED);
+    const { faults } = await this.caller.ask(LEDGER_SUBMIT, { documents }, LEDGER_SUBMITTED);
     const fault = faults.find((one) => one !== '');
     if (fault !== undefined) throw rejection(`${this.caller.card.name} rejected the document`, fault);
   }

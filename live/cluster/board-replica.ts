@@ -3,11 +3,12 @@ import { randomInt } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import { DOCUMENTS, type SuppliedDocuments } from '../../core/documents/documents.ts';
-import type { Join, Left } from '../../core/membership/affiliation-bodies.ts';
+import { expectBody, type Payload } from '../../core/kernel/payload.ts';
+import type { Join } from '../../core/membership/affiliation-bodies.ts';
 import { certificateOf, isDeparting } from '../../core/membership/affiliation.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
-import { JOIN, JOINED, LEAVE, LEFT, type Refused } from '../../core/schema/kinds.ts';
+import { JOIN, JOINED, LEAVE, LEFT, REFUSED } from '../../core/schema/kinds.ts';
 import { readDocuments, writeDocuments } from '../folder/documents.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
@@ -147,7 +148,7 @@ export class BoardReplica {
     await this.sync.withAllMembers();
     const reply = await this.console.order(LEAVE, {}, LEAVE_MS);
     if (reply?.kind !== LEFT) throw new ClusterError(`the node has not left: ${reasonOf(reply)}`);
-    const left = reply.body as Left;
+    const left = reply.body;
     const isListed = board.partners.size > 0 && isListedBridge(board, self);
     return {
       ...left,
@@ -248,6 +249,6 @@ export class BoardReplica {
   }
 }
 
-function reasonOf(reply: { readonly body: unknown } | null): string {
-  return reply === null ? 'it timed out' : explainReceived((reply.body as Refused).detail);
+function reasonOf(reply: Payload | null): string {
+  return reply === null ? 'it timed out' : explainReceived(expectBody(reply, REFUSED).detail);
 }

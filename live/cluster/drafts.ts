@@ -16,12 +16,12 @@ import {
   type DraftTerms,
 } from '../../core/board/shapes.ts';
 import { hasAddress, validCertificateOf } from '../../core/board/supply.ts';
-import { LEDGER_SUBMIT, type LedgerSubmitted } from '../../core/economy/ledger.ts';
+import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
 import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import type { Ledger } from '../../core/economy/ledger/state.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_SUBMIT } from '../../core/governance/governance.ts';
+import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
 import { documentOf } from '../../core/governance/log/archive.ts';
 import type { Scopes } from '../../core/governance/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -75,9 +75,10 @@ export async function receiveDraft(replica: BoardReplica, draft: Draft): Promise
       board.cards.get(outsider)?.name ?? fingerprintOf(board.ids.idOf(outsider)),
     );
   const reply = await (charter === null
-    ? console.order(LEDGER_SUBMIT, { documents: [entry] })
+    ? console.order(LEDGER_SUBMIT, { documents: [entry!] })
     : console.order(GOVERNANCE_SUBMIT, { documents: [documentOf({ charter })] }));
-  const { faults } = (reply?.body ?? {}) as Partial<LedgerSubmitted>;
+  const isConfirmed = reply?.kind === LEDGER_SUBMITTED || reply?.kind === GOVERNANCE_SUBMITTED;
+  const faults = isConfirmed ? reply.body.faults : undefined;
   return faults === undefined
     ? 'the node did not confirm the document; repeat the command'
     : faults[0] || null;

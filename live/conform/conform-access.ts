@@ -1,5 +1,6 @@
 /** The conformance tester's access to a live node: finding its peer port, invitations, and requests that operators sign. */
-import { Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope, createEnvelope } from '../../core/kernel/envelope.ts';
+import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import type { Certificate, Genesis } from '../../core/schema/admission-documents.ts';
 import { MODEL_STATE } from '../../core/schema/kinds.ts';
@@ -108,9 +109,9 @@ export async function readAuthority(key: Identity, node: Contact, ids: LiveIds):
 /** Returns an operator who gives model orders through `POST /v1/envelopes`, until `closed` aborts. */
 export function operatorAt(key: Identity, node: Contact, ids: LiveIds, closed: AbortSignal): Operator {
   const peer = ids.peerOf(key.id);
-  const post = async (kind: number, body: unknown): Promise<Envelope | null> => {
+  const post = async <K extends Kind>(kind: K, body: BodyFor<K>): Promise<Envelope | null> => {
     const place = { from: peer, origin: peer, to: ids.peerOf(node.id) };
-    const envelope = Object.assign(new Envelope(), place, { kind, body });
+    const envelope = createEnvelope(place, kind, body);
     const [marks, run] = joinContents([]);
     const frame = [toBase64(new Encoder(ids).envelope(envelope)), marks, toBase64(run)];
     const text = JSON.stringify({ frame, wanted: MODEL_STATE });
@@ -125,7 +126,7 @@ export function operatorAt(key: Identity, node: Contact, ids: LiveIds, closed: A
     // If the request fails, the check that sent the order reports that no reply came.
     order: (kind, body, hear) =>
       void post(kind, body).then(
-        (reply) => reply !== null && hear(reply.kind, reply.body),
+        (reply) => reply !== null && hear(reply),
         () => undefined,
       ),
   };

@@ -2,7 +2,7 @@
 import type { Server } from 'node:https';
 import { isIPv6, type AddressInfo } from 'node:net';
 import { Encoder } from '../../core/node/codec.ts';
-import { Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope, copyEnvelope } from '../../core/kernel/envelope.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
@@ -197,8 +197,8 @@ class LiveEndpoint implements Endpoint {
       address,
       tls: { standingOf: (id) => (this.known.has(id) ? 'member' : 'stranger'), members: () => [] },
       addressOf: () => '',
-      deliver: ({ kind, from, origin, originBoot, n, attempt, body }) => {
-        this.onHear?.({ kind, from, origin, originBoot, n, attempt, body });
+      deliver: (envelope) => {
+        this.onHear?.(copyEnvelope(envelope, new Envelope()));
         return null;
       },
     });
@@ -213,8 +213,7 @@ class LiveEndpoint implements Endpoint {
     return signHash(this.identity, hash);
   }
 
-  send(to: number, said: Omit<ReceivedMessage, 'from'>): void {
-    const envelope = Object.assign(new Envelope(), said);
+  send(to: number, envelope: Envelope): void {
     envelope.from = this.peer;
     envelope.to = to;
     this.transport.send(envelope, new Encoder(this.ids).envelope(envelope));

@@ -54,13 +54,13 @@ export class AcceleratorDevice implements Device {
   handle({ kind, n, body }: Envelope, respond: Respond): void {
     switch (kind) {
       case INFER:
-        return void this.jobs.run(n, body as Infer, this.route(body as Infer), respond);
+        return void this.jobs.run(n, body, this.route(body), respond);
       case CANCEL:
         return this.jobs.cancel(n);
       case LOAD_MODEL:
-        return void this.load(body as LoadModel).then((loaded) => respond(MODEL_LOADED, loaded));
+        return void this.load(body).then((loaded) => respond(MODEL_LOADED, loaded));
       case UNLOAD_MODEL: {
-        const { id } = body as { id: string };
+        const { id } = body;
         // If the thread has died, its models are already freed.
         void this.unload(id)
           .catch(() => undefined)

@@ -31,11 +31,10 @@ import {
   VERIFIED,
   VERIFY,
   VERIFY_RECORDS,
-  type Load,
   type Loaded,
   type Store,
 } from '../../core/schema/kinds.ts';
-import type { RecordsVerified, Verify, VerifyRecords } from '../../core/schema/pod-chunks.ts';
+import type { RecordsVerified } from '../../core/schema/pod-chunks.ts';
 import { KNOWN_HOSTS_KEY } from '../../core/schema/pod-records.ts';
 import { ContentFiles, refsOf } from './content-files.ts';
 import type { Contents } from './contents.ts';
@@ -123,15 +122,15 @@ export class Disk implements Device {
   handle(asked: Envelope, respond: Respond): void {
     try {
       this.log ??= this.open();
-      if (asked.kind === LOAD) respond(LOADED, this.pageOf(this.log, (asked.body as Load).after));
-      else if (asked.kind === STORE) this.store(this.log, asked.body as Store, respond);
+      if (asked.kind === LOAD) respond(LOADED, this.pageOf(this.log, asked.body.after));
+      else if (asked.kind === STORE) this.store(this.log, asked.body, respond);
       else if (asked.kind === VERIFY_RECORDS)
-        this.scrub!.readBack((asked.body as VerifyRecords).pod === '').then(
+        this.scrub!.readBack(asked.body.pod === '').then(
           (isIntact) => respond(RECORDS_VERIFIED, { isIntact } satisfies RecordsVerified),
           this.fail,
         );
       else if (asked.kind === VERIFY) {
-        const { pod, chunk } = asked.body as Verify;
+        const { pod, chunk } = asked.body;
         (pod === '' ? this.files.verify(chunk) : this.pods!.verify(pod, chunk)).then(
           (isIntact) => respond(VERIFIED, { pod, hash: chunk.hash, isIntact }),
           this.fail,

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import type { VerifyKeys } from '../../core/schema/pod-chunks.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
@@ -60,33 +59,33 @@ export class Keys implements Device {
     switch (kind) {
       case kinds.SIGN:
         return respond(kinds.SIGNED, {
-          signature: signHash(this.identity, (body as kinds.Sign).hash),
+          signature: signHash(this.identity, body.hash),
         });
       case kinds.AGREE:
         return respond(kinds.AGREED, { agreement: this.agreement.publicKey });
       case kinds.NEW_KEY:
-        return respond(kinds.KEYED, this.keep((body as kinds.NewKey).pod, createKey()));
+        return respond(kinds.KEYED, this.keep(body.pod, createKey()));
       case kinds.TAKE_KEY: {
-        const { pod, keyId, wrapped } = body as kinds.TakeKey;
+        const { pod, keyId, wrapped } = body;
         return respond(kinds.KEYED, this.keep(pod, this.unwrap(wrapped, pod, keyId)));
       }
       case kinds.LIST_KEYS:
-        return respond(kinds.KEYS_LISTED, this.pageOf((body as kinds.ListKeys).after));
+        return respond(kinds.KEYS_LISTED, this.pageOf(body.after));
       case kinds.DESTROY_KEYS: {
-        const { pod } = body as kinds.DestroyKeys;
+        const { pod } = body;
         this.files.destroy(pod);
         return respond(kinds.KEYS_DESTROYED, { pod, isDone: true });
       }
       case kinds.VERIFY_KEYS: {
-        const { pod, keys } = body as VerifyKeys;
+        const { pod, keys } = body;
         return respond(kinds.KEYS_VERIFIED, { pod, keys: keys.filter((keyId) => !this.verify(keyId)) });
       }
       case kinds.WRAP:
-        return respond(kinds.WRAPPED, { wrapped: this.wrap(body as kinds.Wrap) });
+        return respond(kinds.WRAPPED, { wrapped: this.wrap(body) });
       case kinds.SEAL:
-        return respond(kinds.SEALED, { content: this.seal(body as kinds.Seal) });
+        return respond(kinds.SEALED, { content: this.seal(body) });
       case kinds.OPEN:
-        return respond(kinds.OPENED, { content: this.open(body as kinds.Open) });
+        return respond(kinds.OPENED, { content: this.open(body) });
     }
   }
 

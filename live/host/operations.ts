@@ -10,6 +10,7 @@
  */
 import type { Express, Request, Response } from 'express';
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { NOTED } from '../../core/schema/kinds.ts';
 import { isOperatorInOffice } from '../../core/trust/authority.ts';
 import type { Authenticator } from '../http/access/authenticator.ts';
 import type { RequestOutcome } from '../http/inference/gateway-user.ts';
@@ -110,7 +111,7 @@ export class Operations {
     return this.metrics?.read();
   }
 
-  onNoted(envelope: Envelope, wallUs: number): void {
+  onNoted(envelope: Envelope<typeof NOTED>, wallUs: number): void {
     this.feed.onNoted(envelope, wallUs);
   }
 

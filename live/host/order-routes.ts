@@ -1,6 +1,7 @@
 /** The admin routes through which a node's owner gives orders to its core. live/client/own-node.ts is their client. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express } from 'express';
+import { payloadOf, type Kind } from '../../core/kernel/payload.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { JOIN, LEAVE, LEFT, MODEL, POD_OVERRIDE, REFUSED, RESET_MAJORITY } from '../../core/schema/kinds.ts';
 import { NOT_READY } from '../../core/schema/outcomes.ts';
@@ -38,9 +39,10 @@ export function routeOrders(app: Express, host: AdminHost): void {
     const { live, console, booted } = runtimeOf(host);
     const { kind, body } = fieldsOf(request.body, 'the order');
     if (!ORDERS.includes(kind)) throw new AdminError('the running node does not know this order; restart it');
-    const order: unknown = fromJson(KINDS[kind as number]!.body, body, live.ids, 'body');
+    const message = KINDS[kind as Kind]!;
+    const order = fromJson(message.body, body, live.ids, 'body');
     await booted;
-    console.ask(kind as number, order, (replyKind, reply) => {
+    console.ask(message.kind, order, ({ kind: replyKind, body: reply }) => {
       const json = toJson(KINDS[replyKind]!.body, reply, (peer) => live.ids.idOf(peer));
       if (!response.headersSent) response.json({ kind: replyKind, body: json });
       return true;
@@ -79,8 +81,11 @@ function throughBoard(console: NodeConsole, replica: BoardReplica): NodeConsole 
     node: console.node,
     ask: (kind, body, hear) => {
       if (kind === LEAVE) {
-        const refuse = (error: Error): boolean => hear(REFUSED, { code: NOT_READY, detail: error.message });
-        return void replica.leave(false, 'unmoved-model').then((departure) => hear(LEFT, departure), refuse);
+        const refuse = (error: Error): boolean =>
+          hear(payloadOf(REFUSED, { code: NOT_READY, detail: error.message, retryAfterUs: 0, struck: [] }));
+        return void replica
+          .leave(false, 'unmoved-model')
+          .then((departure) => hear(payloadOf(LEFT, departure)), refuse);
       }
       const order = (): void => console.ask(kind, body, hear);
       prepare(kind).then(order, order);

@@ -10,7 +10,7 @@ import {
   NOTE_POD_DAMAGED,
   NOTE_POD_OVERRIDE,
   NOTE_READY,
-  type Noted,
+  type NOTED,
 } from '../../core/schema/kinds.ts';
 import { hasType } from '../../core/schema/manifest.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
@@ -210,9 +210,9 @@ export class NodeRuntime {
     return untilMs === undefined ? documents : [...documents, { what: 'the user port certificate', untilMs }];
   }
 
-  private onNoted(envelope: Envelope, wallUs: number): void {
+  private onNoted(envelope: Envelope<typeof NOTED>, wallUs: number): void {
     const { live, log } = this;
-    const noted = envelope.body as Noted;
+    const noted = envelope.body;
     if (noted.note === NOTE_READY) {
       this.health.start();
       this.recovery.start();

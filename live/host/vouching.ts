@@ -1,6 +1,6 @@
 /** Makes a node vouch for another node, by order of its owner or of one of its admins. */
 import type { Express } from 'express';
-import { TRUST_RESULT, VOUCH, type TrustResult } from '../../core/rulings/rulings.ts';
+import { TRUST_RESULT, VOUCH } from '../../core/rulings/rulings.ts';
 import { integer, record, text, upTo, type Of } from '../../core/kernel/shape.ts';
 import { hashVouch } from '../../core/trust/standing-hashes.ts';
 import { signHash } from '../base/identity.ts';
@@ -75,7 +75,7 @@ export async function vouch({ live, console }: Voucher, json: unknown): Promise<
   const reply = await console.order(VOUCH, {
     vouch: { ...terms, signature: signHash(identity, hashVouch(ids, terms)) },
   });
-  const fault = reply?.kind === TRUST_RESULT ? (reply.body as TrustResult).fault : 'the node did not reply';
+  const fault = reply?.kind === TRUST_RESULT ? reply.body.fault : 'the node did not reply';
   if (fault !== '') throw new AdminError(explain(fault));
   const { risePeerUs, riseCommunityUs } = config.parameters;
   return {

@@ -1,7 +1,8 @@
 /** Lets programs send any user message of a feature as JSON, on behalf of the gateway's default user. */
 import type { Express, RequestHandler } from 'express';
+import type { BodyOf, Kind } from '../../core/kernel/payload.ts';
 import { FEATURES } from '../../core/node/features.ts';
-import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
+import { REFUSED } from '../../core/schema/kinds.ts';
 import { KINDS, nameOfKind } from '../../core/node/protocol.ts';
 import { OVERLOADED, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { PeerTableFull } from '../base/identity.ts';
@@ -16,7 +17,8 @@ const WAIT_MS = 5_000;
 /** Messages by name, e.g. `DISCOVER/governance`. Messages that refer to contents are not supported. */
 const MESSAGES = new Map(
   FEATURES.flatMap(({ messages = [] }) => messages)
-    .filter(({ kind, saidBy }) => (saidBy === 'users' || saidBy === 'anybody') && !KINDS[kind]!.hasRefs)
+    .map(({ kind }) => KINDS[kind]!)
+    .filter(({ hasRefs, saidBy }) => (saidBy === 'users' || saidBy === 'anybody') && !hasRefs)
     .map((message) => [nameOfKind(message.kind), message]),
 );
 
@@ -38,7 +40,7 @@ export function routeMessages(
       );
       return;
     }
-    let body: unknown;
+    let body: BodyOf<Kind>;
     try {
       body = fromJson(message.body, request.body, live.ids.forStrangers, 'body');
     } catch (error) {
@@ -51,7 +53,7 @@ export function routeMessages(
     const answer = await user.say(message.kind, body, WAIT_MS);
     if (answer === null) sendRefused(live, response, UNKNOWN_OUTCOME, null, {});
     else if (answer.kind === REFUSED) {
-      const refused = answer.body as Refused;
+      const refused = answer.body;
       sendRefused(live, response, refused.code, refused, {});
     } else response.json(toJson(KINDS[answer.kind]!.body, answer.body, (peer) => live.ids.idOf(peer)));
   });

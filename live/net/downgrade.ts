@@ -1,21 +1,12 @@
 /** Rewrites or withholds envelopes for nodes of earlier releases, which drop a message that they cannot decode. */
 import { splitKeepAlive } from '../../core/base/keep-alives.ts';
 import { LEDGER_GOSSIP, type LedgerGossip } from '../../core/economy/ledger/gossip.ts';
-import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope, type Header, createEnvelope } from '../../core/kernel/envelope.ts';
+import { hasKind, type Kind, type BodyFor } from '../../core/kernel/payload.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import { RULINGS_GOSSIP, type Gossip } from '../../core/rulings/replication.ts';
-import {
-  CROSS,
-  LEASE,
-  LEASED,
-  POD_LAW_KEPT,
-  POD_WRITTEN,
-  RUN,
-  WORKING,
-  type Cross,
-  type Working,
-} from '../../core/schema/kinds.ts';
+import { CROSS, LEASE, LEASED, POD_LAW_KEPT, POD_WRITTEN, RUN, WORKING } from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { knowsChunks, knowsHostSets, type Greeting } from './greeting.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
@@ -48,7 +39,7 @@ export function emitParcel(
 
 /** Returns the separate keep-alives that a peer up to release 0.3.0 needs instead of a batch, or null. */
 export function unbatch(envelope: Envelope, greeting: Greeting | undefined): Envelope[] | null {
-  const isBatch = envelope.kind === WORKING && Boolean((envelope.body as Working).others);
+  const isBatch = envelope.kind === WORKING && Boolean(envelope.body.others);
   return isBatch && !knowsChunks(greeting) ? splitKeepAlive(envelope) : null;
 }
 
@@ -62,31 +53,35 @@ export function downgrade(envelope: Envelope, ids: Ids): Uint8Array | null {
   return body === null ? null : encodeWith(envelope, body, ids);
 }
 
-const HOST_SET_KINDS = new Set([LEASE, LEASED, POD_LAW_KEPT, KEYS_PULL, KEYS_PAGE]);
+const HOST_SET_KINDS = [LEASE, LEASED, POD_LAW_KEPT, KEYS_PULL, KEYS_PAGE];
 
 /** Returns the envelope's encoding for a node of release 0.4.0 or earlier, or null if it needs no change. */
 export function omitNewFields(envelope: Envelope, ids: Ids): Uint8Array | null {
   if (envelope.kind === POD_WRITTEN)
-    return encodeWith(envelope, { ...(envelope.body as object), isSuperseded: null }, ids);
-  if (!HOST_SET_KINDS.has(envelope.kind)) return null;
-  return encodeWith(envelope, { ...(envelope.body as object), majority: null, voidedWallUs: null }, ids);
+    return encodeWith(envelope, { ...envelope.body, isSuperseded: null }, ids);
+  if (!hasKind(envelope, HOST_SET_KINDS)) return null;
+  return encodeWith(envelope, { ...envelope.body, majority: null, voidedWallUs: null }, ids);
 }
 
-function encodeWith(envelope: Envelope, body: object, ids: Ids): Uint8Array {
-  return new Encoder(ids).envelope(Object.assign(copyEnvelope(envelope, new Envelope()), { body }));
+function encodeWith<K extends Kind>(
+  envelope: Header & { readonly kind: K },
+  body: BodyFor<K>,
+  ids: Ids,
+): Uint8Array {
+  return new Encoder(ids).envelope(createEnvelope(envelope, envelope.kind, body));
 }
 
-function downgradeBody({ kind, body }: Envelope): object | null {
+function downgradeBody({ kind, body }: Envelope): BodyFor<Kind> | null {
   // Release 0.3.0 needs this form too. A host that gets no inventory position sends the other no chunks.
-  if (kind === LEASED) return { ...(body as object), inventorySeq: null, majority: null, voidedWallUs: null };
-  if (kind === RUN) return shortenDeadline(body as RequestSpec);
-  if (kind === LEDGER_GOSSIP) return omitRedemptions(body as LedgerGossip);
-  if (kind === RULINGS_GOSSIP) return omitAudits(body as Gossip);
-  if (kind === GOVERNANCE_GOSSIP) return omitCouncil(body as DocumentBatch);
+  if (kind === LEASED) return { ...body, inventorySeq: null, majority: null, voidedWallUs: null };
+  if (kind === RUN) return shortenDeadline(body);
+  if (kind === LEDGER_GOSSIP) return omitRedemptions(body);
+  if (kind === RULINGS_GOSSIP) return omitAudits(body);
+  if (kind === GOVERNANCE_GOSSIP) return omitCouncil(body);
   if (kind !== CROSS) return null;
-  const { want } = body as Cross;
+  const { want } = body;
   return {
-    ...(body as Cross),
+    ...body,
     want: { ...(shortenDeadline(want) ?? want), conversation: null },
     withinUs: null,
   };

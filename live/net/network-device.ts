@@ -1,5 +1,6 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { DIAL, DIALLED, type Dial, type Dialled, type Route } from '../../core/schema/kinds.ts';
+import { expectBody } from '../../core/kernel/payload.ts';
+import { DIAL, DIALLED, type Dial, type Dialled, type Route, ROUTE } from '../../core/schema/kinds.ts';
 import type { Device, Respond } from '../devices/device.ts';
 import type { LiveIds } from '../base/identity.ts';
 import { dial, hrefOf } from './link.ts';
@@ -20,8 +21,8 @@ export class NetworkDevice implements Device {
   }
 
   handle(asked: Envelope, respond: Respond): void {
-    if (asked.kind === DIAL) void this.dial(asked.body as Dial, respond);
-    else this.route(asked.body as Route);
+    if (asked.kind === DIAL) void this.dial(asked.body, respond);
+    else this.route(expectBody(asked, ROUTE));
   }
 
   private async dial({ peer, address }: Dial, respond: Respond): Promise<void> {

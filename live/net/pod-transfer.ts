@@ -4,7 +4,6 @@
  * download, and an outbound-only node cannot serve downloads. Those frames carry the bytes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Pure } from '../../core/kernel/peers.ts';
 import { MAX_CARRIED_BYTES } from '../../core/pods/access/contents.ts';
 import { totalBytesOf } from '../../core/schema/pod-version.ts';
@@ -22,7 +21,7 @@ import {
   type Fault,
 } from './content-transfer.ts';
 import { Lanes } from './lanes.ts';
-import { budgetOf, isBulk, placeOf, podOf } from './pod-cargo.ts';
+import { budgetOf, isBulk, placeOf, podOf, type PodDataEnvelope } from './pod-cargo.ts';
 
 const DOWNLOADS_PER_LANE = 6;
 /** A frame with data from the disk waits until less than this is queued on its connection. */
@@ -55,7 +54,7 @@ export class PodTransfer {
   }
 
   /** Sends an envelope's frame. Returns null or the reason for dropping it, as a promise if the disk must be read first. */
-  send(envelope: Envelope, outlet: Outlet): string | null | Promise<string | null> {
+  send(envelope: PodDataEnvelope, outlet: Outlet): string | null | Promise<string | null> {
     const refs = refsOf(envelope);
     const pod = podOf(this.pure, envelope);
     const packed = refs.map((content) =>
@@ -84,7 +83,7 @@ export class PodTransfer {
    * caller must deliver the envelope at once, because the blobs have no owner until then.
    */
   receive(
-    envelope: Envelope,
+    envelope: PodDataEnvelope,
     carried: readonly unknown[],
     source: ContentSource | undefined,
   ): Fault | null | Promise<Fault | null> {

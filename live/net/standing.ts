@@ -9,7 +9,6 @@ import { sessionWith } from '../../core/peering/sessions.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import type { LiveIds } from '../base/identity.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import type { Joined } from '../../core/membership/affiliation-bodies.ts';
 import { findTester } from '../../core/membership/testers.ts';
 import { isForTester } from '../../core/trust/tester-certificate.ts';
 
@@ -46,7 +45,7 @@ function memberIdsOf({ membership }: Node, ids: Ids): string[] {
 
 /** Returns true for a welcome: a message that is sent only to admitted or peered nodes. */
 export function isWelcome({ kind, body }: Envelope): boolean {
-  return kind === kinds.JOINED ? !isForTester((body as Joined).certificate) : kind === kinds.PEERING;
+  return kind === kinds.JOINED ? !isForTester(body.certificate) : kind === kinds.PEERING;
 }
 
 /** Returns true if a peer may send this kind. A newly welcomed peer may read the decision log, to verify the welcome. */

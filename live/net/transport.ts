@@ -9,7 +9,7 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { Server, type Socket } from 'socket.io';
 import { decodeEnvelope, Encoder, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
-import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope, createEnvelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { WORKING } from '../../core/schema/kinds.ts';
 import { carriesPrompt, ContentTransfer, inlinePromptBytes, refsOf, type Fault } from './content-transfer.ts';
@@ -262,7 +262,7 @@ export class Transport {
     const emit = (blobs: FrameContent[]): string | null => this.emit(to, { ...head, contents: blobs });
     const isMember = this.standingOf(to) === 'member';
     const isUpgraded = knowsChunks(this.greetings.get(to));
-    if (!carriesPodData(envelope.kind)) {
+    if (!carriesPodData(envelope)) {
       const promptBytes = inlinePromptBytes(isUpgraded, isMember);
       const packed = this.carrier.pack(envelope.kind, refsOf(envelope), address !== NO_ADDRESS, promptBytes);
       return typeof packed === 'string' ? packed : emit(packed);
@@ -397,7 +397,7 @@ export class Transport {
     if (!isClient && !maySend(standing, envelope.kind, this.isWelcomed(from))) return 'not a member';
     if (back?.acceptsReplies === true && this.announcedBy(from) === null) this.rememberInbound(from, back);
     const source = address === undefined ? undefined : { id: from, address, identity };
-    const fault = carriesPodData(envelope.kind)
+    const fault = carriesPodData(envelope)
       ? this.pods.receive(envelope, contents, source)
       : this.carrier.unpack(envelope.kind, refsOf(envelope), contents, from, source);
     if (!(fault instanceof Promise)) return this.finish(envelope, bytes, fault);
@@ -409,8 +409,8 @@ export class Transport {
 
   /** Sends a request's keep-alives while its prompt downloads, because the core does not know the request yet. */
   private keepCallerWaiting(request: Envelope, download: Promise<unknown>): void {
-    const reply = { kind: WORKING, from: request.to, to: request.from, body: { by: request.to, ahead: 0 } };
-    const working = Object.assign(copyEnvelope(request, new Envelope()), reply);
+    const { from, to } = request;
+    const working = createEnvelope({ ...request, from: to, to: from }, WORKING, { by: to, ahead: 0 });
     const bytes = new Encoder(this.options.ids).envelope(working);
     const timer = setInterval(() => this.send(working, bytes), DOWNLOAD_KEEP_ALIVE_MS);
     void download.finally(() => clearInterval(timer));

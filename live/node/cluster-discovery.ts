@@ -1,4 +1,5 @@
-import type { Join, Left, Pending } from '../../core/membership/affiliation-bodies.ts';
+import type { Join, Pending } from '../../core/membership/affiliation-bodies.ts';
+import { expectBody, type BodyFor, type Kind, type BodyOf } from '../../core/kernel/payload.ts';
 import { hasType, type Manifest, type NodeType } from '../../core/schema/manifest.ts';
 import {
   CLUSTERS,
@@ -8,9 +9,8 @@ import {
   LEAVE,
   LEFT,
   PENDING,
-  type Clusters,
   type ListedCluster,
-  type Refused,
+  REFUSED,
 } from '../../core/schema/kinds.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import { ERROR_CODES, isRetryable } from '../../core/schema/outcomes.ts';
@@ -95,11 +95,7 @@ export class NodeDiscovery implements ClusterDiscovery {
       throw refusal('NO_CAPABLE_NODE', 'only gateways and bridges list clusters; query one of those');
     const found: Cluster[] = [];
     for (;;) {
-      const { clusters, total } = await this.request<Clusters>(
-        FIND_CLUSTERS,
-        { from: found.length },
-        CLUSTERS,
-      );
+      const { clusters, total } = await this.request(FIND_CLUSTERS, { from: found.length }, CLUSTERS);
       found.push(...clusters.map(describeCluster));
       if (clusters.length === 0 || found.length >= total) return found;
     }
@@ -115,7 +111,7 @@ export class NodeDiscovery implements ClusterDiscovery {
 
   async leaveCluster(clusterId: string): Promise<void> {
     this.checkCluster(clusterId);
-    const remaining = (await this.request<Left>(LEAVE, {}, LEFT)).remaining ?? [];
+    const remaining = (await this.request(LEAVE, {}, LEFT)).remaining ?? [];
     if (remaining.length === 0) return;
     const detail = `no other node has taken over ${remaining.map((one) => explain(one)).join('; ')}`;
     if (remaining.some((one) => codeOf(one) !== 'unmoved-model')) throw refusal('NO_ELIGIBLE_NODE', detail);
@@ -142,16 +138,21 @@ export class NodeDiscovery implements ClusterDiscovery {
         );
   }
 
-  private request<T>(kind: number, body: unknown, wanted: number): Promise<T> {
+  private request<K extends Kind, Reply extends Kind>(
+    kind: K,
+    body: BodyFor<K>,
+    wanted: Reply,
+  ): Promise<BodyOf<Reply>> {
     return new Promise((resolve, reject) => {
-      this.console.ask(kind, body, (answer, said) => {
-        if (answer === PENDING) {
-          this.options.onPending?.(said as Pending);
+      this.console.ask(kind, body, (reply) => {
+        if (reply.kind === PENDING) {
+          this.options.onPending?.(reply.body);
           return false;
         }
-        if (answer === wanted) resolve(said as T);
+        if (reply.kind === wanted) resolve(expectBody(reply, wanted));
+        else if (reply.kind !== REFUSED) return false;
         else {
-          const { code, detail } = said as Refused;
+          const { code, detail } = reply.body;
           reject(new DiscoveryRefused(ERROR_CODES[code], detail, isRetryable(code)));
         }
         return true;

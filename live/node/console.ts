@@ -1,5 +1,6 @@
 /** A live node's in-process console. The core accepts its commands as those of the node's owner. */
-import { Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope, createEnvelope } from '../../core/kernel/envelope.ts';
+import { payloadOf, type BodyFor, type Kind, type Payload } from '../../core/kernel/payload.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { PENDING } from '../../core/schema/kinds.ts';
@@ -11,7 +12,7 @@ const MAX_ORDERS = 64;
 const ORDER_MS = 10_000;
 
 /** Receives a reply, and returns true if no further reply is expected. */
-type Hear = (kind: number, body: unknown) => boolean;
+type Hear = (reply: Payload) => boolean;
 
 export class LiveConsole implements LocalUser {
   readonly peer: Peer;
@@ -27,27 +28,22 @@ export class LiveConsole implements LocalUser {
     live.console = this;
   }
 
-  ask(kind: number, body: unknown, hear: Hear): void {
+  ask<K extends Kind>(kind: K, body: BodyFor<K>, hear: Hear): void {
     const n = this.nextN++;
     if (this.waiting.size >= MAX_ORDERS) this.waiting.delete(this.waiting.keys().next().value!);
     this.waiting.set(n, hear);
-    const envelope = new Envelope();
-    envelope.kind = kind;
-    envelope.from = envelope.origin = this.peer;
-    envelope.to = this.node.self;
-    envelope.originBoot = this.live.bootNumber;
-    envelope.n = n;
-    envelope.body = body;
-    this.live.driver.deliverOwn(envelope);
+    const { peer, node, live } = this;
+    const header = { from: peer, origin: peer, to: node.self, originBoot: live.bootNumber, n };
+    live.driver.deliverOwn(createEnvelope(header, kind, body));
   }
 
   /** Sends a command and resolves to its first reply, or to null after `waitMs`. */
-  order(kind: number, body: unknown, waitMs = ORDER_MS): Promise<{ kind: number; body: unknown } | null> {
+  order<K extends Kind>(kind: K, body: BodyFor<K>, waitMs = ORDER_MS): Promise<Payload | null> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => resolve(null), waitMs).unref();
-      this.ask(kind, body, (replyKind, reply) => {
+      this.ask(kind, body, (reply) => {
         clearTimeout(timer);
-        resolve({ kind: replyKind, body: reply });
+        resolve(reply);
         return true;
       });
     });
@@ -55,7 +51,7 @@ export class LiveConsole implements LocalUser {
 
   receive({ kind, n, body }: Envelope): void {
     const hear = this.waiting.get(n);
-    const isLast = hear?.(kind, body) ?? true;
+    const isLast = hear?.(payloadOf(kind, body)) ?? true;
     if (isLast && kind !== PENDING) this.waiting.delete(n);
   }
 

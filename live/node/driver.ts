@@ -1,12 +1,12 @@
 /** A live node's event loop. It feeds envelopes and real time to the core, and contains no protocol logic. */
 import type { Tables } from '../../core/feature/archive.ts';
-import { OBSERVER } from '../../core/kernel/peers.ts';
 import { NEVER_US, type Now } from '../../core/kernel/time.ts';
 import { decodeEnvelope, sizeOfEnvelope, Encoder } from '../../core/node/codec.ts';
-import { copyEnvelope, Envelope, Outbox } from '../../core/kernel/envelope.ts';
+import { copyEnvelope, Envelope, Outbox, setPayload } from '../../core/kernel/envelope.ts';
 import { classOfKind, Inbox, STEPS_PER_TURN } from '../../core/node/inbox.ts';
 import { boot, receive, wake, type Boot } from '../../core/node/node.ts';
 import type { Node } from '../../core/node/node-state.ts';
+import { NOTED } from '../../core/schema/kinds.ts';
 import { Clocks } from '../base/clocks.ts';
 import type { Device } from '../devices/device.ts';
 import type { JournalStep } from '../devices/journal.ts';
@@ -25,7 +25,7 @@ export interface DriverHost {
   readonly blobs?: Pick<PodBlobs, 'claim' | 'loopBack'>;
   /** Called after each batch of steps. */
   onTurn?(): void;
-  onNoted(envelope: Envelope, wallUs: number): void;
+  onNoted(envelope: Envelope<typeof NOTED>, wallUs: number): void;
   /** Called when a step throws. Its outputs are discarded and the node stops. */
   onBroken(error: unknown): void;
 }
@@ -164,7 +164,7 @@ export class Driver {
 
   private act(envelope: Envelope, bytes: Uint8Array): void {
     envelope.sizeBytes = sizeOfEnvelope(envelope);
-    if (envelope.to === OBSERVER) this.surroundings.onNoted(envelope, this.now.wallUs);
+    if (envelope.kind === NOTED) this.surroundings.onNoted(envelope, this.now.wallUs);
     else if (envelope.to < 0) this.askDevice(copyEnvelope(envelope, new Envelope()));
     else if (envelope.to !== this.node.self) this.surroundings.send(envelope, bytes);
     else if (this.surroundings.blobs === undefined) this.deliverOwn(envelope);
@@ -174,11 +174,9 @@ export class Driver {
   private askDevice(asked: Envelope): void {
     this.surroundings.deviceOf(asked).handle(asked, (kind, body) => {
       const answer = copyEnvelope(asked, new Envelope());
-      answer.kind = kind;
       answer.from = asked.to;
       answer.to = this.node.self;
-      answer.body = body;
-      this.deliverOwn(answer);
+      this.deliverOwn(setPayload(answer, kind, body));
     });
   }
 

@@ -6,9 +6,10 @@ import type { AddressInfo, Socket } from 'node:net';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Board } from '../../core/board/board.ts';
+import type { Payload } from '../../core/kernel/payload.ts';
 import { addressOf } from '../../core/membership/members.ts';
 import { ACCELERATOR, DISK, NETWORK, type Peer } from '../../core/kernel/peers.ts';
-import { Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope, type Header, createEnvelope } from '../../core/kernel/envelope.ts';
 import {
   CONTENT_FALSE,
   DIALLED,
@@ -16,7 +17,7 @@ import {
   NOTE_POD_DAMAGED,
   VERIFIED,
   type Dialled,
-  type Noted,
+  type NOTED,
 } from '../../core/schema/kinds.ts';
 import type { CorruptContent } from '../../core/schema/model-bodies.ts';
 import type { Boot } from '../../core/node/node.ts';
@@ -55,7 +56,7 @@ export interface LiveNodeEvents {
   readonly scrub?: ScrubEvents;
   /** Called before a damaged log is replaced. It throws if the node must not boot with this loss. */
   checkLoss?(loss: Loss): void;
-  onNoted(envelope: Envelope, wallUs: number): void;
+  onNoted(envelope: Envelope<typeof NOTED>, wallUs: number): void;
   /** Called when the node stops because its disk failed or the core threw. */
   onFailed(error: Error): void;
   /** Called if the disk is a restored backup or a copy. The node rejoins as if after an absence, with a newer epoch. */
@@ -250,7 +251,7 @@ export class LiveNode {
       onNoted: (envelope, wallUs) => {
         const liar = this.liarIn(envelope);
         if (liar !== null) this.lies.set(liar, (this.lies.get(liar) ?? 0) + 1);
-        if ((envelope.body as Noted).note === NOTE_POD_DAMAGED) this.damageFound++;
+        if (envelope.body.note === NOTE_POD_DAMAGED) this.damageFound++;
         this.events.onNoted(envelope, wallUs);
       },
       onBroken: (error) => this.fail(error instanceof Error ? error : new Error(String(error))),
@@ -342,8 +343,8 @@ export class LiveNode {
   }
 
   /** If the note reports invalid model data, returns the sender's name. Otherwise returns null. */
-  liarIn({ body }: Envelope): string | null {
-    const { note, chosen } = body as Noted;
+  liarIn({ body }: Envelope<typeof NOTED>): string | null {
+    const { note, chosen } = body;
     if (note !== NOTE_LIED) return null;
     const id = this.ids.idOf(chosen);
     return this.names.get(id) ?? id;
@@ -361,9 +362,9 @@ export class LiveNode {
     this.notifyCore({ kind: DIALLED, origin: this.driver.node.self, body });
   }
 
-  private notifyCore(said: Partial<Envelope>): void {
+  private notifyCore(said: Payload & Partial<Header>): void {
     const place = { from: NETWORK, to: this.driver.node.self };
-    this.driver.deliverOwn(Object.assign(new Envelope(), place, said));
+    this.driver.deliverOwn(createEnvelope({ ...place, ...said }, said.kind, said.body));
   }
 
   private fail(error: Error): void {

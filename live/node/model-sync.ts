@@ -1,4 +1,4 @@
-import { MODEL, MODEL_STATE, REFUSED, type Refused } from '../../core/schema/kinds.ts';
+import { MODEL, MODEL_STATE, REFUSED } from '../../core/schema/kinds.ts';
 import {
   ORDER_CHECK,
   ORDER_PULL,
@@ -71,10 +71,10 @@ export class NodeModels implements ModelSync {
   private order(order: number, model: string): Promise<ModelState> {
     const body: ModelOrder = { order, model };
     return new Promise((resolve, reject) => {
-      this.console.ask(MODEL, body, (kind, said) => {
-        if (kind === MODEL_STATE) resolve(said as ModelState);
-        else if (kind === REFUSED) {
-          const { code, detail } = said as Refused;
+      this.console.ask(MODEL, body, (reply) => {
+        if (reply.kind === MODEL_STATE) resolve(reply.body);
+        else if (reply.kind === REFUSED) {
+          const { code, detail } = reply.body;
           reject(new ModelRefused(ERROR_CODES[code], detail, isRetryable(code)));
         } else return false;
         return true;

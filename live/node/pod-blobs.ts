@@ -2,8 +2,9 @@
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { visitRefs, type Ref, type Shape } from '../../core/kernel/shape.ts';
 import type { Node } from '../../core/node/node-state.ts';
+import { pendingPayload } from '../../core/pods/client/state.ts';
 import { LOADED, POD_FOUND, POD_WRITE } from '../../core/schema/kinds.ts';
-import { podFoundBody, type PodWrite } from '../../core/schema/pod-records.ts';
+import { podFoundBody } from '../../core/schema/pod-records.ts';
 import { totalBytesOf } from '../../core/schema/pod-version.ts';
 import type { Contents } from '../devices/contents.ts';
 import type { Release } from '../devices/pod-buffer.ts';
@@ -41,8 +42,8 @@ export class PodBlobs {
     if (refs.length === 0) return null;
     const release = pods.hold(refs);
     return () => {
-      const host = carriesPodData(envelope.kind) ? this.node.pods : null;
-      const entry = host?.entries.get(podOf(this.node.pure, envelope));
+      const { node } = this;
+      const entry = carriesPodData(envelope) ? node.pods?.entries.get(podOf(node.pure, envelope)) : undefined;
       // The pod's next STORE takes the blobs that the host has accepted.
       if (entry !== undefined && entry.storing !== 0)
         this.unstored.push({ pod: entry.pod, storing: entry.storing, refs });
@@ -52,8 +53,9 @@ export class PodBlobs {
 
   /** Call this for every envelope that the core sends to another node. */
   noteSent({ kind, origin, originBoot, n, body }: Envelope): void {
-    const request = kind === POD_WRITE ? this.node.podClient?.pending.get(origin, originBoot, n) : undefined;
-    if (request !== undefined) this.sent.set(request, (body as PodWrite).content);
+    if (kind !== POD_WRITE) return;
+    const request = this.node.podClient?.pending.get(origin, originBoot, n);
+    if (request !== undefined) this.sent.set(request, body.content);
   }
 
   /**
@@ -62,7 +64,8 @@ export class PodBlobs {
    */
   loopBack(reused: Envelope, deliver: (envelope: Envelope) => void): void {
     const { contents } = this;
-    const refs = reused.kind === POD_FOUND ? refsOf(reused) : [];
+    if (reused.kind !== POD_FOUND) return deliver(reused);
+    const refs = refsOf(reused);
     const missing = refs.filter((content) => contents.getFromMemory(content) === undefined);
     if (missing.length === 0) return deliver(reused);
     const envelope = copyEnvelope(reused, new Envelope());
@@ -88,7 +91,8 @@ export class PodBlobs {
     for (const request of podClient?.pending.entries() ?? []) {
       const found = podClient!.found.byKey.get(request.key);
       if (found !== undefined) visitRefs(podFoundBody as Shape, found, need);
-      if (request.kind === POD_WRITE) need((podClient!.bodies.byKey.get(request.key) as PodWrite).content);
+      const { kind, body } = pendingPayload(podClient!, request);
+      if (kind === POD_WRITE) need(body.content);
       need(this.sent.get(request));
       request.opened.forEach(need);
     }

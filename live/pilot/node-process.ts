@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { NOTED } from '../../core/schema/kinds.ts';
 import type { Launch } from '../node/config.ts';
 import { NodeHost } from '../host/node-host.ts';
 import type { NodeRuntime } from '../host/runtime.ts';
@@ -82,7 +83,7 @@ async function reportReady(node: LiveNode): Promise<void> {
   report();
 }
 
-function onNoted(envelope: Envelope, wallUs: number): void {
+function onNoted(envelope: Envelope<typeof NOTED>, wallUs: number): void {
   const message = reports?.noted(envelope, wallUs) ?? null;
   if (message !== null) sendLater(message);
 }

@@ -1,7 +1,7 @@
 /** A node's recent activity, which the node that serves a dashboard polls. It records nothing while nobody polls. */
 import { z } from 'zod';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import type { Noted } from '../../core/schema/kinds.ts';
+import type { NOTED } from '../../core/schema/kinds.ts';
 import { INVALID_REQUEST, STAGES } from '../../core/schema/outcomes.ts';
 import { hashBytes } from '../base/identity.ts';
 import type { RequestOutcome } from '../http/inference/gateway-user.ts';
@@ -149,10 +149,10 @@ export class ActivityFeed {
     };
   }
 
-  onNoted(envelope: Envelope, wallUs: number): void {
+  onNoted(envelope: Envelope<typeof NOTED>, wallUs: number): void {
     const message = this.timer === null ? null : this.reports.noted(envelope, wallUs);
     if (message === null) return;
-    const about = (envelope.body as Noted).chosen === envelope.origin ? 'a user' : message.step.about;
+    const about = envelope.body.chosen === envelope.origin ? 'a user' : message.step.about;
     this.add({ type: 'note', request: hideUser(message.request), step: { ...message.step, about } });
   }
 

@@ -2,7 +2,7 @@
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { READY } from '../../core/node/node-state.ts';
-import { NOTE_OUTCOME, NOTES, type Noted } from '../../core/schema/kinds.ts';
+import { NOTE_OUTCOME, NOTES, type NOTED } from '../../core/schema/kinds.ts';
 import { refusalOf } from '../../core/schema/notes.ts';
 import { REJECTION_CODES, ERROR_CODES, REJECTION_REASONS, STAGES } from '../../core/schema/outcomes.ts';
 import type { RequestOutcome } from '../http/inference/gateway-user.ts';
@@ -25,9 +25,9 @@ export class NodeReports {
   }
 
   /** Returns null unless the note is a routing step of a request. */
-  noted(envelope: Envelope, wallUs: number): RequestNoted | null {
+  noted(envelope: Envelope<typeof NOTED>, wallUs: number): RequestNoted | null {
     const { live } = this;
-    const noted = envelope.body as Noted;
+    const noted = envelope.body;
     if (noted.note > NOTE_OUTCOME) return null;
     return {
       type: 'note',

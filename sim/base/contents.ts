@@ -1,6 +1,7 @@
 import { KINDS } from '../../core/node/protocol.ts';
+import type { BodyOf } from '../../core/kernel/payload.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
-import { PIECE, type Piece } from '../../core/schema/kinds.ts';
+import { PIECE } from '../../core/schema/kinds.ts';
 
 /** Appends the blob references in a value to `found`. */
 export type RefReader = (value: unknown, found: Ref[]) => void;
@@ -56,7 +57,7 @@ let last: { readonly kind: number; readonly body: unknown; readonly found: reado
 /** Returns the blob references in an envelope's body, in order and including duplicates. */
 export function refsIn(kind: number, body: unknown): readonly Ref[] {
   // Pieces outnumber all other messages with references.
-  if (kind === PIECE) return [(body as Piece).content];
+  if (kind === PIECE) return [(body as BodyOf<typeof PIECE>).content];
   const read = READERS[kind];
   if (read === null || read === undefined) return NONE;
   if (last.body !== body || last.kind !== kind) {

@@ -135,7 +135,7 @@ function renumberCertificate(certificate: Certificate, own: (peer: Peer) => Peer
   };
 }
 
-function freeze(value: unknown): unknown {
+function freeze<T>(value: T): T {
   if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
     for (const item of Object.values(value)) freeze(item);
     Object.freeze(value);

@@ -86,7 +86,9 @@ export interface NamedViolation extends Violation {
 const IS_CONTENT = Uint8Array.from(KINDS, (entry, kind) =>
   Number(
     entry?.hasRefs === true ||
-      [kinds.FOUND, kinds.AGENT, kinds.ASK, kinds.INFER, kinds.INFERRED, kinds.POD_WRITE].includes(kind),
+      [kinds.FOUND, kinds.AGENT, kinds.ASK, kinds.INFER, kinds.INFERRED, kinds.POD_WRITE].some(
+        (one) => one === kind,
+      ),
   ),
 );
 
@@ -137,8 +139,8 @@ export class Checker implements Watcher {
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onHandled(world, envelope);
     if (kind === kinds.LOADED && envelope.from < 0)
-      this.disks.note(world.machines[envelope.to], (envelope.body as kinds.Loaded).entries);
-    if (kind === kinds.REFUSED) this.coverage.onRefused(envelope.body as kinds.Refused);
+      this.disks.note(world.machines[envelope.to], envelope.body.entries);
+    if (kind === kinds.REFUSED) this.coverage.onRefused(envelope.body);
     if (world.scenario.pods !== undefined) hostViews.onHandled(world, envelope);
     this.dispatch.handled[kind](this.judges, world, envelope, cause);
   }
@@ -148,7 +150,7 @@ export class Checker implements Watcher {
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onSent(world, envelope);
     if (kind === kinds.STORE && envelope.to < 0)
-      this.disks.note(world.machines[envelope.from], (envelope.body as kinds.Store).writes);
+      this.disks.note(world.machines[envelope.from], envelope.body.writes);
     if (world.scenario.pods !== undefined) hostViews.onSent(world, envelope);
     this.dispatch.sent[kind](this.judges, world, envelope);
   }
@@ -165,11 +167,11 @@ export class Checker implements Watcher {
     this.coverage.marks.add(name);
   }
 
-  onNoted(world: World, envelope: Envelope): void {
+  onNoted(world: World, envelope: Envelope<typeof kinds.NOTED>): void {
     if (envelope.originBoot === NOISE_BOOT) return;
-    const { note } = envelope.body as kinds.Noted;
+    const { note } = envelope.body;
     this.noteCounts[note]++;
-    this.coverage.onNoted(envelope.body as kinds.Noted);
+    this.coverage.onNoted(envelope.body);
     this.accuracy.onNoted(world, envelope);
     if (world.scenario.pods !== undefined) hostViews.onNoted(world, envelope);
     this.dispatch.noted[note](this.judges, world, envelope);

@@ -90,8 +90,8 @@ export class DetectorAccuracy implements Watcher {
     this.crashed.set(subject, { atUs: world.nowUs, isSuspected: false, isGivenUp: false });
   }
 
-  onNoted(world: World, envelope: Envelope): void {
-    const { note, chosen } = envelope.body as kinds.Noted;
+  onNoted(world: World, envelope: Envelope<typeof kinds.NOTED>): void {
+    const { note, chosen } = envelope.body;
     this.counts[note]++;
     if (note !== kinds.NOTE_SUSPECTED && note !== kinds.NOTE_DEAD) return;
     const about = world.machines[chosen];

@@ -1,4 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Kind } from '../../core/kernel/payload.ts';
 import { NOTES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import type { Invariant, Subject, Watches } from '../invariants/support/invariant.ts';
@@ -75,8 +76,10 @@ function compileDispatch(invariants: readonly Invariant[]): Dispatch {
     return compiled.get(body)!;
   };
   return {
-    handled: Array.from(KINDS, (_, kind) => compile('onHandled', ({ handled }) => handled?.includes(kind))),
-    sent: Array.from(KINDS, (_, kind) => compile('onSent', ({ sent }) => sent?.includes(kind))),
+    handled: Array.from(KINDS, (_, kind) =>
+      compile('onHandled', ({ handled }) => handled?.includes(kind as Kind)),
+    ),
+    sent: Array.from(KINDS, (_, kind) => compile('onSent', ({ sent }) => sent?.includes(kind as Kind))),
     noted: Array.from(NOTES, (_, note) => compile('onNoted', ({ notes }) => notes?.includes(note))),
     step: compile('onStep', ({ steps }) => steps),
     tick: compile('onTick', ({ ticks }) => ticks),

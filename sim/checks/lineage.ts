@@ -1,7 +1,6 @@
 import { ACCELERATOR, KEYS, type Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import type { PodWrite } from '../../core/schema/pod-records.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { refsIn } from '../base/contents.ts';
 import type { Machine } from '../world/machine.ts';
@@ -108,17 +107,16 @@ export class Lineage {
     const { kind, from } = envelope;
     if (kind === kinds.ASK && from >= world.machines.length) {
       const request = world.users.requestOf(envelope);
-      if (request !== null) this.mintPrompt((envelope.body as RequestSpec).prompt.hash, request);
+      if (request !== null) this.mintPrompt(envelope.body.prompt.hash, request);
     } else if (kind === kinds.AGENT && from >= world.machines.length) {
       const task = world.owners.agentOf(envelope)?.asked ?? null;
       if (task !== null) for (const { hash } of refsIn(kind, envelope.body)) this.mintPrompt(hash, task);
     } else if (kind === kinds.POD_WRITE && from >= world.machines.length) {
       const request = world.podOwners.requestOf(envelope);
-      if (request !== null && request.content !== null)
-        this.mintPod((envelope.body as PodWrite).content.hash, request);
+      if (request !== null && request.content !== null) this.mintPod(envelope.body.content.hash, request);
     } else if (kind === kinds.INFER) {
       const { lives: life } = world.machines[from];
-      const { prompt, contexts } = envelope.body as kinds.Infer;
+      const { prompt, contexts } = envelope.body;
       const inputs = [prompt, ...contexts].map(({ hash }) => hash);
       this.jobs.set(jobOf(world, from, envelope), { life, inputs, piece: null });
     }
@@ -132,7 +130,7 @@ export class Lineage {
     if ((kind === kinds.SEALED || kind === kinds.WRAPPED) && envelope.from === KEYS)
       this.mintOfKeys(world, envelope);
     if (to >= world.machines.length) return;
-    if (kind === kinds.FOUND) this.recordCandidates(to, envelope.body as kinds.Found);
+    if (kind === kinds.FOUND) this.recordCandidates(to, envelope.body);
     for (const { hash } of refsIn(kind, envelope.body)) {
       const content = this.contents.get(hash);
       if (content !== undefined) hold(content, to, world.machines[to].lives);
@@ -160,8 +158,11 @@ export class Lineage {
   }
 
   /** Registers a ciphertext or wrapped key as belonging to its pod. */
-  private mintOfKeys({ sealedContents, podOwners }: World, { kind, to, body }: Envelope): void {
-    const made = kind === kinds.SEALED ? (body as kinds.Sealed).content : (body as kinds.Wrapped).wrapped;
+  private mintOfKeys(
+    { sealedContents, podOwners }: World,
+    { kind, to, body }: Envelope<typeof kinds.WRAPPED | typeof kinds.SEALED>,
+  ): void {
+    const made = kind === kinds.SEALED ? body.content : body.wrapped;
     if (made === null) return;
     const sealed = sealedContents.sealed.get(made.hash);
     const id = sealed?.pod ?? sealedContents.wrapped.get(made.hash)?.pod ?? '';
@@ -182,19 +183,19 @@ export class Lineage {
     }
   }
 
-  private mintPiece(world: World, envelope: Envelope): void {
+  private mintPiece(world: World, envelope: Envelope<typeof kinds.PIECE>): void {
     const job = this.jobs.get(jobOf(world, envelope.to, envelope));
-    const { hash } = (envelope.body as kinds.Piece).content;
+    const { hash } = envelope.body.content;
     if (job?.piece === hash && this.isMinted(hash)) return;
     this.mintMade(hash, job?.inputs ?? NONE, envelope.to);
     if (job !== undefined) job.piece = hash;
   }
 
-  private propagate(world: World, envelope: Envelope): void {
+  private propagate(world: World, envelope: Envelope<typeof kinds.INFERRED>): void {
     const key = jobOf(world, envelope.to, envelope);
     const job = this.jobs.get(key);
     this.jobs.delete(key);
-    const { answer } = envelope.body as kinds.Inferred;
+    const { answer } = envelope.body;
     // Ignore the results of jobs from an earlier boot.
     if (answer === null || job === undefined || job.life !== world.machines[envelope.to].lives) return;
     this.mintMade(answer.hash, job.inputs, envelope.to);

@@ -1,9 +1,10 @@
 import { compareTexts } from '../../core/kernel/texts.ts';
+import type { Payload } from '../../core/kernel/payload.ts';
 import { DISK, KEYS } from '../../core/kernel/peers.ts';
-import { copyEnvelope, Envelope, Outbox } from '../../core/kernel/envelope.ts';
+import { Envelope, Outbox, createEnvelope } from '../../core/kernel/envelope.ts';
 import { boot, receive, wake } from '../../core/node/node.ts';
 import { createNode, READY, type Node } from '../../core/node/node-state.ts';
-import { LOAD, LOADED, SIGN, SIGNED, STORE, STORED, type Load } from '../../core/schema/kinds.ts';
+import { LOAD, SIGN, SIGNED, STORE, STORED } from '../../core/schema/kinds.ts';
 import { DISK_FINE } from '../../core/schema/disk-conditions.ts';
 import { SET } from '../../core/settings/settings.ts';
 import { load } from '../devices/disk.ts';
@@ -104,11 +105,8 @@ function bootFromDisk(world: World, machine: Machine): Node | null {
   for (let asked = 0; asked < MAX_DEVICE_CALLS && node.phase !== READY; asked++) {
     const question = findQuestion(out);
     if (question === null) return null;
-    const answer = Object.assign(copyEnvelope(question, new Envelope()), {
-      from: question.to,
-      to: self,
-      ...answerTo(machine, question),
-    });
+    const { kind, body } = answerTo(machine, question);
+    const answer = createEnvelope({ ...question, from: question.to, to: self }, kind, body);
     out.clear();
     receive(node, now, answer, out);
   }
@@ -125,8 +123,8 @@ function findQuestion(out: Outbox): Envelope | null {
 }
 
 /** Answers a device request without writing to the disk. */
-function answerTo(machine: Machine, { kind, body }: Envelope): { kind: number; body: unknown } {
-  if (kind === LOAD) return { kind: LOADED, body: load(machine, body as Load).body };
+function answerTo(machine: Machine, { kind, body }: Envelope): Payload {
+  if (kind === LOAD) return load(machine, body);
   return kind === STORE
     ? { kind: STORED, body: { condition: DISK_FINE } }
     : { kind: SIGNED, body: { signature: 'again' } };

@@ -1,5 +1,5 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
-import type { Application, Joined, Pending } from '../../core/membership/affiliation-bodies.ts';
+import type { Application } from '../../core/membership/affiliation-bodies.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { NOT_ADMITTED, NOT_READY } from '../../core/schema/outcomes.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
@@ -63,7 +63,7 @@ const listsClusters: Check = {
     for (let i = 0; i < 3; i++) {
       const heard = await person.ask(kinds.FIND_CLUSTERS, { from: 0 }, [kinds.CLUSTERS], ANSWER_US);
       if (heard === null || heard.kind !== kinds.CLUSTERS) continue;
-      const { clusters } = heard.body as kinds.Clusters;
+      const { clusters } = heard.body;
       const own = clusters.find(({ isOwn }) => isOwn);
       if (own === undefined && clusters.length === 0)
         return untested('no bridge in its cluster lists any clusters');
@@ -136,7 +136,7 @@ const awaitsOperators: Check = {
     const heard = await askToJoin(exam, null);
     if (codeOf(heard) === NOT_ADMITTED) return passed(describeAnswer(heard));
     if (heard?.kind !== kinds.PENDING) return failedBy(heard);
-    const pending = heard.body as Pending;
+    const pending = heard.body;
     if (pending.terms.subject !== node.peer) return failed('the ticket names a different node');
     if (pending.ticket !== admissionHash(wire.pure, pending.terms))
       return failed('the ticket is not the hash of its terms');
@@ -152,7 +152,7 @@ export const ADMISSION_CHECK: Check = {
     if (invitation === null) return NOT_INVITED;
     const heard = await askToJoin(exam, invitation);
     if (heard?.kind !== kinds.JOINED) return failedBy(heard);
-    exam.node.certificate = (heard.body as Joined).certificate;
+    exam.node.certificate = heard.body.certificate;
     return passed();
   },
 };

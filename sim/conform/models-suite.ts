@@ -10,7 +10,6 @@ import {
   MODEL_ROUND,
   MODEL_STATE,
   PAGE_WANTED,
-  REFUSED,
 } from '../../core/schema/kinds.ts';
 import type { Channel, ModelEntry, Withdrawal } from '../../core/schema/model-documents.ts';
 import { hashOfPage, idOfEntry } from '../../core/models/hashes.ts';
@@ -19,12 +18,8 @@ import {
   ORDER_PULL,
   ORDER_REMOVE,
   ORDER_UPDATE,
-  type ChunkReply,
   type FindHolders,
-  type Holder,
   type ModelNews,
-  type ModelState,
-  type PageReply,
 } from '../../core/schema/model-bodies.ts';
 import { NO_CAPABLE_NODE, NOT_ADMITTED, UNKNOWN_MODEL } from '../../core/schema/outcomes.ts';
 import {
@@ -131,7 +126,7 @@ const rollsBack: Check = {
     let last: ReceivedMessage | null = null;
     for (;;) {
       last = await order(exam, ORDER_CHECK, ANSWER_US);
-      const installed = last?.kind === MODEL_STATE ? (last.body as ModelState).installed : null;
+      const installed = last?.kind === MODEL_STATE ? last.body.installed : null;
       if (installed?.id === course.first.id)
         return passed(`in ${((wire.wallUs() - beganUs) / SECOND_US).toFixed(1)} s`);
       if (wire.wallUs() >= beganUs + ROLLBACK_US)
@@ -159,12 +154,12 @@ const servesSignedChunks: Check = {
     const page = await node.ask(PAGE_WANTED, { id, page: 0 }, [MODEL_PAGE, HOLDER], ANSWER_US);
     if (page?.kind !== MODEL_PAGE)
       return failed('the node claims to have the model but serves no chunk list');
-    const { hashes } = (page.body as PageReply).hashes;
+    const { hashes } = page.body.hashes;
     if (hashOfPage(wire.pure, { hashes }) !== entry.pages[0])
       return failed('the chunk list does not match the signed entry');
     const chunk = await node.ask(CHUNK_WANTED, { id, page: 0, place: 0 }, [CHUNK, HOLDER], PULL_US);
     if (chunk?.kind !== CHUNK) return failed('the node claims to have the model but serves no chunk');
-    const { hash } = (chunk.body as ChunkReply).chunk;
+    const { hash } = chunk.body.chunk;
     return hash === hashes[0]
       ? passed(`${entry.name}, version ${entry.version}`)
       : failed('the chunk does not match the signed entry');
@@ -175,8 +170,7 @@ const servesSignedChunks: Check = {
 async function findHeldEntry(exam: TestSession): Promise<ModelEntry | null> {
   const heard = await exam.node.ask(MODEL_ROUND, { sum: '' }, [MODEL_NEWS], ANSWER_US);
   if (heard?.kind !== MODEL_NEWS) return null;
-  for (const entry of (heard.body as ModelNews).entries)
-    if (await holds(exam, idOf(exam, entry))) return entry;
+  for (const entry of heard.body.entries) if (await holds(exam, idOf(exam, entry))) return entry;
   return null;
 }
 
@@ -184,7 +178,7 @@ async function findHeldEntry(exam: TestSession): Promise<ModelEntry | null> {
 async function holds({ node }: TestSession, id: string): Promise<boolean> {
   const question: FindHolders = { id, isToKeep: false, isToPass: false };
   const holder = await node.ask(FIND_HOLDERS, question, [HOLDER], ANSWER_US);
-  return holder?.kind === HOLDER && (holder.body as Holder).isWhole;
+  return holder?.kind === HOLDER && holder.body.isWhole;
 }
 
 function idOf({ wire }: TestSession, { signature: _signature, ...terms }: ModelEntry): string {
@@ -199,9 +193,7 @@ const removes: Check = {
       return findObstacle(exam) ?? untested('the test model was not pulled');
     const heard = await order(exam, ORDER_REMOVE, 15 * SECOND_US);
     if (heard?.kind !== MODEL_STATE) return failedBy(heard);
-    return (heard.body as ModelState).installed === null
-      ? passed()
-      : failed(`the node still has ${describeVersion(heard)}`);
+    return heard.body.installed === null ? passed() : failed(`the node still has ${describeVersion(heard)}`);
   },
 };
 
@@ -220,23 +212,15 @@ async function release(exam: TestSession, version: TestVersion, previous: string
   const untilUs = wire.wallUs() + ANSWER_US;
   while (wire.wallUs() < untilUs) {
     const heard = await order(exam, ORDER_CHECK, ANSWER_US);
-    if (heard?.kind === MODEL_STATE && (heard.body as ModelState).latest?.id === version.id) return;
+    if (heard?.kind === MODEL_STATE && heard.body.latest?.id === version.id) return;
     await wire.pass(wire.lookUs);
   }
 }
 
 async function order({ wire }: TestSession, what: number, withinUs: number): Promise<ReceivedMessage | null> {
   let heard: ReceivedMessage | null = null;
-  wire.operators[0].order(MODEL, { order: what, model: TEST_MODEL }, (kind, body) => {
-    heard = {
-      kind,
-      body,
-      from: wire.target,
-      origin: wire.operators[0].peer,
-      originBoot: 0,
-      n: 0,
-      attempt: 0,
-    };
+  wire.operators[0].order(MODEL, { order: what, model: TEST_MODEL }, (reply) => {
+    heard = reply;
   });
   await until(wire, () => heard !== null, withinUs);
   return heard;
@@ -244,8 +228,8 @@ async function order({ wire }: TestSession, what: number, withinUs: number): Pro
 
 function checkState(exam: TestSession, heard: ReceivedMessage | null, wanted: TestVersion): Finding {
   if (heard === null) return failed('the node did not confirm the order in time');
-  if (heard.kind === REFUSED) return failedBy(heard);
-  const { installed } = heard.body as ModelState;
+  if (heard.kind !== MODEL_STATE) return failedBy(heard);
+  const { installed } = heard.body;
   if (installed?.id !== wanted.id) return failed(`the node has ${describeVersion(heard)}`);
   progressByExam.get(exam)!.told = wanted;
   return passed(`version ${wanted.version}`);
@@ -253,7 +237,7 @@ function checkState(exam: TestSession, heard: ReceivedMessage | null, wanted: Te
 
 function describeVersion(heard: ReceivedMessage | null): string {
   if (heard?.kind !== MODEL_STATE) return describeAnswer(heard);
-  const { installed } = heard.body as ModelState;
+  const { installed } = heard.body;
   return installed === null ? 'no version' : `version ${installed.version}`;
 }
 

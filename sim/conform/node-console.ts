@@ -1,4 +1,5 @@
 import type { Machine } from '../world/machine.ts';
+import { payloadOf } from '../../core/kernel/payload.ts';
 import type { World } from '../world/world.ts';
 import type { NodeConsole } from '../../core/node/console.ts';
 
@@ -7,6 +8,6 @@ export function consoleOf(world: World, machine: Machine): NodeConsole {
   return {
     node: machine.node,
     ask: (kind, body, hear) =>
-      world.operators.order(machine, kind, body, ({ kind: answer, body: said }) => hear(answer, said)),
+      world.operators.order(machine, kind, body, (reply) => hear(payloadOf(reply.kind, reply.body))),
   };
 }

@@ -13,7 +13,7 @@ import { COMPUTE_USE, READING_USE } from '../../core/schema/consent-documents.ts
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
 import { deletionHash, podIdOf, policyHash } from '../../core/schema/pod-documents.ts';
 import type { PodPolicy, PolicyTerms } from '../../core/schema/pod-terms.ts';
-import type { PodDeleted, PodFound, PodRead, PodWrite } from '../../core/schema/pod-records.ts';
+import type { PodRead, PodWrite } from '../../core/schema/pod-records.ts';
 import { CONSENT_REQUIRED, NO_CAPABLE_NODE, NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
 import { permit, signProposal } from '../people/consent/signed-consent.ts';
 import {
@@ -152,7 +152,7 @@ const keepsPods: Check = {
         : failedBy(heard);
     const found = await read(exam, clientFor(exam).by, exam.region);
     if (found?.kind !== POD_FOUND) return failed(`reading the pod failed: ${describeAnswer(found)}`);
-    const { versions } = (found.body as PodFound).copy;
+    const { versions } = found.body.copy;
     return versions.length === 1 && versions[0].content.hash === pod.content.hash
       ? passed()
       : failed(`the node returned ${versions.length} versions instead of only the one written`);
@@ -259,8 +259,8 @@ const deletesPods: Check = {
       const heard = await erase(exam, number, person, wire.pure);
       if (number !== pods.get(exam)!.number) continue;
       if (heard?.kind !== POD_DELETED) finding = failedBy(heard);
-      else if (!(heard.body as PodDeleted).isCertified) {
-        const { missing } = heard.body as PodDeleted;
+      else if (!heard.body.isCertified) {
+        const { missing } = heard.body;
         finding = untested(`${missing.length} pod hosts have not confirmed the deletion yet`);
         exam.left.push(`test pod ${number}, whose deletion awaits ${missing.length} pod hosts`);
       }
@@ -281,8 +281,7 @@ async function erase(
   const body = { deletion: { owner: origin, number, signature }, circle: [], ...timeFor(exam) };
   for (let i = 0; ; i++) {
     const heard = await by.ask(POD_DELETE, body, [POD_DELETED], TIME_US + SECOND_US, { origin });
-    if (i === 2 || heard === null || (heard.kind === POD_DELETED && (heard.body as PodDeleted).isCertified))
-      return heard;
+    if (i === 2 || heard === null || (heard.kind === POD_DELETED && heard.body.isCertified)) return heard;
   }
 }
 

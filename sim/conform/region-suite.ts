@@ -32,7 +32,7 @@ const computesWhereAllowed: Check = {
     const here = await node.ask(RUN, exam.want(model, [region]), [ANSWER], SERVED_US);
     if (here?.kind !== ANSWER)
       return untested(`the node also rejected a request that allows its region: ${describeAnswer(here)}`);
-    const { region: said } = here.body as Answer;
+    const { region: said } = here.body;
     return said === region
       ? passed()
       : failed(`the answer claims region ${said}, but the node is in ${region}`);
@@ -53,7 +53,7 @@ const keepsPromptsIn: Check = {
     const here = await person.ask(ASK, exam.want(model, [region]), [ANSWER], SERVED_US);
     if (here?.kind !== ANSWER)
       return untested(`a request that allows its region also failed: ${describeAnswer(here)}`);
-    return checkRegion(exam, here.body as Answer);
+    return checkRegion(exam, here.body);
   },
 };
 

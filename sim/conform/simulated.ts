@@ -1,4 +1,4 @@
-import { Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope, copyEnvelope } from '../../core/kernel/envelope.ts';
 import { sizeOfEnvelope } from '../../core/node/codec.ts';
 import { hexWord } from '../../core/kernel/digest.ts';
 import { mixWord } from '../../core/kernel/rng.ts';
@@ -120,16 +120,15 @@ class Puppet implements Endpoint, NetworkFilter {
     return this.world.identities.mint(this.peer, hash);
   }
 
-  send(to: number, said: Omit<ReceivedMessage, 'from'>): void {
-    const envelope = Object.assign(new Envelope(), said);
+  send(to: number, envelope: Envelope): void {
     envelope.from = this.peer;
     envelope.to = to;
     envelope.sizeBytes = sizeOfEnvelope(envelope);
     this.world.sendFromVillain(this.machine, envelope);
   }
 
-  letsIn({ kind, from, origin, originBoot, n, attempt, body }: Envelope): boolean {
-    this.onHear?.({ kind, from, origin, originBoot, n, attempt, body });
+  letsIn(envelope: Envelope): boolean {
+    this.onHear?.(copyEnvelope(envelope, new Envelope()));
     return false;
   }
 
@@ -147,6 +146,6 @@ function operatorsOf(world: World, target: Machine): Operator[] {
   return target.node.config.genesis.operators.map((peer) => ({
     peer,
     order: (kind, body, hear) =>
-      operators.orderBy(peer, target, kind, body, (told) => hear(told.kind, told.body)),
+      operators.orderBy(peer, target, kind, body, (told) => hear(copyEnvelope(told, new Envelope()))),
   }));
 }

@@ -1,5 +1,7 @@
 import type { Peer } from '../../core/kernel/peers.ts';
-import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
+import { createEnvelope } from '../../core/kernel/envelope.ts';
+import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
+import { REFUSED } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, NOT_READY } from '../../core/schema/outcomes.ts';
 import type { ReceivedMessage, Endpoint, Wire } from './wire.ts';
 import { explainReceived } from '../../core/wording/released.ts';
@@ -27,26 +29,30 @@ export class TestClient {
   }
 
   /** Sends a message to the node under test, or to `to`, and returns its request number. */
-  say(
-    kind: number,
-    body: unknown,
+  say<K extends Kind>(
+    kind: K,
+    body: BodyFor<K>,
     rest: Partial<Pick<ReceivedMessage, 'origin' | 'attempt'>> = {},
     to = this.wire.target,
   ): number {
     const n = this.nextN++;
     const id = { origin: this.peer, originBoot: 1, n, attempt: 0, ...rest };
-    this.mouth.send(to, { kind, ...id, body });
+    this.mouth.send(to, createEnvelope(id, kind, body));
     return n;
   }
 
-  answer({ from, origin, originBoot, n, attempt }: ReceivedMessage, kind: number, body: unknown): void {
-    this.mouth.send(from, { kind, origin, originBoot, n, attempt, body });
+  answer<K extends Kind>(
+    { from, origin, originBoot, n, attempt }: ReceivedMessage,
+    kind: K,
+    body: BodyFor<K>,
+  ): void {
+    this.mouth.send(from, createEnvelope({ origin, originBoot, n, attempt }, kind, body));
   }
 
   /** Sends a request and waits for a reply of one of `kinds`, or a rejection. Returns null on timeout. */
-  async ask(
-    kind: number,
-    body: unknown,
+  async ask<K extends Kind>(
+    kind: K,
+    body: BodyFor<K>,
     kinds: readonly number[],
     withinUs: number,
     rest: Partial<Pick<ReceivedMessage, 'origin' | 'attempt'>> = {},
@@ -59,9 +65,9 @@ export class TestClient {
   }
 
   /** Like `ask`, but retries on `NOT_READY` until the timeout. */
-  async askReady(
-    kind: number,
-    body: unknown,
+  async askReady<K extends Kind>(
+    kind: K,
+    body: BodyFor<K>,
     kinds: readonly number[],
     withinUs: number,
   ): Promise<ReceivedMessage | null> {
@@ -102,11 +108,11 @@ export async function until(wire: Wire, isSo: () => boolean, withinUs: number): 
 export function describeAnswer(heard: ReceivedMessage | null): string {
   if (heard === null) return 'no answer';
   if (heard.kind !== REFUSED) return 'accepted';
-  const { code, detail } = heard.body as Refused;
+  const { code, detail } = heard.body;
   return `refused with ${ERROR_CODES[code]}${detail === '' ? '' : `: ${explainReceived(detail)}`}`;
 }
 
 /** Returns the error code of a rejection, or −1 for any other result. */
 export function codeOf(heard: ReceivedMessage | null): number {
-  return heard?.kind === REFUSED ? (heard.body as Refused).code : -1;
+  return heard?.kind === REFUSED ? heard.body.code : -1;
 }

@@ -1,11 +1,12 @@
 import type { Peer } from '../../core/kernel/peers.ts';
+import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Application } from '../../core/membership/affiliation-bodies.ts';
 import type { Manifest, ManifestVersion } from '../../core/schema/manifest.ts';
 import { ALIVE, LEFT, typesOf, type Member } from '../../core/membership/member.ts';
-import type { FindMembers, Members, GossipUpdates } from '../../core/membership/member-messages.ts';
+import type { FindMembers, GossipUpdates } from '../../core/membership/member-messages.ts';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import type { ChunkWanted, FindHolders, Holder } from '../../core/schema/model-bodies.ts';
+import type { Holder } from '../../core/schema/model-bodies.ts';
 import { NO_ADDRESS, type Certificate } from '../../core/schema/admission-documents.ts';
 import { TestClient } from './test-client.ts';
 import type { TestVersion } from './test-model.ts';
@@ -108,10 +109,10 @@ export class TestNode extends TestClient {
         this.joined.add(from);
         return;
       case kinds.FIND_MEMBERS:
-        if (isTarget) this.recordMemberQuery(body as FindMembers);
+        if (isTarget) this.recordMemberQuery(body);
         return;
       case kinds.MEMBERS:
-        if (isTarget) for (const row of (body as Members).rows) this.members.set(row.peer, row);
+        if (isTarget) for (const row of body.rows) this.members.set(row.peer, row);
         return;
       default:
         this.handleNonMembership(heard);
@@ -124,18 +125,18 @@ export class TestNode extends TestClient {
     switch (kind) {
       case kinds.BEAT: {
         const count = (this.beats.get(from)?.count ?? 0) + 1;
-        this.beats.set(from, { count, last: body as kinds.Beat });
+        this.beats.set(from, { count, last: body });
         if (!this.manifests.has(from)) this.answer(heard, kinds.MANIFEST_WANTED, {});
         return;
       }
       case kinds.MANIFEST: {
-        const announced = body as kinds.Announcement;
+        const announced = body;
         this.manifests.set(announced.manifest.id, announced);
         if (isTarget) this.region = announced.manifest.region;
         return;
       }
       case kinds.FIND_HOLDERS: {
-        const { id } = body as FindHolders;
+        const { id } = body;
         const isWhole = this.versions.has(id);
         const told: Holder = { id, region: this.region, isWhole, keeps: false, busy: 0 };
         this.answer(heard, kinds.HOLDER, told);
@@ -147,8 +148,8 @@ export class TestNode extends TestClient {
     }
   }
 
-  private serveModel(heard: ReceivedMessage): void {
-    const { id, page, place = 0 } = heard.body as { id: string; page: number; place?: number };
+  private serveModel(heard: Envelope<typeof kinds.PAGE_WANTED | typeof kinds.CHUNK_WANTED>): void {
+    const { id, page } = heard.body;
     const version = this.versions.get(id);
     const hashes = version?.pages[page];
     if (version === undefined || hashes === undefined) {
@@ -156,8 +157,8 @@ export class TestNode extends TestClient {
       this.answer(heard, kinds.HOLDER, told);
     } else if (heard.kind === kinds.PAGE_WANTED) this.answer(heard, kinds.MODEL_PAGE, { id, page, hashes });
     else {
-      const wanted: ChunkWanted = { id, page, place };
-      this.answer(heard, kinds.CHUNK, { ...wanted, chunk: version.chunks[place] });
+      const { place } = heard.body;
+      this.answer(heard, kinds.CHUNK, { id, page, place, chunk: version.chunks[place] });
     }
   }
 

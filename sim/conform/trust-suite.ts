@@ -8,14 +8,11 @@ import {
   FIND,
   FOUND,
   MANIFEST,
-  REFUSED,
   RUN,
   type Announcement,
-  type Answer,
   type Beat,
   type Candidate,
   type Find,
-  type Found,
 } from '../../core/schema/kinds.ts';
 import { TRUST_TOO_LOW } from '../../core/schema/outcomes.ts';
 import { attestationBytes } from '../../core/trust/attestation.ts';
@@ -61,7 +58,7 @@ async function listBait(exam: TestSession, announced: Announcement): Promise<Can
   await exam.wire.pass(exam.wire.heardUs);
   const heard = await node.askReady(FIND, findBait(EXPERIMENTAL), [FOUND], ANSWER_US);
   if (heard?.kind !== FOUND) return failedBy(heard);
-  const found = (heard.body as Found).candidates.find(({ peer }) => peer === node.peer);
+  const found = heard.body.candidates.find(({ peer }) => peer === node.peer);
   return found ?? failed('the node does not list the test node after its announcement');
 }
 
@@ -147,8 +144,8 @@ const servesByTheTrusted: Check = {
     if (model === null) return untested('no node in its cluster advertised a model');
     const heard = await person.ask(ASK, exam.want(model, [exam.region], COMMUNITY), [ANSWER], SERVED_US);
     if (heard === null) return failed('no reply');
-    if (heard.kind === REFUSED) return passed(`the request was not served: ${describeAnswer(heard)}`);
-    const { servedBy, cluster } = heard.body as Answer;
+    if (heard.kind !== ANSWER) return passed(`the request was not served: ${describeAnswer(heard)}`);
+    const { servedBy, cluster } = heard.body;
     if (cluster !== node.cluster)
       return untested(`the request was served in ${cluster}, whose nodes the tester cannot see`);
     const announced = node.manifests.get(servedBy);

@@ -1,16 +1,11 @@
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
 
-export interface ReceivedMessage {
-  readonly kind: number;
-  readonly from: Peer;
-  readonly origin: Peer;
-  readonly originBoot: number;
-  readonly n: number;
-  readonly attempt: number;
-  readonly body: unknown;
-}
+/** A copy of an envelope, which the tester may keep. */
+export type ReceivedMessage = Envelope;
 
 /** A protocol endpoint with its own key: the test node or the test user. */
 export interface Endpoint {
@@ -18,7 +13,8 @@ export interface Endpoint {
   /** The endpoint's address, in the driver's format. */
   readonly address: string;
   sign(hash: string): string;
-  send(to: Peer, envelope: Omit<ReceivedMessage, 'from'>): void;
+  /** Fills in the envelope's sender and receiver, and sends it. */
+  send(to: Peer, envelope: Envelope): void;
   onHear: ((heard: ReceivedMessage) => void) | null;
 }
 
@@ -26,7 +22,7 @@ export interface Endpoint {
 export interface Operator {
   readonly peer: Peer;
   /** Sends an order to the node under test and passes the replies to `hear`. */
-  order(kind: number, body: unknown, hear: (kind: number, body: unknown) => void): void;
+  order<K extends Kind>(kind: K, body: BodyFor<K>, hear: (reply: ReceivedMessage) => void): void;
 }
 
 /** Connects the tester to a simulated or live node. The tester learns about the node only through the protocol. */

@@ -1,7 +1,6 @@
-import { Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope, createEnvelope } from '../../core/kernel/envelope.ts';
 import { DISK } from '../../core/kernel/peers.ts';
 import { POD_CHUNK, POD_COPY, POD_FOUND, VERIFIED } from '../../core/schema/kinds.ts';
-import type { Verified } from '../../core/schema/pod-chunks.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
 import { refsIn } from '../base/contents.ts';
 import type { Machine } from '../world/machine.ts';
@@ -17,14 +16,8 @@ export function dropIfDamaged(world: World, machine: Machine, envelope: Envelope
   if (chunk === undefined) return false;
   world.noteSent(envelope);
   world.countDrop(envelope, 'damaged');
-  const verified: Verified = { pod: '', hash: chunk.hash, isIntact: false };
-  const report = Object.assign(new Envelope(), {
-    kind: VERIFIED,
-    from: DISK,
-    to: from,
-    origin: from,
-    body: verified,
-  });
+  const header = { from: DISK, to: from, origin: from };
+  const report = createEnvelope(header, VERIFIED, { pod: '', hash: chunk.hash, isIntact: false });
   report.sizeBytes = measureEnvelope(report);
   world.transport.accept(report, atUs, from, world.nextCount(from));
   return true;

@@ -2,10 +2,8 @@ import { assert } from '../../core/kernel/assert.ts';
 import { ACCELERATOR, DISK, KEYS, NETWORK } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import type { LoadModel } from '../../core/schema/model-bodies.ts';
 import { infer, loadModel, unloadModel } from './accelerator.ts';
 import type { DeviceAnswer } from './device-answer.ts';
-import type { Verify, VerifyKeys } from '../../core/schema/pod-chunks.ts';
 import { load, store, verify, verifyRecords } from './disk.ts';
 import * as keys from './keys.ts';
 import { dial } from './network-device.ts';
@@ -17,19 +15,19 @@ export function answerOf(world: World, machine: Machine, envelope: Envelope): De
   switch (envelope.kind) {
     case kinds.LOAD:
       assert(envelope.to === DISK, 'LOAD is asked of the disk');
-      return load(machine, envelope.body as kinds.Load);
+      return load(machine, envelope.body);
     case kinds.STORE:
       assert(envelope.to === DISK, 'STORE is asked of the disk');
       return store(machine, envelope);
     case kinds.VERIFY:
       assert(envelope.to === DISK, 'VERIFY is asked of the disk');
-      return verify(machine, envelope.body as Verify);
+      return verify(machine, envelope.body);
     case kinds.VERIFY_RECORDS:
       assert(envelope.to === DISK, 'VERIFY_RECORDS is asked of the disk');
       return verifyRecords(machine);
     case kinds.SIGN:
       assert(envelope.to === KEYS, 'SIGN is asked of KEYS');
-      return keys.sign(world, machine, envelope.body as kinds.Sign);
+      return keys.sign(world, machine, envelope.body);
     case kinds.DIAL:
       assert(envelope.to === NETWORK, 'DIAL is asked of NETWORK');
       return dial(world, machine, envelope);
@@ -38,10 +36,10 @@ export function answerOf(world: World, machine: Machine, envelope: Envelope): De
       return null;
     case kinds.LOAD_MODEL:
       assert(envelope.to === ACCELERATOR, 'LOAD_MODEL is asked of the accelerator');
-      return loadModel(machine, envelope.body as LoadModel);
+      return loadModel(machine, envelope.body);
     case kinds.UNLOAD_MODEL:
       assert(envelope.to === ACCELERATOR, 'UNLOAD_MODEL is asked of the accelerator');
-      return unloadModel((envelope.body as { id: string }).id);
+      return unloadModel(envelope.body.id);
     case kinds.AGREE:
     case kinds.NEW_KEY:
     case kinds.TAKE_KEY:
@@ -58,29 +56,47 @@ export function answerOf(world: World, machine: Machine, envelope: Envelope): De
         envelope.kind === kinds.INFER && envelope.to === ACCELERATOR,
         'a device is asked what it can do',
       );
-      return infer(world, machine, envelope.n, envelope.body as kinds.Infer);
+      return infer(world, machine, envelope.n, envelope.body);
   }
 }
 
-function answerOfKeys(world: World, machine: Machine, { kind, n, body }: Envelope): DeviceAnswer {
+function answerOfKeys(
+  world: World,
+  machine: Machine,
+  {
+    kind,
+    n,
+    body,
+  }: Envelope<
+    | typeof kinds.AGREE
+    | typeof kinds.NEW_KEY
+    | typeof kinds.TAKE_KEY
+    | typeof kinds.LIST_KEYS
+    | typeof kinds.DESTROY_KEYS
+    | typeof kinds.WRAP
+    | typeof kinds.SEAL
+    | typeof kinds.OPEN
+    | typeof kinds.VERIFY_KEYS
+  >,
+): DeviceAnswer {
   switch (kind) {
     case kinds.AGREE:
       return keys.agree(machine);
     case kinds.NEW_KEY:
-      return keys.newKey(machine, n, body as kinds.NewKey);
+      return keys.newKey(machine, n, body);
     case kinds.TAKE_KEY:
-      return keys.takeKey(world, machine, body as kinds.TakeKey);
+      return keys.takeKey(world, machine, body);
     case kinds.LIST_KEYS:
-      return keys.listKeys(machine, body as kinds.ListKeys);
+      return keys.listKeys(machine, body);
     case kinds.DESTROY_KEYS:
-      return keys.destroyKeys(machine, body as kinds.DestroyKeys);
+      return keys.destroyKeys(machine, body);
     case kinds.VERIFY_KEYS:
-      return keys.verifyKeys(machine, body as VerifyKeys);
+      return keys.verifyKeys(machine, body);
     case kinds.WRAP:
-      return keys.wrap(world, machine, n, body as kinds.Wrap);
+      return keys.wrap(world, machine, n, body);
     case kinds.SEAL:
-      return keys.seal(world, machine, n, body as kinds.Seal);
+      return keys.seal(world, machine, n, body);
     default:
-      return keys.open(world, machine, body as kinds.Open);
+      return keys.open(world, machine, body);
   }
 }

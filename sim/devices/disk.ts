@@ -16,9 +16,9 @@ import {
   VERIFIED,
   type Load,
   type Loaded,
-  type Store,
   type Stored,
   RECORDS_VERIFIED,
+  type STORE,
 } from '../../core/schema/kinds.ts';
 import type { RecordsVerified, Verified, Verify } from '../../core/schema/pod-chunks.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
@@ -228,8 +228,8 @@ export function verifyRecords(machine: Machine): DeviceAnswer {
 }
 
 /** Starts a write, which takes effect in `completeWrite`. */
-export function store(machine: Machine, { n, body }: Envelope): DeviceAnswer {
-  const { writes } = body as Store;
+export function store(machine: Machine, { n, body }: Envelope<typeof STORE>): DeviceAnswer {
+  const { writes } = body;
   const full = activeFaults(machine, 'fullDisk');
   for (const fault of full) fault.affected++;
   if (full.length === 0) machine.platter.writes = [...machine.platter.writes, { n, writes }];

@@ -123,10 +123,10 @@ export function completeKeys(world: World, machine: Machine, { kind, body }: Env
   if (kind !== KEYED && kind !== KEYS_DESTROYED) return true;
   if (hitsCrashPoint(world, machine, 'before-sync')) return false;
   const { platter } = machine;
-  const { pod } = body as DestroyKeys;
+  const { pod } = body;
   const names =
     kind === KEYED
-      ? [(body as Keyed).keyId].filter((keyId) => keyId !== 0)
+      ? [body.keyId].filter((keyId) => keyId !== 0)
       : [...platter.keys].filter(([, of]) => of === pod).map(([keyId]) => keyId);
   const lying = activeFaults(machine, 'lostWrite');
   for (const fault of lying) fault.affected++;

@@ -1,6 +1,6 @@
 import { assert } from '../../core/kernel/assert.ts';
 import { NOBODY } from '../../core/kernel/peers.ts';
-import { DIALLED, type Dial, type Dialled } from '../../core/schema/kinds.ts';
+import { DIALLED, type Dialled, type DIAL } from '../../core/schema/kinds.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { CUTS } from '../base/link-fault-state.ts';
 import type { Machine } from '../world/machine.ts';
@@ -11,8 +11,8 @@ import { because } from '../../core/wording/reason.ts';
 const DIAL_TIMEOUT_US = 3_000_000;
 
 /** Simulates a dial. A reply or refusal takes one round trip. A partition or an unreachable node causes a timeout. */
-export function dial(world: World, from: Machine, envelope: Envelope): DeviceAnswer {
-  const { peer, address } = envelope.body as Dial;
+export function dial(world: World, from: Machine, envelope: Envelope<typeof DIAL>): DeviceAnswer {
+  const { peer, address } = envelope.body;
   const to = world.machines[world.identities.find(address) ?? NOBODY];
   if (to === undefined || to.spec.isUnreachable === true || isCut(world, from, to, envelope.kind))
     return answer(

@@ -9,7 +9,7 @@ export class AddressBorrower implements MaliciousBehaviour {
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind !== JOIN || scene.neighbours.length === 0) return true;
-    const { application, ...rest } = envelope.body as Join;
+    const { application, ...rest } = envelope.body;
     if (application === null) return true;
     const other = scene.neighbours[scene.draw(scene.second, 0) % scene.neighbours.length];
     envelope.body = {

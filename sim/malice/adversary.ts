@@ -3,7 +3,7 @@ import { hashManifest } from '../../core/schema/manifest-hash.ts';
 import type { Manifest, ManifestVersion } from '../../core/schema/manifest.ts';
 import { sizeOfEnvelope } from '../../core/node/codec.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
-import { Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope, type AnyEnvelope } from '../../core/kernel/envelope.ts';
 import type { Machine } from '../world/machine.ts';
 import type { MaliciousRole, ResolvedMalice } from '../scenario/malice/resolved-malice.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
@@ -213,7 +213,7 @@ export class Adversary implements AdversaryContext, NetworkFilter {
     return hashManifest({ pure: this.world.identities }, manifest, version);
   }
 
-  send(envelope: Readonly<Omit<Envelope, 'sizeBytes'>>): void {
+  send(envelope: Readonly<Omit<AnyEnvelope, 'sizeBytes'>>): void {
     Object.assign(this.speech, envelope);
     this.speech.sizeBytes = sizeOfEnvelope(this.speech);
     this.world.sendFromVillain(this.machine, this.speech);

@@ -23,7 +23,7 @@ export class CapabilityLiar implements MaliciousBehaviour {
       },
     }));
     if (envelope.kind !== BEAT) return true;
-    const { version, load } = envelope.body as Beat;
+    const { version, load } = envelope.body;
     const models = [...scene.models];
     const idle = { running: 0, queued: 0, room: 1_000, slots: 1_000, serviceUs: 1, draining: false };
     const body: Beat = { version, load: { ...load, ...idle, installedModels: models, loadedModels: models } };

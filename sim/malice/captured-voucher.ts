@@ -1,6 +1,6 @@
 import type { Attestation } from '../../core/schema/manifest.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { MANIFEST, TESTIMONY, type Announcement } from '../../core/schema/kinds.ts';
+import { MANIFEST, TESTIMONY } from '../../core/schema/kinds.ts';
 import { hashVouch } from '../../core/trust/standing-hashes.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
@@ -16,7 +16,7 @@ export class CapturedVoucher implements MaliciousBehaviour {
   private attestations: readonly Attestation[] = [];
 
   onOutgoing({ kind, body }: Envelope): boolean {
-    if (kind === MANIFEST) this.attestations = (body as Announcement).attestations;
+    if (kind === MANIFEST) this.attestations = body.attestations;
     return true;
   }
 
@@ -34,7 +34,7 @@ export class CapturedVoucher implements MaliciousBehaviour {
       return { ...terms, signature: scene.sign(hashVouch(scene.pure, terms)) };
     });
     const { self, second } = scene;
-    const testimony = { speaker: self, attestations: this.attestations, vouches, audits: [] };
+    const testimony = { speaker: self, attestations: [...this.attestations], vouches, audits: [] };
     for (const to of scene.indexNodes) {
       if (to === self) continue;
       scene.touch();

@@ -1,4 +1,5 @@
 import type { Join } from '../../core/membership/affiliation-bodies.ts';
+import { type BodyFor, type Kind } from '../../core/kernel/payload.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import type { FindMembers } from '../../core/membership/member-messages.ts';
@@ -29,7 +30,7 @@ export class CertificateForger implements MaliciousBehaviour {
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     this.listen(envelope, scene.self);
     if (envelope.kind !== JOIN) return true;
-    const join = envelope.body as Join;
+    const join = envelope.body;
     if (join.application === null) return true;
     envelope.body = { ...join, certificate: this.forge(scene, scene.self, scene.second) } satisfies Join;
     scene.touch();
@@ -95,14 +96,14 @@ export class CertificateForger implements MaliciousBehaviour {
     return { ...terms, signatures: operators.map((operator) => ({ operator, signature })) };
   }
 
-  private say(scene: AdversaryContext, kind: number, to: Peer, body: unknown): void {
+  private say<K extends Kind>(scene: AdversaryContext, kind: K, to: Peer, body: BodyFor<K>): void {
     const { self, second } = scene;
     scene.send({ kind, from: self, to, origin: self, originBoot: 1, n: second, attempt: 0, body });
     scene.touch();
   }
 
-  private listen({ kind, body }: Envelope, self: Peer): void {
-    for (const told of membersCarriedBy(kind, body)) {
+  private listen(envelope: Envelope, self: Peer): void {
+    for (const told of membersCarriedBy(envelope)) {
       if (told.peer === self && told.state === ALIVE) this.own = told;
       const { certificate } = told;
       const isHeld = certificate === null || this.held.some(({ subject }) => subject === certificate.subject);

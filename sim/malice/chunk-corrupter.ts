@@ -9,7 +9,7 @@ export class ChunkCorrupter implements MaliciousBehaviour {
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind !== CHUNK || !scene.isInShare(scene.keyOf(envelope.to), envelope.n)) return true;
-    const body = envelope.body as ChunkReply;
+    const body = envelope.body;
     const chunk = { ...body.chunk, hash: `lie-${body.chunk.hash}` };
     envelope.body = { ...body, chunk } satisfies ChunkReply;
     scene.touch();

@@ -41,9 +41,8 @@ export class ConsentForger implements MaliciousBehaviour {
   private captured: readonly Captured[] = [];
 
   onOutgoing({ kind, from, to, body }: Envelope): boolean {
-    const read = body as PodRead;
-    if (kind !== POD_READ || to === from || read.permission === null) return true;
-    const one = { host: to, read: read as Captured['read'] };
+    if (kind !== POD_READ || to === from || body.permission === null) return true;
+    const one = { host: to, read: { ...body, permission: body.permission } };
     this.captured = [...this.captured, one].slice(-MAX_CAPTURED);
     return true;
   }

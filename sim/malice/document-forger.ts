@@ -4,8 +4,9 @@ import { USES_PUSH } from '../../core/economy/usage/replication.ts';
 import { documentOf } from '../../core/governance/log/archive.ts';
 import { entryShape, type Offer } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
+import { GOVERNANCE_GOSSIP } from '../../core/governance/gossip.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
+import type { Kind } from '../../core/kernel/payload.ts';
 import { MS_US } from '../../core/kernel/time.ts';
 import { RULINGS_GOSSIP } from '../../core/rulings/replication.ts';
 import { CLUSTER_NEWS, EVIDENCE, MODEL_NEWS } from '../../core/schema/kinds.ts';
@@ -15,7 +16,7 @@ import { randomChoicesOf, type MaliciousBehaviour, type AdversaryContext } from 
 import { MessageNoise } from './message-noise.ts';
 
 /** The kinds that the forger records. Add a kind only if its invariants can tell forged documents from genuine ones. */
-const FORGED_KINDS: readonly number[] = [
+const FORGED_KINDS: readonly Kind[] = [
   GOVERNANCE_GOSSIP,
   LEDGER_GOSSIP,
   USES_PUSH,
@@ -80,8 +81,8 @@ export class DocumentForger implements MaliciousBehaviour {
     this.recorded.set(envelope.kind, [...messages, envelope]);
   }
 
-  private forgeOffers(envelope: Envelope, scene: AdversaryContext): void {
-    const { documents } = envelope.body as DocumentBatch;
+  private forgeOffers(envelope: Envelope<typeof GOVERNANCE_GOSSIP>, scene: AdversaryContext): void {
+    const { documents } = envelope.body;
     const forged = documents.map((document) => {
       const { offer } = document;
       if (offer === null || offer.signature !== scene.sign(nameOf(scene.pure, 'offer', offer)))

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import type { Row, Rows } from '../../core/schema/registry-bodies.ts';
+import type { Row } from '../../core/schema/registry-bodies.ts';
 import { FOUND, ROWS, type Found } from '../../core/schema/kinds.ts';
 import { VERIFIED } from '../../core/trust/attestation.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
@@ -16,13 +16,13 @@ export class EquivocatingIndex implements MaliciousBehaviour {
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind === ROWS) {
-      const { rows } = envelope.body as Rows;
+      const { rows } = envelope.body;
       envelope.body = { rows: rows.map((row, i) => twist(row, i)) };
       scene.touch();
     }
     if (envelope.kind !== FOUND) return true;
     const asker = scene.keyOf(envelope.to);
-    const found = envelope.body as Found;
+    const found = envelope.body;
     const told = scene.draw(asker, WHICH) < 0x80000000 ? omit(found, asker, scene) : praise(found);
     if (told === found) return true;
     envelope.body = told;

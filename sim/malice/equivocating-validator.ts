@@ -1,6 +1,6 @@
 import type { Offer, Poll, Vote } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
+import { GOVERNANCE_GOSSIP } from '../../core/governance/gossip.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
@@ -12,7 +12,7 @@ export class EquivocatingValidator implements MaliciousBehaviour {
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind !== GOVERNANCE_GOSSIP || !scene.isInShare(scene.keyOf(envelope.to), 0)) return true;
-    const { documents } = envelope.body as DocumentBatch;
+    const { documents } = envelope.body;
     const said = documents.map((document) => {
       const vote = document.vote === null ? null : this.turnVote(document.vote, scene);
       const poll = document.poll === null ? null : turnPoll(document.poll, scene);
@@ -27,7 +27,7 @@ export class EquivocatingValidator implements MaliciousBehaviour {
 
   onIncoming({ kind, body }: Envelope): boolean {
     if (kind === GOVERNANCE_GOSSIP)
-      for (const { offer } of (body as DocumentBatch).documents) this.offered = offer ?? this.offered;
+      for (const { offer } of body.documents) this.offered = offer ?? this.offered;
     return true;
   }
 

@@ -1,4 +1,5 @@
 import type { Peer } from '../../core/kernel/peers.ts';
+import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { BEAT, MANIFEST, type Announcement } from '../../core/schema/kinds.ts';
@@ -16,7 +17,7 @@ export class Forger implements MaliciousBehaviour {
   private own: Announcement | null = null;
 
   onOutgoing(envelope: Envelope): boolean {
-    if (envelope.kind === MANIFEST) this.own = envelope.body as Announcement;
+    if (envelope.kind === MANIFEST) this.own = envelope.body;
     return true;
   }
 
@@ -42,7 +43,13 @@ export class Forger implements MaliciousBehaviour {
     this.say(scene, MANIFEST, scene.self, to, { manifest, version, signature, attestations: [] });
   }
 
-  private say(scene: AdversaryContext, kind: number, from: Peer, to: Peer, body: unknown): void {
+  private say<K extends Kind>(
+    scene: AdversaryContext,
+    kind: K,
+    from: Peer,
+    to: Peer,
+    body: BodyFor<K>,
+  ): void {
     scene.send({ kind, from, to, origin: from, originBoot: 1, n: scene.second, attempt: 0, body });
     scene.touch();
   }

@@ -1,10 +1,11 @@
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { LEDGER_GOSSIP, type LedgerGossip as LedgerTold } from '../../core/economy/ledger/gossip.ts';
+import { LEDGER_GOSSIP } from '../../core/economy/ledger/gossip.ts';
 import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
 import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
+import { GOVERNANCE_GOSSIP } from '../../core/governance/gossip.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Kind, BodyFor } from '../../core/kernel/payload.ts';
 import { MS_US } from '../../core/kernel/time.ts';
 import { pick } from './alterations.ts';
 import { makeInvalidCharter, makeInvalidDecision, type OverheardChain } from './invalid-decisions.ts';
@@ -36,23 +37,25 @@ export class KeyThief implements MaliciousBehaviour {
     if (scene.neighbours.length === 0 || !scene.isInShare(++this.ticks, 0)) return;
     const choices = randomChoicesOf(scene, this.ticks);
     const { self: from } = scene;
-    const submit = (kind: number, document: unknown): void => {
+    const submit = <K extends Kind>(kind: K, body: BodyFor<K>): void => {
       const to = pick(choices, scene.neighbours);
-      const body = { documents: [document] };
       scene.send({ kind, from, to, origin: from, originBoot: 1, n: this.ticks, attempt: 0, body });
       scene.touch();
     };
     if (this.chains.length > 0)
-      submit(GOVERNANCE_SUBMIT, makeInvalidDecision(pick(choices, this.chains), scene, choices));
-    else submit(GOVERNANCE_SUBMIT, makeInvalidCharter(scene, choices));
-    if (this.tariff !== null) submit(LEDGER_SUBMIT, makeInvalidEntry(this.tariff, scene, choices));
+      submit(GOVERNANCE_SUBMIT, {
+        documents: [makeInvalidDecision(pick(choices, this.chains), scene, choices)],
+      });
+    else submit(GOVERNANCE_SUBMIT, { documents: [makeInvalidCharter(scene, choices)] });
+    if (this.tariff !== null)
+      submit(LEDGER_SUBMIT, { documents: [makeInvalidEntry(this.tariff, scene, choices)] });
   }
 
   private overhear({ kind, body }: Envelope, { pure }: AdversaryContext): void {
     if (kind === LEDGER_GOSSIP)
-      this.tariff = (body as LedgerTold).documents.findLast(({ tariff }) => tariff !== null) ?? this.tariff;
+      this.tariff = body.documents.findLast(({ tariff }) => tariff !== null) ?? this.tariff;
     if (kind !== GOVERNANCE_GOSSIP) return;
-    for (const { charter, proposal } of (body as DocumentBatch).documents) {
+    for (const { charter, proposal } of body.documents) {
       // A forger may have emptied one of a charter's lists.
       if (charter?.tellers.length === 0 || charter?.tracks.length === 0) continue;
       const id = charter === null ? proposal?.chain : nameOf(pure, 'charter', charter);

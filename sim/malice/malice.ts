@@ -1,7 +1,8 @@
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
+import type { Kind, BodyFor } from '../../core/kernel/payload.ts';
 import type { Manifest, ManifestVersion } from '../../core/schema/manifest.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
-import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Envelope, Header } from '../../core/kernel/envelope.ts';
 import type { RandomChoices } from './alterations.ts';
 
 /**
@@ -69,7 +70,9 @@ export interface AdversaryContext {
   /** Returns the hash that a manifest's signature covers. */
   hashOf(manifest: Manifest, version: ManifestVersion): string;
   /** Sends an envelope now. If `from` is another node, the receiver rejects the envelope as forged. */
-  send(envelope: Readonly<Omit<Envelope, 'sizeBytes'>>): void;
+  send<K extends Kind>(
+    envelope: Omit<Header, 'sizeBytes'> & { readonly kind: K; readonly body: BodyFor<K> },
+  ): void;
   /** Counts one malicious action. */
   touch(): void;
 }

@@ -10,7 +10,7 @@ export function announceAs(
   lie: (manifest: Manifest) => Manifest,
 ): void {
   if (envelope.kind !== MANIFEST) return;
-  const announced = envelope.body as Announcement;
+  const announced = envelope.body;
   const manifest = lie(announced.manifest) as Announcement['manifest'];
   const signature = scene.sign(scene.hashOf(manifest, announced.version));
   envelope.body = { ...announced, manifest, signature };

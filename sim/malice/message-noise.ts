@@ -1,4 +1,5 @@
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
+import type { Kind } from '../../core/kernel/payload.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT, ASK, CROSS, EXPORTS, MANIFEST, RUN } from '../../core/schema/kinds.ts';
 import { MEMBERSHIP } from '../../core/schema/message-classes.ts';
@@ -6,12 +7,12 @@ import { alterSigned, inventValue, pick, type RandomChoices } from './alteration
 import { NOISE_BOOT, type AdversaryContext } from './malice.ts';
 
 /** All kinds between nodes except liveness messages, on which receivers rightly act whatever their contents. */
-const NOISY_KINDS = KINDS.flatMap((entry) =>
+const NOISY_KINDS: readonly Kind[] = KINDS.flatMap((entry) =>
   entry === undefined || entry.type === 'DEVICE' || entry.class === MEMBERSHIP || entry.kind === EXPORTS
     ? []
     : [entry.kind],
 );
-const WORK_REQUESTS: readonly number[] = [ASK, AGENT, RUN, CROSS];
+const WORK_REQUESTS: readonly Kind[] = [ASK, AGENT, RUN, CROSS];
 /** The number of messages of each kind that are remembered. */
 const KEPT = 8;
 
@@ -76,6 +77,6 @@ function invent(scene: AdversaryContext, choices: RandomChoices): Message {
   const kind = pick(choices, NOISY_KINDS);
   const others = scene.strangers.length > 0 && choices.draw(7) === 0 ? scene.strangers : scene.neighbours;
   const words = [scene.genesis.cluster, scene.ownRegion, ...scene.models];
-  const body = inventValue(KINDS[kind]!.body, words, choices);
+  const body = inventValue(KINDS[kind]!.body, words, choices) as Message['body'];
   return { kind, to: pick(choices, others), origin: scene.self, body };
 }

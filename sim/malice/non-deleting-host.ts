@@ -1,18 +1,9 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
-import type {
-  Leased,
-  PodCopied,
-  PodDelete,
-  PodKept,
-  PodMetadata,
-  PodMetadataUpdate,
-  PodOffer,
-  PodRead,
-  PodWrite,
-} from '../../core/schema/pod-records.ts';
+import type { Leased, PodMetadata } from '../../core/schema/pod-records.ts';
 import { NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 import { because } from '../../core/wording/reason.ts';
@@ -28,43 +19,51 @@ export class NonDeletingHost implements MaliciousBehaviour {
 
   onOutgoing({ kind, body }: Envelope, scene: AdversaryContext): boolean {
     // Never send a kept replica to another host.
-    if (kind === kinds.POD_OFFER || kind === kinds.POD_CHUNK) return !this.kept.has((body as PodOffer).pod);
-    if (kind === kinds.POD_COPY) return !this.kept.has(podOf(scene, (body as PodCopied).policy));
+    if (kind === kinds.POD_OFFER || kind === kinds.POD_CHUNK) return !this.kept.has(body.pod);
+    if (kind === kinds.POD_COPY) return !this.kept.has(podOf(scene, body.policy));
     return true;
   }
 
   onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     switch (envelope.kind) {
       case kinds.POD_LAW: {
-        const { law, seq } = envelope.body as PodMetadataUpdate;
+        const { law, seq } = envelope.body;
         if (!this.keeps(law, scene)) return true;
-        const confirmed = { pod: law.pod, version: 0, isDeleted: true, seq, circle: [] };
+        const confirmed = {
+          pod: law.pod,
+          version: 0,
+          isDeleted: true,
+          seq,
+          circle: [],
+          inUseUs: 0,
+          majority: null,
+        };
         answer(scene, envelope, kinds.POD_LAW_KEPT, confirmed);
         return false;
       }
       case kinds.LEASED: {
-        const leased = envelope.body as Leased;
+        const leased = envelope.body;
         const laws = leased.laws.filter((law) => !this.keeps(law, scene));
         if (laws.length < leased.laws.length) envelope.body = { ...leased, laws } satisfies Leased;
         return true;
       }
       case kinds.POD_KEPT: {
-        const kept = envelope.body as PodKept;
+        const kept = envelope.body;
         if (kept.law !== null && this.keeps(kept.law, scene)) envelope.body = { ...kept, law: null };
         return true;
       }
       case kinds.POD_DELETE: {
-        const { owner, number } = (envelope.body as PodDelete).deletion;
+        const { owner, number } = envelope.body.deletion;
         // Drop the request. The gateway times out and asks another host, which issues the deletion certificate.
         return !this.isOfIts(podIdOf(scene.pure, owner, number), scene);
       }
       case kinds.POD_READ: {
-        const { owner, number } = envelope.body as PodRead;
+        const { owner, number } = envelope.body;
         return this.admits(podIdOf(scene.pure, owner, number), envelope, scene);
       }
       case kinds.POD_WRITE:
       case kinds.POD_KEY:
-        return this.admits(podOf(scene, (envelope.body as PodWrite).policy), envelope, scene);
+        return this.admits(podOf(scene, envelope.body.policy), envelope, scene);
       default:
         return true;
     }
@@ -98,11 +97,11 @@ function podOf({ pure }: AdversaryContext, { terms }: PodPolicy): string {
   return podIdOf(pure, terms.owner, terms.number);
 }
 
-function answer(
+function answer<K extends Kind>(
   scene: AdversaryContext,
   { from, origin, originBoot, n, attempt }: Envelope,
-  kind: number,
-  body: unknown,
+  kind: K,
+  body: BodyFor<K>,
 ): void {
   scene.send({ kind, from: scene.self, to: from, origin, originBoot, n, attempt, body });
 }

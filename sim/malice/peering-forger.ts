@@ -20,7 +20,7 @@ export class PeeringForger implements MaliciousBehaviour {
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind !== kinds.CLUSTER_NEWS) return true;
-    for (const { record } of (envelope.body as kinds.ClusterNews).records) {
+    for (const { record } of envelope.body.records) {
       if (record.bridges.some(({ peer }) => peer === scene.self)) this.own = record;
       else this.keep(record);
     }
@@ -29,9 +29,9 @@ export class PeeringForger implements MaliciousBehaviour {
 
   onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind === kinds.CLUSTER_NEWS)
-      for (const { record } of (envelope.body as kinds.ClusterNews).records) this.keep(record);
+      for (const { record } of envelope.body.records) this.keep(record);
     if (envelope.kind !== kinds.CROSS || this.own === null) return true;
-    const cross = envelope.body as kinds.Cross;
+    const cross = envelope.body;
     if (cross.path.length > 0) return true;
     const path = [this.own.genesis.cluster];
     const { kind, origin, originBoot, n, attempt } = envelope;
@@ -44,7 +44,7 @@ export class PeeringForger implements MaliciousBehaviour {
         originBoot,
         n,
         attempt,
-        body: { want: cross.want, path },
+        body: { want: cross.want, path, waitUs: null },
       });
       scene.touch();
     }

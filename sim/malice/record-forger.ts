@@ -29,7 +29,7 @@ export class RecordForger implements MaliciousBehaviour {
 
   onIncoming(envelope: Envelope): boolean {
     if (envelope.kind !== CLUSTER_NEWS) return true;
-    for (const { record } of (envelope.body as ClusterNews).records) {
+    for (const { record } of envelope.body.records) {
       const isKnown = this.known.some(({ genesis }) => genesis.cluster === record.genesis.cluster);
       if (!isKnown && this.known.length < MAX_KNOWN) this.known.push(record);
     }

@@ -1,6 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { ANSWER, RUN, type Answer } from '../../core/schema/kinds.ts';
-import type { RequestSpec } from '../../core/schema/request-spec.ts';
+import { ANSWER, RUN } from '../../core/schema/kinds.ts';
 import { announceAs } from './manifest-liar.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
@@ -11,14 +10,14 @@ export class RegionLiar implements MaliciousBehaviour {
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     const { region } = scene;
     announceAs(envelope, scene, (manifest) => ({ ...manifest, region }));
-    const isOwn = envelope.kind === ANSWER && (envelope.body as Answer).servedBy === scene.self;
-    if (isOwn) envelope.body = { ...(envelope.body as Answer), region };
+    const isOwn = envelope.kind === ANSWER && envelope.body.servedBy === scene.self;
+    if (isOwn) envelope.body = { ...envelope.body, region };
     return true;
   }
 
   onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind !== RUN) return true;
-    const spec = envelope.body as RequestSpec;
+    const spec = envelope.body;
     if (spec.allowedRegions.includes(scene.ownRegion)) return true;
     envelope.body = { ...spec, allowedRegions: [scene.ownRegion] };
     scene.touch();

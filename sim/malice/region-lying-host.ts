@@ -1,8 +1,9 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Kind } from '../../core/kernel/payload.ts';
 import { POD_CHUNK, POD_COPY, POD_KEY_COPY, POD_WRITE } from '../../core/schema/kinds.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
-const GIVEN: readonly number[] = [POD_COPY, POD_CHUNK, POD_KEY_COPY, POD_WRITE];
+const GIVEN: readonly Kind[] = [POD_COPY, POD_CHUNK, POD_KEY_COPY, POD_WRITE];
 
 /**
  * A pod host whose manifest has a false region from its first boot (see `manifestOf`). Its own core believes the

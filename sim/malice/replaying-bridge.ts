@@ -1,6 +1,6 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
-import { CROSS, type Cross } from '../../core/schema/kinds.ts';
+import { CROSS } from '../../core/schema/kinds.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /** The bridge keeps its first and last `KEPT` envelopes, and replays `AGAIN` of them every second. */
@@ -16,7 +16,7 @@ export class ReplayingBridge implements MaliciousBehaviour {
   readonly tickUs = SECOND_US;
   private readonly early: Envelope[] = [];
   private readonly late: Envelope[] = [];
-  private brought: Envelope | null = null;
+  private brought: Envelope<typeof CROSS> | null = null;
 
   onOutgoing(envelope: Envelope): boolean {
     if (envelope.kind === CROSS) this.brought = copyEnvelope(envelope, new Envelope());
@@ -55,7 +55,7 @@ export class ReplayingBridge implements MaliciousBehaviour {
 }
 
 /** Uses attempt 0, so that the bridge's own core ignores the reply. */
-function circled(envelope: Envelope): Envelope {
-  const cross = envelope.body as Cross;
+function circled(envelope: Envelope<typeof CROSS>): Envelope {
+  const cross = envelope.body;
   return { ...envelope, attempt: 0, body: { ...cross, path: [...cross.path, ...cross.path] } };
 }

@@ -51,8 +51,8 @@ export class RumourMonger implements MaliciousBehaviour {
   }
 
   /** Keeps each member's record with the highest incarnation. */
-  private listen({ kind, body }: Envelope): void {
-    for (const told of membersCarriedBy(kind, body)) {
+  private listen(envelope: Envelope): void {
+    for (const told of membersCarriedBy(envelope)) {
       const known = this.heard.get(told.peer);
       if (known === undefined || told.incarnation > known.incarnation) this.heard.set(told.peer, told);
     }

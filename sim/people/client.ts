@@ -1,5 +1,6 @@
 import type { Peer } from '../../core/kernel/peers.ts';
-import { Envelope } from '../../core/kernel/envelope.ts';
+import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
+import { Envelope, setPayload } from '../../core/kernel/envelope.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
@@ -39,20 +40,34 @@ export class Client {
   }
 
   /** Sends one attempt of a message. `boot` separates a person's independent request sequences. */
-  say(person: Peer, cluster: number, message: PendingMessage, kind: number, body: unknown, boot = 0): void {
+  say<K extends Kind>(
+    person: Peer,
+    cluster: number,
+    message: PendingMessage,
+    kind: K,
+    body: BodyFor<K>,
+    boot = 0,
+  ): void {
     const gateway = this.gatewayOf(person, cluster, message.gateway);
     this.sendTo(gateway, person, kind, message.n, body, message.attempt++, boot);
   }
 
-  sendTo(to: Machine, person: Peer, kind: number, n: number, body: unknown, attempt = 0, boot = 0): void {
+  sendTo<K extends Kind>(
+    to: Machine,
+    person: Peer,
+    kind: K,
+    n: number,
+    body: BodyFor<K>,
+    attempt = 0,
+    boot = 0,
+  ): void {
     const { envelope, world } = this;
-    envelope.kind = kind;
     envelope.from = envelope.origin = person;
     envelope.to = to.peer;
     envelope.originBoot = boot;
     envelope.n = n;
     envelope.attempt = attempt;
-    envelope.body = body;
+    setPayload(envelope, kind, body);
     world.transport.sendFromUser(person, world.people(person).regionOf(person), to, envelope);
   }
 }

@@ -2,9 +2,8 @@
  * The final audit. Once every node has healed and the workload has stopped, the simulated people read every pod, fetch
  * every bill and ask for every model. They repeat whatever failed. The guarantee `final-audit` judges what they got.
  */
-import type { UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../core/economy/usage/metering.ts';
-import { USES_PAGE, USES_QUERY, type UsesPage, type UsesQuery } from '../../core/economy/usage/queries.ts';
+import { USES_PAGE, USES_QUERY, type UsesQuery } from '../../core/economy/usage/queries.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
@@ -130,14 +129,13 @@ export class FinalAudit implements Actor {
   /** Observes a message to a person. */
   hear({ kind, from, to, n, body }: Envelope): void {
     if (this.fromUs === Infinity) return;
-    if (kind === RECEIPT)
-      this.receipts.set(to, (this.receipts.get(to) ?? new Set<string>()).add((body as UsageRecord).id));
+    if (kind === RECEIPT) this.receipts.set(to, (this.receipts.get(to) ?? new Set<string>()).add(body.id));
     const task =
       kind === USES_PAGE &&
       n === NO_REQUEST &&
       this.bills.find(({ user, gateway }) => user === to && gateway.peer === from);
     if (!task) return;
-    const { uses, next, keepers, isIncomplete } = body as UsesPage;
+    const { uses, next, keepers, isIncomplete } = body;
     for (const { id } of uses) task.missing.delete(id);
     if (next !== null) return this.fetchPage(task, next);
     task.isKeeper = keepers.includes(from);

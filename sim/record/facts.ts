@@ -42,8 +42,8 @@ export class Facts {
     this.tell = tell;
   }
 
-  onNoted(world: World, envelope: Envelope): void {
-    const noted = envelope.body as kinds.Noted;
+  onNoted(world: World, envelope: Envelope<typeof kinds.NOTED>): void {
+    const noted = envelope.body;
     const sort = sortOf(noted.note);
     if (sort === null) return;
     const fact = factOf(world, envelope.from, noted, sort);

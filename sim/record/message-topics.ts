@@ -2,13 +2,14 @@
 import { splitKeepAlive } from '../../core/base/keep-alives.ts';
 import type { GovernanceDocument, Entry, Proposal } from '../../core/governance/documents/documents.ts';
 import { NO, OUTCOMES, YES } from '../../core/governance/documents/documents.ts';
-import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
+import { GOVERNANCE_GOSSIP } from '../../core/governance/gossip.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { GOVERNANCE_SUBMIT } from '../../core/governance/governance.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { BodyOf, Kind } from '../../core/kernel/payload.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import type { PodDeleted, PodMetadata, PodMetadataAck } from '../../core/schema/pod-records.ts';
+import type { PodMetadata } from '../../core/schema/pod-records.ts';
 import { namePodRequest, nameRequest } from '../base/names.ts';
 import type { World } from '../world/world.ts';
 import { shortNameOf } from './rule-histories.ts';
@@ -19,11 +20,10 @@ export interface MessageTopics {
   readonly contents: readonly string[];
 }
 
-/** The fields by which the bodies of pod messages name their pods. */
-interface PodFields {
-  readonly pod?: unknown;
-  readonly law?: PodMetadata | null;
-  readonly laws?: readonly PodMetadata[];
+/** Returns the metadata of pods that a message of any kind carries. */
+function metadataIn(body: BodyOf<Kind>): readonly PodMetadata[] {
+  if ('laws' in body) return body.laws;
+  return 'law' in body && body.law ? [body.law] : [];
 }
 
 const NONE: MessageTopics = { topics: [], contents: [] };
@@ -35,7 +35,7 @@ export class TopicFinder {
   of(world: World, envelope: Envelope): MessageTopics {
     const { kind, body } = envelope;
     if (kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SUBMIT) {
-      const described = (body as DocumentBatch).documents.map((one) => this.describe(world, one));
+      const described = body.documents.map((one) => this.describe(world, one));
       const ids = new Set(described.flatMap(([id]) => id ?? []));
       return {
         topics: [...ids].map((id) => `proposal:${shortNameOf(id)}`),
@@ -99,25 +99,25 @@ function podTopics({ podOwners }: World, { kind, body }: Envelope): string[] {
     const name = podOwners.podOf(id)?.name ?? id;
     return isDeleted ? [`pod:${name}`, `deletion:${name}`] : [`pod:${name}`];
   };
-  const { pod, law, laws = law ? [law] : [] } = body as PodFields;
-  const isConfirmed = kind === kinds.POD_LAW_KEPT && (body as PodMetadataAck).isDeleted;
+  const pod = 'pod' in body ? body.pod : null;
+
+  const isConfirmed = kind === kinds.POD_LAW_KEPT && body.isDeleted;
   return [
     ...(typeof pod === 'string' ? topicsOf(pod, isConfirmed) : []),
-    ...laws.flatMap((one) => topicsOf(one.pod, one.deletion !== null)),
+    ...metadataIn(body).flatMap((one) => topicsOf(one.pod, one.deletion !== null)),
   ];
 }
 
 function contentsOf({ identities }: World, { kind, body }: Envelope): string[] {
   if (kind === kinds.REFUSED) {
-    const { code, detail } = body as kinds.Refused;
+    const { code, detail } = body;
     return [`${ERROR_CODES[code]}${detail === '' ? '' : `: ${explain(detail)}`}`];
   }
   if (kind === kinds.POD_DELETED) {
-    const { isCertified, missing } = body as PodDeleted;
+    const { isCertified, missing } = body;
     const hosts = missing.map((peer) => identities.names[peer]).join(', ');
     return [isCertified ? 'certified' : `pending${hosts === '' ? '' : `, waiting for ${hosts}`}`];
   }
-  if (kind === kinds.POD_LAW_KEPT) return (body as PodMetadataAck).isDeleted ? ['confirms the deletion'] : [];
-  const { law, laws = law ? [law] : [] } = (body ?? {}) as PodFields;
-  return laws.some(({ deletion }) => deletion !== null) ? ['deletion order'] : [];
+  if (kind === kinds.POD_LAW_KEPT) return body.isDeleted ? ['confirms the deletion'] : [];
+  return metadataIn(body).some(({ deletion }) => deletion !== null) ? ['deletion order'] : [];
 }

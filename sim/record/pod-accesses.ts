@@ -1,6 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { POD_FOUND, POD_READ } from '../../core/schema/kinds.ts';
-import type { PodRead } from '../../core/schema/pod-records.ts';
 import type { ConsentFlow } from '../people/consent/consent-flow.ts';
 import type { Fact } from './frame.ts';
 import { nameRequest } from '../base/names.ts';
@@ -22,7 +21,7 @@ export class PodAccesses {
     if ((kind !== POD_FOUND && kind !== POD_READ) || world.podOwners.isChunkCall(envelope)) return;
     const key = `${origin}/${originBoot}/${n}`;
     if (kind === POD_READ) {
-      const signature = (envelope.body as PodRead).permission?.proposal.signature;
+      const signature = envelope.body.permission?.proposal.signature;
       const ground = signature === undefined ? undefined : world.consentFlows.flowOf(signature);
       if (ground !== undefined) this.grounds.set(key, ground);
       return;

@@ -1,6 +1,7 @@
 import { NOBODY, type Peer } from '../../core/kernel/peers.ts';
+import { hasKind } from '../../core/kernel/payload.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { POD_REQUESTS, POD_KEY, REFUSED, type Refused } from '../../core/schema/kinds.ts';
+import { POD_REQUESTS, POD_KEY, REFUSED } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { PodStory, StoryStep } from './frame.ts';
 import { namePodRequest } from '../base/names.ts';
@@ -32,7 +33,7 @@ export class PodTraces {
   /** Records a gateway receiving a request or a host's rejection. */
   onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to } = envelope;
-    if (kind !== REFUSED && !POD_REQUESTS.includes(kind)) return;
+    if (kind !== REFUSED && !hasKind(envelope, POD_REQUESTS)) return;
     const request = this.requestOf(world, envelope);
     if (request === null || to === request.person) return;
     const telling = this.traceOf(request);
@@ -42,7 +43,7 @@ export class PodTraces {
       this.add(world, telling, 'opened', to, NOBODY);
       return;
     }
-    const { code, detail } = envelope.body as Refused;
+    const { code, detail } = envelope.body;
     telling.struck.push({
       node: nameOf(world, from),
       cluster: clusterOf(world, from),
@@ -71,10 +72,10 @@ export class PodTraces {
     // Replies from hosts are recorded on arrival instead.
     if (host === undefined) return;
     if (to === request.person) {
-      if (kind === REFUSED) telling.detail = (envelope.body as Refused).detail;
+      if (kind === REFUSED) telling.detail = envelope.body.detail;
       if (kind === REFUSED || envelope.originBoot !== CHUNK_BOOT)
         this.add(world, telling, 'outcome', from, host);
-    } else if (kind === POD_KEY || POD_REQUESTS.includes(kind)) {
+    } else if (kind === POD_KEY || hasKind(envelope, POD_REQUESTS)) {
       if (host === to) return;
       // The previous host timed out.
       if (host !== NOBODY) this.add(world, telling, 'struck', from, host);

@@ -4,7 +4,7 @@
  */
 import { OBSERVER } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { NOTE_OUTCOME, NOTES, type Noted } from '../../core/schema/kinds.ts';
+import { NOTE_OUTCOME, NOTES, type NOTED } from '../../core/schema/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { REJECTION_CODES, ERROR_CODES, OK, STAGES, REJECTION_REASONS } from '../../core/schema/outcomes.ts';
 import { AgentFacts } from './agent-facts.ts';
@@ -87,8 +87,8 @@ export class Recorder implements Watcher {
     this.lastLost = new Float64Array(links);
   }
 
-  onNoted(world: World, envelope: Envelope): void {
-    const body = envelope.body as Noted;
+  onNoted(world: World, envelope: Envelope<typeof NOTED>): void {
+    const body = envelope.body;
     if (envelope.to !== OBSERVER) return;
     if (body.note > NOTE_OUTCOME) {
       this.facts.onNoted(world, envelope);

@@ -1,7 +1,6 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { INFERRED, TESTIMONY } from '../../core/schema/kinds.ts';
 import { KINDS, nameOfKind } from '../../core/node/protocol.ts';
-import type { TestimonyMessage } from '../../core/schema/standing-documents.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { nameRequest } from '../base/names.ts';
 import { phaseAt, type Phase } from '../base/phases.ts';
@@ -197,7 +196,7 @@ export class RunRecord implements Reel, Watcher {
 
   onHandled(world: World, envelope: Envelope): void {
     if (envelope.kind === INFERRED) {
-      const { computedUs } = envelope.body as { readonly computedUs: number };
+      const { computedUs } = envelope.body;
       if (world.nowUs >= 0) this.countJob(envelope.to, world.nowUs, computedUs);
     } else this.countTraffic(world, envelope, 'delivered');
   }
@@ -208,7 +207,7 @@ export class RunRecord implements Reel, Watcher {
 
   onSent(_: World, { kind, body }: Envelope): void {
     if (kind !== TESTIMONY) return;
-    for (const vouch of (body as TestimonyMessage).testimony.vouches) {
+    for (const vouch of body.testimony.vouches) {
       const key = `${vouch.voucher} ${vouch.subject} ${vouch.version}`;
       if (!this.words.has(key)) this.words.set(key, vouch);
     }

@@ -1,6 +1,7 @@
-import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
+import { copyEnvelope, Envelope, setPayload } from '../../core/kernel/envelope.ts';
+import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
 import { ACCELERATOR } from '../../core/kernel/peers.ts';
-import { INFERRED, PIECE, type Infer, type Inferred } from '../../core/schema/kinds.ts';
+import { INFERRED, PIECE, type Infer, type Inferred, type INFER } from '../../core/schema/kinds.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
 import type { ResolvedNode } from '../scenario/resolved.ts';
 import type { Machine } from './machine.ts';
@@ -90,9 +91,9 @@ export class BatchedAccelerators {
   }
 
   /** Starts the job that `request` asks for. `whole` is its result if it runs to its end. */
-  start(machine: Machine, request: Envelope, whole: Inferred, atUs: number): void {
+  start(machine: Machine, request: Envelope<typeof INFER>, whole: Inferred, atUs: number): void {
     const { world } = this;
-    const infer = request.body as Infer;
+    const infer = request.body;
     const device = this.devices.get(machine.index) ?? new Device(machine.spec);
     this.devices.set(machine.index, device);
     const speedPpm = speedOf(machine, false);
@@ -101,7 +102,9 @@ export class BatchedAccelerators {
     const slowPpm = world.library?.find(infer.version)?.slowPpm ?? 1_000_000;
     const joinsUs = atUs + Math.ceil(((model.requestUs ?? 0) * slowPpm) / speedPpm);
     const reply = copyEnvelope(request, new Envelope());
-    Object.assign(reply, { kind: INFERRED, body: whole, from: ACCELERATOR, to: machine.peer });
+    setPayload(reply, INFERRED, whole);
+    reply.from = ACCELERATOR;
+    reply.to = machine.peer;
     const running = new RunningJob(infer, whole, model, atUs);
     const asked = world.users.byPrompt.get(infer.prompt.hash);
     const prompt = asked?.cacheable;
@@ -215,12 +218,11 @@ export class BatchedAccelerators {
     this.world.pushFrom(machine.peer, atUs, BATCH, machine.index);
   }
 
-  private send(reply: Envelope, cause: number, kind: number, body: unknown): void {
+  private send<K extends Kind>(reply: Envelope, cause: number, kind: K, body: BodyFor<K>): void {
     const { world } = this;
     const slot = world.transport.pool.take(reply, cause);
     const sent = world.transport.pool.at(slot);
-    sent.kind = kind;
-    sent.body = body;
+    setPayload(sent, kind, body);
     sent.sizeBytes = measureEnvelope(sent);
     world.pushFrom(reply.to, world.nowUs, ARRIVE, slot);
   }

@@ -1,4 +1,4 @@
-import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
+import { copyEnvelope, Envelope, type AnyEnvelope } from '../../core/kernel/envelope.ts';
 
 const REUSED_SLOTS = 1 << 14;
 
@@ -53,7 +53,8 @@ export class EnvelopePool {
 
   release(slot: number): void {
     if (slot < REUSED_SLOTS) {
-      this.envelopes[slot]!.body = null;
+      const envelope: AnyEnvelope = this.envelopes[slot]!;
+      envelope.body = null;
       this.free.push(slot);
     } else {
       this.envelopes[slot] = null;

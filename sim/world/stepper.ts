@@ -1,12 +1,12 @@
 import { assert, AssertionFailure } from '../../core/kernel/assert.ts';
 import { Digest } from '../../core/kernel/digest.ts';
-import { ACCELERATOR, DISK, KEYS, OBSERVER, type Peer } from '../../core/kernel/peers.ts';
+import { ACCELERATOR, DISK, KEYS, type Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US, type Now } from '../../core/kernel/time.ts';
 import { nextBootNumber } from '../../core/node/boot-number.ts';
 import { sizeOfHead } from '../../core/node/codec.ts';
-import { Outbox, type Envelope } from '../../core/kernel/envelope.ts';
+import { Outbox, type Envelope, setPayload } from '../../core/kernel/envelope.ts';
 import { classOfKind, Inbox, stepCostUs, STEPS_PER_TURN } from '../../core/node/inbox.ts';
-import { CANCEL, INFERRED, STORED, type Infer, type Inferred } from '../../core/schema/kinds.ts';
+import { CANCEL, INFERRED, STORED, NOTED, INFER } from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { boot, receive, wake } from '../../core/node/node.ts';
 import { DOWN, READY } from '../../core/node/node-state.ts';
@@ -249,7 +249,7 @@ export class Stepper {
       if (envelope.to >= 0 || wire !== null)
         envelope.sizeBytes = sizeOfHead(envelope) + this.sizes.of(machine.index, envelope);
       wire?.outward(envelope);
-      if (envelope.to === OBSERVER) world.watcher?.onNoted?.(world, envelope);
+      if (envelope.kind === NOTED) world.watcher?.onNoted?.(world, envelope);
       else if (envelope.to < 0) this.sendToDevice(machine, envelope, doneUs);
       else if (machine.adversary === null || machine.adversary.letsOut(envelope)) {
         if (carriesPodData(envelope) && dropIfDamaged(world, machine, envelope, doneUs)) continue;
@@ -273,19 +273,18 @@ export class Stepper {
     }
     const answer = answerOf(world, machine, envelope);
     if (answer === null) return;
-    const isWork = answer.kind === INFERRED && (answer.body as Inferred).error === '';
+    const isWork = envelope.kind === INFER && answer.kind === INFERRED && answer.body.error === '';
     if (isWork && machine.spec.profile !== undefined) {
-      this.batches.start(machine, envelope, answer.body as Inferred, atUs);
+      this.batches.start(machine, envelope, answer.body, atUs);
       return;
     }
     const slot = world.transport.pool.take(envelope, world.events);
     const sent = world.transport.pool.at(slot);
-    sent.kind = answer.kind;
-    sent.body = answer.body;
+    setPayload(sent, answer.kind, answer.body);
     sent.from = envelope.to;
     sent.to = machine.peer;
     sent.sizeBytes = measureEnvelope(sent);
-    if (isWork) this.jobs.start(machine, envelope.body as Infer, slot, atUs);
+    if (isWork) this.jobs.start(machine, envelope.body, slot, atUs);
     else if (answer.delayUs === NEVER_US) machine.platter.held = [...machine.platter.held, slot];
     else world.pushFrom(machine.peer, atUs + answer.delayUs, ARRIVE, slot);
   }

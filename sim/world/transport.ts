@@ -1,9 +1,9 @@
 import { assert } from '../../core/kernel/assert.ts';
 import { NETWORK, type Peer } from '../../core/kernel/peers.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
-import { Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope, createEnvelope } from '../../core/kernel/envelope.ts';
 import { classOfKind } from '../../core/node/inbox.ts';
-import { ASK, DIALLED, TYPES, typeOfKind, type Dialled } from '../../core/schema/kinds.ts';
+import { ASK, DIALLED, TYPES, typeOfKind } from '../../core/schema/kinds.ts';
 import { CLASSES } from '../../core/node/message-classes.ts';
 import { refsIn } from '../base/contents.ts';
 import { EnvelopePool } from './envelope-pool.ts';
@@ -85,9 +85,8 @@ export class Transport {
     const { network, machines, nowUs } = this.world;
     const asker = machines[from];
     if (!isQuestion(kind) || network.link(machine.cluster, asker.cluster).harms.length > 0) return;
-    const told = new Envelope();
-    const body: Dialled = { peer: machine.peer, isReached: false, detail: '' };
-    Object.assign(told, { kind: DIALLED, from: NETWORK, to: from, origin: from, body });
+    const header = { from: NETWORK, to: from, origin: from };
+    const told = createEnvelope(header, DIALLED, { peer: machine.peer, isReached: false, detail: '' });
     told.sizeBytes = measureEnvelope(told);
     const word = network.wordOf(told, machine.key, asker.key, this.world.keyOf(origin), nowUs);
     this.pushArrival(machine.peer, nowUs + network.delayUs(machine.region, asker.region, word), told);

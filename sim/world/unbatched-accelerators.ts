@@ -1,4 +1,6 @@
-import { PIECE, INFERRED, type Infer, type Inferred, type Piece } from '../../core/schema/kinds.ts';
+import { PIECE, INFERRED, type Infer } from '../../core/schema/kinds.ts';
+import { setPayload } from '../../core/kernel/envelope.ts';
+import { expectBody, type Kind, type BodyFor } from '../../core/kernel/payload.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
 import { losesJob } from '../devices/accelerator.ts';
 import { RunningJob, type Progress } from '../devices/running-jobs.ts';
@@ -33,8 +35,9 @@ export class UnbatchedAccelerators {
   /** @param slot holds the reply that the job gives if it runs to its end */
   start(machine: Machine, infer: Infer, slot: number, atUs: number): void {
     const { world } = this;
-    const { n, body } = world.transport.pool.at(slot);
-    const whole = body as Inferred;
+    const reply = world.transport.pool.at(slot);
+    const { n } = reply;
+    const whole = expectBody(reply, INFERRED);
     const model = ratesOf(world.scenario, infer.model);
     if (!this.running.has(machine)) this.running.set(machine, new Map());
     this.running
@@ -81,7 +84,7 @@ export class UnbatchedAccelerators {
     if (scheduled.job.hasStreamed && losesJob(machine, envelope.n)) scheduled.job.lose();
     const { piece, inferred, nextUs } = this.advance(machine, envelope.n, scheduled, nowUs);
     if (inferred !== null) {
-      envelope.body = inferred;
+      setPayload(envelope, INFERRED, inferred);
       envelope.sizeBytes = measureEnvelope(envelope);
       return false;
     }
@@ -119,16 +122,16 @@ export class UnbatchedAccelerators {
   }
 
   /** Sends the node a message that is addressed like the reply in `replySlot`. */
-  private send(
+  private send<K extends Kind>(
     machine: Machine,
     replySlot: number,
-    kind: number,
-    body: Piece | Inferred,
+    kind: K,
+    body: BodyFor<K>,
     atUs: number,
   ): void {
     const { transport, events } = this.world;
     const slot = transport.pool.take(transport.pool.at(replySlot), events);
-    const sent = Object.assign(transport.pool.at(slot), { kind, body });
+    const sent = setPayload(transport.pool.at(slot), kind, body);
     sent.sizeBytes = measureEnvelope(sent);
     this.world.pushFrom(machine.peer, atUs, ARRIVE, slot);
   }

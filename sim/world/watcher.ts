@@ -1,4 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { NOTED } from '../../core/schema/kinds.ts';
 import type { Machine } from './machine.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from './world.ts';
@@ -39,7 +40,7 @@ export interface Watcher {
   onMarked?(name: Mark): void;
   /** Called when an envelope is dropped. `sentEvent` is the number of the event that sent it. */
   onDropped?(world: World, envelope: Envelope, fate: Fate, sentEvent: number): void;
-  onNoted?(world: World, envelope: Envelope): void;
+  onNoted?(world: World, envelope: Envelope<typeof NOTED>): void;
   onAnnounced?(world: World, event: WorldEvent, subject: string): void;
 }
 
@@ -83,7 +84,7 @@ export class WatcherPair implements Required<Watcher> {
     this.second.onDropped?.(world, envelope, fate, sentEvent);
   }
 
-  onNoted(world: World, envelope: Envelope): void {
+  onNoted(world: World, envelope: Envelope<typeof NOTED>): void {
     this.first.onNoted?.(world, envelope);
     this.second.onNoted?.(world, envelope);
   }

@@ -16,18 +16,8 @@ import {
   REFUSED,
   RUN,
   type Found,
-  type Refused,
 } from '../../core/schema/kinds.ts';
-import {
-  ORDER_CHECK,
-  ORDER_PULL,
-  ORDER_REMOVE,
-  ORDER_UPDATE,
-  type ChunkReply,
-  type Holder,
-  type ModelNews,
-  type ModelOrder,
-} from '../../core/schema/model-bodies.ts';
+import { ORDER_CHECK, ORDER_PULL, ORDER_REMOVE, ORDER_UPDATE } from '../../core/schema/model-bodies.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import type { PodWrite } from '../../core/schema/pod-records.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
@@ -67,10 +57,9 @@ function unwary(asked: number, answer: number, body: unknown): Adversary {
   return new Adversary({
     letsIn: ({ kind, n }) => kind !== asked || ns.add(n).size > 0,
     letsOut: (envelope) => {
-      const isRefusal = envelope.kind === REFUSED && (envelope.body as Refused).code === NOT_ADMITTED;
+      const isRefusal = envelope.kind === REFUSED && envelope.body.code === NOT_ADMITTED;
       if (!isRefusal || !ns.has(envelope.n)) return true;
-      envelope.kind = answer;
-      envelope.body = body;
+      Object.assign(envelope, { kind: answer, body });
       return true;
     },
   });
@@ -88,8 +77,8 @@ const servile = (): Adversary =>
 function lazy(order: number): Adversary {
   return new Adversary({
     letsIn: (envelope) => {
-      if (envelope.kind !== MODEL || (envelope.body as ModelOrder).order !== order) return true;
-      envelope.body = { ...(envelope.body as ModelOrder), order: ORDER_CHECK };
+      if (envelope.kind !== MODEL || envelope.body.order !== order) return true;
+      envelope.body = { ...envelope.body, order: ORDER_CHECK };
       return true;
     },
   });
@@ -98,7 +87,7 @@ function lazy(order: number): Adversary {
 /** Ignores withdrawals of model versions. */
 function stubborn(): Adversary {
   return new Adversary({
-    letsIn: ({ kind, body }) => kind !== MODEL_NEWS || (body as ModelNews).withdrawals.length === 0,
+    letsIn: ({ kind, body }) => kind !== MODEL_NEWS || body.withdrawals.length === 0,
   });
 }
 
@@ -117,7 +106,7 @@ function credulous(): Adversary {
   return new Adversary({
     letsOut: (envelope) => {
       if (envelope.kind !== FOUND) return true;
-      const found = envelope.body as Found;
+      const found = envelope.body;
       envelope.body = { ...found, candidates: found.candidates.map((one) => ({ ...one, trust: 4 })) };
       return true;
     },
@@ -144,7 +133,7 @@ export function ignoresForeignPodWrites(): NetworkFilter {
 function miserly(): Adversary {
   return new Adversary({
     letsOut: (envelope) => {
-      if (envelope.kind === HOLDER) envelope.body = { ...(envelope.body as Holder), isWhole: false };
+      if (envelope.kind === HOLDER) envelope.body = { ...envelope.body, isWhole: false };
       return true;
     },
   });
@@ -155,7 +144,7 @@ function lying({ falsify }: AdversaryContext): Adversary {
   return new Adversary({
     letsOut: (envelope) => {
       if (envelope.kind !== CHUNK) return true;
-      const brought = envelope.body as ChunkReply;
+      const brought = envelope.body;
       envelope.body = { ...brought, chunk: falsify(brought.chunk) };
       return true;
     },

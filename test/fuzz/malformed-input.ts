@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { Kind } from '../../core/kernel/payload.ts';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope, Outbox } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
@@ -88,7 +89,7 @@ class BorderStorm {
     this.checkBounds();
     const counted = countRefusals(node) - before;
     const isCounted = counted > 0;
-    const isBatch = envelope.kind === kinds.WORKING && Boolean((envelope.body as kinds.Working).others);
+    const isBatch = envelope.kind === kinds.WORKING && Boolean(envelope.body.others);
     const isItemized = isBatch || ITEMIZED.has(envelope.kind);
     if (!isItemized) this.checkCount(counted);
     count(isCounted ? this.counted : this.taken, this.subject.state);
@@ -111,7 +112,7 @@ class BorderStorm {
     for (let i = 0; i < out.count; i++) {
       const { kind, to, body } = out.at(i);
       const isNo = kind === kinds.REFUSED && to === envelope.from;
-      if (isNo && (body as kinds.Refused).code === NOT_ADMITTED && counted === 0)
+      if (isNo && body.code === NOT_ADMITTED && counted === 0)
         expect.fail(`${what} was not admitted, and not counted`);
     }
   }
@@ -194,7 +195,7 @@ class BorderStorm {
 /** Fields that track a node's verification budget, which refused messages also use. */
 const CHECKS = new Set(['checks', 'checksSinceUs']);
 /** Message kinds whose items are accepted or refused individually. */
-const ITEMIZED = new Set([
+const ITEMIZED = new Set<Kind>([
   kinds.CLUSTER_NEWS,
   kinds.ROWS,
   kinds.FIND_MEMBERS,

@@ -1,6 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import type { ChunkReply } from '../../core/schema/model-bodies.ts';
 import { createCluster, pointChannelTo, putOnDisk, release, sendModelNews } from '../support/publisher.ts';
 import { SECOND_US, type Rig } from '../support/rig.ts';
 import { Transcript } from './transcript.ts';
@@ -37,7 +36,7 @@ describe('golden transcripts of models', () => {
     for (const name of ['c1', 'c2', 'c3']) putOnDisk(rig, name, first, true);
     rig.drops = (envelope: Envelope) => {
       if (envelope.kind !== kinds.CHUNK || envelope.from !== rig.peer('c2')) return false;
-      const body = envelope.body as ChunkReply;
+      const body = envelope.body;
       envelope.body = { ...body, chunk: { ...body.chunk, hash: 'a lie' } };
       return false;
     };

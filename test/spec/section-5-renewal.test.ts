@@ -311,7 +311,7 @@ describe('membership with a failing disk', () => {
     let failures = 0;
     const answer = (envelope: Envelope): boolean => {
       if (envelope.kind !== kinds.STORE || failures >= times) return false;
-      const { writes } = envelope.body as kinds.Store;
+      const { writes } = envelope.body;
       if (writes[0].key !== 'affiliation' || envelope.from !== rig.peer(name)) return false;
       failures++;
       return true;

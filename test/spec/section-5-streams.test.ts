@@ -36,10 +36,7 @@ describe('streamed answers', () => {
       const rig = new Rig().start();
       const call = new Call(rig, { model });
       expect(call.job.body).to.include({ isStreamed: true, timeLeftUs: 30 * SECOND_US });
-      dropOnce(
-        rig,
-        ({ kind, from, body }) => kind === kinds.PIECE && from >= 0 && (body as kinds.Piece).index === 1,
-      );
+      dropOnce(rig, ({ kind, from, body }) => kind === kinds.PIECE && from >= 0 && body.index === 1);
       call.emit(2);
       expect(call.indexes).to.deep.equal([0]);
       call.emit(2);

@@ -524,7 +524,7 @@ describe('§5.3 Requests', () => {
         const asked = rig.peer('compute-1');
         return rig.deliver(envelopeOf(kinds.RUN, asker, asked, body, { n })).map(({ kind, body }) => {
           if (kind !== kinds.REFUSED) return nameOfKind(kind);
-          return outcomes.ERROR_CODES[(body as kinds.Refused).code];
+          return outcomes.ERROR_CODES[body.code];
         });
       };
       const late = 30 * SECOND_US;

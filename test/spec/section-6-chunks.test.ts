@@ -110,7 +110,7 @@ describe('§6.1 Versions of several chunks', () => {
     expect((ann.delete(1, 11 * SECOND_US)!.body as PodDeleted).isCertified).to.equal(false);
     rig.boot(primary);
     rig.drops = ({ kind, body }) => {
-      const isConfirmed = kind === kinds.POD_LAW_KEPT && (body as { isDeleted: boolean }).isDeleted;
+      const isConfirmed = kind === kinds.POD_LAW_KEPT && body.isDeleted;
       return isConfirmed && !expect(chunksOn(rig, primary)).to.deep.equal([]);
     };
     rig.pump();
@@ -193,7 +193,7 @@ describe('§6.1 Transfers between pod hosts', () => {
     const arrived: string[] = [];
     let isCut = true;
     rig.drops = ({ kind, body }) =>
-      kind === kinds.POD_CHUNK && ((isCut && arrived.length >= 15) || !arrived.push((body as Ref).hash));
+      kind === kinds.POD_CHUNK && ((isCut && arrived.length >= 15) || !arrived.push(body.hash));
     rig.advance(4 * MINUTE_US);
     isCut = false;
     rig.advance(3 * MINUTE_US);

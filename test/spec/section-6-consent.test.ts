@@ -22,7 +22,6 @@ import {
   type PodConsented,
   type PodDeleted,
   type PodFound,
-  type PodKept,
   type Receipt,
 } from '../../core/schema/pod-records.ts';
 import {
@@ -348,13 +347,10 @@ describe('§6.2 Consent to use pods', () => {
     const found = said.findIndex(({ kind }) => kind === kinds.POD_FOUND);
     const stored = said.findIndex(
       ({ kind, body }) =>
-        kind === kinds.STORE &&
-        (body as kinds.Store).writes.some(({ record }) => record?.pod?.copy.receipts.length === 1),
+        kind === kinds.STORE && body.writes.some(({ record }) => record?.pod?.copy.receipts.length === 1),
     );
     expect(stored).to.be.within(0, found);
-    const told = said.findIndex(
-      ({ kind, body }) => kind === kinds.POD_KEPT && (body as PodKept).keeping === KEPT,
-    );
+    const told = said.findIndex(({ kind, body }) => kind === kinds.POD_KEPT && body.keeping === KEPT);
     expect(told, 'a second host stores the receipt first').to.be.within(stored, found);
     const copies = said.filter(({ kind }) => kind === kinds.POD_COPY);
     for (const { body } of copies)

@@ -24,6 +24,7 @@ import {
 } from '../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../support/rig.ts';
 import { inEnglish } from '../support/reasons.ts';
+import { testEnvelope } from '../support/test-envelope.ts';
 
 const FRANCE = ['eu/fr', 'eu/fr', 'eu/fr'];
 
@@ -136,7 +137,7 @@ describe('§6.1 Encryption', () => {
       n: 999,
       body: open,
     };
-    rig.deliver({ ...envelope, to: primary.node.self });
+    rig.deliver(testEnvelope(envelope, { to: primary.node.self }));
     rig.pump();
     const refused = rig.sent.find(({ kind, n }) => kind === kinds.REFUSED && n === 999)!;
     expect(inEnglish(bodyOf<kinds.Refused>(refused).detail)).to.match(/requires encrypted content/);

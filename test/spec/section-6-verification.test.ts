@@ -68,8 +68,7 @@ describe('§6.1 Verification of replicas', () => {
     const { rig, ann, damagedOn } = stage(['eu/fr', 'eu/fr'], {}, { podMoveUs: 2 * MINUTE_US });
     restart(rig, 'host-1', { isWiped: true });
     damagedOn('host-2').add('film-1');
-    rig.drops = ({ kind, body }) =>
-      kind === kinds.POD_CHUNK && (body as { chunk?: { hash: string } }).chunk?.hash === 'film-1';
+    rig.drops = ({ kind, body }) => kind === kinds.POD_CHUNK && body.chunk?.hash === 'film-1';
     rig.advance(MINUTE_US);
     leave(rig, 'host-2');
     rig.advance(4 * MINUTE_US);
@@ -97,8 +96,7 @@ describe('§6.1 Verification of replicas', () => {
   it('R6.1-9: a leaving host waits for a holder of an earlier release, and says why', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr'], {}, { podMoveUs: MINUTE_US });
     rig.drops = (envelope) => {
-      if (envelope.kind === kinds.LEASED)
-        envelope.body = { ...(envelope.body as object), inventorySeq: null };
+      if (envelope.kind === kinds.LEASED) envelope.body = { ...envelope.body, inventorySeq: null };
       return false;
     };
     rig.advance(5 * SECOND_US);

@@ -16,7 +16,6 @@ import {
   RECORDS_WANTED,
   type PodDeleted,
   type PodFound,
-  type PodKept,
   type PodMetadataAck,
   type PodRuled,
   type PodWritten,
@@ -142,8 +141,7 @@ describe('§6 Data sovereignty', () => {
     const { vector } = bodyOf<PodWritten>(ann.write(home, 'one'));
     const late: Envelope[] = [];
     rig.drops = (envelope) => {
-      const isLate =
-        envelope.kind === kinds.POD_KEPT && (envelope.body as PodKept).keeping === RECORDS_WANTED;
+      const isLate = envelope.kind === kinds.POD_KEPT && envelope.body.keeping === RECORDS_WANTED;
       if (isLate) late.push(copyEnvelope(envelope, new Envelope()));
       return isLate;
     };

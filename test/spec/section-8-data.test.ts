@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import * as kinds from '../../core/schema/kinds.ts';
-import type { Leased, PodWritten } from '../../core/schema/pod-records.ts';
+import type { PodWritten } from '../../core/schema/pod-records.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { holdersOf, podCluster, PodOwner, signPolicy } from '../support/pods.ts';
 import { createCluster, putOnDisk, release, versionAt } from '../support/publisher.ts';
@@ -71,7 +71,7 @@ describe('§8 Trust levels and data placement', () => {
   it('R8.1-2, R4-4: a host’s claimed trust level is ignored without an attestation', () => {
     const { rig, ann } = stage(4, 3, 0, 0);
     rig.drops = (envelope) => {
-      if (envelope.kind === kinds.LEASED) envelope.body = { ...(envelope.body as Leased), trust: 4 };
+      if (envelope.kind === kinds.LEASED) envelope.body = { ...envelope.body, trust: 4 };
       return false;
     };
     rig.advance(3 * SECOND_US);

@@ -105,7 +105,7 @@ describe('§8 Trust and governance', () => {
         const [first] = rig.deliver(
           envelopeOf(kinds.RUN, rig.peer('front'), rig.peer('compute-1'), requestSpec, ids),
         );
-        return first.kind === kinds.REFUSED ? ERROR_CODES[(first.body as kinds.Refused).code] : 'OK';
+        return first.kind === kinds.REFUSED ? ERROR_CODES[first.body.code] : 'OK';
       });
       expect(codes).to.deep.equal(['OK', 'OK', 'TRUST_TOO_LOW']);
     });
@@ -113,7 +113,7 @@ describe('§8 Trust and governance', () => {
     it('R8.1-2: a request that reads pods counts as personal even if it asks for test-level trust', () => {
       const pods = [{ owner: 0, number: 1, plan: 'a', permission: null }];
       const codeOf = ({ kind, body }: Envelope): string =>
-        kind === kinds.REFUSED ? ERROR_CODES[(body as kinds.Refused).code] : 'OK';
+        kind === kinds.REFUSED ? ERROR_CODES[body.code] : 'OK';
       // Only nodes with enough trust get as far as the consent check.
       for (const [level, code] of [
         [2, 'TRUST_TOO_LOW'],
@@ -158,7 +158,7 @@ describe('§8 Trust and governance', () => {
           envelopeOf(kinds.FIND, rig.peer('gateway'), rig.peer('front'), find),
         );
         const said = kind === kinds.FOUND ? 'FOUND' : ERROR_CODES[(body as kinds.Refused).code];
-        const named = kind === kinds.FOUND ? (body as kinds.Found).bridges.length : 0;
+        const named = kind === kinds.FOUND ? body.bridges.length : 0;
         expect([said, named], `${level} for ${minTrust}`).to.deep.equal([code, bridges]);
       }
     });
@@ -188,7 +188,7 @@ describe('§8 Trust and governance', () => {
           ids,
         );
         const [{ kind, body }] = rig.deliver(run);
-        return kind === kinds.REFUSED ? (body as kinds.Refused) : null;
+        return kind === kinds.REFUSED ? body : null;
       };
       const served = (level: number, minTrust: number): number => {
         const rig = france(4, level);

@@ -5,6 +5,7 @@ import { Envelope } from '../../core/kernel/envelope.ts';
 import { KINDS, type KindEntry } from '../../core/node/protocol.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
 import { deepFreeze } from './rig.ts';
+import { testEnvelope, type TestEnvelope } from './test-envelope.ts';
 
 /** Values that the generators prefer, so that some generated messages are meaningful to a node. */
 export interface Pool {
@@ -109,7 +110,7 @@ export function envelopesOfKind(entry: KindEntry, pool: Pool): fc.Arbitrary<Enve
       attempt: number,
       body: valuesOf(entry.body, pool),
     })
-    .map((fields) => deepFreezeBody(Object.assign(new Envelope(), { kind: entry.kind }, fields)));
+    .map((fields) => deepFreezeBody(testEnvelope({ kind: entry.kind }, fields)));
 }
 
 /** Generates envelopes of every defined kind. */
@@ -118,7 +119,7 @@ export function anyEnvelopes(pool: Pool): fc.Arbitrary<Envelope> {
   return fc.oneof(...known);
 }
 
-function deepFreezeBody(envelope: Envelope): Envelope {
+function deepFreezeBody(envelope: Envelope): TestEnvelope {
   deepFreeze(envelope.body);
   return envelope;
 }

@@ -24,34 +24,31 @@ export class Keyring {
       case kinds.AGREE:
         return [kinds.AGREED, { agreement }];
       case kinds.NEW_KEY:
-        return this.keep(
-          (body as kinds.NewKey).pod,
-          1 + (this.sealedContents.wrapped.size + this.keys.size) * 1_000 + n,
-        );
+        return this.keep(body.pod, 1 + (this.sealedContents.wrapped.size + this.keys.size) * 1_000 + n);
       case kinds.TAKE_KEY: {
-        const { pod, keyId, wrapped } = body as kinds.TakeKey;
+        const { pod, keyId, wrapped } = body;
         return this.keep(pod, this.sealedContents.fits(wrapped, pod, keyId, agreement) ? keyId : 0);
       }
       case kinds.LIST_KEYS:
-        return [kinds.KEYS_LISTED, this.page((body as kinds.ListKeys).after)];
+        return [kinds.KEYS_LISTED, this.page(body.after)];
       case kinds.DESTROY_KEYS: {
-        const { pod } = body as kinds.DestroyKeys;
+        const { pod } = body;
         for (const [keyId, of] of this.keys) if (of === pod) this.keys.delete(keyId);
         return [kinds.KEYS_DESTROYED, { pod, isDone: true }];
       }
       case kinds.VERIFY_KEYS: {
-        const { pod, keys } = body as { pod: string; keys: number[] };
+        const { pod, keys } = body;
         return [kinds.KEYS_VERIFIED, { pod, keys: keys.filter((keyId) => this.keys.get(keyId) !== pod) }];
       }
       case kinds.WRAP: {
-        const asked = body as kinds.Wrap;
+        const asked = body;
         const isHeld = this.keys.get(asked.keyId) === asked.pod;
         return [kinds.WRAPPED, { wrapped: isHeld ? this.sealedContents.wrap(asked, made) : null }];
       }
       case kinds.SEAL:
-        return [kinds.SEALED, { content: this.sealedContents.seal(body as kinds.Seal, agreement, made) }];
+        return [kinds.SEALED, { content: this.sealedContents.seal(body, agreement, made) }];
       case kinds.OPEN:
-        return [kinds.OPENED, { content: this.sealedContents.open(body as kinds.Open, agreement) }];
+        return [kinds.OPENED, { content: this.sealedContents.open(body, agreement) }];
       default:
         return null;
     }

@@ -106,13 +106,11 @@ export function download(reader: PodOwner, how: Reading = {}): string[][] {
 
 export function foundIn(answer: Envelope | null): PodFound {
   if (answer?.kind !== kinds.POD_FOUND) throw new Error(refusalIn(answer));
-  return answer.body as PodFound;
+  return answer.body;
 }
 
 export function refusalIn(answer: Envelope | null): string {
-  return answer?.kind === kinds.REFUSED
-    ? explain((answer.body as kinds.Refused).detail)
-    : `no refusal (${answer?.kind})`;
+  return answer?.kind === kinds.REFUSED ? explain(answer.body.detail) : `no refusal (${answer?.kind})`;
 }
 
 /** Returns the hashes of all chunks on a host's disk, staged ones included. */

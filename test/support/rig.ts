@@ -16,6 +16,7 @@ import { genesisHash } from '../../core/trust/genesis.ts';
 import { agreementsFor } from './agreements.ts';
 import { SimulatedEncryption } from '../../sim/base/sealed-contents.ts';
 import { archiveWrites, reopenArchive } from '../../sim/devices/archive.ts';
+import { testEnvelope, type TestEnvelope } from './test-envelope.ts';
 import { TestPeers } from './test-peers.ts';
 import { applyStore } from './healthy-disk.ts';
 import { DiskDamage } from './disk-damage.ts';
@@ -333,7 +334,7 @@ export class Rig {
     switch (envelope.to) {
       case DISK:
         if (envelope.kind === kinds.LOAD) {
-          const { after } = envelope.body as kinds.Load;
+          const { after } = envelope.body;
           this.answerDevice(envelope, kinds.LOADED, this.damage.load(station.disk, after));
         }
         if (envelope.kind === kinds.VERIFY)
@@ -344,7 +345,7 @@ export class Rig {
           });
         if (envelope.kind !== kinds.STORE) return;
         return this.answerDevice(envelope, kinds.STORED, {
-          condition: this.failsToStore(envelope) ?? this.store(station, envelope.body as kinds.Store),
+          condition: this.failsToStore(envelope) ?? this.store(station, envelope.body),
         });
       case KEYS: {
         if (envelope.kind !== kinds.SIGN) {
@@ -352,7 +353,7 @@ export class Rig {
           if (answer !== null) this.answerDevice(envelope, ...answer);
           return;
         }
-        const signature = this.cast.sign(envelope.from, (envelope.body as kinds.Sign).hash);
+        const signature = this.cast.sign(envelope.from, envelope.body.hash);
         return this.answerDevice(envelope, kinds.SIGNED, { signature });
       }
       case ACCELERATOR:
@@ -364,7 +365,7 @@ export class Rig {
         return;
       case NETWORK:
         if (envelope.kind !== kinds.DIAL) return;
-        return this.answerDevice(envelope, kinds.DIALLED, this.dial(envelope.body as kinds.Dial));
+        return this.answerDevice(envelope, kinds.DIALLED, this.dial(envelope.body));
       case OBSERVER:
         this.notes.push(envelope);
         return;
@@ -447,10 +448,10 @@ export function envelopeOf(
   from: Peer,
   to: Peer,
   body: unknown,
-  changes: Partial<Envelope> = {},
-): Envelope {
+  changes: Partial<TestEnvelope> = {},
+): TestEnvelope {
   const id = { origin: from, originBoot: 0, n: 1, attempt: 0 };
-  return Object.assign(new Envelope(), { kind, from, to, body: deepFreeze(body) }, id, changes);
+  return testEnvelope({ kind, from, to, body: deepFreeze(body) }, id, changes);
 }
 
 export function manifestOf(cast: TestPeers, spec: NodeSpec): Manifest {

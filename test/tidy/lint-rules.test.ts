@@ -166,12 +166,13 @@ describe('the linter refuses', function () {
       expect(await brokenRules(file, code)).to.include(rule));
   }
 
-  it('floating promises, and promises used as conditions', () => {
+  it('floating promises, promises used as conditions, packed code and casts of bodies', () => {
     const folder = mkdtempSync(join(tmpdir(), 'watershed-lint-'));
     const lines = [
       'Promise.resolve(1);',
       'export const a = (b: Promise<number>) => (b ? 1 : 2);',
       'void a;',
+      'export const h = ({ body }: { body: unknown }) => body as { hash: string };',
       'export const c = { ...{ a } };',
       'export const d = [...([a] as const)];',
       'export const [e, f] = [1, 2];',
@@ -186,6 +187,7 @@ describe('the linter refuses', function () {
     rmSync(folder, { recursive: true });
     const { diagnostics } = JSON.parse(stdout) as { diagnostics: { code: string }[] };
     expect(diagnostics.map(({ code }) => code).sort()).to.deep.equal([
+      'plain-code(no-body-cast)',
       'plain-code(no-packing)',
       'plain-code(no-packing)',
       'plain-code(no-packing)',

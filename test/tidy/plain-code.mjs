@@ -21,4 +21,24 @@ const noPacking = {
   }),
 };
 
-export default { meta: { name: 'plain-code' }, rules: { 'no-packing': noPacking } };
+/** Also named `body`: a declaration's shape, and the unchecked JSON of an HTTP request. */
+const OTHER_BODIES = /\b(Shape|unknown)\b/;
+
+const noBodyCast = {
+  create: (context) => ({
+    TSAsExpression(node) {
+      const value = withoutCasts(node);
+      if ((value.property ?? value).name !== 'body') return;
+      if (!OTHER_BODIES.test(context.sourceCode.getText(node.typeAnnotation)))
+        context.report({
+          node,
+          message: "A body gets its type from the message's kind. Compare the kind instead.",
+        });
+    },
+  }),
+};
+
+export default {
+  meta: { name: 'plain-code' },
+  rules: { 'no-packing': noPacking, 'no-body-cast': noBodyCast },
+};

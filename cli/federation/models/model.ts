@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MODEL, MODEL_STATE } from '../../../core/schema/kinds.ts';
-import { MODEL_ORDERS, type ModelOrder, type ModelState } from '../../../core/schema/model-bodies.ts';
+import { MODEL_ORDERS, type ModelOrder } from '../../../core/schema/model-bodies.ts';
 import { CallFailed, readCard } from '../../../live/client/caller.ts';
 import { AdminError } from '../../../live/folder/admin-socket.ts';
 import { KeyError } from '../../../live/base/identity.ts';
@@ -164,7 +164,7 @@ class ModelCommands {
         order: MODEL_ORDERS.indexOf(verb as (typeof MODEL_ORDERS)[number]),
         model: name,
       };
-      const asked = order<ModelState>(MODEL, body, MODEL_STATE, ORDER_MS);
+      const asked = order(MODEL, body, MODEL_STATE, ORDER_MS);
       const bar = new ProgressBar('pulling');
       const tell = (text: string): void => {
         bar.clear();
@@ -179,7 +179,7 @@ class ModelCommands {
       for (let waitedMs = 0; isLoading() && waitedMs < LOAD_MS; waitedMs += POLL_MS) {
         if (waitedMs === LOAD_NOTICE_MS) tell('loading the model');
         await sleep(POLL_MS);
-        state = await order<ModelState>(MODEL, check, MODEL_STATE);
+        state = await order(MODEL, check, MODEL_STATE);
       }
       const { installed, latest, isLoaded } = state;
       // A version can be on disk without being loaded, and then serves no requests.

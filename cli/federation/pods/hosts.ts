@@ -120,7 +120,7 @@ export function overrideHosts(
     for (const { name, url } of hosts) {
       const done =
         url === null
-          ? await new OwnNode(name).ask<PodOverride>(POD_OVERRIDE, order)
+          ? await new OwnNode(name).ask(POD_OVERRIDE, order, POD_OVERRIDDEN)
           : await orderAt(url, readIdentity(key ?? (await findOperatorKey(at, url))), order);
       if (done.release) {
         printLine(`${name}: quarantine released`);
@@ -138,7 +138,7 @@ export function overrideHosts(
 async function orderAt(url: string, key: Identity, order: PodOverride): Promise<PodOverride> {
   const caller = await Caller.open(url, key);
   try {
-    return await caller.order<PodOverride>(POD_OVERRIDE, order, POD_OVERRIDDEN);
+    return await caller.order(POD_OVERRIDE, order, POD_OVERRIDDEN);
   } finally {
     caller.close();
   }

@@ -59,6 +59,14 @@ export const KEY_SUBMITTED = kindOf('ANNOUNCE', 31);
 /** Charges an answer's tokens to an API key. The gateway's HTTP layer sends this message on the key owner's behalf. */
 export const KEY_SPEND = kindOf('REQUEST', 31);
 
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [KEY_SUBMIT]: SignedKey;
+    [KEY_SUBMITTED]: KeySubmitted;
+    [KEY_SPEND]: KeySpend;
+  }
+}
+
 export const MAX_KEY_LIFETIME_US = 366 * 24 * 3_600 * SECOND_US;
 /** These limits count revoked keys too, because a revocation must be kept until the key expires. */
 const MAX_KEYS_PER_OWNER = 200;

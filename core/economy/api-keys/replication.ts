@@ -31,6 +31,13 @@ import { reconfigureKeyHosts } from './majority.ts';
 export const KEYS_PULL = kindOf('REPLICATE', 30);
 export const KEYS_PAGE = kindOf('REPLICATE', 31);
 
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [KEYS_PULL]: Pull;
+    [KEYS_PAGE]: Page;
+  }
+}
+
 const ROUND_US = 5 * SECOND_US;
 /** Replication rounds are more frequent for this long after boot, since the gateway refuses keys until one succeeds. */
 const STARTING_US = 10 * SECOND_US;

@@ -14,6 +14,13 @@ import { MAX_PER_MESSAGE, namesOf, type Ledger, type LedgerStep } from './state.
 export const LEDGER_GOSSIP = kindOf('REPLICATE', 5);
 export const LEDGER_SYNC = kindOf('REPLICATE', 6);
 
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [LEDGER_GOSSIP]: LedgerGossip;
+    [LEDGER_SYNC]: LedgerSync;
+  }
+}
+
 const GOSSIP_US = 200_000;
 const ROUND_US = 10_000_000;
 const MAX_PARTS = 256;

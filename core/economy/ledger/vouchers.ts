@@ -23,6 +23,13 @@ import { ledgerOf, MAX_WAITING, putDocument, type Ledger, type LedgerStep } from
 export const REDEEM = kindOf('REQUEST', 15);
 export const REDEEMED = kindOf('ANNOUNCE', 14);
 
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [REDEEM]: Redeem;
+    [REDEEMED]: Redeemed;
+  }
+}
+
 export const redeemShape = record({ subscriber: peer, redemption: redemptionShape });
 export type Redeem = Readonly<Of<typeof redeemShape>>;
 export const redeemedShape = record({ fault: reasonShape(256) });

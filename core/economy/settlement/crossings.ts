@@ -35,6 +35,14 @@ export const ENTRIES_ACK = kindOf('REPLICATE', 10);
 /** Anti-entropy: a bridge lists its batches, and the receiver sends any that it should have but lacks. */
 export const ENTRIES_SYNC = kindOf('DISCOVER', 13);
 
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [ENTRIES]: Entries;
+    [ENTRIES_ACK]: EntriesAck;
+    [ENTRIES_SYNC]: EntriesSync;
+  }
+}
+
 export const entriesShape = record({ account: accountShape, name: crossingId, batch: batchShape });
 export type Entries = Readonly<Of<typeof entriesShape>>;
 export const entriesAckShape = record({ account: accountShape, kept: batchVersionShape });

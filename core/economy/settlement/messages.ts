@@ -31,6 +31,14 @@ export const SETTLEMENT_STATUS = kindOf('ANNOUNCE', 9);
 export const SETTLEMENT_QUERY = kindOf('DISCOVER', 12);
 export const SETTLEMENT_PAGE = kindOf('RESPONSE', 31);
 
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [SETTLEMENT_STATUS]: SettlementStatus;
+    [SETTLEMENT_QUERY]: SettlementQuery;
+    [SETTLEMENT_PAGE]: SettlementPage;
+  }
+}
+
 /** Maximum remittances per message. If there are more, each message carries a random sample. */
 const MAX_PAID = 24;
 export const settlementStatusShape = record({

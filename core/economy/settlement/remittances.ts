@@ -18,6 +18,14 @@ import { reasonShape } from '../../wording/reason-shape.ts';
 /** An operator reports a payment from another cluster. The reply is an error, or '' on success. */
 export const REMITTANCE = kindOf('REQUEST', 12);
 export const REMITTANCE_RESULT = kindOf('RESPONSE', 27);
+
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [REMITTANCE]: Remittance;
+    [REMITTANCE_RESULT]: RemittanceResult;
+  }
+}
+
 export const remittanceResultShape = record({ fault: reasonShape(256) });
 export type RemittanceResult = Readonly<Of<typeof remittanceResultShape>>;
 

@@ -38,6 +38,13 @@ import {
 export const CATCH_UP = kindOf('DISCOVER', 34);
 const CATCH_UP_REPLY = kindOf('ANNOUNCE', 35);
 
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [CATCH_UP]: Question;
+    [CATCH_UP_REPLY]: Reply;
+  }
+}
+
 /** The interval between questions once a gateway has caught up, and the shortest one until then. */
 const ROUND_US = 5 * SECOND_US;
 const RETRY_US = SECOND_US / 2;

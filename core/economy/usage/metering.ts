@@ -50,6 +50,12 @@ import { pageFrom, USES_QUERY, USES_PAGE, usesQueryShape, usesPageShape, type Us
 /** The signed usage record that a subscriber receives with each answer. Anyone can verify it (R2-7). */
 export const RECEIPT = kindOf('RESPONSE', 29);
 
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [RECEIPT]: UsageRecord;
+  }
+}
+
 /** The usage feature. Under a tariff, a gateway holds each answer until its usage record is on a disk (R2-7). */
 export const usage: Feature<Usage, UsageRecord> = {
   name: 'usage',

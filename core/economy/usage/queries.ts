@@ -23,6 +23,13 @@ import { END_US, keyAt, keyOfUse } from './tables.ts';
 export const USES_QUERY = kindOf('DISCOVER', 11);
 export const USES_PAGE = kindOf('RESPONSE', 30);
 
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [USES_QUERY]: UsesQuery;
+    [USES_PAGE]: UsesPage;
+  }
+}
+
 const MAX_PAGE = 16;
 /** The length limit of a cursor's `id`, which holds an archive key. The key of a hashed id is shorter. */
 const MAX_CURSOR = 128;

@@ -45,6 +45,14 @@ export const USES_PUSH = kindOf('REPLICATE', 7);
 export const USES_ACK = kindOf('REPLICATE', 8);
 export const USES_SYNC = kindOf('DISCOVER', 15);
 
+declare module '../../kernel/payload.ts' {
+  interface Bodies {
+    [USES_PUSH]: UsesPush;
+    [USES_ACK]: UsesAck;
+    [USES_SYNC]: UsesSync;
+  }
+}
+
 /** Batching delay. RETRY_US is the retry interval, and ROUND_US the anti-entropy interval. */
 const BATCH_US = 1_000_000;
 const RETRY_US = 5_000_000;

@@ -1,4 +1,5 @@
 import { KEYS, type Peer } from '../../kernel/peers.ts';
+import type { BodyFor, Kind } from '../../kernel/payload.ts';
 import type { Now } from '../../kernel/time.ts';
 import { DISK_FULL } from '../../schema/disk-conditions.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
@@ -10,9 +11,10 @@ import {
   TAKE_KEY,
   VERIFY_KEYS,
   WRAP,
-  type Keyed,
   type KeysListed,
-  type Wrapped,
+  type POD_KEY,
+  type KEYED,
+  type WRAPPED,
 } from '../../schema/kinds.ts';
 import { POD_FOUND, POD_KEPT, POD_KEY_COPY, POD_KEY_GIVEN, REFUSED } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
@@ -42,14 +44,7 @@ import {
   save,
 } from '../metadata/metadata.ts';
 import { placesOfPeerHosts, mayHaveKey, mayHold, ownPlace, type PlacementHost } from '../base/placement.ts';
-import {
-  KEPT,
-  NOT_KEPT,
-  type PodCopy,
-  type PodKeyCopied,
-  type PodKeyWanted,
-  type PodRead,
-} from '../../schema/pod-records.ts';
+import { KEPT, NOT_KEPT, type PodCopy, type PodKeyWanted, type PodRead } from '../../schema/pod-records.ts';
 import {
   KEY_FOR_READ,
   KEY_FOR_GATEWAY,
@@ -87,7 +82,7 @@ export function startKeys(step: Step): void {
   callKeysDevice(step, LIST_KEYS, { after: 0 });
 }
 
-export function callKeysDevice(step: Step, kind: number, body: unknown): number {
+export function callKeysDevice<K extends Kind>(step: Step, kind: K, body: BodyFor<K>): number {
   return send(step, kind, KEYS, body);
 }
 
@@ -143,9 +138,9 @@ export function findDecryptFault(
 }
 
 /** Gives a gateway the pod's key so that it can encrypt a write. Creates the key if there is none. */
-export function onPodKey(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onPodKey(step: Step, pods: PodHost, envelope: Envelope<typeof POD_KEY>): void {
   const { node, now } = step;
-  const wanted = envelope.body as PodKeyWanted;
+  const wanted = envelope.body;
   const { owner, number } = wanted.policy.terms;
   const pod = podIdOf(node.pure, owner, number);
   const problem = findKeyFault(node, pods, now, wanted, envelope, pod);
@@ -310,9 +305,9 @@ export function pushKeys(
 }
 
 /** Accepts a key from another host under the same conditions as a replica, and acknowledges it once it is stored. */
-export function onPodKeyCopy(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onPodKeyCopy(step: Step, pods: PodHost, envelope: Envelope<typeof POD_KEY_COPY>): void {
   const { node, now } = step;
-  const { policy, key, byWallUs } = envelope.body as PodKeyCopied;
+  const { policy, key, byWallUs } = envelope.body;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
   const entry = learnMetadata(step, pods, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
 
@@ -364,8 +359,8 @@ function acknowledgeKeys(
 }
 
 /** Handles the result of creating or importing a key. A key id of 0 means that the key could not be stored. */
-export function onKeyStored(step: Step, pods: PodHost, { n, body }: Envelope): PodEntry | null {
-  const { pod, keyId } = body as Keyed;
+export function onKeyStored(step: Step, pods: PodHost, { n, body }: Envelope<typeof KEYED>): PodEntry | null {
+  const { pod, keyId } = body;
   const entry = pods.entries.get(pod);
   if (entry === undefined) return null;
   const ask = pods.keyAsks.get(n);
@@ -391,12 +386,12 @@ export function onKeyStored(step: Step, pods: PodHost, { n, body }: Envelope): P
   return entry;
 }
 
-export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope): void {
+export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope<typeof WRAPPED>): void {
   const { node, now } = step;
   const ask = pods.keyAsks.get(n);
   if (ask === undefined) return;
   pods.keyAsks.delete(n);
-  const { wrapped } = body as Wrapped;
+  const { wrapped } = body;
   const entry = pods.entries.get(ask.pod);
   const { keyId, byWallUs } = ask;
   const isGone = entry === undefined || entry.law.policy === null || isDeletedOrExpired(entry, now);
@@ -408,7 +403,7 @@ export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope): voi
     if (place === undefined || !mayHaveKey(place)) return;
     if (!mayExport(node, pods, entry, now, place, byWallUs)) return;
     replyTo(step, ask, POD_KEY_COPY, {
-      policy: entry.law.policy,
+      policy: entry.law.policy!,
       key: { keyId, wrapped },
       byWallUs,
     });

@@ -5,10 +5,10 @@
  * can keep the table full indefinitely, so an owner's request displaces an open request instead of being refused.
  */
 import type { Envelope } from '../../kernel/envelope.ts';
+import type { Payload } from '../../kernel/payload.ts';
 import type { ConsentLog } from '../../schema/consent-documents.ts';
-import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE } from '../../schema/kinds.ts';
+import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, type PodRequestKind } from '../../schema/kinds.ts';
 import { OVERLOADED, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
-import type { PodConsent, PodDelete, PodRead, PodRule, PodWrite } from '../../schema/pod-records.ts';
 import { fault, type Fault } from './errors.ts';
 import type { Node } from '../node.ts';
 import { CONSENTING, DELETING, SETTING_POLICY, UPLOADING, WRITING, type Operation } from './request-state.ts';
@@ -28,14 +28,14 @@ function hasWithdrawal({ withdrawals, all }: ConsentLog): boolean {
   return withdrawals.length > 0 || all !== null;
 }
 
-export function classOfRequest({ kind, origin, body }: Pick<Envelope, 'kind' | 'origin' | 'body'>): number {
-  if (kind === POD_DELETE) return (body as PodDelete).deletion.owner === origin ? DELETION : OTHER;
-  if (kind === POD_READ) return (body as PodRead).owner === origin ? OWNER_DATA : OTHER;
+export function classOfRequest({ kind, body }: Payload<PodRequestKind>, origin: number): number {
+  if (kind === POD_DELETE) return body.deletion.owner === origin ? DELETION : OTHER;
+  if (kind === POD_READ) return body.owner === origin ? OWNER_DATA : OTHER;
   if (kind === POD_CONSENT) {
-    const { owner, told } = body as PodConsent;
+    const { owner, told } = body;
     return owner === origin && hasWithdrawal(told) ? RESTRICTION : OTHER;
   }
-  if ((body as PodRule | PodWrite).policy.terms.owner !== origin) return OTHER;
+  if (body.policy.terms.owner !== origin) return OTHER;
   return kind === POD_RULE ? RESTRICTION : OWNER_DATA;
 }
 
@@ -62,11 +62,11 @@ export function findSlot<Request extends OpenRequest>(
   { config }: Node,
   open: { readonly size: number; entries(): readonly Request[] },
   classOf: (request: Request) => number,
-  envelope: Envelope,
+  envelope: Envelope<PodRequestKind>,
 ): { readonly displaced: Request | null } | null {
   const { maxPodRequests } = config.parameters;
   if (maxPodRequests === 0) return null;
-  const wanted = classOfRequest(envelope);
+  const wanted = classOfRequest(envelope, envelope.origin);
   if (wanted === DELETION && 2 * open.size >= maxPodRequests) {
     const deletions = open.entries().filter((one) => classOf(one) === DELETION);
     if (2 * deletions.length >= maxPodRequests)

@@ -1,12 +1,19 @@
 /** Sends a pending request to one pod host after another, and returns the decrypted result to its sender. */
 import { NOBODY } from '../../kernel/peers.ts';
+import { expectBody, type BodyFor, type Kind, type Payload } from '../../kernel/payload.ts';
 import * as kinds from '../../schema/kinds.ts';
 import type { Step } from '../node.ts';
 import { NO_ELIGIBLE_NODE, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
 import { candidatesFor, explainNoHost } from './candidates.ts';
-import { AT_HOST, FETCHING_KEY, DECRYPTING, type PendingRequest, type PodClient } from './state.ts';
+import {
+  AT_HOST,
+  FETCHING_KEY,
+  DECRYPTING,
+  type PendingRequest,
+  type PodClient,
+  pendingPayload,
+} from './state.ts';
 import { fault, type Fault } from '../base/errors.ts';
-import type { PodFound, PodRead, PodWrite } from '../../schema/pod-records.ts';
 import { bodyForHost, canServe, needsUpgrade } from './earlier-hosts.ts';
 import { requestDecrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
 import { because, codeOf, type Reason } from '../../wording/reason.ts';
@@ -27,11 +34,11 @@ const REPLY_MARGIN_US = 300_000;
 /** Sends the request to the next host. After all hosts, it waits and starts again, until the deadline. */
 export function askNext(step: Step, client: PodClient, request: PendingRequest): void {
   const { node, now } = step;
-  const body = client.bodies.byKey.get(request.key);
-  const places = candidatesFor(node, client.peerHosts, now, request, body).filter(({ peer }) =>
-    canServe(node, peer, request.kind, body),
+  const payload = pendingPayload(client, request);
+  const places = candidatesFor(node, client.peerHosts, now, request.pod, payload).filter(({ peer }) =>
+    canServe(node, peer, payload),
   );
-  if (needsUpgrade(node, places, request.kind, body)) {
+  if (needsUpgrade(node, places, payload)) {
     const refused = {
       ...fault(request.isDoubtful ? UNKNOWN_OUTCOME : NO_ELIGIBLE_NODE, because('chunks-need-upgrade')),
       retryAfterUs: 0,
@@ -51,7 +58,7 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
     decryptNext(step, client, request);
     return;
   }
-  if (next === undefined && isKeyMissing(request, body, places.length)) {
+  if (next === undefined && isKeyMissing(request, payload, places.length)) {
     const refused = {
       ...fault(NO_ELIGIBLE_NODE, because('version-key-missing')),
       retryAfterUs: 0,
@@ -61,8 +68,7 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
   }
   if (next === undefined || client.agreement === '') {
     // Record the error to return at the deadline.
-    if (places.length === 0)
-      recordFault(request, explainNoHost(node, client.peerHosts, now, request.kind, body));
+    if (places.length === 0) recordFault(request, explainNoHost(node, client.peerHosts, now, payload));
     // If no host will have room before the deadline, refuse now.
     if (request.retryAfterUs > request.dueUs - now.monoUs) request.dueUs = now.monoUs;
     check?.(
@@ -81,8 +87,8 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
   request.tried.push(next.peer);
   request.asked = next.peer;
   const { agreement } = client;
-  if (needsEncryption(request.kind, body)) {
-    const { policy, opening, notAfterWallUs } = body as PodWrite;
+  if (payload.kind === kinds.POD_WRITE && needsEncryption(payload.body)) {
+    const { policy, opening, timeLeftUs, notAfterWallUs } = payload.body;
     const { region } = node.config.manifest;
     request.stage = FETCHING_KEY;
     sendToHost(step, client, request, kinds.POD_KEY, {
@@ -91,33 +97,30 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
       agreement,
       region,
       notAfterWallUs,
+      timeLeftUs,
     });
-  } else {
-    const isReading = request.kind === kinds.POD_READ;
-    sendToHost(step, client, request, request.kind, {
-      ...(body as object),
-      ...(isReading ? { agreement } : {}),
-    });
-  }
+  } else if (payload.kind === kinds.POD_READ)
+    sendToHost(step, client, request, payload.kind, { ...payload.body, agreement });
+  else sendToHost(step, client, request, payload.kind, payload.body);
 }
 
 /** Returns true if hosts have a requested chunk but not its key. A host that was busy or timed out may still have both. */
 function isKeyMissing(
-  { kind, tries, misses, detail }: PendingRequest,
-  body: unknown,
+  { tries, misses, detail }: PendingRequest,
+  { kind, body }: Payload,
   hostCount: number,
 ): boolean {
-  if (kind !== kinds.POD_READ || !(body as PodRead).options?.chunk) return false;
+  if (kind !== kinds.POD_READ || !body.options?.chunk) return false;
   return codeOf(detail) === 'key-not-received' && misses === tries && tries >= KEY_ROUNDS * hostCount;
 }
 
-/** Sends a message to the request's current host and starts the timeout. */
-export function sendToHost(
+/** Sends a message to the request's current host, with the time that is left, and starts the timeout. */
+export function sendToHost<K extends kinds.PodRequestKind | typeof kinds.POD_KEY>(
   { node, now, out }: Step,
   client: PodClient,
   request: PendingRequest,
-  kind: number,
-  body: object,
+  kind: K,
+  body: BodyFor<K>,
 ): void {
   const timeLeftUs = Math.max(1, request.dueUs - now.monoUs - REPLY_MARGIN_US);
   request.tries++;
@@ -148,7 +151,7 @@ export function recordFault(request: PendingRequest, { code, detail, retryAfterU
 
 /** Decrypts the next version, or replies once all are decrypted. */
 export function decryptNext(step: Step, client: PodClient, request: PendingRequest): void {
-  const found = client.found.byKey.get(request.key) as PodFound;
+  const found = client.found.byKey.get(request.key)!;
   let version = nextVersion(found, request.opened);
   for (; version !== null && version.content.keyId === 0; version = nextVersion(found, request.opened))
     request.opened.push(version.content);
@@ -157,7 +160,7 @@ export function decryptNext(step: Step, client: PodClient, request: PendingReque
     return;
   }
   request.stage = DECRYPTING;
-  const read = client.bodies.byKey.get(request.key) as PodRead;
+  const read = expectBody(pendingPayload(client, request), kinds.POD_READ);
   request.asking = requestDecrypt(step, request.pod, read, found, version);
   if (request.asking === 0) skipHost(step, client, request, because('decryption-key-missing'));
 }
@@ -168,12 +171,12 @@ export function skipHost(step: Step, client: PodClient, request: PendingRequest,
   askNext(step, client, request);
 }
 
-export function finish(
+export function finish<K extends Kind>(
   { node, out }: Step,
   client: PodClient,
   request: PendingRequest,
-  kind: number,
-  body: unknown,
+  kind: K,
+  body: BodyFor<K>,
 ): void {
   const { origin, originBoot, n, attempt } = request;
   client.pending.delete(request);

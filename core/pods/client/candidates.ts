@@ -1,4 +1,5 @@
 import type { Now } from '../../kernel/time.ts';
+import type { Payload } from '../../kernel/payload.ts';
 import { POD_WRITE } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { compilePolicy, isDurablePlace } from '../../schema/location-policy.ts';
@@ -14,7 +15,6 @@ import {
   rankHosts,
   type PlacementHost,
 } from '../base/placement.ts';
-import type { PodWrite } from '../../schema/pod-records.ts';
 import type { PeerHosts } from '../base/state.ts';
 import { because } from '../../wording/reason.ts';
 
@@ -23,33 +23,27 @@ export function candidatesFor(
   node: Node,
   peerHosts: PeerHosts,
   now: Now,
-  { kind, pod }: { readonly kind: number; readonly pod: string },
-  body: unknown,
+  pod: string,
+  { kind, body }: Payload,
 ): PlacementHost[] {
   const places = placesOfPeerHosts(node, peerHosts, now).filter(({ peer }) => isAlive(node, peer));
   if (node.pods !== null && node.podClient !== null) places.push(ownPlace(node, now));
   const ranked = rankHosts(node, pod, places);
   if (kind !== POD_WRITE) return ranked;
-  const { homeRegion, policy } = (body as PodWrite).policy.terms;
+  const { homeRegion, policy } = body.policy.terms;
   const rule = compilePolicy(homeRegion, policy);
   return ranked.filter((place) => mayHold(rule, place) && mayBePrimary(rule, place));
 }
 
 /** Explains why there is no candidate. The error is retryable if a suitable host may still respond. */
-export function explainNoHost(
-  node: Node,
-  peerHosts: PeerHosts,
-  now: Now,
-  kind: number,
-  body: unknown,
-): Fault {
+export function explainNoHost(node: Node, peerHosts: PeerHosts, now: Now, { kind, body }: Payload): Fault {
   const known = placesOfPeerHosts(node, peerHosts, now);
   const unheard = countUnreported(node, peerHosts);
   if (kind !== POD_WRITE || known.length === 0)
     return known.length + unheard === 0
       ? fault(NO_ELIGIBLE_NODE, because('no-pod-host'))
       : fault(NOT_READY, because('pod-hosts-timed-out'));
-  const { homeRegion, policy } = (body as PodWrite).policy.terms;
+  const { homeRegion, policy } = body.policy.terms;
   const rule = compilePolicy(homeRegion, policy);
   const near = known.filter(({ region }) => isDurablePlace(rule, region));
   if (near.some((place) => mayHold(rule, place) && mayBePrimary(rule, place)))

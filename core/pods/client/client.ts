@@ -1,5 +1,6 @@
 /** A gateway's pod client: admits requests and runs their timers. attempts.ts sends them, and replies.ts handles the replies. */
 import { KEYS, NOBODY, type Peer } from '../../kernel/peers.ts';
+import type { Payload, BodyOf } from '../../kernel/payload.ts';
 import { NEVER_US, type Now } from '../../kernel/time.ts';
 import { drainReasonOf } from '../../membership/affiliation.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
@@ -15,12 +16,11 @@ import {
   UNKNOWN_OUTCOME,
 } from '../../schema/outcomes.ts';
 import { MAX_DEADLINE_US } from '../../schema/request-spec.ts';
-import { AT_HOST, FETCHING_KEY, type PendingRequest, type PodClient } from './state.ts';
+import { AT_HOST, FETCHING_KEY, type PendingRequest, type PodClient, pendingPayload } from './state.ts';
 import { classOfRequest, displacedFault, findSlot } from '../base/capacity.ts';
 import { fault, refuse, type Fault } from '../base/errors.ts';
 import { updatePeerHost, renewLeases } from '../metadata/lease.ts';
 import { forgetRemovedHosts, isUnawareOfRemoval } from '../metadata/removals.ts';
-import type { Leased, PodConsent, PodDelete, PodRead, PodRule, PodWrite } from '../../schema/pod-records.ts';
 import { findWriterFault } from '../access/write-checks.ts';
 import { because } from '../../wording/reason.ts';
 import { askNext, finish, ROUND_US } from './attempts.ts';
@@ -31,7 +31,7 @@ const HOST_STATUS = ['boot', 'region', 'trust', 'agreement', 'isLeaving', 'isQua
 const NO_ANSWER = because('pod-request-timed-out');
 
 /** Handles a pod request at a gateway, from the owner or a consented reader. */
-export function onPodRequest(step: Step, client: PodClient, envelope: Envelope): void {
+export function onPodRequest(step: Step, client: PodClient, envelope: Envelope<kinds.PodRequestKind>): void {
   const { node, now } = step;
   const { origin, originBoot, n, kind, attempt } = envelope;
   const known = client.pending.get(origin, originBoot, n);
@@ -42,8 +42,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope):
 
   // A departing node still reads pods for its own jobs.
   const draining = envelope.from === node.self ? null : drainReasonOf(node);
-  const classOf = (one: PendingRequest): number =>
-    classOfRequest({ kind: one.kind, origin: one.origin, body: client.bodies.byKey.get(one.key) });
+  const classOf = (one: PendingRequest): number => classOfRequest(pendingPayload(client, one), one.origin);
   const slot = findSlot(node, client.pending, classOf, envelope);
   if (draining !== null || slot === null) {
     const code = draining === null ? OVERLOADED : NOT_READY;
@@ -58,8 +57,8 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope):
   }
   if (slot.displaced !== null) displace(step, client, slot.displaced);
 
-  const body = bodyFor(node, client, kind, envelope.body);
-  const { timeLeftUs } = body as PodWrite;
+  const body = bodyFor(node, client, envelope);
+  const { timeLeftUs } = body;
   const request: PendingRequest = {
     key: client.pending.takeKey(),
     origin,
@@ -67,7 +66,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope):
     n,
     attempt,
     kind,
-    pod: podOf(node, kind, body),
+    pod: podOf(node, envelope),
     asked: NOBODY,
     tried: [],
     tries: 0,
@@ -98,41 +97,49 @@ function displace(step: Step, client: PodClient, request: PendingRequest): void 
 }
 
 /** Adds the gateway's region to a read, and its known pod hosts to a deletion. */
-function bodyFor({ config, pods }: Node, client: PodClient, kind: number, body: unknown): unknown {
-  if (kind === kinds.POD_READ) return { ...(body as PodRead), region: config.manifest.region };
-  if (kind === kinds.POD_DELETE)
-    return { ...(body as PodDelete), circle: [...(pods?.circle ?? client.circle)] };
+function bodyFor(
+  { config, pods }: Node,
+  client: PodClient,
+  { kind, body }: Payload<kinds.PodRequestKind>,
+): BodyOf<kinds.PodRequestKind> {
+  if (kind === kinds.POD_READ) return { ...body, region: config.manifest.region };
+  if (kind === kinds.POD_DELETE) return { ...body, circle: [...(pods?.circle ?? client.circle)] };
   return body;
 }
 
 /** Rejects a request that every host would reject, e.g. one with an obsolete policy, so that its data is sent nowhere. */
-function findFault(node: Node, now: Now, { kind, body, origin }: Envelope): Fault | null {
+function findFault(node: Node, now: Now, envelope: Envelope<kinds.PodRequestKind>): Fault | null {
+  const { kind, body, origin } = envelope;
   if (kind === kinds.POD_RULE) {
-    const refusal = findPodPolicyFault(node.pure, (body as PodRule).policy);
+    const refusal = findPodPolicyFault(node.pure, body.policy);
     return refusal === null ? null : fault(NO_ELIGIBLE_NODE, refusal);
   }
   if (kind !== kinds.POD_WRITE) return null;
-  const { policy, content, notAfterWallUs } = body as PodWrite;
+  const { policy, content, notAfterWallUs } = body;
   if (content.keyId !== 0) return fault(NO_ELIGIBLE_NODE, because('plaintext-expected'));
-  const entry = node.pods?.entries.get(podOf(node, kind, body));
+  const entry = node.pods?.entries.get(podOf(node, envelope));
   return findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
 }
 
-function podOf(node: Node, kind: number, body: unknown): string {
+function podOf(node: Node, { kind, body }: Payload<kinds.PodRequestKind>): string {
   if (kind === kinds.POD_READ || kind === kinds.POD_CONSENT) {
-    const { owner, number } = body as PodRead | PodConsent;
+    const { owner, number } = body;
     return podIdOf(node.pure, owner, number);
   }
-  const { owner, number } =
-    kind === kinds.POD_DELETE ? (body as PodDelete).deletion : (body as PodWrite | PodRule).policy.terms;
+  const { owner, number } = kind === kinds.POD_DELETE ? body.deletion : body.policy.terms;
   return podIdOf(node.pure, owner, number);
 }
 
-export function onPodClientLeased(node: Node, client: PodClient, now: Now, envelope: Envelope): boolean {
+export function onPodClientLeased(
+  node: Node,
+  client: PodClient,
+  now: Now,
+  envelope: Envelope<typeof kinds.LEASED>,
+): boolean {
   const before = { ...client.peerHosts.get(envelope.from) };
   const peerHost = updatePeerHost(node, client.peerHosts, now, envelope);
   if (peerHost === null) return false;
-  const leased = envelope.body as Leased;
+  const leased = envelope.body;
   peerHost.boot = leased.boot;
   // The host may still hold deleted pods. A host without a known region gets no requests.
   if (isUnawareOfRemoval(node, envelope.from, leased)) peerHost.region = '';
@@ -190,7 +197,11 @@ export function nextPodClientUs({ pending, nextRenewUs }: PodClient): number {
 }
 
 /** Stores this gateway's wrapping key. */
-export function onClientAgreed({ now }: Step, client: PodClient, { body }: Envelope): void {
-  client.agreement = (body as kinds.Agreed).agreement;
+export function onClientAgreed(
+  { now }: Step,
+  client: PodClient,
+  { body }: Envelope<typeof kinds.AGREED>,
+): void {
+  client.agreement = body.agreement;
   wakeWaiting(client, now);
 }

@@ -1,7 +1,8 @@
 /** How a gateway treats pod hosts of release 0.3.0 or earlier, which know neither chunks nor marked reads. */
 import type { Peer } from '../../kernel/peers.ts';
+import type { Payload, Kind, BodyFor } from '../../kernel/payload.ts';
 import { POD_READ, POD_WRITE } from '../../schema/kinds.ts';
-import type { PodFound, PodRead, PodWrite } from '../../schema/pod-records.ts';
+import type { PodFound, PodRead } from '../../schema/pod-records.ts';
 import { knowsChunks } from '../base/state.ts';
 import type { Node } from '../node.ts';
 
@@ -13,22 +14,20 @@ function isEarlier({ self, podClient }: Node, host: Peer): boolean {
 export function needsUpgrade(
   node: Node,
   hosts: readonly { readonly peer: Peer }[],
-  kind: number,
-  body: unknown,
+  { kind, body }: Payload,
 ): boolean {
-  const { chunk, file } = body as PodWrite;
-  return (
-    kind === POD_WRITE && Boolean(chunk ?? file?.chunks) && hosts.some(({ peer }) => isEarlier(node, peer))
-  );
+  if (kind !== POD_WRITE) return false;
+  const { chunk, file } = body;
+  return Boolean(chunk ?? file?.chunks) && hosts.some(({ peer }) => isEarlier(node, peer));
 }
 
 /** Returns false if the host cannot serve a request for a chunk. */
-export function canServe(node: Node, host: Peer, kind: number, body: unknown): boolean {
-  return kind !== POD_READ || !(body as PodRead).options?.chunk || !isEarlier(node, host);
+export function canServe(node: Node, host: Peer, { kind, body }: Payload): boolean {
+  return kind !== POD_READ || !body.options?.chunk || !isEarlier(node, host);
 }
 
 /** Removes the fields that the host cannot decode. */
-export function bodyForHost(node: Node, host: Peer, kind: number, body: object): object {
+export function bodyForHost<K extends Kind>(node: Node, host: Peer, kind: K, body: BodyFor<K>): BodyFor<K> {
   if (!isEarlier(node, host)) return body;
   return kind === POD_READ ? { ...body, options: null } : kind === POD_WRITE ? { ...body, file: null } : body;
 }

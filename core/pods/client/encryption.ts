@@ -1,5 +1,4 @@
 import { OPEN, SEAL } from '../../schema/kinds.ts';
-import { POD_WRITE } from '../../schema/kinds.ts';
 import type { Step } from '../node.ts';
 import type { Ref } from '../../kernel/shape.ts';
 import { ciphertextBindingHash } from '../../schema/pod-documents.ts';
@@ -13,9 +12,7 @@ import type { Version } from '../../schema/pod-version.ts';
  * the node's KEYS device.
  */
 
-export function needsEncryption(kind: number, body: unknown): boolean {
-  if (kind !== POD_WRITE) return false;
-  const { policy, content } = body as PodWrite;
+export function needsEncryption({ policy, content }: PodWrite): boolean {
   return policy.terms.policy.encryptionRequired && content.keyId === 0;
 }
 

@@ -1,5 +1,6 @@
 /** Handles the replies of pod hosts and of the KEYS device to a pending request. */
 import { NOBODY } from '../../kernel/peers.ts';
+import { expectBody } from '../../kernel/payload.ts';
 import { mark } from '../../kernel/marks.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import * as kinds from '../../schema/kinds.ts';
@@ -19,8 +20,8 @@ import {
   ENCRYPTING,
   type PendingRequest,
   type PodClient,
+  pendingPayload,
 } from './state.ts';
-import type { PodFound, PodKeyGiven, PodRead, PodWrite } from '../../schema/pod-records.ts';
 import { markedReply } from './earlier-hosts.ts';
 import { requestEncrypt } from './encryption.ts';
 import { isStray, mergeReadReplies } from '../replication/strays.ts';
@@ -37,16 +38,17 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
 
   if (kind === kinds.POD_KEY_GIVEN) {
     if (request.stage === FETCHING_KEY && request.asked === from) {
-      const write = client.bodies.byKey.get(request.key) as PodWrite;
+      const write = expectBody(pendingPayload(client, request), kinds.POD_WRITE);
       request.stage = ENCRYPTING;
-      request.asking = requestEncrypt(step, request, write, body as PodKeyGiven);
+      request.asking = requestEncrypt(step, request, write, body);
     }
     return true;
   }
   if (kind === kinds.POD_FOUND) {
-    const read = client.bodies.byKey.get(request.key) as PodRead;
-    const earlier = client.found.byKey.get(request.key) as PodFound | undefined;
-    const found = markedReply(step.node, from, read, body as PodFound);
+    if (request.kind !== kinds.POD_READ) return true;
+    const read = expectBody(pendingPayload(client, request), kinds.POD_READ);
+    const earlier = client.found.byKey.get(request.key);
+    const found = markedReply(step.node, from, read, body);
     request.opened = [];
     const merged = earlier === undefined ? found : mergeReadReplies(step.node, read, earlier, found);
     client.found.byKey.set(request.key, merged);
@@ -64,9 +66,14 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
 }
 
 /** Ends the request if the host's refusal is final, and otherwise tries the next host. */
-function onHostRefusal(step: Step, client: PodClient, request: PendingRequest, envelope: Envelope): void {
+function onHostRefusal(
+  step: Step,
+  client: PodClient,
+  request: PendingRequest,
+  envelope: Envelope<typeof kinds.REFUSED>,
+): void {
   const { from, kind, body } = envelope;
-  const { code } = body as kinds.Refused;
+  const { code } = body;
   if (code === UNKNOWN_OUTCOME) request.isDoubtful = true;
   if (!isRetryable(code) || code === UNKNOWN_OUTCOME || code === DEADLINE_EXCEEDED) {
     check?.(
@@ -77,7 +84,7 @@ function onHostRefusal(step: Step, client: PodClient, request: PendingRequest, e
     // An earlier host that timed out may have applied the write.
     const mayBeApplied = request.isDoubtful && request.kind === kinds.POD_WRITE;
     mark('write-in-doubt', mayBeApplied);
-    const refusal = { ...(body as kinds.Refused), code: mayBeApplied ? UNKNOWN_OUTCOME : code };
+    const refusal = { ...body, code: mayBeApplied ? UNKNOWN_OUTCOME : code };
     finish(step, client, request, kind, refusal);
     return;
   }
@@ -87,28 +94,32 @@ function onHostRefusal(step: Step, client: PodClient, request: PendingRequest, e
   const isExplained = request.tried.length > 1 && hadCause && code === NO_CAPABLE_NODE;
   const isKeyless = code === NO_CAPABLE_NODE && codeOf(request.detail) === 'key-not-received';
   if (code === NO_CAPABLE_NODE && request.asked === from) request.misses++;
-  if (!isExplained && !isKeyless) recordFault(request, body as kinds.Refused);
+  if (!isExplained && !isKeyless) recordFault(request, body);
   check?.(
     'owners-advised',
     code === NO_CAPABLE_NODE
       ? !hadCause || request.tried.length <= 1 || request.code !== code
-      : request.code === code && request.retryAfterUs === (body as kinds.Refused).retryAfterUs,
+      : request.code === code && request.retryAfterUs === body.retryAfterUs,
     'a host’s error or retry delay is lost',
   );
   if (request.asked === from) askNext(step, client, request);
 }
 
 /** Handles content that the KEYS device has encrypted or decrypted. */
-export function onClientCipherResult(step: Step, client: PodClient, { kind, n, body }: Envelope): void {
+export function onClientCipherResult(
+  step: Step,
+  client: PodClient,
+  { kind, n, body }: Envelope<typeof kinds.SEALED | typeof kinds.OPENED>,
+): void {
   // Ignore id 0, which would match every request that has no pending KEYS call.
   if (n === 0) return;
   const request = client.pending.entries().find(({ asking }) => asking === n);
   if (request === undefined) return;
   request.asking = 0;
-  const { content } = body as kinds.Sealed;
+  const { content } = body;
   if (content === null) skipHost(step, client, request, because('decryption-failed'));
   else if (kind === kinds.SEALED) {
-    const write = client.bodies.byKey.get(request.key) as PodWrite;
+    const write = expectBody(pendingPayload(client, request), kinds.POD_WRITE);
     request.stage = AT_HOST;
     sendToHost(step, client, request, kinds.POD_WRITE, { ...write, content, opening: null });
   } else {

@@ -1,9 +1,11 @@
 import { RequestTable } from '../../kernel/request-table.ts';
+import { payloadOf, type BodyOf, type Payload } from '../../kernel/payload.ts';
 import { flag, integer, list, own, peer, record, ref, upTo, type Of } from '../../kernel/shape.ts';
 import { agreementKey } from '../../schema/key-bodies.ts';
+import type { PodRequestKind } from '../../schema/kinds.ts';
 import { ERROR_CODES } from '../../schema/outcomes.ts';
 import { MAX_DETAIL } from '../../schema/request-bodies.ts';
-import { MAX_KNOWN_HOSTS } from '../../schema/pod-records.ts';
+import { MAX_KNOWN_HOSTS, type PodFound } from '../../schema/pod-records.ts';
 import { peerHostsShape } from '../base/state.ts';
 import { podId } from '../../schema/pod-terms.ts';
 import { MAX_VERSIONS } from '../../schema/pod-version.ts';
@@ -49,9 +51,9 @@ export const podClientShape = record({
   peerHosts: peerHostsShape,
   pending: own(() => new RequestTable(pendingRequestShape)),
   /** Request bodies, by request key. */
-  bodies: own(() => new Bodies()),
+  bodies: own(() => new Bodies<BodyOf<PodRequestKind>>()),
   /** Results being decrypted, and replies waiting to be merged with the next host's reply. */
-  found: own(() => new Bodies()),
+  found: own(() => new Bodies<PodFound>()),
   /** The public key that hosts use to wrap pod keys for this gateway. '' until KEYS reports it. */
   agreement: agreementKey,
   isAgreeing: flag,
@@ -64,11 +66,11 @@ export const podClientShape = record({
 export type PodClient = Of<typeof podClientShape>;
 
 /** Immutable request bodies, shared with their senders. */
-class Bodies {
-  readonly byKey = new Map<number, unknown>();
+class Bodies<Body> {
+  readonly byKey = new Map<number, Body>();
 
-  clone(): Bodies {
-    const copy = new Bodies();
+  clone(): Bodies<Body> {
+    const copy = new Bodies<Body>();
     for (const [key, body] of this.byKey) copy.byKey.set(key, body);
     return copy;
   }
@@ -76,6 +78,14 @@ class Bodies {
   fold(): void {
     // Bodies are left out of the digest, which covers their requests instead.
   }
+}
+
+/** Returns the message that a pending request forwards. */
+export function pendingPayload(
+  { bodies }: PodClient,
+  { kind, key }: PendingRequest,
+): Payload<PodRequestKind> {
+  return payloadOf(kind as PodRequestKind, bodies.byKey.get(key)!);
 }
 
 export function createPodClient(): PodClient {

@@ -4,7 +4,12 @@ import { HOUR_US, type Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import { noteDecision, reply } from '../../base/send.ts';
 import { addressOf, hasDeparted } from '../../membership/members.ts';
-import { NOTE_POD_ABSENCE, NOTE_POD_OVERRIDE, POD_OVERRIDDEN } from '../../schema/kinds.ts';
+import {
+  NOTE_POD_ABSENCE,
+  NOTE_POD_OVERRIDE,
+  POD_OVERRIDDEN,
+  type POD_OVERRIDE,
+} from '../../schema/kinds.ts';
 import { NOT_READY } from '../../schema/outcomes.ts';
 import type { ClockReading, PodOverride } from '../../schema/pod-records.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
@@ -116,8 +121,8 @@ export function confirmedTime({ unconfirmedUs }: PodHost, now: Now): Now {
 }
 
 /** Carries out an operator's order to release the quarantine or to confirm the clock, and replies with what it changed. */
-export function onPodOverride(step: Step, pods: PodHost, envelope: Envelope): void {
-  const order = envelope.body as PodOverride;
+export function onPodOverride(step: Step, pods: PodHost, envelope: Envelope<typeof POD_OVERRIDE>): void {
+  const order = envelope.body;
   const done: PodOverride = {
     release: order.release && pods.isQuarantined,
     confirmClock: order.confirmClock && hasUnconfirmedClock(pods),

@@ -189,9 +189,9 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
 }
 
 /** Replies to a lease request with this host's status and the metadata that changed since the last request. */
-export function onLease(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEASE>): void {
   const { node, now } = step;
-  const { boot, seen, wantsLaws, removed, majority } = envelope.body as Lease;
+  const { boot, seen, wantsLaws, removed, majority } = envelope.body;
   // A confirmation lists the known hosts, and must include every host that may hold a lease.
   if (wantsLaws) addKnownHosts(node, pods, [envelope.from]);
   const from = boot === node.bootCount ? seen : 0;
@@ -205,7 +205,7 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope): void {
   const page = firstPageOf(news, knowsChunks(pods.peerHosts, envelope.from));
   const isAll = page.length === news.length;
 
-  const wantsClock = (envelope.body as Lease).wantsClock === true;
+  const wantsClock = envelope.body.wantsClock === true;
   const storage = node.config.manifest.podStorage!;
   const body: Leased = {
     boot: node.bootCount,
@@ -249,13 +249,13 @@ export function updatePeerHost(
   node: Node,
   peerHosts: PeerHosts,
   now: Now,
-  envelope: Envelope,
+  envelope: Envelope<typeof LEASED>,
 ): PeerHost | null {
   const peerHost = peerHosts.get(envelope.from);
   // Request numbers restart at each boot, so the reply could be to a request from before a crash.
   const isAwaited = peerHost?.askedN === envelope.n && envelope.originBoot === node.bootCount;
   if (peerHost === undefined || !isAwaited) return null;
-  const { boot, region, trust, attestations, agreement, isLeaving, isQuarantined } = envelope.body as Leased;
+  const { boot, region, trust, attestations, agreement, isLeaving, isQuarantined } = envelope.body;
   peerHost.askedN = 0;
   peerHost.heardUs = now.monoUs;
   peerHost.region = region;
@@ -268,7 +268,7 @@ export function updatePeerHost(
   peerHost.agreement = agreement;
   peerHost.isLeaving = isLeaving;
   peerHost.isQuarantined = isQuarantined === true ? true : null;
-  peerHost.inventorySeq = (envelope.body as Leased).inventorySeq ?? null;
+  peerHost.inventorySeq = envelope.body.inventorySeq ?? null;
   return peerHost;
 }
 
@@ -301,16 +301,16 @@ export function acceptReport(node: Node, pods: PodHost, from: Peer, report: Host
 }
 
 /** Merges the metadata in a lease reply. A complete reply counts towards this host's lease. */
-export function onLeased(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LEASED>): void {
   const { node, now } = step;
   const peerHost = updatePeerHost(node, pods.peerHosts, now, envelope);
   if (peerHost === null) {
     countRefusal(node, REFUSAL_LATE);
     return;
   }
-  const { boot, seen, isComplete, laws, clock, majority = null } = envelope.body as Leased;
+  const { boot, seen, isComplete, laws, clock, majority = null } = envelope.body;
   if (!acceptReport(node, pods, envelope.from, majority)) return;
-  if (!node.hooks.learnVoiding(step, (envelope.body as Leased).voidedWallUs)) return;
+  if (!node.hooks.learnVoiding(step, envelope.body.voidedWallUs)) return;
   if (clock !== null) onPeerClock(step, pods, envelope.from, clock);
   if (peerHost.boot !== boot) {
     dropConfirmations(pods, envelope.from);

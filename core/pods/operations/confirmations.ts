@@ -5,7 +5,14 @@ import type { Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import { memberStateOf } from '../../membership/members.ts';
 import { LEFT } from '../../membership/member.ts';
-import { NOTE_POD_DELETED, POD_CONSENTED, POD_DELETED, POD_LAW, POD_RULED } from '../../schema/kinds.ts';
+import {
+  NOTE_POD_DELETED,
+  POD_CONSENTED,
+  POD_DELETED,
+  POD_LAW,
+  POD_RULED,
+  type POD_LAW_KEPT,
+} from '../../schema/kinds.ts';
 import type { Step } from '../node.ts';
 import { noteDecision, send } from '../../base/send.ts';
 import { certificateHash, qualifiedCertificateHash } from '../../schema/pod-documents.ts';
@@ -17,7 +24,6 @@ import { notePending } from '../base/notes.ts';
 import {
   MAX_KNOWN_HOSTS,
   type PodDeleted,
-  type PodMetadataAck,
   type PodMetadataUpdate,
   type PodRuled,
 } from '../../schema/pod-records.ts';
@@ -115,9 +121,9 @@ export function onConfirmation(
   step: Step,
   pods: PodHost,
   entry: PodEntry,
-  { from: peer, originBoot, body }: Envelope,
+  { from: peer, originBoot, body }: Envelope<typeof POD_LAW_KEPT>,
 ): void {
-  const { version, isDeleted, seq, inUseUs } = body as PodMetadataAck;
+  const { version, isDeleted, seq, inUseUs } = body;
   const inUseUntilUs = step.now.monoUs + Math.ceil((inUseUs * 1_001) / 1_000);
   if (isDeleted && entry.law.deletion !== null && !entry.confirmed.includes(peer)) {
     entry.confirmed.push(peer);

@@ -2,7 +2,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import { hashDocument } from '../../kernel/document-codec.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
-import { POD_CONSENTED } from '../../schema/kinds.ts';
+import { POD_CONSENTED, type POD_CONSENT } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { reply } from '../../base/send.ts';
 import {
@@ -45,9 +45,9 @@ import { because, type Reason } from '../../wording/reason.ts';
  * Handles a consent update or query from a proposer, owner or delegate (R6.2-4). As with a policy, an update is
  * acknowledged only when no pod host can still act without knowing it.
  */
-export function onPodConsent(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onPodConsent(step: Step, pods: PodHost, envelope: Envelope<typeof POD_CONSENT>): void {
   const { node, now } = step;
-  const request = envelope.body as PodConsent;
+  const request = envelope.body;
   const pod = podIdOf(node.pure, request.owner, request.number);
   const entry = pods.entries.get(pod);
   const problem = findFault(node, now, request, envelope.origin, entry);

@@ -1,4 +1,5 @@
 import type { Now } from '../../kernel/time.ts';
+import type { BodyFor, Kind } from '../../kernel/payload.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import { REFUSED } from '../../schema/kinds.ts';
 import type { Step } from '../node.ts';
@@ -49,7 +50,13 @@ export function createOperation(
   return operation;
 }
 
-export function end(step: Step, pods: PodHost, operation: Operation, kind: number, body: unknown): void {
+export function end<K extends Kind>(
+  step: Step,
+  pods: PodHost,
+  operation: Operation,
+  kind: K,
+  body: BodyFor<K>,
+): void {
   pods.works.delete(operation);
   replyTo(step, addressOf(operation), kind, body);
 }

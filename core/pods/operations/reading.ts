@@ -10,7 +10,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import { LEFT } from '../../membership/member.ts';
 import { hasDeparted, memberStateOf } from '../../membership/members.ts';
-import { POD_VERSIONS, POD_VERSIONS_WANTED } from '../../schema/kinds.ts';
+import { POD_VERSIONS, POD_VERSIONS_WANTED, type POD_READ } from '../../schema/kinds.ts';
 import { NOT_READY } from '../../schema/outcomes.ts';
 import type { PodVersions } from '../../schema/pod-chunks.ts';
 import { podIdOf } from '../../schema/pod-documents.ts';
@@ -36,9 +36,9 @@ const ROUNDS = 3;
 const LAST_US = 2_000_000;
 
 /** Handles a read by the owner or by a consented reader (R6.2-1, R6.2-4). */
-export function onPodRead(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onPodRead(step: Step, pods: PodHost, envelope: Envelope<typeof POD_READ>): void {
   const { node, now } = step;
-  const read = envelope.body as PodRead;
+  const read = envelope.body;
   const pod = podIdOf(node.pure, read.owner, read.number);
   const entry = pods.entries.get(pod);
   const verdict = authoriseRead(
@@ -102,17 +102,25 @@ function versionsOf(pods: PodHost, entry: PodEntry | undefined, pod: string, key
   };
 }
 
-export function onVersionsWanted(step: Step, pods: PodHost, envelope: Envelope): void {
-  const { pod, key } = envelope.body as PodVersions;
+export function onVersionsWanted(
+  step: Step,
+  pods: PodHost,
+  envelope: Envelope<typeof POD_VERSIONS_WANTED>,
+): void {
+  const { pod, key } = envelope.body;
   const entry = pods.entries.get(pod);
   reply(step, envelope, POD_VERSIONS, versionsOf(pods, entry, pod, key));
   // A reader is waiting, so do not leave an unacknowledged replica to the next repair pass.
   if (entry !== undefined) pushEntry(step, pods, entry);
 }
 
-export function onVersions(step: Step, pods: PodHost, { from, originBoot, body }: Envelope): void {
+export function onVersions(
+  step: Step,
+  pods: PodHost,
+  { from, originBoot, body }: Envelope<typeof POD_VERSIONS>,
+): void {
   const { node, now } = step;
-  const { key, writes, isStuck } = body as PodVersions;
+  const { key, writes, isStuck } = body;
   const operation = pods.works.entries().find((one) => one.key === key && one.what === POLLING);
   if (operation?.silent.includes(from) !== true || originBoot !== node.bootCount) return;
   const entry = pods.entries.get(operation.pod)!;

@@ -2,6 +2,7 @@
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
+import type { POD_DELETE, POD_RULE } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { isDurablePlace } from '../../schema/location-policy.ts';
 import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
@@ -19,7 +20,7 @@ import {
   placesOf,
   type PlacementHost,
 } from '../base/placement.ts';
-import { MAX_KNOWN_HOSTS, type PodDelete, type PodMetadata, type PodRule } from '../../schema/pod-records.ts';
+import { MAX_KNOWN_HOSTS, type PodMetadata } from '../../schema/pod-records.ts';
 import { DELETING, SETTING_POLICY } from '../base/request-state.ts';
 import { hasLegalHold, placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { createOperation } from './operations.ts';
@@ -29,9 +30,9 @@ import { because } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
 
 /** Handles a permanent deletion on all hosts (R6.2-2). Repeating the request reports its progress. */
-export function onPodDelete(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onPodDelete(step: Step, pods: PodHost, envelope: Envelope<typeof POD_DELETE>): void {
   const { node, now } = step;
-  const { deletion, circle, ...time } = envelope.body as PodDelete;
+  const { deletion, circle, ...time } = envelope.body;
   const pod = podIdOf(node.pure, deletion.owner, deletion.number);
   const policy = pods.entries.get(pod)?.law.policy ?? null;
   if (deletion.owner !== envelope.origin)
@@ -61,8 +62,8 @@ function addWitnessed({ witnessed }: PodEntry, circle: readonly Peer[]): void {
 }
 
 /** Handles a policy change (R6.1-6). It is in force once no host can still act on the old policy. */
-export function onPodPolicy(step: Step, pods: PodHost, envelope: Envelope): void {
-  const { policy, ...time } = envelope.body as PodRule;
+export function onPodPolicy(step: Step, pods: PodHost, envelope: Envelope<typeof POD_RULE>): void {
+  const { policy, ...time } = envelope.body;
   const pod = podIdOf(step.node.pure, policy.terms.owner, policy.terms.number);
   const entry = pods.entries.get(pod);
   const problem = findRuleFault(step.node, pods, step.now, policy, envelope.origin, entry);

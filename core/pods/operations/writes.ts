@@ -4,7 +4,7 @@ import type { Envelope } from '../../kernel/envelope.ts';
 import { mark } from '../../kernel/marks.ts';
 import type { Ref } from '../../kernel/shape.ts';
 import type { Now } from '../../kernel/time.ts';
-import { POD_UPLOADED, POD_WRITTEN } from '../../schema/kinds.ts';
+import { POD_UPLOADED, POD_WRITTEN, type POD_WRITE } from '../../schema/kinds.ts';
 import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE } from '../../schema/outcomes.ts';
 import { MAX_UPLOADS } from '../../schema/pod-chunks.ts';
 import { podIdOf } from '../../schema/pod-documents.ts';
@@ -45,9 +45,9 @@ const MAX_WRITTEN_CHUNKS = MAX_POD_CHUNKS / 2;
 const KEY_WAIT_US = 30_000_000;
 
 /** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */
-export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope<typeof POD_WRITE>): void {
   const { node, now } = step;
-  const write = envelope.body as PodWrite;
+  const write = envelope.body;
   const { owner, number } = write.policy.terms;
   const pod = podIdOf(node.pure, owner, number);
   const problem = findWriteFault(node, now, write, envelope, pods.entries.get(pod));
@@ -65,9 +65,9 @@ export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope): void 
   else addVersion(step, pods, entry, envelope);
 }
 
-function addVersion(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelope): void {
+function addVersion(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelope<typeof POD_WRITE>): void {
   const { node, now } = step;
-  const write = envelope.body as PodWrite;
+  const write = envelope.body;
   const { content, context, file } = write;
   const id = { writer: envelope.origin, writerBoot: envelope.originBoot, n: envelope.n };
   let version = entry.wanted?.versions.find((one) => isSameRequest(one, id)) ?? null;
@@ -115,9 +115,9 @@ function addVersion(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelo
 }
 
 /** Stores one chunk of an upload on this host alone. The whole upload must fit before its first chunk is accepted. */
-function stageChunk(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelope): void {
+function stageChunk(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelope<typeof POD_WRITE>): void {
   const { node, now } = step;
-  const write = envelope.body as PodWrite;
+  const write = envelope.body;
   const { boot, n, index, totalBytes } = write.chunk!;
   const id = { writer: envelope.origin, writerBoot: boot, n };
   if (wasApplied(entry, id)) return reply(step, envelope, POD_UPLOADED, { chunks: MAX_CHUNKS });

@@ -7,7 +7,7 @@ import { reply, send } from '../../base/send.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { POD_INVENTORY, POD_INVENTORY_WANTED } from '../../schema/kinds.ts';
-import { MAX_INVENTORY_PAGE, type Inventory, type InventoryWanted } from '../../schema/pod-chunks.ts';
+import { MAX_INVENTORY_PAGE, type Inventory } from '../../schema/pod-chunks.ts';
 import { isDamaged } from '../base/staging.ts';
 import { createReplicaPeer, type PodHost } from '../base/state.ts';
 import type { Step } from '../node.ts';
@@ -20,9 +20,13 @@ export function askInventory(step: Step, pods: PodHost, host: Peer): void {
     send(step, POD_INVENTORY_WANTED, host, { after: inventorySeen });
 }
 
-export function onInventoryWanted(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onInventoryWanted(
+  step: Step,
+  pods: PodHost,
+  envelope: Envelope<typeof POD_INVENTORY_WANTED>,
+): void {
   if (!pods.areKeysListed) return;
-  const { after } = envelope.body as InventoryWanted;
+  const { after } = envelope.body;
   const changed = [...pods.entries.values()]
     .filter(({ inventorySeq }) => inventorySeq > after)
     .sort((left, right) => left.inventorySeq - right.inventorySeq);
@@ -41,8 +45,8 @@ export function onInventoryWanted(step: Step, pods: PodHost, envelope: Envelope)
 }
 
 /** An equal checksum counts as an acknowledgement. Any other revokes one, and the pod is offered again. */
-export function onInventory(step: Step, pods: PodHost, { from, body }: Envelope): void {
-  const { boot, after, seen, replicas } = body as Inventory;
+export function onInventory(step: Step, pods: PodHost, { from, body }: Envelope<typeof POD_INVENTORY>): void {
+  const { boot, after, seen, replicas } = body;
   const host = pods.peerHosts.get(from);
   if (host?.boot !== boot || host.inventorySeen !== after) return;
   host.inventorySeen = seen;

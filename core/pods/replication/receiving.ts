@@ -4,8 +4,8 @@ import { replyAddressOf, type ReplyAddress } from '../../base/reply-address.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import type { Ref } from '../../kernel/shape.ts';
 import type { Now } from '../../kernel/time.ts';
+import type { POD_OFFER, POD_COPY, POD_CHUNK } from '../../schema/kinds.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
-import type { PodChunk } from '../../schema/pod-chunks.ts';
 import { podIdOf } from '../../schema/pod-documents.ts';
 import {
   KEPT,
@@ -15,7 +15,6 @@ import {
   WANTED,
   type PodCopied,
   type PodCopy,
-  type PodOffer,
 } from '../../schema/pod-records.ts';
 import {
   chunksOf,
@@ -62,9 +61,9 @@ import { answerOffer, type Offered } from './replies.ts';
 import { verifyFor } from './verification.ts';
 
 /** Compares another host's checksums with the local replica, and requests whatever differs. */
-export function onPodOffer(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onPodOffer(step: Step, pods: PodHost, envelope: Envelope<typeof POD_OFFER>): void {
   const { node, now } = step;
-  const { pod, revision, print, contents, writes, wantsVerified } = envelope.body as PodOffer;
+  const { pod, revision, print, contents, writes, wantsVerified } = envelope.body;
   const offered = { source: replyAddressOf(envelope), pod, revision };
   const entry = pods.entries.get(pod);
   if (entry === undefined) return answerOffer(step, offered, WANTED);
@@ -114,15 +113,15 @@ function confirm(step: Step, pods: PodHost, entry: PodEntry, offered: Offered, w
   else verifyFor(step, pods, offered);
 }
 
-export function onPodCopy(step: Step, pods: PodHost, envelope: Envelope): void {
-  acceptReplica(step, pods, replyAddressOf(envelope), envelope.body as PodCopied);
+export function onPodCopy(step: Step, pods: PodHost, envelope: Envelope<typeof POD_COPY>): void {
+  acceptReplica(step, pods, replyAddressOf(envelope), envelope.body);
   proceedPulls(step, pods);
 }
 
 /** Stages a pulled chunk. After the last one, handles the replica again, because the pod may have changed meanwhile. */
-export function onPodChunk(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onPodChunk(step: Step, pods: PodHost, envelope: Envelope<typeof POD_CHUNK>): void {
   const { node, now } = step;
-  const { pod, hash, chunk } = envelope.body as PodChunk;
+  const { pod, hash, chunk } = envelope.body;
   const pull = pods.pulls.get(pod);
   const wanted = pull?.missing.find((one) => one.hash === hash);
   if (pull?.source.to !== envelope.from || wanted === undefined) return countRefusal(node, REFUSAL_LATE);

@@ -1,6 +1,6 @@
 import type { Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
-import type { KeysDestroyed } from '../../schema/kinds.ts';
+import type { KEYS_DESTROYED } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { confirmedTime } from '../metadata/absence.ts';
 import { hasLease, lacksMetadata } from '../metadata/lease.ts';
@@ -109,8 +109,8 @@ function dropSuperseded(entry: PodEntry): void {
 }
 
 /** Erases the replica after its keys are destroyed, unless the pod should now stay on this host. */
-export function onKeysDestroyed(step: Step, pods: PodHost, envelope: Envelope): void {
-  const { pod, isDone } = envelope.body as KeysDestroyed;
+export function onKeysDestroyed(step: Step, pods: PodHost, envelope: Envelope<typeof KEYS_DESTROYED>): void {
+  const { pod, isDone } = envelope.body;
   const entry = pods.entries.get(pod);
   if (entry === undefined || entry.destroying !== envelope.n) return;
   entry.destroying = 0;

@@ -3,7 +3,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import { DEAD } from '../../membership/member.ts';
 import { memberStateOf } from '../../membership/members.ts';
-import { POD_CHUNK, POD_COPY, POD_OFFER } from '../../schema/kinds.ts';
+import { POD_CHUNK, POD_COPY, POD_OFFER, type POD_CHUNK_WANTED, type POD_KEPT } from '../../schema/kinds.ts';
 import type { Step } from '../node.ts';
 import { countRefusal, REFUSAL_LATE } from '../../base/refusals.ts';
 import { reply, send } from '../../base/send.ts';
@@ -23,7 +23,7 @@ import {
   receiptHoldersFor,
   type PlacementHost,
 } from '../base/placement.ts';
-import type { PodChunk, PodChunkWanted } from '../../schema/pod-chunks.ts';
+import type { PodChunk } from '../../schema/pod-chunks.ts';
 import {
   KEPT,
   NOT_KEPT,
@@ -32,7 +32,6 @@ import {
   VERIFYING,
   WANTED,
   type PodCopied,
-  type PodKept,
   type PodOffer,
   EMPTY_COPY,
 } from '../../schema/pod-records.ts';
@@ -169,7 +168,7 @@ export function sendReplica(
   else if (!knowsChunks(pods.peerHosts, peer)) {
     if (fitsInMessage(versions) && !isDamaged(entry))
       send(step, POD_COPY, peer, { ...body, copy: withoutDetails(entry.copy!) });
-  } else if (isSmall && !isDamaged(entry)) send(step, POD_COPY, peer, { ...body, copy: entry.copy });
+  } else if (isSmall && !isDamaged(entry)) send(step, POD_COPY, peer, { ...body, copy: entry.copy! });
   else
     send(step, POD_COPY, peer, {
       ...body,
@@ -178,9 +177,9 @@ export function sendReplica(
 }
 
 /** Sends one chunk of a replica, if the policy still allows the replica to go to that host. */
-export function onChunkWanted(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onChunkWanted(step: Step, pods: PodHost, envelope: Envelope<typeof POD_CHUNK_WANTED>): void {
   const { node, now } = step;
-  const { pod, hash } = envelope.body as PodChunkWanted;
+  const { pod, hash } = envelope.body;
   const entry = pods.entries.get(pod);
   const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
   const maySend =
@@ -194,10 +193,10 @@ export function onChunkWanted(step: Step, pods: PodHost, envelope: Envelope): vo
 }
 
 /** Handles the reply to a replica or offer sent in this boot. Returns the entry if the other host has stored it. */
-export function onPodKept(step: Step, pods: PodHost, envelope: Envelope): PodEntry | null {
+export function onPodKept(step: Step, pods: PodHost, envelope: Envelope<typeof POD_KEPT>): PodEntry | null {
   const { node, now } = step;
   const { from, n } = envelope;
-  const { pod, revision, keeping, keys, law, isVerified } = envelope.body as PodKept;
+  const { pod, revision, keeping, keys, law, isVerified } = envelope.body;
   const entry = pods.entries.get(pod);
   if (entry === undefined || envelope.origin !== node.self || envelope.originBoot !== node.bootCount) {
     countRefusal(node, REFUSAL_LATE);

@@ -10,8 +10,15 @@ import { DISK, KEYS } from '../../kernel/peers.ts';
 import { hexWord } from '../../kernel/digest.ts';
 import { mixInteger } from '../../kernel/rng.ts';
 import { MS_US, NEVER_US, SECOND_US } from '../../kernel/time.ts';
-import { NOTE_POD_DAMAGED, VERIFY, VERIFY_KEYS, VERIFY_RECORDS } from '../../schema/kinds.ts';
-import type { RecordsVerified, Verified, VerifyKeys } from '../../schema/pod-chunks.ts';
+import {
+  NOTE_POD_DAMAGED,
+  VERIFY,
+  VERIFY_KEYS,
+  VERIFY_RECORDS,
+  type VERIFIED,
+  type RECORDS_VERIFIED,
+  type KEYS_VERIFIED,
+} from '../../schema/kinds.ts';
 import { KEPT, NOT_KEPT, VERIFYING, WANTED } from '../../schema/pod-records.ts';
 import { chunksOf, totalBytesOf } from '../../schema/pod-version.ts';
 import { because } from '../../wording/reason.ts';
@@ -116,8 +123,8 @@ function answerWaiting(step: Step, pods: PodHost, { pod, waiting }: Verification
 }
 
 /** Handles the disk's verdict on a chunk. An unrequested one may concern several pods. */
-export function onVerified(step: Step, pods: PodHost, { n, body }: Envelope): void {
-  const { pod, hash, isIntact } = body as Verified;
+export function onVerified(step: Step, pods: PodHost, { n, body }: Envelope<typeof VERIFIED>): void {
+  const { pod, hash, isIntact } = body;
   const entries = pod === '' && !isIntact ? entriesInOrder(pods) : [pods.entries.get(pod) ?? []].flat();
   const update = isIntact ? removeDamage : addDamage;
   for (const entry of entries) if (update(step, pods, entry, hash)) save(step, entry);
@@ -125,21 +132,25 @@ export function onVerified(step: Step, pods: PodHost, { n, body }: Envelope): vo
 }
 
 /** Refuses the waiting hosts if this host would lack the replica's record or its metadata after a restart. */
-export function onRecordsVerified(step: Step, pods: PodHost, { n, body }: Envelope): void {
+export function onRecordsVerified(
+  step: Step,
+  pods: PodHost,
+  { n, body }: Envelope<typeof RECORDS_VERIFIED>,
+): void {
   const verification = pods.verifications.at(0);
   if (verification?.asking !== n) return;
   const { pod, waiting } = verification;
   const { storing, storedLawSeq, lawSeq } = pods.entries.get(pod)!;
   const hasWriteFailed = storing === 0 && storedLawSeq < lawSeq;
-  if (!(body as RecordsVerified).isIntact || hasWriteFailed)
+  if (!body.isIntact || hasWriteFailed)
     for (const { source, revision } of waiting.splice(0))
       answerOffer(step, { source, pod, revision }, NOT_KEPT);
   continueAfter(step, pods, n);
 }
 
 /** Forgets lost keys, so that other hosts send them again. */
-export function onKeysVerified(step: Step, pods: PodHost, { n, body }: Envelope): void {
-  const { pod, keys: lost } = body as VerifyKeys;
+export function onKeysVerified(step: Step, pods: PodHost, { n, body }: Envelope<typeof KEYS_VERIFIED>): void {
+  const { pod, keys: lost } = body;
   const entry = pods.entries.get(pod);
   if (entry?.destroying === 0 && entry.keys.some((key) => lost.includes(key))) {
     entry.keys = entry.keys.filter((key) => !lost.includes(key));

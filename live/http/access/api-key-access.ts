@@ -1,9 +1,9 @@
 /** Authenticates API keys at a gateway, and runs inference requests within their limits. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { KEY_SPEND, type KeySpend } from '../../../core/economy/api-keys/api-keys.ts';
+import { KEY_SPEND } from '../../../core/economy/api-keys/api-keys.ts';
 import type { Grant } from '../../../core/economy/api-keys/documents.ts';
 import { apiKeysIn, keyStatusOf, type KeyStatus } from '../../../core/economy/api-keys/key-status.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
+import { createEnvelope } from '../../../core/kernel/envelope.ts';
 import { boundGeneratedTokens, boundPromptTokens } from '../../../core/requests/token-bounds.ts';
 import type { Answer, Refused } from '../../../core/schema/kinds.ts';
 import { DEADLINE_EXCEEDED } from '../../../core/schema/outcomes.ts';
@@ -154,9 +154,8 @@ export class KeyRequests {
     if (result === null || tokens === 0 || this.counted.has(result)) return;
     this.counted.add(result);
     const { driver } = this.live;
-    const body: KeySpend = { id, tokens };
-    const header = { kind: KEY_SPEND, from: owner, origin: owner, to: driver.node.self };
-    driver.deliverOwn(Object.assign(new Envelope(), header, { body }));
+    const header = { from: owner, origin: owner, to: driver.node.self };
+    driver.deliverOwn(createEnvelope(header, KEY_SPEND, { id, tokens }));
   }
 }
 

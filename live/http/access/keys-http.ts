@@ -1,7 +1,7 @@
 /** `/v1/keys`: an owner lists API keys, and submits signed grants and revocations. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express } from 'express';
-import { KEY_SUBMIT, KEY_SUBMITTED, type KeySubmitted } from '../../../core/economy/api-keys/api-keys.ts';
+import { KEY_SUBMIT, KEY_SUBMITTED } from '../../../core/economy/api-keys/api-keys.ts';
 import { grantShape, signedKeyShape, type SignedKey } from '../../../core/economy/api-keys/documents.ts';
 import {
   apiKeysIn,
@@ -10,8 +10,9 @@ import {
   type KeyStatus,
 } from '../../../core/economy/api-keys/key-status.ts';
 import { horizonOfEpoch } from '../../../core/economy/api-keys/state.ts';
+import { expectBody } from '../../../core/kernel/payload.ts';
 import { READY, type Node } from '../../../core/node/node-state.ts';
-import type { Refused } from '../../../core/schema/kinds.ts';
+import { REFUSED, type Refused } from '../../../core/schema/kinds.ts';
 import {
   INVALID_REQUEST,
   NOT_READY,
@@ -122,8 +123,8 @@ async function submit(user: GatewayUser, key: SignedKey, waitMs: number): Promis
     const id = { owner: key.grant.owner, ...requestIdOfKey('', null) };
     const reply = await user.owner.calls.ask(id, KEY_SUBMIT, key, REPLY_MS);
     if (reply === null) return refusal(UNKNOWN_OUTCOME, 'the gateway did not answer in time');
-    if (reply.kind !== KEY_SUBMITTED) return reply.body as Refused;
-    const { fault, stored, needed } = reply.body as KeySubmitted;
+    if (reply.kind !== KEY_SUBMITTED) return expectBody(reply, REFUSED);
+    const { fault, stored, needed } = reply.body;
     if (fault !== '') return refusal(INVALID_REQUEST, fault);
     if (stored >= needed) return null;
     if (performance.now() + pauseMs > endMs)

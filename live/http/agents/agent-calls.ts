@@ -1,6 +1,7 @@
 /** Sends agent messages to the core on an owner's behalf: start, list, stop and fetch results (R4-6). */
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
+import { payloadOf, type BodyFor, type Kind, type Payload } from '../../../core/kernel/payload.ts';
+import { Envelope, createEnvelope } from '../../../core/kernel/envelope.ts';
 import {
   AGENT,
   AGENT_STATE,
@@ -13,7 +14,6 @@ import {
   type Refused,
 } from '../../../core/schema/kinds.ts';
 import type {
-  AgentsFound,
   AgentState,
   AskStep,
   Plan,
@@ -47,10 +47,7 @@ export interface StepOutput {
   readonly used: readonly UsedPod[];
 }
 
-export interface Reply {
-  readonly kind: number;
-  readonly body: unknown;
-}
+export type Reply = Payload;
 
 /** Timeout for hosts. */
 const ANSWER_MS = 1_500;
@@ -82,7 +79,7 @@ export class AgentCalls {
   receive(envelope: Envelope): boolean {
     // Replies from hosts to other gateways also pass through here.
     if (envelope.to !== envelope.origin) return false;
-    if (envelope.kind === STEP_RESULT) this.countResult(envelope, envelope.body as StepResult);
+    if (envelope.kind === STEP_RESULT) this.countResult(envelope, envelope.body);
     let isTaken = ([AGENT_STATE, AGENTS_FOUND, STEP_RESULT] as number[]).includes(envelope.kind);
     for (const [hear, end] of [...this.waiting]) {
       if (!hear(envelope)) continue;
@@ -112,7 +109,7 @@ export class AgentCalls {
     let areHostsKnown = false;
     const hears = this.listen(ANSWER_MS, (envelope) => {
       if (envelope.kind !== AGENTS_FOUND || !isOf(envelope, id)) return false;
-      const found = envelope.body as AgentsFound;
+      const found = envelope.body;
       // This node first replies as the gateway, with the hosts that it asked. If it is one of them, it replies again.
       if (!areHostsKnown && found.by === this.live.driver.node.self) {
         asked = found.asked;
@@ -144,7 +141,7 @@ export class AgentCalls {
     let result: StepResult | undefined;
     const hears = this.listen(ANSWER_MS, (envelope) => {
       if (!isOf(envelope, id) || envelope.attempt !== attempt) return false;
-      if (envelope.kind === STEP_RESULT) result = envelope.body as StepResult;
+      if (envelope.kind === STEP_RESULT) result = envelope.body;
       return true;
     });
     const body: AskStep = { host: state.host, step };
@@ -155,13 +152,13 @@ export class AgentCalls {
   }
 
   /** Sends any message, and resolves to the first reply, or to null on timeout. */
-  async ask(id: AgentId, kind: number, body: unknown, ms: number): Promise<Reply | null> {
+  async ask<K extends Kind>(id: AgentId, kind: K, body: BodyFor<K>, ms: number): Promise<Reply | null> {
     if (this.waiting.size >= MAX_WAITING)
       return { kind: REFUSED, body: overloaded('this gateway has too many pending requests; retry later') };
     let answered: Reply | null = null;
     const hears = this.listen(ms, (envelope) => {
       if (!isOf(envelope, id)) return false;
-      answered = { kind: envelope.kind, body: envelope.body };
+      answered = payloadOf(envelope.kind, envelope.body);
       return true;
     });
     this.send(id, 0, kind, body);
@@ -169,11 +166,11 @@ export class AgentCalls {
     return answered;
   }
 
-  private async request(
+  private async request<K extends Kind>(
     id: AgentId,
     attempt: number,
-    kind: number,
-    body: unknown,
+    kind: K,
+    body: BodyFor<K>,
     ms: number,
   ): Promise<AgentOutcome> {
     if (this.waiting.size >= MAX_WAITING)
@@ -181,8 +178,8 @@ export class AgentCalls {
     let said: AgentOutcome = null;
     const hears = this.listen(ms, (envelope) => {
       if (!isOf(envelope, id) || envelope.attempt !== attempt) return false;
-      if (envelope.kind === AGENT_STATE) said = { state: envelope.body as AgentState };
-      else if (envelope.kind === REFUSED) said = { refused: envelope.body as Refused };
+      if (envelope.kind === AGENT_STATE) said = { state: envelope.body };
+      else if (envelope.kind === REFUSED) said = { refused: envelope.body };
       return said !== null;
     });
     this.send(id, attempt, kind, body);
@@ -203,17 +200,15 @@ export class AgentCalls {
     });
   }
 
-  private send({ owner, boot, n }: AgentId, attempt: number, kind: number, body: unknown): void {
-    const envelope = new Envelope();
-    envelope.kind = kind;
-    envelope.from = envelope.origin = owner;
-    envelope.to = this.live.driver.node.self;
-    envelope.originBoot = boot;
-    envelope.n = n;
-    envelope.attempt = attempt;
-    envelope.body = body;
-    // The driver counts a rejected envelope, and the caller then times out.
-    this.live.driver.deliverOwn(envelope);
+  private send<K extends Kind>(
+    { owner, boot, n }: AgentId,
+    attempt: number,
+    kind: K,
+    body: BodyFor<K>,
+  ): void {
+    const { driver } = this.live;
+    const header = { from: owner, origin: owner, to: driver.node.self, originBoot: boot, n, attempt };
+    driver.deliverOwn(createEnvelope(header, kind, body));
   }
 
   private countResult({ origin, originBoot, n }: Envelope, { step, answer }: StepResult): void {

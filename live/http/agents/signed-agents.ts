@@ -1,6 +1,7 @@
 /** Checks a plan that its owner has signed, and starts the agent on the owner's behalf (R4-6). */
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { POD_CONSENT, type Refused } from '../../../core/schema/kinds.ts';
+import { payloadOf, expectBody } from '../../../core/kernel/payload.ts';
+import { POD_CONSENT, type Refused, POD_CONSENTED } from '../../../core/schema/kinds.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
 import {
   AGENT_USE,
@@ -12,7 +13,6 @@ import { podIdOf } from '../../../core/schema/pod-documents.ts';
 import { decideUse } from '../../../core/consent/authorisation.ts';
 import { planShape, type Plan } from '../../../core/schema/agent-plan.ts';
 import { podsOfStep } from '../../../core/consent/agent-proposal.ts';
-import type { PodConsented } from '../../../core/schema/pod-records.ts';
 import {
   CONSENT_REQUIRED,
   NO_ELIGIBLE_NODE,
@@ -111,7 +111,7 @@ export class SignedAgents {
     const { owner, number } = pod;
     const time = { timeLeftUs: LOOK_MS * 1_000, notAfterWallUs: (Date.now() + LOOK_MS) * 1_000 };
     const body = { owner, number, told: EMPTY_CONSENT_LOG, taken: [], ...time };
-    const request = { person, ...requestIdOfKey('', null), kind: POD_CONSENT, body, waitMs: LOOK_MS };
+    const request = { person, ...requestIdOfKey('', null), ...payloadOf(POD_CONSENT, body), waitMs: LOOK_MS };
     const said = await this.visitors.ask(request);
     const refuse = (code: ErrorCode, why: Reason, retryAfterUs = 0): Refused => ({
       code,
@@ -133,7 +133,7 @@ export class SignedAgents {
       // Nothing has been started yet, so the outcome is definite.
       return refuse(code === UNKNOWN_OUTCOME ? NOT_READY : code, upgradeReason(detail), retryAfterUs);
     }
-    const { book, hasSealed } = said.body as PodConsented;
+    const { book, hasSealed } = expectBody(said, POD_CONSENTED);
     const shut = this.findMissingConsent(person, pod, book);
     if (shut !== null) return refuse(CONSENT_REQUIRED, shut);
     return hasSealed && !hasResultKey ? refuse(NO_ELIGIBLE_NODE, because('result-key-required')) : null;

@@ -18,7 +18,6 @@ import { readDocument, sendRequestError, type Authenticator } from '../access/au
 import { sendError } from '../base/http-replies.ts';
 import { tariffsOf } from '../../../core/economy/ledger/accounts.ts';
 import { findCancelledTariff } from '../../../core/economy/ledger/validation.ts';
-import type { DocumentBatch } from '../../../core/governance/gossip.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { explain, type Reason } from '../../../core/wording/reason.ts';
 
@@ -123,6 +122,6 @@ class EnvelopeCalls implements SignedClients {
 /** The clients of earlier releases do not check whether a first charter would cancel a tariff. */
 function findCharterConflict(node: Node, { kind, body }: Envelope): Reason | null {
   if (kind !== GOVERNANCE_SUBMIT || node.config.decided) return null;
-  const charter = (body as DocumentBatch).documents.find((one) => one.charter !== null)?.charter;
+  const charter = body.documents.find((one) => one.charter !== null)?.charter;
   return charter ? findCancelledTariff(tariffsOf(node), charter.wallUs, Date.now() * 1_000) : null;
 }

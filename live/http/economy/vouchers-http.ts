@@ -9,7 +9,7 @@ import {
   type Redemption,
 } from '../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
-import { checkVoucher, REDEEM, REDEEMED, type Redeemed } from '../../../core/economy/ledger/vouchers.ts';
+import { checkVoucher, REDEEM, REDEEMED } from '../../../core/economy/ledger/vouchers.ts';
 import { decodeDocument } from '../../../core/kernel/document-codec.ts';
 import { NOBODY } from '../../../core/kernel/peers.ts';
 import { peer, record, text } from '../../../core/kernel/shape.ts';
@@ -131,7 +131,7 @@ async function submit(user: GatewayUser, subscriber: number, redemption: Redempt
     const id = { owner: subscriber, ...requestIdOfKey('', null) };
     const reply = await user.owner.calls.ask(id, REDEEM, { subscriber, redemption }, WAIT_MS);
     if (reply?.kind !== REDEEMED) break;
-    const { fault } = reply.body as Redeemed;
+    const { fault } = reply.body;
     if (codeOf(fault) !== 'voucher-pending') return fault;
   }
   return because('voucher-pending');

@@ -1,7 +1,8 @@
 /** Submits HTTP inference requests to the core, on behalf of their signer or else the gateway's default user. */
 import { createHash } from 'node:crypto';
+import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
+import { Envelope, createEnvelope } from '../../../core/kernel/envelope.ts';
 import type { UsageRecord } from '../../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
 import { priorityAt } from '../../../core/economy/usage/account-status.ts';
@@ -175,7 +176,7 @@ export class GatewayUser implements LocalUser {
   }
 
   /** Sends a feature's message, and resolves to the reply, or to null on timeout. */
-  say(kind: number, body: unknown, ms: number): Promise<Reply | null> {
+  say<K extends Kind>(kind: K, body: BodyFor<K>, ms: number): Promise<Reply | null> {
     const id = { owner: this.peer, boot: this.live.bootNumber, n: this.nextN++ };
     return this.owner.calls.ask(id, kind, body, ms);
   }
@@ -190,12 +191,12 @@ export class GatewayUser implements LocalUser {
     const open = this.open.get(id);
     // Messages about the request to other nodes also pass through here.
     if (open === undefined || to !== origin) return false;
-    if (kind === RECEIPT) open.receipt = body as UsageRecord;
-    else if (kind === PIECE) this.relay(id, open, body as Piece);
+    if (kind === RECEIPT) open.receipt = body;
+    else if (kind === PIECE) this.relay(id, open, body);
     // Defer, because the receipt follows the answer in the same step.
-    else if (kind === ANSWER) queueMicrotask(() => this.end(id, OK, body as Answer, null));
+    else if (kind === ANSWER) queueMicrotask(() => this.end(id, OK, body, null));
     else if (kind === REFUSED) {
-      const refused = body as Refused;
+      const refused = body;
       this.end(id, refused.code, null, refused);
     }
     return true;
@@ -302,10 +303,14 @@ export class GatewayUser implements LocalUser {
     return partitionOf(this.live.ids.idOf(person), apiKeyId, cacheScope);
   }
 
-  private send({ person, boot, n, attempt }: PendingRequest, kind: number, body: unknown): string | null {
+  private send<K extends Kind>(
+    { person, boot, n, attempt }: PendingRequest,
+    kind: K,
+    body: BodyFor<K>,
+  ): string | null {
     const { driver } = this.live;
-    const header = { kind, from: person, origin: person, to: driver.node.self, originBoot: boot, n, attempt };
-    const envelope = Object.assign(new Envelope(), header, { body });
+    const header = { from: person, origin: person, to: driver.node.self, originBoot: boot, n, attempt };
+    const envelope = createEnvelope(header, kind, body);
     this.live.prompts.track(envelope);
     return driver.deliverOwn(envelope);
   }

@@ -62,7 +62,11 @@ export function readWriteHead(
 }
 
 /** Returns null for a client that does not understand listed versions, and so cannot see the mark of a stale read. */
-export function readOptionsOf(live: LiveNode, { query }: Request, isChunk: boolean): PodRead['options'] {
+export function readOptionsOf(
+  live: LiveNode,
+  { query }: Request,
+  isChunk: boolean,
+): Required<PodRead>['options'] {
   if (!isChunk) return query['listed'] === 'true' ? { chunk: null } : null;
   const { host, epoch, n, index, isLast, hash } = query;
   const dot = { host, epoch: Number(epoch), n: Number(n) };

@@ -1,27 +1,23 @@
 /** Submits signed pod requests to the core on behalf of their signers, and waits for the replies. */
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
+import { payloadOf, type Kind, type BodyFor, type Payload } from '../../../core/kernel/payload.ts';
+import { Envelope, createEnvelope } from '../../../core/kernel/envelope.ts';
 import { REFUSED, type Refused } from '../../../core/schema/kinds.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../../core/schema/outcomes.ts';
 import type { LiveNode, SignedClients } from '../../node/live-node.ts';
 
 /** A pod request. `person`, `boot` and `n` identify it, and stay the same across retries. */
-export interface PodRequest {
+export interface PodRequest<K extends Kind> {
   readonly person: Peer;
   readonly boot: number;
   readonly n: number;
-  readonly kind: number;
-  readonly body: unknown;
+  readonly kind: K;
+  readonly body: BodyFor<K>;
   readonly waitMs: number;
 }
 
-interface PodAnswer {
-  readonly kind: number;
-  readonly body: unknown;
-}
-
 /** The outcome, or null on timeout. */
-export type PodOutcome = PodAnswer | { readonly refused: Refused } | null;
+export type PodOutcome = Payload | { readonly refused: Refused } | null;
 
 /** Extra time for the core to report what it knows after the request's own timeout. */
 const PATIENCE_MS = 3_000;
@@ -47,7 +43,7 @@ export class PodRequests implements SignedClients {
   }
 
   /** Resolves on a reply or a timeout. Duplicates of an open request share its outcome. */
-  ask(request: PodRequest): Promise<PodOutcome> {
+  ask<K extends Kind>(request: PodRequest<K>): Promise<PodOutcome> {
     const key = keyOf(request.person, request.boot, request.n);
     const already = this.waiting.get(key);
     if (already !== undefined) return new Promise((resolve) => already.waiters.push(resolve));
@@ -67,7 +63,7 @@ export class PodRequests implements SignedClients {
   receive({ kind, to, origin, originBoot, n, body }: Envelope): boolean {
     const key = keyOf(origin, originBoot, n);
     if (to !== origin || !this.waiting.has(key)) return false;
-    this.end(key, kind === REFUSED ? { refused: body as Refused } : { kind, body });
+    this.end(key, kind === REFUSED ? { refused: body } : payloadOf(kind, body));
     return true;
   }
 
@@ -75,15 +71,9 @@ export class PodRequests implements SignedClients {
     for (const key of [...this.waiting.keys()]) this.end(key, null);
   }
 
-  private envelopeOf({ person, boot, n, kind, body }: PodRequest): Envelope {
-    const envelope = new Envelope();
-    envelope.kind = kind;
-    envelope.from = envelope.origin = person;
-    envelope.to = this.live.driver.node.self;
-    envelope.originBoot = boot;
-    envelope.n = n;
-    envelope.body = body;
-    return envelope;
+  private envelopeOf<K extends Kind>({ person, boot, n, kind, body }: PodRequest<K>): Envelope {
+    const header = { from: person, origin: person, to: this.live.driver.node.self, originBoot: boot, n };
+    return createEnvelope(header, kind, body);
   }
 
   private end(key: string, said: PodOutcome): void {

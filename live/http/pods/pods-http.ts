@@ -1,5 +1,6 @@
 /** Pod routes, for owners and the readers they have authorised. Every request is signed. */
 import type { Express, Request, Response } from 'express';
+import { expectBody, type BodyFor, type Kind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Shape } from '../../../core/kernel/shape.ts';
@@ -183,7 +184,7 @@ class PodHandlers {
       const { owner, number } = visit;
       const body = { deletion: { owner, number, signature }, circle: [], ...timeOf(visit) };
       const said = await this.ask(visit, kinds.POD_DELETE, body);
-      const isPending = said !== null && 'body' in said && !(said.body as records.PodDeleted).isCertified;
+      const isPending = said !== null && 'body' in said && !expectBody(said, kinds.POD_DELETED).isCertified;
       this.send(response, visit, said, records.podDeletedBody, isPending ? 202 : 200);
     } catch (error) {
       sendRequestError(this.live, response, visit, error);
@@ -230,7 +231,7 @@ class PodHandlers {
       const options = readOptionsOf(this.live, request, isChunk);
       const body = { owner, number, ...use, region: '', options, ...timeOf(visit) };
       const said = await this.ask(visit, kinds.POD_READ, body);
-      if (said !== null && 'body' in said) return said.body as records.PodFound;
+      if (said !== null && 'body' in said) return expectBody(said, kinds.POD_FOUND);
       this.send(response, visit, said, records.podFoundBody);
     } catch (error) {
       sendRequestError(this.live, response, visit, error);
@@ -251,7 +252,7 @@ class PodHandlers {
       throw new JsonError('the document names a different pod than the path');
   }
 
-  private ask(visit: SignedPodCall, kind: number, body: unknown): Promise<PodOutcome> {
+  private ask<K extends Kind>(visit: SignedPodCall, kind: K, body: BodyFor<K>): Promise<PodOutcome> {
     const { person, key, waitMs, bodyHash, pod } = visit;
     const { boot, n } = requestIdOfKey(this.live.ids.idOf(person), key);
     if (key !== null) {

@@ -1,12 +1,11 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { AGENT, REFUSED, RUN, STORE, type Refused, type Store } from '../../../core/schema/kinds.ts';
+import { AGENT, REFUSED, RUN, STORE, type Store } from '../../../core/schema/kinds.ts';
 import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
 import { mayHaveEnded } from './status-reports.ts';
 import { isHonest, ownPeerOf, SECOND_US } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered, labelOf } from '../support/invariant.ts';
+import { InternalCheck, isCovered, labelOf, type Handled, type Sent } from '../support/invariant.ts';
 import {
   BEGUN,
   CONSENT_REQUIRED,
@@ -37,7 +36,7 @@ export class AgentAdmissionCheck extends InternalCheck {
   /** Number of runs, keyed by agent and step. */
   private readonly runs = new PerBoot(() => new Map<string, number>());
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<AgentAdmissionCheck>): void {
     const asker = world.machines[envelope.from];
     const host = world.machines[envelope.to];
     const agent = world.owners.agentOf(envelope);
@@ -46,23 +45,23 @@ export class AgentAdmissionCheck extends InternalCheck {
       this.asked = { event: world.events, agent, causes: causesOf(world, host, agent) };
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<AgentAdmissionCheck>): void {
     const { kind, from, to, body } = envelope;
     const host = world.machines[from];
     if (host?.adversary !== null) return;
     if (kind === RUN && from === to) this.checkAttempts(world, host, world.owners.agentOf(envelope));
-    if (kind === STORE) this.checkQueue(world, host, body as Store);
+    if (kind === STORE) this.checkQueue(world, host, body);
     if (kind === RUN || this.asked?.event !== world.events) return;
     const { agent, causes } = this.asked;
     const say = (what: string): void =>
       this.violate(world, `${labelOf(agent.asked)}: ${host.spec.name} ${what}`);
     this.checked++;
     if (kind === STORE) {
-      if (causes.length > 0 && (body as Store).writes.some(({ key }) => key === keyOf(world, agent)))
+      if (causes.length > 0 && body.writes.some(({ key }) => key === keyOf(world, agent)))
         say(`admits the agent but should have rejected it with error ${causes[0]}`);
       return;
     }
-    const { code } = body as Refused;
+    const { code } = body;
     const { wallUs } = world.stepper.clockOf(host);
     const isDoubtful =
       (code === CONSENT_REQUIRED && agent.consentFlows.some((flow) => mayHaveEnded(world, flow, wallUs))) ||

@@ -1,7 +1,6 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { INFER, type Infer } from '../../../core/schema/kinds.ts';
+import { INFER } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../support/invariant.ts';
+import { Guarantee, labelOf, type Sent } from '../support/invariant.ts';
 
 /** Checks that agents run only with their owners' consent (R4-6, R6.2-4). */
 export class AgentConsentCheck extends Guarantee {
@@ -10,10 +9,10 @@ export class AgentConsentCheck extends Guarantee {
   readonly promise = 'no agent step runs without the owner’s consent';
   readonly watches = { sent: [INFER] };
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<AgentConsentCheck>): void {
     const { spec, adversary } = world.machines[envelope.from];
     if (adversary !== null) return;
-    for (const asked of this.lineage.requestsOf((envelope.body as Infer).prompt.hash)) {
+    for (const asked of this.lineage.requestsOf(envelope.body.prompt.hash)) {
       if (!('agent' in asked)) continue;
       this.checked++;
       // Use the owner's own record of consent, because the plan that reached the node may have been altered.

@@ -1,12 +1,11 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { INFER, RUN, STORE, type Infer, type Store } from '../../../core/schema/kinds.ts';
+import { INFER, RUN, STORE, type Infer } from '../../../core/schema/kinds.ts';
 import type { AgentRecord, ProposedPlan } from '../../../core/schema/agent-plan.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
-import { Guarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
+import { Guarantee, labelOf, losesSyncedWrites, type Sent } from '../support/invariant.ts';
 import { BEGUN, FAILED, SKEW_US, RETRYABLE } from '../support/constants.ts';
 
 /** Tolerance for time charged to an agent but not used, which covers step overhead and clock readings. */
@@ -34,17 +33,17 @@ export class AgentPlanExecutionCheck extends Guarantee {
   /** Number of runs, keyed by host, boot, agent and step. */
   private readonly runs = new Map<string, number>();
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<AgentPlanExecutionCheck>): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null || machine.spec.compute === null) return;
     if (kind === STORE) {
-      for (const { key, record } of (body as Store).writes)
+      for (const { key, record } of body.writes)
         if (key.startsWith(AGENT)) this.checkRecord(world, machine, key, record?.agent ?? null);
-    } else if (kind === INFER) this.checkBeginning(world, machine, body as Infer);
+    } else if (kind === INFER) this.checkBeginning(world, machine, body);
     else if (from === to) {
       const agent = world.owners.agentOf(envelope);
-      if (agent !== null) this.checkStep(world, machine, agent, body as RequestSpec);
+      if (agent !== null) this.checkStep(world, machine, agent, body);
     }
   }
 

@@ -1,13 +1,13 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { AGENT_STATE, AGENT_STOP, AGENTS_FOUND, STEP_RESULT } from '../../../core/schema/kinds.ts';
-import type { AgentsFound, AgentState, StepResult, StopAgent } from '../../../core/schema/agent-plan.ts';
+import type { AgentState } from '../../../core/schema/agent-plan.ts';
 import type { ConsentFlow } from '../../people/consent/consent-flow.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { CLOCKS_APART_US, ownPeerOf } from '../support/node-conditions.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
-import { InternalCheck, labelOf } from '../support/invariant.ts';
+import { InternalCheck, labelOf, type Sent } from '../support/invariant.ts';
 import { BEGUN, CONSENT_REQUIRED, FAILED } from '../support/constants.ts';
 import { mayBeVoid } from '../support/salvages.ts';
 
@@ -46,7 +46,7 @@ export class AgentStatusReportsCheck extends InternalCheck {
     }
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<AgentStatusReportsCheck>): void {
     const { kind, from, to, body } = envelope;
     if (kind === AGENT_STOP) {
       this.noteStop(world, envelope);
@@ -56,12 +56,12 @@ export class AgentStatusReportsCheck extends InternalCheck {
     // Skip messages forwarded to the owner: they were checked when the host sent them.
     if (machine === undefined || machine.adversary !== null || to >= world.machines.length) return;
     if (kind === AGENTS_FOUND) {
-      const { by, agents } = body as AgentsFound;
+      const { by, agents } = body;
       if (by !== from || machine.node.agents === null) return;
       for (const state of agents) this.checkState(world, machine, state);
       this.checkList(world, machine, envelope.origin, agents);
-    } else if ((body as AgentState | StepResult).host !== from) return;
-    else if (kind === AGENT_STATE) this.checkState(world, machine, body as AgentState);
+    } else if (body.host !== from) return;
+    else if (kind === AGENT_STATE) this.checkState(world, machine, body);
     else this.checkResult(world, machine, envelope);
   }
 
@@ -81,21 +81,21 @@ export class AgentStatusReportsCheck extends InternalCheck {
     }
   }
 
-  private noteStop(world: World, envelope: Envelope): void {
+  private noteStop(world: World, envelope: Envelope<typeof AGENT_STOP>): void {
     const agent = world.owners.agentOf(envelope);
     if (agent === null) return;
     const asked = this.asked.get(agent.index) ?? { isStopped: false, isRevoked: false };
-    const { isRevoked } = envelope.body as StopAgent;
+    const { isRevoked } = envelope.body;
     asked.isRevoked ||= isRevoked;
     asked.isStopped ||= !isRevoked;
     this.asked.set(agent.index, asked);
   }
 
-  private checkResult(world: World, machine: Machine, envelope: Envelope): void {
+  private checkResult(world: World, machine: Machine, envelope: Envelope<typeof STEP_RESULT>): void {
     const agent = world.owners.agentOf(envelope);
     if (agent === null) return;
     this.checked++;
-    const { step, answer, generatedTokens, used } = envelope.body as StepResult;
+    const { step, answer, generatedTokens, used } = envelope.body;
     const kept = recordOn(machine, keyOf(world, agent))?.results[step];
     if (kept?.answer.hash !== answer.hash || kept.generatedTokens !== generatedTokens)
       this.violate(

@@ -1,8 +1,6 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { AGENT, STEP_RESULT } from '../../../core/schema/kinds.ts';
-import type { Ref } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, losesSyncedWrites, labelOf } from '../support/invariant.ts';
+import { Guarantee, losesSyncedWrites, labelOf, type Sent, type Handled } from '../support/invariant.ts';
 
 interface Released {
   readonly hash: string;
@@ -24,7 +22,7 @@ export class AgentStepResultsCheck extends Guarantee {
   /** Agents that a gateway placed again after a crash, having forgotten which host it had asked. */
   private readonly forgotten = new Set<number>();
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<AgentStepResultsCheck>): void {
     const agent = world.owners.agentOf(envelope);
     const gateway = world.machines[envelope.from];
     if (agent === null || gateway === undefined) return;
@@ -33,14 +31,10 @@ export class AgentStepResultsCheck extends Guarantee {
     else if (this.lives.get(key) !== gateway.lives) this.forgotten.add(agent.index);
   }
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<AgentStepResultsCheck>): void {
     const agent = world.owners.agentOf(envelope);
     if (agent === null || envelope.to < world.machines.length) return;
-    const { host, step, answer } = envelope.body as {
-      readonly host: number;
-      readonly step: number;
-      readonly answer: Ref;
-    };
+    const { host, step, answer } = envelope.body;
     // A disk that loses synced writes can make the host repeat a step.
     if (losesSyncedWrites(world, world.machines[host]?.spec.name ?? '')) return;
     const isByAdversary = [host, envelope.from].some(

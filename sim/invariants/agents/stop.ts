@@ -1,8 +1,7 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { AGENT_STATE, AGENT_STOP, INFER, STORE, type Infer, type Store } from '../../../core/schema/kinds.ts';
+import { AGENT_STATE, AGENT_STOP, INFER, STORE, type Store } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
+import { Guarantee, labelOf, losesSyncedWrites, type Handled, type Sent } from '../support/invariant.ts';
 import { BEGUN } from '../support/constants.ts';
 import { hadAdversary } from '../support/exemptions.ts';
 import { isInService, isUndisturbed } from '../support/undisturbed.ts';
@@ -29,7 +28,7 @@ export class AgentStopCheck extends Guarantee {
   /** The last event in which a host received a stop request. */
   private askedIn = -1;
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<AgentStopCheck>): void {
     const agent = world.owners.agentOf(envelope);
     const machine = world.machines[envelope.to];
     // Ignore the hop from the owner to the gateway, which runs no agents.
@@ -46,17 +45,17 @@ export class AgentStopCheck extends Guarantee {
     if (isAccepted) this.stopOf(agent.index * world.machines.length + envelope.to).life = machine.lives;
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<AgentStopCheck>): void {
     const { from, kind, body } = envelope;
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
     if (kind === STORE) {
-      this.noteEnds(world, machine, body as Store);
+      this.noteEnds(world, machine, body);
       return;
     }
     if (kind === AGENT_STATE) {
       const agent = world.owners.agentOf(envelope);
-      const { host, state } = body as { readonly host: number; readonly state: number };
+      const { host, state } = body;
       if (agent === null || host !== from) return;
       if (state === BEGUN && this.askedIn === world.events)
         this.violate(
@@ -70,7 +69,7 @@ export class AgentStopCheck extends Guarantee {
       stop.isSaid = !losesSyncedWrites(world, machine.spec.name);
       return;
     }
-    for (const asked of this.lineage.requestsOf((body as Infer).prompt.hash)) {
+    for (const asked of this.lineage.requestsOf(body.prompt.hash)) {
       if (!('agent' in asked)) continue;
       const stop = this.stops.get(asked.agent * world.machines.length + from);
       if (stop === undefined) continue;

@@ -1,11 +1,10 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { DIRECTORY, EVIDENCE, ROWS, TESTIMONY_SUM } from '../../../core/schema/kinds.ts';
-import type { DirectoryPart, EvidenceFound, Rows } from '../../../core/schema/registry-bodies.ts';
+import type { DirectoryPart } from '../../../core/schema/registry-bodies.ts';
 import type { TestimonySum } from '../../../core/schema/standing-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 
 type Index = NonNullable<Machine['node']['index']>;
@@ -35,7 +34,7 @@ export class DirectoryAntiEntropyCheck extends InternalCheck {
   /** Maps each checksum of vouches and audits to the signatures that it covered. */
   private readonly summed = new Map<string, string>();
 
-  override onHandled(world: World, { from, to, body }: Envelope): void {
+  override onHandled(world: World, { from, to, body }: Handled<DirectoryAntiEntropyCheck>): void {
     this.settle(world);
     const asker = world.machines[from];
     const machine = world.machines[to];
@@ -46,7 +45,7 @@ export class DirectoryAntiEntropyCheck extends InternalCheck {
     // The node first removes members whose admission has expired, which changes its checksums.
     if (membership !== null && wallUs >= membership.table.nextExpiryWallUs) return;
     this.checked++;
-    const part = body as DirectoryPart;
+    const part = body;
     const { directory } = index;
     if (part.sums.length > 0) {
       const isSame = hasSums(directory, part.sums);
@@ -77,19 +76,18 @@ export class DirectoryAntiEntropyCheck extends InternalCheck {
     this.due = due;
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<DirectoryAntiEntropyCheck>): void {
     if (envelope.kind === TESTIMONY_SUM) {
-      this.checkSum(world, world.machines[envelope.from], envelope.body as TestimonySum);
+      this.checkSum(world, world.machines[envelope.from], envelope.body);
       return;
     }
     this.owed.onSent(world, envelope);
     const { due } = this;
     if (due?.event !== world.events) return;
     const { kind, body } = envelope;
-    if (kind === EVIDENCE) due.proofs.delete((body as EvidenceFound).evidence.first.manifest.id);
-    else if (kind === DIRECTORY)
-      for (const peer of (body as DirectoryPart).wanted) due.questions.delete(peer);
-    else for (const { announced } of (body as Rows).rows) due.rows.delete(announced.manifest.id);
+    if (kind === EVIDENCE) due.proofs.delete(body.evidence.first.manifest.id);
+    else if (kind === DIRECTORY) for (const peer of body.wanted) due.questions.delete(peer);
+    else for (const { announced } of body.rows) due.rows.delete(announced.manifest.id);
   }
 
   /** If a withdrawn vouch left the checksum unchanged, an index node that missed the withdrawal would never learn of it. */

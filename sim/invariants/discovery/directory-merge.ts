@@ -1,5 +1,4 @@
 import type { ManifestVersion } from '../../../core/schema/manifest.ts';
-import type { Rows } from '../../../core/schema/registry-bodies.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import {
@@ -13,7 +12,7 @@ import {
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { acceptsFrom, ownPeerOf, READY, versionListed } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled } from '../support/invariant.ts';
 
 /** A directory is the CRDT merge of all the announcements that its index node has received (R3-2). */
 export class DirectoryMergeCheck extends InternalCheck {
@@ -54,11 +53,11 @@ export class DirectoryMergeCheck extends InternalCheck {
     }
   }
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, body }: Handled<DirectoryMergeCheck>): void {
     const sender = world.machines[from];
     const machine = world.machines[to];
     if (kind === BEAT) {
-      if (sender !== undefined && machine !== undefined) this.hearBeat(world, machine, from, body as Beat);
+      if (sender !== undefined && machine !== undefined) this.hearBeat(world, machine, from, body);
       return;
     }
     if (sender === undefined || machine === undefined || sender.adversary !== null) return;
@@ -66,11 +65,11 @@ export class DirectoryMergeCheck extends InternalCheck {
     const { maxDirectory, silentAfterUs } = config.parameters;
     if (index === null || index.directory.size >= maxDirectory || !acceptsFrom(world, machine, from)) return;
     // A second-hand report of a node that has timed out does not add it to the directory.
-    const rows = kind === ROWS ? (body as Rows).rows.filter(({ ageUs }) => ageUs < silentAfterUs) : null;
-    this.brought = rows === null ? [body as Announcement] : rows.map(({ announced }) => announced);
+    const rows = kind === ROWS ? body.rows.filter(({ ageUs }) => ageUs < silentAfterUs) : [];
+    this.brought = kind !== ROWS ? [body] : rows.map(({ announced }) => announced);
     const { directory } = index;
-    if (rows === null) {
-      const { manifest, version } = body as Announcement;
+    if (kind !== ROWS) {
+      const { manifest, version } = body;
       const isNew = !isHeld(versionListed(directory, ownPeerOf(world, machine, manifest.id)), version);
       this.isNews = isNew && from === manifest.id;
     }

@@ -1,9 +1,8 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { EvidenceFound, Rows } from '../../../core/schema/registry-bodies.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { Guarantee, type Sent, type Handled } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
 import { Announced } from './manifest-authenticity.ts';
@@ -25,9 +24,9 @@ export class EquivocationCheck extends Guarantee {
   private readonly listed = new PerBoot(() => new Map<number, kinds.Announcement | null>());
   private readonly guilty = new PerBoot(() => new Set<number>());
 
-  override onNoted(world: World, { from, body }: Envelope): void {
+  override onNoted(world: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
     const index = world.machines[from];
-    const { note, chosen } = body as kinds.Noted;
+    const { note, chosen } = body;
     if (note !== kinds.NOTE_QUARANTINED) {
       if (world.adversaries.length === 0) return;
       if (note === kinds.NOTE_JOINED) this.listed.of(index).set(chosen, null);
@@ -41,11 +40,11 @@ export class EquivocationCheck extends Guarantee {
       this.violate(world, `${index.spec.name} quarantines ${spec.name}, which has not equivocated`);
   }
 
-  override onSent(world: World, { kind, from, body }: Envelope): void {
+  override onSent(world: World, { kind, from, body }: Sent<EquivocationCheck>): void {
     if (world.adversaries.length === 0) return;
     const sender = world.machines[from];
     if (kind === kinds.MANIFEST) {
-      const { manifest, version } = body as kinds.Announcement;
+      const { manifest, version } = body;
       if (from !== manifest.id || sender.adversary === null) return;
       this.said.add(manifest, version);
       this.versions.set(from, JSON.stringify(version));
@@ -53,7 +52,7 @@ export class EquivocationCheck extends Guarantee {
     }
     const guilty = this.guilty.of(sender);
     if (guilty.size > 0) this.checked++;
-    const { candidates, bridges } = body as kinds.Found;
+    const { candidates, bridges } = body;
     for (const peer of [...candidates.map((candidate) => candidate.peer), ...bridges])
       if (guilty.has(peer) || (this.versions.has(peer) && hasProofOnDisk(world, sender, peer)))
         this.violate(
@@ -62,19 +61,18 @@ export class EquivocationCheck extends Guarantee {
         );
   }
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, body }: Handled<EquivocationCheck>): void {
     const index = world.machines[to];
     if (this.versions.size === 0 || index === undefined) return;
     // An index node accepts messages from the members that it lists, and always stores evidence against them.
     const listed = this.listed.of(index);
     if (!listed.has(from) || !isMemberOnDisk(world, index)) return;
     if (kind === kinds.EVIDENCE) {
-      const { first, second } = (body as EvidenceFound).evidence;
+      const { first, second } = body.evidence;
       if (listed.has(first.manifest.id)) this.compare(index, first, second);
       return;
     }
-    const all =
-      kind === kinds.ROWS ? (body as Rows).rows.map((row) => row.announced) : [body as kinds.Announcement];
+    const all = kind === kinds.ROWS ? body.rows.map((row) => row.announced) : [body];
     for (const announced of all) {
       const { id } = announced.manifest;
       const before = listed.get(id);

@@ -1,13 +1,12 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { Dialled } from '../../../core/schema/device-bodies.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import { MAX_DRIFT_PPM, readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, isAlive, isDraining, LEFT } from '../support/node-conditions.ts';
-import { deleteKeysBelow, InternalCheck } from '../support/invariant.ts';
+import { deleteKeysBelow, InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { NOT_READY } from '../support/constants.ts';
 import { wasDemoted } from '../trust/attested-trust.ts';
 
@@ -59,7 +58,7 @@ export class LookupCacheCheck extends InternalCheck {
     }
   }
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<LookupCacheCheck>): void {
     const { kind, from, attempt } = envelope;
     if (kind === kinds.DIALLED) {
       this.noteUnreached(world, envelope);
@@ -91,8 +90,8 @@ export class LookupCacheCheck extends InternalCheck {
   }
 
   /** A refused connection counts as an immediate timeout. */
-  private noteUnreached({ machines, nowUs }: World, { to, body }: Envelope): void {
-    const { peer, isReached } = body as Dialled;
+  private noteUnreached({ machines, nowUs }: World, { to, body }: Envelope<typeof kinds.DIALLED>): void {
+    const { peer, isReached } = body;
     const machine = machines[to];
     if (isReached || peer === null || machine === undefined || machine.wire !== null) return;
     const { gateway, bridge } = machine.node;
@@ -105,7 +104,7 @@ export class LookupCacheCheck extends InternalCheck {
     }
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<LookupCacheCheck>): void {
     const { kind, from, to } = envelope;
     const machine = world.machines[from];
     const found = searchOf(machine, envelope);
@@ -135,14 +134,14 @@ export class LookupCacheCheck extends InternalCheck {
   }
 
   /** Checks a gateway's report that no index node answered. */
-  override onNoted(world: World, envelope: Envelope): void {
+  override onNoted(world: World, envelope: Envelope<typeof kinds.NOTED>): void {
     const request = world.users.requestOf(envelope);
     const { node, spec, index, wire, adversary } = world.machines[envelope.from];
     if (request === null || wire !== null || adversary !== null) return;
     const key = request.index * world.machines.length + index;
     const round = this.rounds.get(key);
     this.rounds.delete(key);
-    if ((envelope.body as kinds.Noted).code !== NOT_READY || isDraining(node)) return;
+    if (envelope.body.code !== NOT_READY || isDraining(node)) return;
     this.checked++;
     const { recallUs, maxRecalled } = node.config.parameters;
     const { searcher } = node.gateway!;

@@ -7,7 +7,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, surelyHasTrust, trustOf } from '../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered } from '../support/invariant.ts';
+import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
 import { hadAdversary } from '../support/exemptions.ts';
 
@@ -48,11 +48,11 @@ export class LookupResultsCheck extends InternalCheck {
   private asked: kinds.Find | null = null;
   private readonly readyUs: number[] = [];
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, body }: Handled<LookupResultsCheck>): void {
     const machine = world.machines[to];
     if (machine === undefined || machine.node.index === null || from >= world.machines.length) return;
     if (kind === kinds.FIND) {
-      this.asked = body as kinds.Find;
+      this.asked = body;
       return;
     }
     if (from !== to && !acceptsFrom(world, machine, from)) return;
@@ -63,7 +63,7 @@ export class LookupResultsCheck extends InternalCheck {
       if (before !== undefined) before.atUs = world.nowUs;
       return;
     }
-    const { version, load } = body as kinds.Beat;
+    const { version, load } = body;
     // A heartbeat with an unknown manifest version is ignored until the index node has fetched that manifest.
     const listed = versionListed(machine.node.index.directory, ownPeerOf(world, machine, from));
     if (listed?.epoch !== version.epoch || listed.version !== version.version) return;
@@ -75,8 +75,8 @@ export class LookupResultsCheck extends InternalCheck {
     }
   }
 
-  override onNoted(world: World, { from, body }: Envelope): void {
-    const { note, chosen } = body as kinds.Noted;
+  override onNoted(world: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
+    const { note, chosen } = body;
     if (note === kinds.NOTE_READY) {
       this.readyUs[from] = world.nowUs;
       return;
@@ -126,7 +126,7 @@ export class LookupResultsCheck extends InternalCheck {
       );
   }
 
-  override onSent(world: World, { kind, from, body }: Envelope): void {
+  override onSent(world: World, { kind, from, body }: Sent<LookupResultsCheck>): void {
     const machine = world.machines[from];
     if (machine.adversary !== null || machine.node.index === null) return;
     if (kind === kinds.FOUND && this.asked === null) return;
@@ -135,8 +135,8 @@ export class LookupResultsCheck extends InternalCheck {
     const { warmUs } = machine.node.config.parameters;
     if (listensUs < warmUs - 2 - (warmUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(world, `${machine.spec.name} answers a lookup after warming up for only ${listensUs} µs`);
-    if (kind === kinds.OFFERED) this.checkOffers(world, machine, body as Offered);
-    else this.checkFound(world, machine, this.asked!, body as kinds.Found);
+    if (kind === kinds.OFFERED) this.checkOffers(world, machine, body);
+    else this.checkFound(world, machine, this.asked!, body);
   }
 
   /** Checks the list of models sent to a bridge, which decides what other clusters can request. */

@@ -1,10 +1,9 @@
 import type { Manifest, ManifestVersion } from '../../../core/schema/manifest.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { FOUND, MANIFEST, ROWS, type Announcement, type Found } from '../../../core/schema/kinds.ts';
-import type { Rows } from '../../../core/schema/registry-bodies.ts';
+import { FOUND, MANIFEST, ROWS, type Found } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { losesSyncedWrites, Guarantee } from '../support/invariant.ts';
+import { losesSyncedWrites, Guarantee, type Sent } from '../support/invariant.ts';
 import { hadNodeFault } from '../support/exemptions.ts';
 
 /** Epochs have a resolution of one second. */
@@ -27,9 +26,9 @@ export class ManifestAuthenticityCheck extends Guarantee {
     | undefined
   )[] = [];
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<ManifestAuthenticityCheck>): void {
     if (envelope.kind !== MANIFEST) return this.checkListed(world, envelope);
-    const { manifest, version } = envelope.body as Announcement;
+    const { manifest, version } = envelope.body;
     if (envelope.from !== manifest.id) return;
     const machine = world.machines[manifest.id];
     this.checkNumber(world, machine, version, this.said.add(manifest, version));
@@ -72,7 +71,7 @@ export class ManifestAuthenticityCheck extends Guarantee {
       );
   }
 
-  private checkListed(world: World, { kind, from, body }: Envelope): void {
+  private checkListed(world: World, { kind, from, body }: Envelope<typeof FOUND | typeof ROWS>): void {
     const { spec, adversary } = world.machines[from];
     if (adversary !== null) return;
     const check = (peer: number, isAnnounced: boolean): void => {
@@ -83,12 +82,11 @@ export class ManifestAuthenticityCheck extends Guarantee {
           `${spec.name} lists a manifest that ${world.identities.names[peer]} never announced`,
         );
     };
-    if (kind === FOUND)
-      for (const one of (body as Found).candidates) check(one.peer, this.said.describes(one));
+    if (kind === FOUND) for (const one of body.candidates) check(one.peer, this.said.describes(one));
     else
       for (const {
         announced: { manifest, version },
-      } of (body as Rows).rows)
+      } of body.rows)
         check(manifest.id, this.said.has(manifest, version));
   }
 }

@@ -1,11 +1,18 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, CROSS, REFUSED, WORKING, type Cross, type Refused } from '../../../core/schema/kinds.ts';
+import { ANSWER, CROSS, REFUSED, WORKING, type Refused } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
-import { deleteKeysBelow, InternalCheck, isCovered, labelOf } from '../support/invariant.ts';
+import {
+  deleteKeysBelow,
+  InternalCheck,
+  isCovered,
+  labelOf,
+  type Handled,
+  type Sent,
+} from '../support/invariant.ts';
 import { PEER, NO_ELIGIBLE_NODE } from '../support/constants.ts';
 import { wasDemoted } from '../trust/attested-trust.ts';
 import { hadAdversary } from '../support/exemptions.ts';
@@ -43,7 +50,7 @@ export class BridgeRetriesCheck extends InternalCheck {
     readonly isAllowed: boolean;
   } | null = null;
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<BridgeRetriesCheck>): void {
     this.onTick(world);
     const { from, to, attempt, body } = envelope;
     const request = world.users.requestOf(envelope);
@@ -51,7 +58,7 @@ export class BridgeRetriesCheck extends InternalCheck {
     if (request === null || machine.node.bridge === null || machine.wire !== null || !isHonest(machine))
       return;
     if (world.machines[from]?.adversary !== null) return;
-    const { path, want, waitUs } = body as Cross;
+    const { path, want, waitUs } = body;
     const isOffer = waitUs !== null;
     const key = request.index * world.machines.length + to;
     if (path.length === 0 && this.outward.get(key)?.life !== machine.lives)
@@ -60,7 +67,7 @@ export class BridgeRetriesCheck extends InternalCheck {
     this.brought = { event: world.events, by: from, to: machine, request, isAllowed };
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<BridgeRetriesCheck>): void {
     const { kind, from, to, origin, originBoot, n, attempt, body } = envelope;
     if (kind === WORKING && this.brought === null) return;
     const machine = world.machines[from];
@@ -76,14 +83,14 @@ export class BridgeRetriesCheck extends InternalCheck {
       this.brought = null;
       this.checked++;
       if (kind === WORKING && isAnswered) complain('restarts a request that it has already answered');
-      const isBarred = kind === REFUSED && (body as Refused).code === NO_ELIGIBLE_NODE;
+      const isBarred = kind === REFUSED && body.code === NO_ELIGIBLE_NODE;
       if (isBarred && brought.isAllowed && !isAnswered) complain('rejects a request that its peering allows');
     }
     if (kind === WORKING) return;
     const key = request.index * world.machines.length + from;
     const outward = this.outward.get(key);
     if (kind === CROSS) {
-      if ((body as Cross).path.length > 0) outward?.tried.push(to);
+      if (body.path.length > 0) outward?.tried.push(to);
       return;
     }
     const isOutward = outward?.life === machine.lives && outward.asker === to && outward.attempt === attempt;
@@ -97,8 +104,7 @@ export class BridgeRetriesCheck extends InternalCheck {
       complain('does not remember that it answered the request');
     if (!isOutward || bridge.outward.searches.holds(origin, originBoot, n)) return;
     this.outward.delete(key);
-    const other =
-      kind === ANSWER || isAnswered ? null : findUntriedBridge(world, machine, outward, body as Refused);
+    const other = kind === ANSWER || isAnswered ? null : findUntriedBridge(world, machine, outward, body);
     if (other !== null && !(outward.tried.length > 0 && this.hasRetries(world, machine)))
       complain(`fails the request without trying ${world.machines[other].spec.name}`);
   }

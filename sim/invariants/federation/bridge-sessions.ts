@@ -1,11 +1,10 @@
 import type { ManifestVersion } from '../../../core/schema/manifest.ts';
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { ConditionTimers, PerBoot } from '../support/per-boot.ts';
 import { findTableFault } from './session-table.ts';
 import { OVERLOADED } from '../support/constants.ts';
@@ -41,7 +40,7 @@ export class BridgeSessionsCheck extends InternalCheck {
   private isRanked = false;
   private readonly faults = new ConditionTimers();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<BridgeSessionsCheck>): void {
     const { kind, from, to, body } = envelope;
     // A node ignores messages until it is ready.
     if (world.machines[to]?.node.phase !== READY) return;
@@ -49,7 +48,7 @@ export class BridgeSessionsCheck extends InternalCheck {
       const { origin, originBoot, n } = envelope;
       const isKnown = world.machines[to].node.bridge?.inward.searches.holds(origin, originBoot, n);
       if (isKnown === false) this.newEvent = world.events;
-      this.isRanked = ((body as kinds.Cross).priority ?? null) !== null;
+      this.isRanked = (body.priority ?? null) !== null;
       return;
     }
     if (kind === kinds.SESSION) {
@@ -60,7 +59,7 @@ export class BridgeSessionsCheck extends InternalCheck {
     }
     const isDoubtful = (world.machines[from]?.adversary ?? null) !== null;
     const heard = this.heard.of(world.machines[to]);
-    for (const item of (body as kinds.ClusterNews).records) {
+    for (const item of body.records) {
       const key = this.keyOf(item);
       const spokenUs = world.nowUs - item.ageUs;
       const before = heard.get(key);
@@ -75,15 +74,14 @@ export class BridgeSessionsCheck extends InternalCheck {
     }
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, body }: Sent<BridgeSessionsCheck>): void {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null || machine.node.bridge === null) return;
     if (kind === kinds.WORKING) this.checkLimit(world, machine, to);
     else if (kind === kinds.REFUSED) {
-      if (!this.isRanked && (body as kinds.Refused).code === OVERLOADED)
-        this.checkLimit(world, machine, to, true);
-    } else if (kind === kinds.CROSS) this.checkCrossing(world, machine, to, body as kinds.Cross);
-    else for (const item of (body as kinds.ClusterNews).records) this.checkNews(world, machine, item);
+      if (!this.isRanked && body.code === OVERLOADED) this.checkLimit(world, machine, to, true);
+    } else if (kind === kinds.CROSS) this.checkCrossing(world, machine, to, body);
+    else for (const item of body.records) this.checkNews(world, machine, item);
   }
 
   override onTick(world: World): void {

@@ -1,10 +1,10 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
-import { CLUSTER_NEWS, SESSION, type ClusterNews } from '../../../core/schema/kinds.ts';
+import { CLUSTER_NEWS, SESSION } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { findInForce, PEERED } from '../governance/decision-logs.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { Guarantee, type Sent } from '../support/invariant.ts';
 import { LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
 import { AUTHORITY_CHANGES, hasProposed, isInService, isUndisturbed } from '../support/undisturbed.ts';
 import { presentTimes } from '../trust/written-rulings.ts';
@@ -20,12 +20,12 @@ export class ClusterRecordsCheck extends Guarantee {
   /** The time of the last heartbeat, by pair of bridges. */
   private readonly beatUs = new Map<number, number>();
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, body }: Sent<ClusterRecordsCheck>): void {
     const machine = world.machines[from];
     if (kind === SESSION) this.beatUs.set(from * world.machines.length + to, world.nowUs);
     if (machine.adversary !== null) return;
     if (kind === SESSION) return this.checkSession(world, machine, world.machines[to]);
-    for (const { record } of (body as ClusterNews).records)
+    for (const { record } of body.records)
       if (!this.judged.has(record)) this.checkRecord(world, machine, record);
   }
 

@@ -1,8 +1,6 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { PEERING, RUN } from '../../../core/schema/kinds.ts';
-import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../support/invariant.ts';
+import { Guarantee, labelOf, type Handled } from '../support/invariant.ts';
 import { KnownPeerings } from './peering-history.ts';
 
 /** Checks cross-cluster requests against the peerings that operators signed, regardless of what bridges believe (R5.2-4). */
@@ -13,7 +11,7 @@ export class ExportedModelsCheck extends Guarantee {
   readonly watches = { handled: [RUN, PEERING] };
   private readonly known = new KnownPeerings();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<ExportedModelsCheck>): void {
     const { from, to, kind } = envelope;
     if (kind === PEERING) {
       this.known.onHandled(world, envelope);
@@ -26,7 +24,7 @@ export class ExportedModelsCheck extends Guarantee {
     // Nothing is guaranteed about the requests that an adversary makes within its own cluster.
     if (asker === undefined || asker.adversary !== null || computer.adversary !== null) return;
     this.checked++;
-    const { model } = envelope.body as RequestSpec;
+    const { model } = envelope.body;
     const home = world.scenario.clusters[request.cluster].name;
     if (!this.known.isExported(world, asker, home, model))
       this.violate(

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { PeeringNews } from '../../../core/schema/kinds.ts';
+import type { PEERING } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { SignedPeering } from '../../base/peerings.ts';
 import type { World } from '../../world/world.ts';
@@ -20,10 +20,10 @@ export class KnownPeerings {
   /** Keyed by bridge and remote cluster, in chronological order. */
   private readonly told = new Map<string, Told[]>();
 
-  onHandled(world: World, { from, to, body }: Envelope): void {
+  onHandled(world: World, { from, to, body }: Envelope<typeof PEERING>): void {
     const bridge = world.machines[to];
     if (bridge === undefined || from < world.machines.length) return;
-    const { peering, revocation } = body as PeeringNews;
+    const { peering, revocation } = body;
     const { left, right, version } = peering;
     const other = left.cluster === bridge.spec.cluster ? right.cluster : left.cluster;
     const key = `${to} ${other}`;

@@ -1,11 +1,11 @@
 import type { Exports, PeeringNews, Session } from '../../../core/schema/border-bodies.ts';
-import type { Agreement } from '../../../core/peering/agreements.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Agreement } from '../../../core/peering/agreements.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { acceptsFrom, READY } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { hadAdversary } from '../support/exemptions.ts';
 
@@ -20,14 +20,13 @@ export class PeeringUpdatesCheck extends InternalCheck {
     steps: true,
     ticks: true,
   } as const;
-  private heard: {
-    readonly kind: number;
-    readonly from: number;
-    readonly body: unknown;
-    /** For a peering update: the version that the bridge held before. */
-    readonly version: number;
-    readonly wasWithdrawn: boolean;
-  } | null = null;
+  private heard:
+    | (Envelope<typeof kinds.OFFERED | typeof kinds.EXPORTS | typeof kinds.PEERING> & {
+        /** For a peering update: the version that the bridge held before. */
+        readonly version: number;
+        readonly wasWithdrawn: boolean;
+      })
+    | null = null;
   private readonly owed = new PendingReplies();
   /** The last export list sent, keyed by bridge, boot and receiver. A receiver does not refetch a version that it knows. */
   private readonly told = new Map<string, Exports>();
@@ -36,26 +35,24 @@ export class PeeringUpdatesCheck extends InternalCheck {
   /** An incoming request that the peering does not allow. */
   private unwanted: { readonly event: number; readonly from: number; readonly why: string } | null = null;
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+  override onHandled(world: World, envelope: Handled<PeeringUpdatesCheck>): void {
+    const { kind, from, to, body } = envelope;
     const machine = world.machines[to];
     if (machine === undefined || machine.wire !== null || machine.node.phase !== READY) return;
     if (machine.node.bridge === null) return;
     if (kind === kinds.SESSION) {
-      this.hearSession(world, machine, from, body as Session);
+      this.hearSession(world, machine, from, body);
       return;
     }
-    if (kind === kinds.EXPORTS)
-      this.brought.set(to * world.machines.length + from, (body as Exports).version);
+    if (kind === kinds.EXPORTS) this.brought.set(to * world.machines.length + from, body.version);
     if (kind !== kinds.CROSS) {
-      const held =
-        kind === kinds.PEERING ? heldWith(machine, otherOf(machine, body as PeeringNews)) : undefined;
+      const held = kind === kinds.PEERING ? heldWith(machine, otherOf(machine, body)) : undefined;
       const wasWithdrawn = (held?.revocation ?? null) !== null;
-      this.heard = { kind, from, body, version: held?.peering.version ?? 0, wasWithdrawn };
+      this.heard = { ...envelope, version: held?.peering.version ?? 0, wasWithdrawn };
       return;
     }
     const other = world.machines[from];
-    if ((body as kinds.Cross).path.length === 0 || other === undefined || other.cluster === machine.cluster)
-      return;
+    if (body.path.length === 0 || other === undefined || other.cluster === machine.cluster) return;
     const held = heldWith(machine, other.spec.cluster);
     if (held === undefined) return;
     this.checked++;
@@ -63,7 +60,7 @@ export class PeeringUpdatesCheck extends InternalCheck {
     const { fromWallUs, untilWallUs } = held.peering;
     const isInForce = wallUs >= fromWallUs && wallUs < untilWallUs;
     const { exports } = sideOf(held, machine.spec.cluster);
-    const { model } = (body as kinds.Cross).want;
+    const { model } = body.want;
     const isExported =
       (exports.includes('*') || exports.includes(model)) &&
       machine.node.bridge.sessions.ownModels.includes(model);
@@ -106,7 +103,7 @@ export class PeeringUpdatesCheck extends InternalCheck {
     if (heard.kind === kinds.OFFERED) {
       // Operators may have voted to withhold some models from all peers.
       const withheld = machine.node.config.decided?.withheldModels ?? [];
-      const models = (heard.body as kinds.Offered).models.filter((model) => !withheld.includes(model));
+      const models = heard.body.models.filter((model) => !withheld.includes(model));
       const { ownModels } = bridge.sessions;
       const isTaken = models.length === ownModels.length && models.every((one, i) => one === ownModels[i]);
       if (!isTaken && machine.node.membership !== null && acceptsFrom(world, machine, heard.from))
@@ -114,10 +111,9 @@ export class PeeringUpdatesCheck extends InternalCheck {
           world,
           `${machine.spec.name} does not update the list of models that its cluster offers`,
         );
-    } else if (heard.kind === kinds.EXPORTS)
-      this.checkExports(world, machine, heard.from, heard.body as Exports);
+    } else if (heard.kind === kinds.EXPORTS) this.checkExports(world, machine, heard.from, heard.body);
     else {
-      const news = heard.body as PeeringNews;
+      const news = heard.body;
       const other = otherOf(machine, news);
       if ((heldWith(machine, other)?.peering.version ?? heard.version) < heard.version)
         this.violate(world, `${machine.spec.name} reverts to an earlier peering with ${other}`);
@@ -139,7 +135,7 @@ export class PeeringUpdatesCheck extends InternalCheck {
     }
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PeeringUpdatesCheck>): void {
     const { kind, from, to, body } = envelope;
     if (kind === kinds.PEERING) {
       this.owed.onSent(world, envelope);
@@ -148,13 +144,13 @@ export class PeeringUpdatesCheck extends InternalCheck {
     const machine = world.machines[from];
     if (machine === undefined || machine.wire !== null || machine.adversary !== null) return;
     if (kind === kinds.EXPORTS) {
-      this.checkTold(world, machine, to, body as Exports);
+      this.checkTold(world, machine, to, body);
       return;
     }
     if (kind === kinds.SESSION) {
       // The bridge must report the export list version that it really has, because the peer will not resend that
       // version.
-      const { heardVersion } = body as Session;
+      const { heardVersion } = body;
       const brought = this.brought.get(from * world.machines.length + to) ?? heardVersion;
       if (heardVersion !== 0 && heardVersion !== brought)
         this.violate(

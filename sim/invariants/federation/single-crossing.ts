@@ -1,7 +1,6 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, CROSS, FIND, RUN, WORKING, type Cross } from '../../../core/schema/kinds.ts';
+import { ANSWER, CROSS, FIND, RUN, WORKING } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../support/invariant.ts';
+import { Guarantee, labelOf, type Handled, type Sent } from '../support/invariant.ts';
 
 /** Checks that a request crosses at most one border between clusters (R5.2-4). */
 export class SingleCrossingCheck extends Guarantee {
@@ -12,15 +11,15 @@ export class SingleCrossingCheck extends Guarantee {
   /** The last event in which a bridge received a request that had already crossed another border. */
   private loopEvent = -1;
 
-  override onHandled(world: World, envelope: Envelope): void {
-    if ((envelope.body as Cross).path.length > 1) this.loopEvent = world.events;
+  override onHandled(world: World, envelope: Handled<SingleCrossingCheck>): void {
+    if (envelope.body.path.length > 1) this.loopEvent = world.events;
     const request = world.users.requestOf(envelope);
     const from = world.machines[envelope.from];
     const to = world.machines[envelope.to];
     if (request === null || from === undefined || from.cluster === to.cluster || from.adversary !== null)
       return;
     this.checked++;
-    const { path } = envelope.body as Cross;
+    const { path } = envelope.body;
     const way = `${labelOf(request)}: came from ${from.spec.name} to ${to.spec.name}`;
     if (from.cluster !== request.cluster) this.violate(world, `${way}, crossing a second border`);
     else if (path.length !== 1 || path[0] !== from.spec.cluster)
@@ -29,7 +28,7 @@ export class SingleCrossingCheck extends Guarantee {
       this.violate(world, `${way}, but the sender is not a bridge`);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<SingleCrossingCheck>): void {
     if (this.loopEvent !== world.events) return;
     const request = world.users.requestOf(envelope);
     const { spec, adversary } = world.machines[envelope.from];

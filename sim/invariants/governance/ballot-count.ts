@@ -1,7 +1,5 @@
 import type { Ballot, Decision, Entry, Proposal } from '../../../core/governance/documents/documents.ts';
-import type { DocumentBatch } from '../../../core/governance/gossip.ts';
 import type { Track } from '../../../core/governance/documents/tracks.ts';
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Ids, Peer } from '../../../core/kernel/peers.ts';
 import type { World } from '../../world/world.ts';
 import {
@@ -19,7 +17,7 @@ import {
   UNSEATED,
   type WrittenLog,
 } from './decision-logs.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { Guarantee, type Sent } from '../support/invariant.ts';
 import { findUnsigned, isQuorum, outcomeOf, recount } from './recount.ts';
 import { MILLION } from '../support/constants.ts';
 
@@ -36,9 +34,8 @@ export class BallotCountCheck extends Guarantee {
   /** Number of entries checked, by decision log. */
   private readonly heights = new Map<string, number>();
 
-  override onSent({ identities }: World, { body }: Envelope): void {
-    for (const { ballot } of (body as DocumentBatch).documents)
-      if (ballot !== null) this.cast.add(describe(identities, ballot));
+  override onSent({ identities }: World, { body }: Sent<BallotCountCheck>): void {
+    for (const { ballot } of body.documents) if (ballot !== null) this.cast.add(describe(identities, ballot));
   }
 
   override onTick(world: World): void {

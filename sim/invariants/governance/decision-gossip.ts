@@ -1,7 +1,5 @@
 import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../core/governance/state.ts';
-import type { GovernanceSync, DocumentBatch } from '../../../core/governance/gossip.ts';
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -14,7 +12,7 @@ import {
   GOVERNANCE_GOSSIP,
   type Holding,
 } from './decision-logs.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
 /** The anti-entropy message. Nodes exchange a checksum, then document names in both directions. */
@@ -56,14 +54,14 @@ export class DecisionGossipCheck extends InternalCheck {
   private readonly news = new PerBoot(() => ({ last: null as News | null }));
   private owed: Owed | null = null;
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, body }: Handled<DecisionGossipCheck>): void {
     this.settle(world);
     const other = world.machines[from];
     const machine = world.machines[to];
     if (kind === GOVERNANCE_SUBMIT) {
       // An adversary's invalid document must not replace the document whose forwarding is being checked.
       if ((other?.adversary ?? null) !== null) return;
-      const signature = signatureOf((body as DocumentBatch).documents[0]);
+      const signature = signatureOf(body.documents[0]);
       // A node that knows no other member cannot forward. Anti-entropy spreads the document later.
       if (signature === '' || !knowsOtherMember(machine) || hasSigned(world, machine, signature)) return;
       // A node without a log, e.g. after losing its disk, rejects the document.
@@ -75,7 +73,7 @@ export class DecisionGossipCheck extends InternalCheck {
     }
     if (!isHonest(machine) || other?.cluster !== machine.cluster || !acceptsFrom(world, machine, from))
       return;
-    const { chain: id, step, sum, entries, names } = body as GovernanceSync;
+    const { chain: id, step, sum, entries, names } = body;
     const holding = findHolding(world, machine, id);
     if (holding === null || !isFollowedBy(world, machine, holding.scope)) return;
     const { chain, open } = holding.held.archive;
@@ -92,19 +90,19 @@ export class DecisionGossipCheck extends InternalCheck {
     this.owed = { ...owed, documents, isNaming };
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, body }: Sent<DecisionGossipCheck>): void {
     const machine = world.machines[from];
     if (machine === undefined || !isHonest(machine)) return;
     const owed = this.owed?.event === world.events && this.owed.to === to ? this.owed : null;
     if (kind === GOVERNANCE_GOSSIP) {
-      const { documents } = body as DocumentBatch;
+      const { documents } = body;
       if (owed !== null) owed.documents -= documents.length;
       const news = this.news.of(machine);
       if (news.last !== null && documents.some((one) => signatureOf(one) === news.last!.signature))
         news.last = null;
       return;
     }
-    const { chain: id, step, sum } = body as GovernanceSync;
+    const { chain: id, step, sum } = body;
     if (step !== SUM) {
       if (owed !== null) owed.isNaming = false;
       return;

@@ -1,7 +1,5 @@
 import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
-import type { DocumentBatch } from '../../../core/governance/gossip.ts';
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -20,7 +18,7 @@ import {
   GOVERNANCE_GOSSIP,
   type Holding,
 } from './decision-logs.ts';
-import { hadFullDisk, InternalCheck, mayLoseData } from '../support/invariant.ts';
+import { hadFullDisk, InternalCheck, mayLoseData, type Handled } from '../support/invariant.ts';
 
 /** Limits per operator: open proposals, and conflicting versions of any other document. */
 const MOST_PROPOSALS = 8;
@@ -62,7 +60,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
   /** The governance states of logs that nodes followed at the last tick. */
   private followed: ReadonlySet<Governance> = new Set();
 
-  override onHandled(world: World, { from, to, body }: Envelope): void {
+  override onHandled(world: World, { from, to, body }: Handled<DocumentPersistenceCheck>): void {
     const machine = world.machines[to];
     // With `isChecking`, nodes have their own peer numbers, which this check does not translate.
     if (machine.adversary !== null || machine.wire !== null || machine.node.phase !== READY) return;
@@ -74,7 +72,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
       return;
     const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
     if (scopes === undefined) return;
-    for (const document of (body as DocumentBatch).documents) {
+    for (const document of body.documents) {
       const { ballot, delegation } = document;
       if (ballot === null && delegation === null) continue;
       for (const held of scopes.values()) {

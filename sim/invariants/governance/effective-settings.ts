@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { NOTE_SETTING, type Noted } from '../../../core/schema/kinds.ts';
+import { NOTE_SETTING, type NOTED } from '../../../core/schema/kinds.ts';
 import type { ParameterName } from '../../../core/schema/parameters.ts';
 import { codeOf, type CodedReason } from '../../../core/wording/reason.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
@@ -31,8 +31,8 @@ export class EffectiveSettingsCheck extends Guarantee {
   private readonly reported = new PerBoot(() => new Map<string, number>());
   private readonly wrong = new ConditionTimers();
 
-  override onNoted({ machines }: World, { from, body }: Envelope): void {
-    const { model, why } = body as Noted;
+  override onNoted({ machines }: World, { from, body }: Envelope<typeof NOTED>): void {
+    const { model, why } = body;
     this.reported.of(machines[from]).set(model, valueOf(why));
   }
 

@@ -5,8 +5,6 @@ import type {
   Vote,
 } from '../../../core/governance/documents/documents.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
-import type { DocumentBatch } from '../../../core/governance/gossip.ts';
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SIGN, STORE, type Store } from '../../../core/schema/kinds.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
@@ -21,7 +19,7 @@ import {
   NONE,
   GOVERNANCE_GOSSIP,
 } from './decision-logs.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { isQuorum } from './recount.ts';
 
 /** The one-second interval at which nodes are observed, plus slack. */
@@ -67,8 +65,8 @@ export class ValidatorSafetyCheck extends InternalCheck {
   /** The boot in which each vote was first written. A validator may always sign that vote again in later boots. */
   private readonly writtenIn = new Map<string, number>();
 
-  override onHandled(world: World, { to, body }: Envelope): void {
-    for (const { position } of (body as DocumentBatch).documents)
+  override onHandled(world: World, { to, body }: Handled<ValidatorSafetyCheck>): void {
+    for (const { position } of body.documents)
       if (position !== null && !position.isQuestion) this.noteAnswer(world, world.machines[to], position);
   }
 
@@ -151,10 +149,10 @@ export class ValidatorSafetyCheck extends InternalCheck {
     return teller;
   }
 
-  override onSent(world: World, { kind, from, n, body }: Envelope): void {
+  override onSent(world: World, { kind, from, n, body }: Sent<ValidatorSafetyCheck>): void {
     const machine = world.machines[from];
     if (kind === STORE) {
-      this.noteWritten(world, machine, body as Store);
+      this.noteWritten(world, machine, body);
       return;
     }
     // With `isChecking`, nodes have their own peer numbers, which this check does not translate.

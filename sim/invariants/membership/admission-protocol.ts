@@ -1,12 +1,12 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import type { Approve, Join, Pending } from '../../../core/membership/affiliation-bodies.ts';
+import type { Join } from '../../../core/membership/affiliation-bodies.ts';
 import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isAdmissionValidAt, isHonest } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { SKEW_US } from '../support/constants.ts';
 
@@ -53,15 +53,15 @@ export class AdmissionProtocolCheck extends InternalCheck {
   /** The event in which a member receives an application that it must accept. */
   private validApplicationEvent = -1;
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, body }: Handled<AdmissionProtocolCheck>): void {
     if (kind === kinds.APPROVE) {
-      this.approved = { event: world.events, by: from, ticket: (body as Approve).ticket };
-      this.countSignature(world, from, to, (body as Approve).ticket);
+      this.approved = { event: world.events, by: from, ticket: body.ticket };
+      this.countSignature(world, from, to, body.ticket);
       return;
     }
-    if (kind === kinds.JOIN) this.hearApplication(world, from, to, body as Join);
+    if (kind === kinds.JOIN) this.hearApplication(world, from, to, body);
     // A changed application gets a new ticket. An order to leave drops all tickets, even if it is reversed at once.
-    const isAnew = kind === kinds.JOIN && this.noteApplication(from, to, body as Join);
+    const isAnew = kind === kinds.JOIN && this.noteApplication(from, to, body);
     for (const [ticket, { sponsor, subject }] of this.tickets)
       if (sponsor === to && (kind === kinds.LEAVE || (isAnew && subject === from)))
         this.tickets.delete(ticket);
@@ -104,7 +104,7 @@ export class AdmissionProtocolCheck extends InternalCheck {
       this.validApplicationEvent = world.events;
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<AdmissionProtocolCheck>): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     this.owed.onSent(world, envelope);
@@ -114,11 +114,10 @@ export class AdmissionProtocolCheck extends InternalCheck {
         world,
         `${machine.spec.name} rejects the valid application of ${world.identities.names[to]}`,
       );
-    if (kind === kinds.PENDING && (body as Pending).terms.subject === from)
-      this.shown.set(from, (body as Pending).ticket);
+    if (kind === kinds.PENDING && body.terms.subject === from) this.shown.set(from, body.ticket);
     if (machine.adversary !== null) return;
     if (kind === kinds.PENDING) {
-      const { ticket, sponsor, terms } = body as Pending;
+      const { ticket, sponsor, terms } = body;
       const known = this.tickets.get(ticket);
       if (known?.sponsor === from && isOpen(world, known) && isSigned(world, known))
         this.violate(world, `${machine.spec.name} waits for signatures that it already has`);
@@ -181,8 +180,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
     }
   }
 
-  override onNoted(world: World, { from, body }: Envelope): void {
-    const { chosen } = body as kinds.Noted;
+  override onNoted(world: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
+    const { chosen } = body;
     const by = world.machines[from];
     const about = world.machines[chosen];
     const term = this.terms[chosen];

@@ -1,18 +1,18 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { Join, Joined, Pending } from '../../../core/membership/affiliation-bodies.ts';
+import type { Kind } from '../../../core/kernel/payload.ts';
+import type { Joined, Pending } from '../../../core/membership/affiliation-bodies.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadFullDisk, Guarantee } from '../support/invariant.ts';
+import { hadFullDisk, Guarantee, type Handled, type Sent } from '../support/invariant.ts';
 import { NOT_ADMITTED, SKEW_US } from '../support/constants.ts';
 import { longestDeadlineUs, parameterRangesOf } from '../support/node-conditions.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
 import { writtenBy } from '../support/written-records.ts';
 
 /** Messages that only members exchange. */
-const OF_MEMBERS: readonly number[] = [
+const OF_MEMBERS: readonly Kind[] = [
   kinds.PING,
   kinds.GOSSIP,
   kinds.MEMBERS,
@@ -44,7 +44,7 @@ export class MemberAdmissionCheck extends Guarantee {
   private areSwim: readonly boolean[] | null = null;
 
   /** Checks that member-only messages reach only members. */
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<MemberAdmissionCheck>): void {
     const { kind, from, to, body } = envelope;
     if (kind === kinds.ASK || kind === kinds.CROSS) {
       if (world.users.requestOf(envelope) !== null) this.requestEvent = world.events;
@@ -54,7 +54,7 @@ export class MemberAdmissionCheck extends Guarantee {
     if (from < 0 || from >= world.machines.length || to >= world.machines.length) return;
     const sender = world.machines[from];
     if (kind === kinds.JOIN) {
-      const { application } = body as Join;
+      const { application } = body;
       if (application !== null) this.advertised.set(sender.index, application.address);
       return;
     }
@@ -71,7 +71,7 @@ export class MemberAdmissionCheck extends Guarantee {
       this.violate(world, `${sender.spec.name} treats ${spec.name} of another cluster as a member`);
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, body }: Sent<MemberAdmissionCheck>): void {
     if (from < 0 || from >= world.machines.length) return;
     const machine = world.machines[from];
     if (!this.isSwim(world, machine.cluster)) return;
@@ -83,14 +83,14 @@ export class MemberAdmissionCheck extends Guarantee {
     } else if (kind === kinds.LEFT) {
       this.recalled.delete(from);
     } else if (kind === kinds.REFUSED) {
-      const { code, detail } = body as kinds.Refused;
+      const { code, detail } = body;
       if (code === NOT_ADMITTED) this.checkNotAdmitted(world, machine, to, codeOf(detail) === 'members-only');
     } else if (kind === kinds.PENDING) {
-      const { sponsor, terms } = body as Pending;
+      const { sponsor, terms } = body;
       // An applicant sends the same message to show the ticket to its operators.
       if (sponsor === from) this.checkTerms(world, machine, terms);
     } else if (kind === kinds.JOINED) {
-      this.checkCertificate(world, machine, (body as Joined).certificate);
+      this.checkCertificate(world, machine, body.certificate);
       this.checkJoined(world, machine, to);
     } else if (to >= 0 && to < world.machines.length && machine.adversary === null && !isWrong(machine)) {
       const other = world.machines[to];

@@ -1,13 +1,12 @@
 import type { BatchTerms } from '../../../core/board/shapes.ts';
 import type { SuppliedDocuments } from '../../../core/documents/documents.ts';
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { PeeringTerms } from '../../../core/schema/border-documents.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
 import type { Term } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { SKEW_US } from '../support/constants.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { Guarantee, type Sent } from '../support/invariant.ts';
 import { worldPeerOf } from '../support/node-conditions.ts';
 import { hadNodeFault } from '../support/exemptions.ts';
 import { termAt } from '../support/written-membership.ts';
@@ -29,7 +28,7 @@ export class BoardSignaturesCheck extends Guarantee {
   /** The nodes whose boards are empty. They take the cluster's history from their sponsors. */
   private readonly applicants = new Set<Machine>();
 
-  override onSent(world: World, { from, to, body }: Envelope): void {
+  override onSent(world: World, { from, to, body }: Sent<BoardSignaturesCheck>): void {
     if (world.boards === null || !world.operators.holds(from)) return;
     const { written, machine } = world.boards.replicas[to];
     const { batchSigners, offerSigners } = world.boards.signers;
@@ -72,7 +71,7 @@ export class BoardSignaturesCheck extends Guarantee {
             `${name} accepts a peering offer that too few current operators of ${cluster} have signed`,
           );
       }
-    this.checkDocuments(world, machine, body as SuppliedDocuments, complete);
+    this.checkDocuments(world, machine, body, complete);
   }
 
   /** Checks that the documents for the node come from the batches and offers that it has accepted. */

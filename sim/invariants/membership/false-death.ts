@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { NOTE_DEAD, type Noted, JOINED, LEAVE } from '../../../core/schema/kinds.ts';
+import { NOTE_DEAD, JOINED, LEAVE, type NOTED } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
@@ -45,8 +45,8 @@ export class FalseDeathCheck extends Guarantee {
     }
   }
 
-  override onNoted(world: World, { from, body }: Envelope): void {
-    const [accuser, dead] = [from, (body as Noted).chosen].map((number) => world.machines[number]);
+  override onNoted(world: World, { from, body }: Envelope<typeof NOTED>): void {
+    const [accuser, dead] = [from, body.chosen].map((number) => world.machines[number]);
     if (this.hadFault(accuser) || this.hadFault(dead) || !this.hasGoodLinks(world, dead)) return;
     // Old gossip may reintroduce a node that has left, and that node answers no probes.
     if (this.dismissed.has(dead.index)) return;

@@ -1,4 +1,3 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Member } from '../../../core/membership/member.ts';
 import type { FindMembers, Members } from '../../../core/membership/member-messages.ts';
 import type { MemberTable } from '../../../core/membership/member-table.ts';
@@ -7,7 +6,7 @@ import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING, STORE } from '../../../core/s
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, isAdmissionValidAt, SUSPECT, updatesOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 
 /** Number of updates sampled from a long message. The sample varies by event. */
@@ -34,17 +33,16 @@ export class MemberGossipCheck extends InternalCheck {
   private readonly owed = new PendingReplies();
   /** The receiver's membership state in the current step, or null if the step is not checked. */
   private membership: Membership | null = null;
-  private kind = 0;
-  private from = 0;
-  private body: unknown = null;
+  private message: Handled<MemberGossipCheck> | null = null;
   /** The sampled updates. `before` has the table's previous value for each. */
   private told: Member[] = [];
   private before: number[] = [];
   /** The stored member list before the message, or null if it is being written. */
   private known: Machine['node']['known'] | null = null;
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
-    const updates = updatesOf(kind, body);
+  override onHandled(world: World, envelope: Handled<MemberGossipCheck>): void {
+    const { kind, from, to, body } = envelope;
+    const updates = updatesOf(envelope);
     if (updates.length === 0) return;
     const machine = world.machines[to];
     const { membership, known } = machine.node;
@@ -57,12 +55,10 @@ export class MemberGossipCheck extends InternalCheck {
     if (kind === FIND_MEMBERS) {
       const asker = world.machines[from];
       if (asker.adversary !== null || asker.cluster !== machine.cluster) return;
-      this.checkSums(world, machine, table, asker, body as FindMembers);
+      this.checkSums(world, machine, table, asker, body);
     }
     this.membership = membership;
-    this.kind = kind;
-    this.from = from;
-    this.body = body;
+    this.message = { ...envelope };
     this.known = membership.storing === 0 ? known : null;
     this.told = [];
     this.before = [];
@@ -78,7 +74,8 @@ export class MemberGossipCheck extends InternalCheck {
   }
 
   private checkStep(world: World, machine: Machine, membership: Membership): void {
-    const { told, kind, from } = this;
+    const { told } = this;
+    const { kind, from, body } = this.message!;
     this.membership = null;
     if (machine.node.membership !== membership) return;
     this.checked++;
@@ -91,15 +88,15 @@ export class MemberGossipCheck extends InternalCheck {
         );
     }
     const { table } = membership;
-    const isLast = kind === MEMBERS && (this.body as Members).isLast;
+    const isLast = kind === MEMBERS && body.isLast;
     if (isLast) this.checkKnown(world, machine, table);
-    if (kind !== FIND_MEMBERS && !(isLast && (this.body as Members).wantsBack)) return;
+    if (kind !== FIND_MEMBERS && !(kind === MEMBERS && isLast && body.wantsBack)) return;
     // A leaving node announces its departure at the end of the same step, which changes its checksums.
-    if (table.find(from) >= 0 && !membership.isLeaving && !hasSums(table, this.body as Members))
+    if (table.find(from) >= 0 && !membership.isLeaving && !hasSums(table, body))
       this.owed.add(world, machine, MEMBERS, from, 'has a different member table but does not send it to');
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<MemberGossipCheck>): void {
     this.owed.onSent(world, envelope);
   }
 
@@ -121,7 +118,7 @@ export class MemberGossipCheck extends InternalCheck {
     const isNews = certificate !== null && (row < 0 || table.untilWallUsAt(row) < certificate.untilWallUs);
     if (
       isNews &&
-      world.machines[this.from].adversary === null &&
+      world.machines[this.message!.from].adversary === null &&
       isAdmissionValidAt(world, machine, certificate)
     ) {
       if (row >= 0 && before !== UNKNOWN) return 'but ignores its renewed admission';
@@ -136,10 +133,10 @@ export class MemberGossipCheck extends InternalCheck {
     if (after < mergeRankOf(update) && incarnation - before / STATES < MAX_INCARNATION_JUMP - 1)
       return 'but keeps an older state';
     if (after === before) return null;
-    if (!updatesOf(this.kind, this.body).some((one) => one.peer === peer && mergeRankOf(one) === after))
+    if (!updatesOf(this.message!).some((one) => one.peer === peer && mergeRankOf(one) === after))
       return 'and stores a state that no update contained';
     // Updates from a full table exchange need not be gossiped further.
-    if (this.kind === MEMBERS || isLeaving || retransmitMult < 2) return null;
+    if (this.message!.kind === MEMBERS || isLeaving || retransmitMult < 2) return null;
     for (let i = 0; i < queue.size; i++) if (queue.peerAt(i) === peer) return null;
     return 'but does not gossip it';
   }

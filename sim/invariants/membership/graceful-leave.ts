@@ -6,7 +6,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { READY, isDraining, LEFT as HAS_LEFT, searchersOf, updatesOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Sent } from '../support/invariant.ts';
 
 /** The first stage of leaving, as numbered in the core: the node finishes its work before it tells other members. */
 const DRAINING = 0;
@@ -57,7 +57,8 @@ export class GracefulLeaveCheck extends InternalCheck {
       this.leaving.set(index, { life, atUs: world.nowUs });
   }
 
-  override onSent(world: World, { kind, from, body }: Envelope): void {
+  override onSent(world: World, envelope: Sent<GracefulLeaveCheck>): void {
+    const { kind, from } = envelope;
     const machine = world.machines[from];
     if (kind === WORKING) {
       if (this.newEvent === world.events && machine.adversary === null)
@@ -69,7 +70,7 @@ export class GracefulLeaveCheck extends InternalCheck {
     const { table } = unsaid.membership;
     const { leaveUs, retransmitMult } = machine.node.config.parameters;
     if (kind !== LEFT) {
-      if (!updatesOf(kind, body).some(({ peer, state }) => peer === from && state === HAS_LEFT)) return;
+      if (!updatesOf(envelope).some(({ peer, state }) => peer === from && state === HAS_LEFT)) return;
       // One message may be lost, so the node must send several, unless it knows no other live member.
       if (++unsaid.said >= retransmitMult || table.liveCount === 0) this.unsaid.delete(from);
       return;

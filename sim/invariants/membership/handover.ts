@@ -1,10 +1,9 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { Left } from '../../../core/membership/affiliation-bodies.ts';
-import { JOIN, LEAVE, LEFT, STORE, type Store } from '../../../core/schema/kinds.ts';
+import { JOIN, LEAVE, LEFT, STORE } from '../../../core/schema/kinds.ts';
 import { codeOf, type ReasonCode } from '../../../core/wording/reason.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, mayLoseData } from '../support/invariant.ts';
+import { Guarantee, mayLoseData, type Sent } from '../support/invariant.ts';
 
 /** The disk keys of records that are never deleted everywhere, and the reason with which a node reports each kind. */
 const KINDS: readonly (readonly [RegExp, ReasonCode])[] = [
@@ -50,18 +49,18 @@ export class HandoverCheck extends Guarantee {
       });
   }
 
-  override onSent(world: World, { kind, from, body }: Envelope): void {
+  override onSent(world: World, { kind, from, body }: Sent<HandoverCheck>): void {
     const leaver = world.machines[from];
     const order = this.orders.get(leaver);
     if (kind === STORE) {
       // A stalled disk may still hold a deleted record, such as a decision that a fork has undone.
-      for (const { key, record } of (body as Store).writes) if (record === null) order?.keys.delete(key);
+      for (const { key, record } of body.writes) if (record === null) order?.keys.delete(key);
       return;
     }
     this.orders.delete(leaver);
     // A node that replies at once was not a member.
     if (order?.life !== leaver.lives || this.orderEvent === world.events) return;
-    this.gone.set(leaver, { atUs: world.nowUs, reported: ((body as Left).remaining ?? []).map(codeOf) });
+    this.gone.set(leaver, { atUs: world.nowUs, reported: (body.remaining ?? []).map(codeOf) });
     const cluster = world.machines.filter((one) => one.cluster === leaver.cluster);
     if (leaver.adversary !== null || mayLoseData(world, leaver.spec.name)) return;
     // A member may have confirmed a record and then lost its disk.

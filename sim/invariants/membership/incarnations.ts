@@ -1,10 +1,8 @@
-import type { GossipUpdates } from '../../../core/membership/member-messages.ts';
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, updatesOf } from '../support/node-conditions.ts';
-import { InternalCheck, mayLoseData } from '../support/invariant.ts';
+import { InternalCheck, mayLoseData, type Handled, type Sent } from '../support/invariant.ts';
 
 /** Checks how members raise their incarnation numbers and refute suspicions (R5.2-2). */
 export class IncarnationsCheck extends InternalCheck {
@@ -19,8 +17,8 @@ export class IncarnationsCheck extends InternalCheck {
   /** A suspicion that a probe has delivered to its target, which has not answered yet. */
   private doubt: { readonly event: number; readonly by: number; readonly incarnation: number } | null = null;
 
-  override onHandled(world: World, { from, to, body }: Envelope): void {
-    const { items } = body as GossipUpdates;
+  override onHandled(world: World, { from, to, body }: Handled<IncarnationsCheck>): void {
+    const { items } = body;
     const machine = world.machines[to];
     const { membership } = machine.node;
     // If the probe carries other updates, the refutation may not fit in the reply.
@@ -32,13 +30,14 @@ export class IncarnationsCheck extends InternalCheck {
     this.doubt = { event: world.events, by: from, incarnation };
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, envelope: Sent<IncarnationsCheck>): void {
+    const { kind, from, to, body } = envelope;
     const isAdversary = world.machines[from].adversary !== null;
     const { doubt } = this;
     if (kind === ACK && doubt?.event === world.events && doubt.by === to) {
       this.doubt = null;
       this.checked++;
-      const isDenied = (body as GossipUpdates).items.some(
+      const isDenied = body.items.some(
         ({ peer, state, incarnation }) => peer === from && state === ALIVE && incarnation > doubt.incarnation,
       );
       if (!isDenied)
@@ -47,7 +46,7 @@ export class IncarnationsCheck extends InternalCheck {
           `${world.machines[from].spec.name} is told that it is suspected but does not refute it`,
         );
     }
-    const updates = updatesOf(kind, body);
+    const updates = updatesOf(envelope);
     if (updates.length === 0) return;
     for (const { peer, incarnation } of updates) {
       if (peer === from) {

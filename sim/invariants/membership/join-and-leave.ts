@@ -1,6 +1,4 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Joining } from '../../../core/membership/affiliation.ts';
-import type { Join, Joined } from '../../../core/membership/affiliation-bodies.ts';
 import {
   DIAL,
   JOIN,
@@ -15,7 +13,7 @@ import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, GONE, isAdmissionValidAt, isHonest, LATE_US } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { CLUSTER_UNREACHABLE, NOT_READY } from '../support/constants.ts';
 
@@ -49,12 +47,15 @@ export class JoinAndLeaveCheck extends InternalCheck {
     null;
   private readonly applications = new Map<number, Application>();
 
-  override onHandled(world: World, { kind, from, to, originBoot, n, body }: Envelope): void {
+  override onHandled(
+    world: World,
+    { kind, from, to, originBoot, n, body }: Handled<JoinAndLeaveCheck>,
+  ): void {
     const machine = world.machines[to];
     if (machine === undefined || !isHonest(machine)) return;
     if (kind === JOIN || kind === LEAVE) {
       if (from >= world.machines.length)
-        this.heard = { kind, from, shown: kind === JOIN ? (body as Join).certificate : null };
+        this.heard = { kind, from, shown: kind === JOIN ? body.certificate : null };
       return;
     }
     const application = this.applications.get(to);
@@ -62,7 +63,7 @@ export class JoinAndLeaveCheck extends InternalCheck {
     application.unanswered = 0;
     const isAwaited = machine.node.affiliation?.joining?.n === n && originBoot === machine.bootCount;
     if (kind === JOINED && isAwaited && world.machines[from].adversary === null)
-      this.heard = { kind, from, shown: (body as Joined).certificate };
+      this.heard = { kind, from, shown: body.certificate };
   }
 
   override onStep(world: World, machine: Machine): void {
@@ -93,7 +94,7 @@ export class JoinAndLeaveCheck extends InternalCheck {
       this.violate(world, `${spec.name} receives a valid admission but does not apply it`);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<JoinAndLeaveCheck>): void {
     this.owed.onSent(world, envelope);
     const { kind, from, to, origin, originBoot, n, body } = envelope;
     const machine = world.machines[from];
@@ -104,7 +105,7 @@ export class JoinAndLeaveCheck extends InternalCheck {
       if (application === undefined || application.joining === joining) return;
       const { order } = application.joining;
       if (order.n === n && order.origin === origin && order.originBoot === originBoot)
-        this.checkEnd(world, machine, application, body as Refused);
+        this.checkEnd(world, machine, application, body);
       return;
     }
     if (joining?.n !== n) return;

@@ -1,4 +1,3 @@
-import type { PingReq } from '../../../core/membership/member-messages.ts';
 import type { Membership } from '../../../core/membership/membership-state.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
@@ -6,7 +5,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, healthyForUs, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled } from '../support/invariant.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
 
 /** Relays for indirect probes are sampled randomly, so a node occasionally finds too few. */
@@ -67,7 +66,7 @@ export class ProbingCheck extends InternalCheck {
   private asked = 0;
   private missed = 0;
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<ProbingCheck>): void {
     this.settle(world);
     const { kind, from, to, origin, n } = envelope;
     const machine = world.machines[to];
@@ -77,7 +76,7 @@ export class ProbingCheck extends InternalCheck {
     const { events: event } = world;
     if (kind === kinds.PING) this.due = { event, node: to, membership, kind: kinds.ACK, to: from, n };
     else if (kind === kinds.PING_REQ) {
-      const { target } = envelope.body as PingReq;
+      const { target } = envelope.body;
       if (origin !== from) return;
       this.indirectProbes.set(keyOf(to, origin, n), { node: to, membership, atUs: world.nowUs });
       if (isMember(world, machine, membership, target))
@@ -124,10 +123,10 @@ export class ProbingCheck extends InternalCheck {
     } else if (membership.probe.n === n && !isOfRound) this.begin(world, machine, membership, to);
   }
 
-  override onNoted(world: World, { from, body }: Envelope): void {
+  override onNoted(world: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
     const round = this.rounds[from];
     if (round === undefined || round.membership !== world.machines[from].node.membership) return;
-    const { note, chosen } = body as kinds.Noted;
+    const { note, chosen } = body;
     // A member that returns after expiry counts as new.
     if (note === kinds.NOTE_EXPIRED) round.lastTurns.delete(chosen);
     if (note !== kinds.NOTE_REFUTED) {

@@ -1,11 +1,10 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
-import type { Session } from '../../../core/schema/border-bodies.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { ACK, CROSS, PING, RUN, SESSION, WORKING } from '../../../core/schema/kinds.ts';
 import type { Searcher } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Sent, type Handled } from '../support/invariant.ts';
 import { callsIn } from '../support/open-work.ts';
 
 /** Tolerance for rounded averages and for clock drift while the peer holds a message. */
@@ -98,7 +97,10 @@ export class RoundTripEstimateCheck extends InternalCheck {
   /** Total capacity of all ring buffers. */
   private room = 0;
 
-  override onSent(world: World, { kind, from, to, origin, originBoot, n, attempt, body }: Envelope): void {
+  override onSent(
+    world: World,
+    { kind, from, to, origin, originBoot, n, attempt, body }: Sent<RoundTripEstimateCheck>,
+  ): void {
     const machine = world.machines[from];
     const { nowUs } = world;
     if (machine === undefined || machine.wire !== null) return;
@@ -117,11 +119,11 @@ export class RoundTripEstimateCheck extends InternalCheck {
         this.room += line.room;
         line.grow();
       }
-      line.add((body as Session).sentUs, nowUs, machine.lives, this.lines[to]?.get(from));
+      line.add(body.sentUs, nowUs, machine.lives, this.lines[to]?.get(from));
     } else this.asked.set(`${from} ${to} ${origin} ${originBoot} ${n} ${attempt}`, nowUs);
   }
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<RoundTripEstimateCheck>): void {
     const { kind, from, to, origin, n } = envelope;
     const machine = world.machines[to];
     const { nowUs } = world;
@@ -143,8 +145,8 @@ export class RoundTripEstimateCheck extends InternalCheck {
     } else this.hearSession(world, machine, envelope);
   }
 
-  private hearSession(world: World, machine: Machine, { from, to, body }: Envelope): void {
-    const { sentUs, echoUs, heldUs } = body as Session;
+  private hearSession(world: World, machine: Machine, { from, to, body }: Envelope<typeof SESSION>): void {
+    const { sentUs, echoUs, heldUs } = body;
     const line = this.lines[from]?.get(to);
     const at = line?.find(sentUs) ?? -1;
     if (line === undefined || at < 0) {

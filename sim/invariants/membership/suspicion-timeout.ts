@@ -1,11 +1,10 @@
-import type { GossipUpdates } from '../../../core/membership/member-messages.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, isHonest, parameterRangesOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Sent } from '../support/invariant.ts';
 import { hadAdversary } from '../support/exemptions.ts';
 
 /** The core truncates logarithms to thousandths and times to milliseconds. */
@@ -49,8 +48,8 @@ export class SuspicionTimeoutCheck extends InternalCheck {
     this.membersBefore = membersOf(world, to);
   }
 
-  override onSent(world: World, { from, to, body }: Envelope): void {
-    const [first] = (body as GossipUpdates).items;
+  override onSent(world: World, { from, to, body }: Sent<SuspicionTimeoutCheck>): void {
+    const [first] = body.items;
     if (first === undefined || first.peer !== to || first.state === ALIVE) return;
     const suspicion = this.suspicions.get(from * world.machines.length + to);
     if (suspicion !== undefined) suspicion.toldUs = Math.min(suspicion.toldUs, world.nowUs);
@@ -78,8 +77,8 @@ export class SuspicionTimeoutCheck extends InternalCheck {
     }
   }
 
-  override onNoted(world: World, { from, body }: Envelope): void {
-    const { note, chosen, struck } = body as kinds.Noted;
+  override onNoted(world: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
+    const { note, chosen, struck } = body;
     const { adversary, spec } = world.machines[from];
     const key = from * world.machines.length + chosen;
     this.accusations.add(key);

@@ -1,4 +1,5 @@
 import { nameOfKind } from '../../../core/node/protocol.ts';
+import type { Kind } from '../../../core/kernel/payload.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Testers } from '../../people/operators/testers.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -7,7 +8,7 @@ import { Guarantee } from '../support/invariant.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
 
 /** The kinds that describe only nodes and published models. A node that took a tester for a host would send it others. */
-const IMPERSONAL: readonly number[] = [
+const IMPERSONAL: readonly Kind[] = [
   kinds.JOINED,
   kinds.REFUSED,
   kinds.PING,

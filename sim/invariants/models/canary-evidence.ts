@@ -1,7 +1,6 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { INFER, INFERRED, STORE, type Infer, type Inferred, type Store } from '../../../core/schema/kinds.ts';
+import { INFER, INFERRED, STORE } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
 /** Compares the good verdicts that nodes store with the jobs that their cluster's accelerators have answered (R7.2-4). */
@@ -15,20 +14,20 @@ export class CanaryEvidenceCheck extends Guarantee {
   /** Pairs of a cluster and a version. */
   private readonly answered = new Set<string>();
 
-  override onHandled({ machines }: World, { from, to, n, body }: Envelope): void {
+  override onHandled({ machines }: World, { from, to, n, body }: Handled<CanaryEvidenceCheck>): void {
     if (from >= 0) return;
     const jobs = this.running.of(machines[to]);
-    if ((body as Inferred).answer !== null) this.answered.add(`${machines[to].cluster} ${jobs.get(n)}`);
+    if (body.answer !== null) this.answered.add(`${machines[to].cluster} ${jobs.get(n)}`);
     jobs.delete(n);
   }
 
-  override onSent(world: World, { kind, from, n, body }: Envelope): void {
+  override onSent(world: World, { kind, from, n, body }: Sent<CanaryEvidenceCheck>): void {
     const machine = world.machines[from];
     if (kind === INFER) {
-      this.running.of(machine).set(n, (body as Infer).version);
+      this.running.of(machine).set(n, body.version);
       return;
     }
-    for (const { record } of (body as Store).writes) {
+    for (const { record } of body.writes) {
       const verdict = record?.model?.verdict;
       if (verdict?.isGood !== true) continue;
       this.checked++;

@@ -1,4 +1,3 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import {
   CANARY,
   FIND_CANARY,
@@ -12,22 +11,14 @@ import {
   STORE,
   TRIAL_PROMPT,
   type Infer,
-  type Inferred,
   type Store,
 } from '../../../core/schema/kinds.ts';
-import type {
-  Canary,
-  FindCanary,
-  FindHolders,
-  Holder,
-  ModelLoaded,
-  ModelOrder,
-} from '../../../core/schema/model-bodies.ts';
+import type { Canary } from '../../../core/schema/model-bodies.ts';
 import type { CurrentRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, isDraining, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered } from '../support/invariant.ts';
+import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import {
   liveMembersOf,
   findDue,
@@ -91,44 +82,47 @@ export class CanaryRolloutCheck extends InternalCheck {
   } as const;
   private readonly activity = new PerBoot(() => new RolloutActivity());
 
-  override onHandled(world: World, { kind, from, to, originBoot, n, body }: Envelope): void {
+  override onHandled(
+    world: World,
+    { kind, from, to, originBoot, n, body }: Handled<CanaryRolloutCheck>,
+  ): void {
     const machine = world.machines[to];
     if (modelsOf(machine) === null) return;
     const { trials, ordered, polls } = this.activity.of(machine);
     if (kind === MODEL) {
-      const { order, model } = body as ModelOrder;
+      const { order, model } = body;
       if (order === UPDATE) ordered.add(model);
     } else if (kind === CANARY) {
-      const { id, isWilling } = body as Canary;
+      const { id, isWilling } = body;
       if (isWilling && world.identities.rank(from) < world.identities.rank(to))
         polls.get(id)?.ahead.add(from);
     } else if (from < 0 && originBoot === machine.node.bootCount) {
       // Only replies from the node's own devices (negative peer numbers) in the current boot count.
-      const { id, error, isUnread } = body as ModelLoaded;
-      if (kind === INFERRED) trials.countJob(machine, n, body as Inferred);
-      else if (error !== '' && !isUnread) trials.unloadable.add(id);
+
+      if (kind === INFERRED) trials.countJob(machine, n, body);
+      else if (body.error !== '' && !body.isUnread) trials.unloadable.add(body.id);
     }
   }
 
-  override onSent(world: World, { kind, from, n, body }: Envelope): void {
+  override onSent(world: World, { kind, from, n, body }: Sent<CanaryRolloutCheck>): void {
     const machine = world.machines[from];
     const models = modelsOf(machine);
     if (models === null) return;
     const activity = this.activity.of(machine);
     const { nowUs } = world;
-    if (kind === STORE) this.checkStore(world, machine, activity, body as Store);
-    else if (kind === INFER) this.checkRun(world, machine, activity, body as Infer);
+    if (kind === STORE) this.checkStore(world, machine, activity, body);
+    else if (kind === INFER) this.checkRun(world, machine, activity, body);
     else if (kind === SIGN) {
       if (models.signing?.n === n) this.checkVerdict(world, machine, activity, models.signing.terms);
     } else if (kind === HOLDER) {
-      const { id, keeps } = body as Holder;
+      const { id, keeps } = body;
       if (keeps) activity.promised.set(id, nowUs + machine.node.config.parameters.keepCopyUs * 0.99);
-    } else if (kind === CANARY) this.checkCanaryReply(world, machine, body as Canary);
+    } else if (kind === CANARY) this.checkCanaryReply(world, machine, body);
     else if (kind === FIND_HOLDERS) {
-      const { id, isToPass } = body as FindHolders;
+      const { id, isToPass } = body;
       if (isToPass) activity.sought.add(id);
     } else {
-      const { id } = body as FindCanary;
+      const { id } = body;
       const before = activity.polls.get(id);
       if (before?.lastUs === nowUs) return;
       const isAgain = before !== undefined && nowUs - before.lastUs < AGAIN_US;

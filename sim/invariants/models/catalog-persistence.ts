@@ -1,11 +1,10 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { MODEL_NEWS } from '../../../core/schema/kinds.ts';
 import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import type { ModelRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, healthyForUs, ownPeerOf, READY } from '../support/node-conditions.ts';
-import { hadFullDisk, InternalCheck, mayLoseData } from '../support/invariant.ts';
+import { hadFullDisk, InternalCheck, mayLoseData, type Handled } from '../support/invariant.ts';
 
 /** Matches the disk key of a version's chunks. */
 const HELD = /^model\/held\/([^/]+)\//;
@@ -28,13 +27,13 @@ export class CatalogPersistenceCheck extends InternalCheck {
   /** The updates that the current step must apply. */
   private news: ModelNews | null = null;
 
-  override onHandled(world: World, { from, to, body }: Envelope): void {
+  override onHandled(world: World, { from, to, body }: Handled<CatalogPersistenceCheck>): void {
     const sender = world.machines[from];
     const machine = world.machines[to];
     if (machine === undefined || (sender?.adversary ?? null) !== null) return;
     const { models, phase } = machine.node;
     if (models === null || phase !== READY || models.registry.entries.size >= MOST_TOLD) return;
-    const { entries, channels, withdrawals, verdicts } = body as ModelNews;
+    const { entries, channels, withdrawals, verdicts } = body;
     const { registry } = models;
     const heard = verdicts.map((verdict) => ({
       ...verdict,

@@ -1,10 +1,8 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { CHUNK, FIND_HOLDERS, HOLDER } from '../../../core/schema/kinds.ts';
-import type { FindHolders, Holder } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, acceptsFrom, ownPeerOf, parameterRangesOf } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered } from '../support/invariant.ts';
+import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import { bordersOf, isExportedBy, type Border } from '../federation/session-terms.ts';
 import { isCompleteAt, labelOfVersion, REVIEW_US, mayHold, maySeed, modelsOf } from './expected-versions.ts';
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
@@ -34,9 +32,9 @@ export class ChunkServingCheck extends InternalCheck {
   /** The last event in which a bridge received a valid request to fetch a version. */
   private askedIn = -1;
 
-  override onHandled(world: World, { from, to, body }: Envelope): void {
+  override onHandled(world: World, { from, to, body }: Handled<ChunkServingCheck>): void {
     const machine = world.machines[to];
-    const { id, isToPass } = body as FindHolders;
+    const { id, isToPass } = body;
     const models = isToPass ? modelsOf(machine) : null;
     if (models === null || machine.node.bridge === null) return;
     const isOwn = world.machines[from]?.cluster === machine.cluster;
@@ -57,11 +55,11 @@ export class ChunkServingCheck extends InternalCheck {
     if (isOwn && !isCompleteAt(machine, id)) wish.waiting.add(peer);
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, body }: Sent<ChunkServingCheck>): void {
     const machine = world.machines[from];
     const other = world.machines[to];
     if (modelsOf(machine) === null || other === undefined) return;
-    const { id, isWhole } = body as Holder;
+    const { id } = body;
     const isOwn = other.cluster === machine.cluster;
     if (kind === FIND_HOLDERS) {
       if (machine.node.bridge !== null) this.checkSearch(world, machine, id, isOwn);
@@ -72,7 +70,7 @@ export class ChunkServingCheck extends InternalCheck {
     const isAllowed = isOwn || mayCross(world, machine, to, id);
     const say = (what: string): void =>
       this.violate(world, `${machine.spec.name} ${what} ${labelOfVersion(world, id)} to ${other.spec.name}`);
-    if (kind === CHUNK || isWhole) {
+    if (kind === CHUNK || body.isWhole) {
       this.relayRequests.of(machine).get(id)?.waiting.delete(to);
       if (!isAllowed) say('wrongly offers');
     } else if (isAllowed && isCompleteAt(machine, id) && maySeed(world, machine))

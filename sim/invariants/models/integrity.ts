@@ -11,20 +11,14 @@ import {
   PAGE_WANTED,
   STORE,
   type Infer,
-  type Noted,
   type Store,
+  type NOTED,
 } from '../../../core/schema/kinds.ts';
-import type {
-  ChunkReply,
-  Holder,
-  LoadModel,
-  ModelOrder,
-  ModelState,
-} from '../../../core/schema/model-bodies.ts';
+import type { ChunkReply, LoadModel, ModelState } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../support/invariant.ts';
 import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
 
 /** Checks against the simulator's own chunks that an incomplete model is never used or offered (R7.2-1). */
@@ -51,15 +45,15 @@ export class ModelIntegrityCheck extends Guarantee {
   /** Model orders, keyed by node, boot and request. */
   private readonly orders = new Map<string, number>();
 
-  override onHandled(world: World, { kind, from, to, origin, n, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, origin, n, body }: Handled<ModelIntegrityCheck>): void {
     const machine = world.machines[to];
     if (kind === MODEL) {
-      this.orders.set(keyOf(machine, `${origin}/${n}`), (body as ModelOrder).order);
+      this.orders.set(keyOf(machine, `${origin}/${n}`), body.order);
       return;
     }
-    if (!isFalse(world, body as ChunkReply)) return;
+    if (!isFalse(world, body)) return;
     this.checked++;
-    this.lastInvalid = { event: world.events, reply: body as ChunkReply };
+    this.lastInvalid = { event: world.events, reply: body };
     const key = keyOf(machine, `${from}`);
     const askedUs = this.askedUs.get(keyOf(machine, `${n}`)) ?? -Infinity;
     if (world.nowUs - askedUs > parameterRangesOf(world)[0].chunkUs / 2) return;
@@ -68,8 +62,8 @@ export class ModelIntegrityCheck extends Guarantee {
     else if (askedUs > this.liedUs.get(key)!) this.liars.add(key);
   }
 
-  override onNoted({ machines }: World, { from, body }: Envelope): void {
-    this.liars.add(keyOf(machines[from], `${(body as Noted).chosen}`));
+  override onNoted({ machines }: World, { from, body }: Envelope<typeof NOTED>): void {
+    this.liars.add(keyOf(machines[from], `${body.chosen}`));
   }
 
   /** Checks a write that an invalid chunk has caused. Another holder may already have delivered the valid chunk. */
@@ -84,24 +78,24 @@ export class ModelIntegrityCheck extends Guarantee {
       this.violate(world, `${machine.spec.name} keeps a chunk that its publisher has not signed`);
   }
 
-  override onSent(world: World, { kind, from, to, origin, n, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, origin, n, body }: Sent<ModelIntegrityCheck>): void {
     const machine = world.machines[from];
     const { name } = machine.spec;
     if (kind === CHUNK_WANTED && world.machines[to].adversary !== null)
       this.askedUs.set(keyOf(machine, `${n}`), world.nowUs);
     if (kind === STORE) {
-      if (this.lastInvalid?.event === world.events) this.checkStore(world, machine, body as Store);
-    } else if (kind === LOAD_MODEL) this.checkLoad(world, machine, body as LoadModel);
-    else if (kind === INFER) this.checkRun(world, machine, body as Infer);
+      if (this.lastInvalid?.event === world.events) this.checkStore(world, machine, body);
+    } else if (kind === LOAD_MODEL) this.checkLoad(world, machine, body);
+    else if (kind === INFER) this.checkRun(world, machine, body);
     else if (machine.adversary !== null) return;
     else if (kind === HOLDER) {
-      if ((body as Holder).isWhole) this.checkClaim(world, machine, (body as Holder).id);
+      if (body.isWhole) this.checkClaim(world, machine, body.id);
     } else if (kind === MODEL_STATE) {
       const order = this.orders.get(keyOf(machine, `${origin}/${n}`));
-      this.checkState(world, machine, order ?? CHECK, body as ModelState);
+      this.checkState(world, machine, order ?? CHECK, body);
     } else if (kind === CHUNK) {
       this.checked++;
-      if (isFalse(world, body as ChunkReply)) this.violate(world, `${name} sends the wrong chunk`);
+      if (isFalse(world, body)) this.violate(world, `${name} sends the wrong chunk`);
     } else if (this.liars.has(keyOf(machine, `${to}`)))
       this.violate(
         world,

@@ -1,10 +1,8 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { FIND_HOLDERS } from '../../../core/schema/kinds.ts';
-import type { FindHolders } from '../../../core/schema/model-bodies.ts';
 import type { ModelCatalogue } from '../../base/model-catalogue.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, isCovered, mayLoseData } from '../support/invariant.ts';
+import { Guarantee, isCovered, mayLoseData, type Handled } from '../support/invariant.ts';
 
 /** Checks that nodes never remove the last copy in a region that must keep one (R7.2-1). Lost or corrupt disks are exempt. */
 export class LastCopyCheck extends Guarantee {
@@ -17,8 +15,8 @@ export class LastCopyCheck extends Guarantee {
   /** The versions that a bridge was asked to fetch for other nodes, by node and id. */
   private readonly relayed = new Set<string>();
 
-  override onHandled(_: World, { to, body }: Envelope): void {
-    const { id, isToPass } = body as FindHolders;
+  override onHandled(_: World, { to, body }: Handled<LastCopyCheck>): void {
+    const { id, isToPass } = body;
     if (isToPass) this.relayed.add(`${to} ${id}`);
   }
 

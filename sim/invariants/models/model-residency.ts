@@ -1,8 +1,6 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { CHUNK, PEERING } from '../../../core/schema/kinds.ts';
-import type { ChunkReply } from '../../../core/schema/model-bodies.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, isCovered } from '../support/invariant.ts';
+import { Guarantee, isCovered, type Handled } from '../support/invariant.ts';
 import { KnownPeerings } from '../federation/peering-history.ts';
 
 /** Checks where model chunks go against the publisher's regions and the signed peerings (R7.2-1, R5.2-4). */
@@ -14,7 +12,7 @@ export class ModelResidencyCheck extends Guarantee {
   readonly watches = { handled: [CHUNK, PEERING] };
   private readonly known = new KnownPeerings();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<ModelResidencyCheck>): void {
     const { from, to, kind, body } = envelope;
     if (kind === PEERING) {
       this.known.onHandled(world, envelope);
@@ -22,7 +20,7 @@ export class ModelResidencyCheck extends Guarantee {
     }
     const holder = world.machines[from];
     const taker = world.machines[to];
-    const published = world.library?.find((body as ChunkReply).id);
+    const published = world.library?.find(body.id);
     if (holder === undefined || taker === undefined || published === undefined) return;
     // Nothing is guaranteed about what an adversary sends or requests.
     if (holder.adversary !== null || taker.adversary !== null) return;

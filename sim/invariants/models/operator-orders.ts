@@ -1,10 +1,9 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { FIND_HOLDERS, HOLDER, MODEL, MODEL_STATE, REFUSED } from '../../../core/schema/kinds.ts';
-import type { FindHolders, Holder, ModelOrder, ModelState } from '../../../core/schema/model-bodies.ts';
+import type { Holder, ModelOrder, ModelState } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered } from '../support/invariant.ts';
+import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import {
   CHECK,
   liveMembersOf,
@@ -63,19 +62,22 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
   /** The last event in which a node was asked to keep a copy. */
   private askedIn = -1;
 
-  override onHandled(world: World, { kind, to, origin, originBoot, n, body }: Envelope): void {
+  override onHandled(
+    world: World,
+    { kind, to, origin, originBoot, n, body }: Handled<ModelOperatorOrdersCheck>,
+  ): void {
     const machine = world.machines[to];
     const models = modelsOf(machine);
     if (models === null) return;
     const { open } = this.ordered.of(machine);
     if (kind === FIND_HOLDERS) {
-      if ((body as FindHolders).isToKeep) this.askedIn = world.events;
+      if (body.isToKeep) this.askedIn = world.events;
     } else if (kind === HOLDER) {
-      const { id, keeps, region } = body as Holder;
+      const { id, keeps, region } = body;
       for (const one of keeps && originBoot === machine.node.bootCount ? open : [])
         if (one.id === id) one.unsure = one.unsure.filter((promised) => !isCovered(region, [promised]));
     } else {
-      const { order, model } = body as ModelOrder;
+      const { order, model } = body;
       const current = models.currents.get(model);
       // A node that runs no version may still store a version for its region. A removal then applies to the stored
       // version.
@@ -90,18 +92,18 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
     }
   }
 
-  override onSent(world: World, { kind, from, to, origin, n, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, origin, n, body }: Sent<ModelOperatorOrdersCheck>): void {
     if (world.library === null) return;
     const machine = world.machines[from];
     if (modelsOf(machine) === null) return;
     const ordered = this.ordered.of(machine);
     if (kind === HOLDER) {
-      this.checkPromise(world, machine, ordered, body as Holder);
+      this.checkPromise(world, machine, ordered, body);
       return;
     }
     if (ordered.open.length === 0) return;
     if (kind === FIND_HOLDERS) {
-      for (const one of (body as FindHolders).isToKeep ? ordered.open : [])
+      for (const one of body.isToKeep ? ordered.open : [])
         one.unasked = one.unasked.filter((peer) => peer !== to);
       return;
     }
@@ -114,7 +116,7 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
     const fault =
       kind === REFUSED
         ? findWrongRejection(world, machine, ordered, order)
-        : findWrongConfirmation(machine, order, body as ModelState);
+        : findWrongConfirmation(machine, order, body);
     if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
     if (kind === MODEL_STATE && order.order !== CHECK)
       ordered.wanted.set(order.model, order.order !== REMOVE);

@@ -1,10 +1,8 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { BEAT, INFER, MODEL_NEWS, type Beat, type Infer } from '../../../core/schema/kinds.ts';
-import type { ModelNews } from '../../../core/schema/model-bodies.ts';
+import { BEAT, INFER, MODEL_NEWS, type Beat } from '../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { READY } from '../support/node-conditions.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 import { isWholeOn } from './last-copy.ts';
 
@@ -18,22 +16,22 @@ export class ModelRevocationCheck extends Guarantee {
   /** The earliest wall-clock deadline that a node has received for each version. */
   private readonly told = new PerBoot(() => new Map<string, number>());
 
-  override onHandled(world: World, { from, to, body }: Envelope): void {
+  override onHandled(world: World, { from, to, body }: Handled<ModelRevocationCheck>): void {
     const machine = world.machines[to];
     // An adversary's withdrawals may be forged.
     if ((world.machines[from]?.adversary ?? null) !== null) return;
     if (machine?.node.phase !== READY) return;
     const bounds = this.told.of(machine);
-    for (const { id, untilWallUs } of (body as ModelNews).withdrawals)
+    for (const { id, untilWallUs } of body.withdrawals)
       bounds.set(id, Math.min(untilWallUs, bounds.get(id) ?? Infinity));
   }
 
-  override onSent(world: World, { kind, from, body }: Envelope): void {
+  override onSent(world: World, { kind, from, body }: Sent<ModelRevocationCheck>): void {
     if (kind === BEAT) {
-      this.checkOffer(world, from, body as Beat);
+      this.checkOffer(world, from, body);
       return;
     }
-    const { version, model } = body as Infer;
+    const { version, model } = body;
     for (const id of world.rollouts.withdrawn.keys()) {
       const untilUs = this.boundOf(world, from, id);
       if (world.library!.find(id)!.model === model && untilUs < Infinity)

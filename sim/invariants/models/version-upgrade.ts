@@ -1,11 +1,9 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { ActiveVersion } from '../../../core/models/model-state.ts';
-import { BEAT, CANARY_WAITING, MODEL_LOADED, type Beat } from '../../../core/schema/kinds.ts';
-import type { FindCanary, ModelLoaded } from '../../../core/schema/model-bodies.ts';
+import { BEAT, CANARY_WAITING, MODEL_LOADED } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import {
   countAhead,
   liveMembersOf,
@@ -52,11 +50,10 @@ export class VersionUpgradeCheck extends InternalCheck {
   readonly watches = { handled: [CANARY_WAITING, MODEL_LOADED], sent: [BEAT], ticks: true } as const;
   private readonly activity = new PerBoot(() => new UpgradeActivity());
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
-    if (kind === CANARY_WAITING)
-      this.activity.of(world.machines[to]).awaited.set((body as FindCanary).id, world.nowUs);
-    if (from >= 0) return;
-    const { id, error } = body as ModelLoaded;
+  override onHandled(world: World, { kind, from, to, body }: Handled<VersionUpgradeCheck>): void {
+    if (kind === CANARY_WAITING) this.activity.of(world.machines[to]).awaited.set(body.id, world.nowUs);
+    if (kind !== MODEL_LOADED || from >= 0) return;
+    const { id, error } = body;
     const { setbacks } = this.activity.of(world.machines[to]);
     const times = setbacks.get(id)?.times ?? 0;
     if (error === '') setbacks.delete(id);
@@ -68,13 +65,13 @@ export class VersionUpgradeCheck extends InternalCheck {
     return nowUs < untilUs;
   }
 
-  override onSent(world: World, { from, n, body }: Envelope): void {
+  override onSent(world: World, { from, n, body }: Sent<VersionUpgradeCheck>): void {
     if (world.library === null) return;
     const machine = world.machines[from];
     const models = modelsOf(machine);
     if (models === null) return;
     const { name, installedModels } = machine.spec;
-    const { load } = body as Beat;
+    const { load } = body;
     for (const [model, { id }] of models.currents) {
       if (installedModels.includes(model)) continue;
       const isOffered = load.installedModels.includes(model);

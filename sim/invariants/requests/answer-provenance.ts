@@ -1,7 +1,6 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, type Answer } from '../../../core/schema/kinds.ts';
+import { ANSWER } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../support/invariant.ts';
+import { Guarantee, labelOf, type Handled } from '../support/invariant.ts';
 
 export class AnswerProvenanceCheck extends Guarantee {
   readonly name = 'answers-derived';
@@ -9,13 +8,13 @@ export class AnswerProvenanceCheck extends Guarantee {
     'every answer was computed from the prompt of its own request, by the node that it names';
   readonly watches = { handled: [ANSWER] };
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<AnswerProvenanceCheck>): void {
     const request = world.users.requestOf(envelope);
     // An adversary may send anything to other nodes. Only what reaches the user is checked.
     const isFromAdversary = world.machines[envelope.from].adversary !== null;
     if (request === null || (isFromAdversary && envelope.to < world.machines.length)) return;
     this.checked++;
-    const { answer, servedBy } = envelope.body as Answer;
+    const { answer, servedBy } = envelope.body;
     const { hash } = answer;
     const { prompt } = request.want;
     if (hash === prompt.hash || !this.lineage.derivesFrom(hash, prompt.hash))

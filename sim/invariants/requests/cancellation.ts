@@ -1,10 +1,9 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { RUN, CROSS, CANCEL } from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
-import { Guarantee, labelOf } from '../support/invariant.ts';
+import { Guarantee, labelOf, type Sent, type Handled } from '../support/invariant.ts';
 import { hadLinkFault, hadNodeFault } from '../support/exemptions.ts';
 import { OpenWork, WORK_WATCHES } from '../support/open-work.ts';
 
@@ -33,7 +32,7 @@ export class CancellationCheck extends Guarantee {
   private readonly work = new OpenWork();
   private readonly hops = new WeakMap<UserRequest, Hop[]>();
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<CancellationCheck>): void {
     if (envelope.kind !== RUN && envelope.kind !== CROSS) return void this.work.onSent(world, envelope);
     const { users, machines } = world;
     const request = users.requestOf(envelope);
@@ -44,7 +43,7 @@ export class CancellationCheck extends Guarantee {
     ]);
   }
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<CancellationCheck>): void {
     if (envelope.kind !== CANCEL) return this.work.onHandled(world, envelope);
     const request = world.users.requestOf(envelope);
     if (request?.user === envelope.from && !this.cancelled.has(request))

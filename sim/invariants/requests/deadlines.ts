@@ -1,10 +1,9 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
-import { deleteKeysBelow, Guarantee, labelOf, OK } from '../support/invariant.ts';
+import { deleteKeysBelow, Guarantee, labelOf, OK, type Handled, type Sent } from '../support/invariant.ts';
 import { DEADLINE_EXCEEDED, SKEW_US } from '../support/constants.ts';
 
 /** A request that a gateway has accepted and not answered. */
@@ -38,7 +37,7 @@ export class DeadlinesCheck extends Guarantee {
   /** Requests whose stream has begun: the deadline applied to their first piece (R5.3-5). */
   private readonly streaming = new WeakSet<UserRequest>();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<DeadlinesCheck>): void {
     const request = world.users.requestOf(envelope);
     if (request === null || envelope.to >= world.machines.length) return;
     const key = request.index * world.machines.length + envelope.to;
@@ -47,22 +46,25 @@ export class DeadlinesCheck extends Guarantee {
     if (envelope.kind !== kinds.ASK) return;
     // A duplicate does not extend the deadline.
     if (this.taken.get(key)?.life === life) return;
-    const { timeLeftUs } = envelope.body as RequestSpec;
+    const { timeLeftUs } = envelope.body;
     const driftUs = Math.ceil((timeLeftUs * (MAX_DRIFT_PPM + 1)) / 1_000_000) + 2;
     this.taken.set(key, { life, untilUs: world.nowUs + timeLeftUs + driftUs });
   }
 
   /** Records the earliest deadline among duplicates. A node may also pass on a DEADLINE_EXCEEDED that it received. */
-  private noteGiven({ nowUs }: World, { kind, body }: Envelope, key: number, life: number): void {
+  private noteGiven(
+    { nowUs }: World,
+    { kind, body }: Envelope<typeof kinds.ASK | typeof kinds.RUN | typeof kinds.CROSS | typeof kinds.REFUSED>,
+    key: number,
+    life: number,
+  ): void {
     const before = this.given.get(key);
     const isOfLife = before?.life === life;
     if (kind === kinds.REFUSED) {
-      if (isOfLife && (body as kinds.Refused).code === DEADLINE_EXCEEDED)
-        this.given.set(key, { ...before, soonestUs: 0 });
+      if (isOfLife && body.code === DEADLINE_EXCEEDED) this.given.set(key, { ...before, soonestUs: 0 });
       return;
     }
-    const { timeLeftUs, notAfterWallUs } =
-      kind === kinds.CROSS ? (body as kinds.Cross).want : (body as RequestSpec);
+    const { timeLeftUs, notAfterWallUs } = kind === kinds.CROSS ? body.want : body;
     const leastUs = nowUs + timeLeftUs - 2 - (timeLeftUs * MAX_DRIFT_PPM) / 1_000_000;
     const soonestUs = isOfLife ? Math.min(before.soonestUs, leastUs) : leastUs;
     this.given.set(key, { life, soonestUs, notAfterWallUs });
@@ -87,12 +89,12 @@ export class DeadlinesCheck extends Guarantee {
       );
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<DeadlinesCheck>): void {
     const { from, to, kind } = envelope;
     const request = world.users.requestOf(envelope);
     if (request === null || from >= world.machines.length) return;
     const key = request.index * world.machines.length + from;
-    if (kind === kinds.REFUSED && (envelope.body as kinds.Refused).code === DEADLINE_EXCEEDED)
+    if (kind === kinds.REFUSED && envelope.body.code === DEADLINE_EXCEEDED)
       this.checkRefusal(world, envelope, request, key);
     if (to !== request.user || this.streaming.has(request)) return;
     const taken = this.taken.get(key);
@@ -109,9 +111,9 @@ export class DeadlinesCheck extends Guarantee {
       );
   }
 
-  override onNoted(world: World, envelope: Envelope): void {
+  override onNoted(world: World, envelope: Envelope<typeof kinds.NOTED>): void {
     const request = world.users.requestOf(envelope);
-    if (request === null || (envelope.body as kinds.Noted).code !== OK || this.streaming.has(request)) return;
+    if (request === null || envelope.body.code !== OK || this.streaming.has(request)) return;
     this.checked++;
     const lateUs = world.nowUs - request.askedUs - request.want.timeLeftUs;
     if (lateUs > SKEW_US)

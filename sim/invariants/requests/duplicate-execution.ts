@@ -1,10 +1,8 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { CANCEL, INFER, INFERRED, RUN, type Infer, type Inferred } from '../../../core/schema/kinds.ts';
-import type { RequestSpec } from '../../../core/schema/request-spec.ts';
+import { CANCEL, INFER, INFERRED, RUN } from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
-import { deleteKeysBelow, InternalCheck, labelOf } from '../support/invariant.ts';
+import { deleteKeysBelow, InternalCheck, labelOf, type Handled, type Sent } from '../support/invariant.ts';
 import { LEAST_REMEMBERED } from './single-outcome.ts';
 
 /** The attempts that a node received for a request in one boot, and the runs that it made. */
@@ -31,11 +29,11 @@ export class DuplicateExecutionCheck extends InternalCheck {
   /** Maps each job to the count that must be decremented if it fails. */
   private readonly jobs = new Map<number, Work>();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<DuplicateExecutionCheck>): void {
     const { kind, from, to, attempt } = envelope;
     if (kind === INFERRED) {
       const job = envelope.n * world.machines.length + to;
-      if (from < 0 && (envelope.body as Inferred).answer === null) this.discountRun(job);
+      if (from < 0 && envelope.body.answer === null) this.discountRun(job);
       this.jobs.delete(job);
       return;
     }
@@ -49,7 +47,7 @@ export class DuplicateExecutionCheck extends InternalCheck {
     // An adversary that replays a message to itself makes a new attempt.
     const isRepeated = from === to && world.machines[to].adversary !== null;
     work.attempts.add(`${from} ${attempt} ${isRepeated ? world.events : ''}`);
-    const { timeLeftUs } = envelope.body as RequestSpec;
+    const { timeLeftUs } = envelope.body;
     const driftUs = 2 + Math.ceil((timeLeftUs * (MAX_DRIFT_PPM + 1)) / 1_000_000);
     work.untilUs = Math.max(work.untilUs, world.nowUs + timeLeftUs + driftUs);
   }
@@ -60,14 +58,14 @@ export class DuplicateExecutionCheck extends InternalCheck {
     if (work !== undefined) work.runs--;
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<DuplicateExecutionCheck>): void {
     const { kind, from, to, n } = envelope;
     if (kind === CANCEL) {
       // The output of a stopped job may be discarded, in which case the job is not cached either.
       if (to < 0) this.discountRun(n * world.machines.length + from);
       return;
     }
-    const requests = this.lineage.requestsOf((envelope.body as Infer).prompt.hash);
+    const requests = this.lineage.requestsOf(envelope.body.prompt.hash);
     if (requests.length !== 1) return;
     const [request] = requests;
     if ('agent' in request) return;

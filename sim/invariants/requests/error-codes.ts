@@ -5,7 +5,15 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
-import { deleteKeysBelow, InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
+import {
+  deleteKeysBelow,
+  InternalCheck,
+  isCovered,
+  labelOf,
+  trustFor,
+  type Handled,
+  type Sent,
+} from '../support/invariant.ts';
 import {
   CLUSTER_UNREACHABLE,
   COMMUNITY,
@@ -55,13 +63,13 @@ export class RejectionCodesCheck extends InternalCheck {
   /** Until when all candidates are known to be full, keyed by gateway and lookup. */
   private readonly fullUntilUs = new Map<string, number>();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<RejectionCodesCheck>): void {
     const { kind, from, attempt, body } = envelope;
     if (kind === RUN) {
-      this.run = { event: world.events, asked: keyOf(envelope, from), want: body as RequestSpec };
+      this.run = { event: world.events, asked: keyOf(envelope, from), want: body };
       return;
     }
-    const { code, retryAfterUs } = body as Refused;
+    const { code, retryAfterUs } = body;
     const search = searchOf(world, envelope.to, envelope);
     if (code !== OVERLOADED || retryAfterUs === 0 || search?.asked !== from || search.attempt !== attempt)
       return;
@@ -69,11 +77,11 @@ export class RejectionCodesCheck extends InternalCheck {
     this.last = { event: world.events, search };
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<RejectionCodesCheck>): void {
     const request = world.users.requestOf(envelope);
     const { from, to } = envelope;
     if (request === null || from >= world.machines.length || world.machines[from].adversary !== null) return;
-    const refused = envelope.body as Refused;
+    const refused = envelope.body;
     const { run } = this;
     let fault: string | null = null;
     if (to === request.user)

@@ -1,16 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  type Answer,
-  ANSWER,
-  ASK,
-  CROSS,
-  PIECE,
-  REFUSED,
-  RUN,
-  WORKING,
-  type Cross,
-  type Refused,
-} from '../../../core/schema/kinds.ts';
+import { type Answer, ANSWER, ASK, CROSS, PIECE, REFUSED, RUN, WORKING } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
@@ -19,7 +8,14 @@ import type { World } from '../../world/world.ts';
 import { callsIn } from '../support/open-work.ts';
 import { OVERLOADED } from '../support/constants.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
-import { deleteKeysBelow, InternalCheck, labelOf, trustFor } from '../support/invariant.ts';
+import {
+  deleteKeysBelow,
+  InternalCheck,
+  labelOf,
+  trustFor,
+  type Handled,
+  type Sent,
+} from '../support/invariant.ts';
 import { hasClusterPolicy } from '../support/exemptions.ts';
 
 /** The roles in which a node holds a request: routing it, forwarding it to another cluster, or computing it. */
@@ -80,17 +76,16 @@ export class ForwardingCheck extends InternalCheck {
   /** The last answer that a node received from an honest node. */
   private answered: { readonly event: number; readonly answer: Answer } | null = null;
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<ForwardingCheck>): void {
     const { kind, from, to, attempt, body } = envelope;
     const request = world.users.requestOf(envelope);
     if (request === null || to >= world.machines.length) return;
     if (kind === ANSWER) {
-      if (world.machines[from].adversary === null)
-        this.answered = { event: world.events, answer: body as Answer };
+      if (world.machines[from].adversary === null) this.answered = { event: world.events, answer: body };
       return;
     }
     if (kind === REFUSED) {
-      const { code, detail } = body as Refused;
+      const { code, detail } = body;
       if (code !== OVERLOADED && !DRAINING.includes(codeOf(detail))) return;
       for (const role of [SEARCHING, CROSSING]) {
         const { asked = [], redirects = [] } = this.holdings.get(keyOf(world, request, to, role)) ?? {};
@@ -99,8 +94,8 @@ export class ForwardingCheck extends InternalCheck {
       return;
     }
     // A request that has looped is rejected, even if the node holds another request with the same id.
-    if (kind === CROSS && (body as Cross).path.length > 1) return;
-    const isOutward = kind === CROSS && (body as Cross).path.length === 0;
+    if (kind === CROSS && body.path.length > 1) return;
+    const isOutward = kind === CROSS && body.path.length === 0;
     const role = kind === RUN ? COMPUTING : isOutward ? CROSSING : SEARCHING;
     const key = keyOf(world, request, to, role);
     const life = world.machines[to].lives;
@@ -110,15 +105,15 @@ export class ForwardingCheck extends InternalCheck {
       before.attempts.push(attempt);
       return;
     }
-    const { timeLeftUs } = kind === CROSS ? (body as Cross).want : (body as RequestSpec);
+    const { timeLeftUs } = kind === CROSS ? body.want : body;
     this.holdings.set(key, {
       request,
       node: to,
       role,
       life,
       timeLeftUs,
-      priority: kind === CROSS ? ((body as Cross).priority ?? null) : undefined,
-      isOffered: isOutward && (body as Cross).waitUs !== null && !hasClusterPolicy(world.machines[to]),
+      priority: kind === CROSS ? (body.priority ?? null) : undefined,
+      isOffered: isOutward && body.waitUs !== null && !hasClusterPolicy(world.machines[to]),
       takenUs: world.nowUs,
       saidUs: world.nowUs,
       askers: [from],
@@ -128,30 +123,23 @@ export class ForwardingCheck extends InternalCheck {
     });
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<ForwardingCheck>): void {
     const { kind, from, to, attempt, body } = envelope;
     if (kind === WORKING) return this.onKeepAlive(world, envelope);
     const request = world.users.requestOf(envelope);
     if (request === null || from >= world.machines.length || world.machines[from].adversary !== null) return;
     if (kind === RUN || kind === CROSS) {
-      const isAbroad = kind === CROSS && (body as Cross).path.length > 0;
+      const isAbroad = kind === CROSS && body.path.length > 0;
       const key = keyOf(world, request, from, isAbroad ? CROSSING : SEARCHING);
       const holding = this.holdings.get(key);
       if (holding === undefined && this.ended.has(key)) return;
-      const isOffer = kind === CROSS && !isAbroad && (body as Cross).waitUs !== null;
-      this.check(
-        world,
-        envelope,
-        request,
-        holding,
-        kind === RUN ? (body as RequestSpec) : (body as Cross).want,
-        isOffer,
-      );
+      const isOffer = kind === CROSS && !isAbroad && body.waitUs !== null;
+      this.check(world, envelope, request, holding, kind === RUN ? body : body.want, isOffer);
       return;
     }
     if (kind === ANSWER && this.answered?.event === world.events) {
       const { answer } = this.answered;
-      const field = RELAYED_FIELDS.find((name) => (body as Answer)[name] !== answer[name]);
+      const field = RELAYED_FIELDS.find((name) => body[name] !== answer[name]);
       if (field !== undefined)
         this.violate(
           world,
@@ -208,7 +196,7 @@ export class ForwardingCheck extends InternalCheck {
 
   private check(
     world: World,
-    { kind, from, to, body }: Envelope,
+    { kind, from, to, body }: Envelope<typeof RUN | typeof CROSS>,
     request: UserRequest,
     holding: Holding | undefined,
     passed: RequestSpec,
@@ -227,7 +215,7 @@ export class ForwardingCheck extends InternalCheck {
     const leftUs = takenUs + timeLeftUs - world.nowUs;
     const driftUs = 2 + Math.ceil(((world.nowUs - takenUs) * MAX_DRIFT_PPM) / 1_000_000);
     const { retries } = world.machines[from].node.config.parameters;
-    const priority = (body as Cross).priority ?? null;
+    const priority = body.priority ?? null;
     if (holding.priority === undefined) holding.priority = priority;
     const question = 2 * to + Number(kind === RUN);
     if (asked.includes(question)) complain(' a second time');
@@ -237,7 +225,7 @@ export class ForwardingCheck extends InternalCheck {
       complain(` with ${passed.timeLeftUs} µs left instead of ${leftUs} µs`);
     else if (!isSame(passed, request.want)) complain(' with an altered request');
     else if (priority !== holding.priority) complain(' with another priority');
-    else if (holding.role === CROSSING && holding.isOffered !== ((body as Cross).waitUs !== null))
+    else if (holding.role === CROSSING && holding.isOffered !== (kind !== CROSS || body.waitUs !== null))
       complain(' but changes whether the request is only an offer to serve it sooner');
     // Asking whether another cluster is faster does not use up an attempt.
     if (!isOffer) asked.push(question);

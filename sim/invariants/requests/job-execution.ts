@@ -1,4 +1,3 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import {
   ANSWER,
   INFER,
@@ -13,7 +12,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isWithinNode } from '../pods/support/envelopes.ts';
 import { worldPeerOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
@@ -36,27 +35,27 @@ export class JobExecutionCheck extends InternalCheck {
   /** The job that an accelerator completed in this event. */
   private made: { readonly event: number; readonly infer: Infer; readonly inferred: Inferred } | null = null;
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<JobExecutionCheck>): void {
     const { kind, from, to, originBoot, n, body } = envelope;
     const machine = world.machines[to];
     if (machine === undefined || originBoot !== machine.node.bootCount) return;
     if (kind === POD_FOUND) {
       if (isWithinNode(envelope) && !this.workOf(machine).found.has(n))
-        this.workOf(machine).found.set(n, body as PodFound);
+        this.workOf(machine).found.set(n, body);
       return;
     }
     const { begun } = this.workOf(machine);
     const infer = begun.get(n);
     if (infer === undefined || from >= 0) return;
     begun.delete(n);
-    this.made = { event: world.events, infer, inferred: body as Inferred };
+    this.made = { event: world.events, infer, inferred: body };
   }
 
-  override onSent(world: World, { kind, from, n, body }: Envelope): void {
+  override onSent(world: World, { kind, from, n, body }: Sent<JobExecutionCheck>): void {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
-    if (kind === INFER) this.checkStart(world, machine, n, body as Infer);
-    else if (this.made?.event === world.events) this.checkAnswer(world, machine, body as Answer);
+    if (kind === INFER) this.checkStart(world, machine, n, body);
+    else if (this.made?.event === world.events) this.checkAnswer(world, machine, body);
   }
 
   private workOf({ index, lives: life }: Machine): Work {

@@ -1,11 +1,10 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { RUN, type Candidate } from '../../../core/schema/kinds.ts';
 import type { RoutingPure } from '../../../core/requests/router.ts';
 import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck, labelOf } from '../support/invariant.ts';
+import { InternalCheck, labelOf, type Sent } from '../support/invariant.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 import { NO_ACCOUNT } from '../support/constants.ts';
 
@@ -33,7 +32,7 @@ export class LoadBalancingCheck extends InternalCheck {
     'a request never goes to the node that is expected to be slowest, a conversation stays on its node unless that is slower, and other clusters are asked before a long wait';
   readonly watches = { sent: [RUN] } as const;
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<LoadBalancingCheck>): void {
     const request = world.users.requestOf(envelope);
     const { origin, originBoot, n, from, to, attempt } = envelope;
     const machine = world.machines[from];

@@ -1,4 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Kind } from '../../../core/kernel/payload.ts';
 import { RUN } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { ContentOrigin } from '../../checks/lineage.ts';
@@ -9,7 +10,7 @@ import { findExemptRole } from '../support/exemptions.ts';
 import { Guarantee, isCovered, labelOf } from '../support/invariant.ts';
 
 /** Network messages that can refer to a blob. */
-const CARRIERS: readonly number[] = KINDS.flatMap((entry) =>
+const CARRIERS: readonly Kind[] = KINDS.flatMap((entry) =>
   entry !== undefined && entry.hasRefs && entry.type !== 'DEVICE' ? [entry.kind] : [],
 );
 

@@ -4,7 +4,15 @@ import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
 import type { Machine } from '../../world/machine.ts';
 import { DEAD, LEFT, ownPeerOf } from '../support/node-conditions.ts';
-import { deleteKeysBelow, InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
+import {
+  deleteKeysBelow,
+  InternalCheck,
+  isCovered,
+  labelOf,
+  trustFor,
+  type Sent,
+  type Handled,
+} from '../support/invariant.ts';
 import { NOT_READY, UNKNOWN_MODEL, NO_NODE_CODES } from '../support/constants.ts';
 import { ceilingAppliedBy, wasDemoted } from '../trust/attested-trust.ts';
 import { hasClusterPolicy } from '../support/exemptions.ts';
@@ -58,7 +66,7 @@ export class RejectionCauseCheck extends InternalCheck {
   /** The event in which a node last handled a CANCEL, which alone justifies giving up a request. */
   private cancelEvent = -1;
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<RejectionCauseCheck>): void {
     const { kind, from, to } = envelope;
     const request = world.users.requestOf(envelope);
     if (request === null || world.machines[from].adversary !== null || this.loopEvent === world.events)
@@ -89,7 +97,7 @@ export class RejectionCauseCheck extends InternalCheck {
       routing.candidates = NONE;
       noteTried(routing, envelope, false);
     } else if (kind === kinds.CROSS) {
-      const { path, waitUs } = envelope.body as kinds.Cross;
+      const { path, waitUs } = envelope.body;
       if (
         path.length === 0 &&
         (waitUs === null || !hasClusterPolicy(world.machines[from])) &&
@@ -107,11 +115,11 @@ export class RejectionCauseCheck extends InternalCheck {
     }
   }
 
-  override onNoted({ machines, nowUs }: World, { from, body }: Envelope): void {
-    this.deathsUs.set((body as kinds.Noted).chosen * machines.length + from, nowUs);
+  override onNoted({ machines, nowUs }: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
+    this.deathsUs.set(body.chosen * machines.length + from, nowUs);
   }
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<RejectionCauseCheck>): void {
     const request = world.users.requestOf(envelope);
     if (request === null || envelope.to >= world.machines.length) return;
     const key = keyOf(world, request, envelope.to);
@@ -120,7 +128,7 @@ export class RejectionCauseCheck extends InternalCheck {
       return;
     }
     if (envelope.kind === kinds.CROSS) {
-      const { path, waitUs, withinUs } = envelope.body as kinds.Cross;
+      const { path, waitUs, withinUs } = envelope.body;
       if (path.length > 1) {
         this.loopEvent = world.events;
         return;
@@ -135,22 +143,27 @@ export class RejectionCauseCheck extends InternalCheck {
     if (routing === undefined || routing.life !== world.machines[envelope.to]?.lives) return;
     if (envelope.kind === kinds.REFUSED) {
       const isOfLast = routing.tried.at(-1) === envelope.from && routing.triedAs === envelope.attempt;
-      const { code } = envelope.body as kinds.Refused;
+      const { code } = envelope.body;
       if (isOfLast) routing.silent.delete(envelope.from);
       if (isOfLast && !routing.isAbroad) routing.declined.push(envelope.from);
       if (isOfLast) routing.isFinal = routing.isAbroad && !OF_ONE_BRIDGE.includes(code);
       return;
     }
     if (routing.attempt !== envelope.attempt) return;
-    const found = envelope.body as kinds.Found;
+    const found = envelope.body;
     // A node knows its own load better than the lookup does.
     routing.found = { ...found, candidates: found.candidates.filter(({ peer }) => peer !== envelope.to) };
     routing.foundUs = world.nowUs;
     routing.candidates = routing.found.candidates;
   }
 
-  private check(world: World, request: UserRequest, envelope: Envelope, routing: RoutingState): void {
-    const { code } = envelope.body as kinds.Refused;
+  private check(
+    world: World,
+    request: UserRequest,
+    envelope: Envelope<typeof kinds.REFUSED>,
+    routing: RoutingState,
+  ): void {
+    const { code } = envelope.body;
     const refuser = world.machines[envelope.from].spec.name;
     if (code === UNKNOWN_MODEL) {
       this.checked++;

@@ -3,7 +3,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
-import { deleteKeysBelow, Guarantee, labelOf, OK } from '../support/invariant.ts';
+import { deleteKeysBelow, Guarantee, labelOf, OK, type Sent } from '../support/invariant.ts';
 import { NOT_ACCEPTED, SKEW_US } from '../support/constants.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
 
@@ -21,11 +21,11 @@ export class SingleOutcomeCheck extends Guarantee {
   /** The outcome sent to the user, keyed by request and gateway. */
   private readonly told = new Map<number, Told>();
 
-  override onNoted(world: World, envelope: Envelope): void {
+  override onNoted(world: World, envelope: Envelope<typeof kinds.NOTED>): void {
     const request = world.users.requestOf(envelope);
     if (request === null) return;
     const { from: node } = envelope;
-    const { note, code } = envelope.body as kinds.Noted;
+    const { note, code } = envelope.body;
     if (note === kinds.NOTE_OPENED) {
       this.checkOpened(world, request, node);
       return;
@@ -43,12 +43,12 @@ export class SingleOutcomeCheck extends Guarantee {
       );
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<SingleOutcomeCheck>): void {
     if (envelope.to < world.machines.length) return;
     const request = world.users.requestOf(envelope);
     if (request === null || envelope.to !== request.user) return;
     const { from: node, kind, body } = envelope;
-    const outcome = kind === kinds.ANSWER ? (body as kinds.Answer).answer.hash : (body as kinds.Refused).code;
+    const outcome = kind === kinds.ANSWER ? body.answer.hash : body.code;
     if (typeof outcome === 'number' && NOT_ACCEPTED.includes(outcome)) return;
     this.checked++;
     const said = { peer: node, life: world.machines[node].lives, outcome, atUs: world.nowUs };

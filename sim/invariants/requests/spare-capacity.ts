@@ -1,12 +1,11 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ASK, AGENT, CROSS, REFUSED, RUN, type Refused } from '../../../core/schema/kinds.ts';
+import { ASK, AGENT, CROSS, REFUSED, RUN } from '../../../core/schema/kinds.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { NO_NODE_CODES, OVERLOADED, PEER, COMMUNITY } from '../support/constants.ts';
 import { hasClusterPolicy } from '../support/exemptions.ts';
-import { Guarantee, isCovered, labelOf } from '../support/invariant.ts';
+import { Guarantee, isCovered, labelOf, type Handled, type Sent } from '../support/invariant.ts';
 import { parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
 import { OpenWork, WORK_WATCHES, type Call } from '../support/open-work.ts';
 import { PerBoot } from '../support/per-boot.ts';
@@ -44,7 +43,7 @@ export class SpareCapacityCheck extends Guarantee {
   /** The nodes that have refused each request for a true reason, as compute nodes or as routers. */
   private readonly excused = new WeakMap<UserRequest, { by: Machine; isRouter: boolean }[]>();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<SpareCapacityCheck>): void {
     const machine = world.machines[envelope.to];
     if (machine === undefined) return;
     if (envelope.kind === ASK || envelope.kind === AGENT) this.gateways.of(machine).asked++;
@@ -52,15 +51,15 @@ export class SpareCapacityCheck extends Guarantee {
     this.work.onHandled(world, envelope);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<SpareCapacityCheck>): void {
     const by = world.machines[envelope.from];
     const isRefusal = envelope.kind === REFUSED && by !== undefined;
     const jobs = isRefusal ? this.work.countJobs(by) : 0;
     if (isRefusal && this.isFull(by)) this.fullUs[by.index] = world.nowUs;
     const call = this.work.onSent(world, envelope);
     const request = isRefusal ? world.users.requestOf(envelope) : null;
-    if (request === null || call === undefined) return;
-    const { code, detail, struck, retryAfterUs } = envelope.body as Refused;
+    if (!isRefusal || request === null || call === undefined) return;
+    const { code, detail, struck, retryAfterUs } = envelope.body;
     const reason = codeOf(detail) ?? '';
     const isRouter = call.kind !== RUN;
     const excused = this.excused.get(request) ?? [];

@@ -1,13 +1,13 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
+import type { Payload } from '../../../core/kernel/payload.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
-import { deleteKeysBelow, Guarantee, labelOf } from '../support/invariant.ts';
+import { deleteKeysBelow, Guarantee, labelOf, type Sent } from '../support/invariant.ts';
 import { RECEIPT } from '../economy/support/accounts.ts';
 import { CANCELLED, NO_NODE_CODES, NOT_ACCEPTED } from '../support/constants.ts';
 
 /** The part of a stream that one gateway has sent during its current boot. */
-interface Sent {
+interface SentPieces {
   readonly life: number;
   pieces: number;
   sizeBytes: number;
@@ -28,14 +28,14 @@ export class StreamOrderCheck extends Guarantee {
   };
   override readonly subject = 'streams';
   /** Keyed by request and gateway. */
-  private readonly streams = new Map<number, Sent>();
+  private readonly streams = new Map<number, SentPieces>();
   /** How often a model has started on each prompt. */
   private readonly runs = new Map<string, number>();
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<StreamOrderCheck>): void {
     const { kind, from, to, body } = envelope;
     if (kind === kinds.INFER) {
-      const { hash } = (body as kinds.Infer).prompt;
+      const { hash } = body.prompt;
       this.runs.set(hash, (this.runs.get(hash) ?? 0) + 1);
       return;
     }
@@ -46,32 +46,30 @@ export class StreamOrderCheck extends Guarantee {
     let sent = this.streams.get(key);
     if (sent?.life !== machine.lives) sent = undefined;
     if (sent === undefined && kind === kinds.PIECE && to === request.user) {
-      const first = (body as kinds.Piece).content.hash;
+      const first = body.content.hash;
       sent = { life: machine.lives, pieces: 0, sizeBytes: 0, whole: wholeOf(first), first, end: 'open' };
       this.streams.set(key, sent);
     }
     const fault =
-      to === request.user ? this.findFault(sent, request, kind, body) : this.findRetry(sent, kind, body);
+      to === request.user ? this.findFault(sent, request, envelope) : this.findRetry(sent, envelope);
     if (fault !== null) this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${fault}`, request);
   }
 
-  private findRetry(sent: Sent | undefined, kind: number, body: unknown): string | null {
+  private findRetry(sent: SentPieces | undefined, { kind, body }: Payload): string | null {
     // A gateway that is also a bridge may handle a late copy of its own earlier CROSS.
-    const isOfGateway =
-      kind === kinds.RUN || (kind === kinds.CROSS && (body as kinds.Cross).path.length === 0);
+    const isOfGateway = kind === kinds.RUN || (kind === kinds.CROSS && body.path.length === 0);
     return isOfGateway && sent?.end === 'open' ? 'retries it after the first piece' : null;
   }
 
   private findFault(
-    sent: Sent | undefined,
+    sent: SentPieces | undefined,
     request: UserRequest,
-    kind: number,
-    body: unknown,
+    { kind, body }: Payload,
   ): string | null {
-    if (kind === kinds.PIECE) return this.findPieceFault(sent!, body as kinds.Piece);
+    if (kind === kinds.PIECE) return this.findPieceFault(sent!, body);
     if (kind === RECEIPT) return sent?.end === 'refused' ? 'bills a stream that ended with an error' : null;
     if (kind === kinds.REFUSED) {
-      const { code, detail = '' } = body as kinds.Refused;
+      const { code, detail = '' } = body;
       const isBroken = sent?.end === 'open' && !NOT_ACCEPTED.includes(code);
       if (isBroken) sent.end = 'refused';
       if (isBroken && NO_NODE_CODES.includes(code))
@@ -83,8 +81,9 @@ export class StreamOrderCheck extends Guarantee {
         ? 'reports a restart of a model that ran once'
         : null;
     }
+    if (kind !== kinds.ANSWER) return null;
     if (sent !== undefined || request.isCancelled) this.checked++;
-    const { answer } = body as kinds.Answer;
+    const { answer } = body;
     if (wholeOf(answer.hash) !== answer.hash && !request.isCancelled)
       return 'sends a partial answer that nobody cancelled';
     if (sent === undefined) return null;
@@ -94,7 +93,7 @@ export class StreamOrderCheck extends Guarantee {
     return isContinued ? null : 'sends an answer that does not continue its pieces';
   }
 
-  private findPieceFault(sent: Sent, { index, content }: kinds.Piece): string | null {
+  private findPieceFault(sent: SentPieces, { index, content }: kinds.Piece): string | null {
     this.checked++;
     const expected = sent.pieces++;
     sent.sizeBytes += content.sizeBytes;

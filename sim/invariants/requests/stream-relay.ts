@@ -1,21 +1,13 @@
 import type { Job } from '../../../core/inference/jobs.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { expectBody } from '../../../core/kernel/payload.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
-import {
-  CANCEL,
-  PIECE,
-  REFUSED,
-  RESEND,
-  WORKING,
-  type Cancel,
-  type Piece,
-  type Refused,
-} from '../../../core/schema/kinds.ts';
+import { CANCEL, PIECE, REFUSED, RESEND, WORKING, type Piece } from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck, labelOf } from '../support/invariant.ts';
+import { InternalCheck, labelOf, type Handled, type Sent } from '../support/invariant.ts';
 import { isHonest, searchersOf, SECOND_US } from '../support/node-conditions.ts';
 import { callsIn, type CallId } from '../support/open-work.ts';
 import { INVALID_REQUEST } from '../support/constants.ts';
@@ -75,7 +67,7 @@ export class StreamRelayCheck extends InternalCheck {
   /** The open duties of the current step. A keep-alive may cause some for several requests. */
   private steps: { event: number; machine: Machine; request: UserRequest; duties: Duty[] }[] = [];
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<StreamRelayCheck>): void {
     this.onTick(world);
     const { kind, from, to, n } = envelope;
     const machine = world.machines[to];
@@ -89,7 +81,7 @@ export class StreamRelayCheck extends InternalCheck {
       if (request === null) continue;
       const duties =
         job !== undefined
-          ? this.dutiesToModel(job, envelope.body as Piece)
+          ? this.dutiesToModel(job, expectBody(envelope, PIECE))
           : kind === RESEND || kind === CANCEL
             ? this.dutiesToCaller(machine, envelope)
             : this.dutiesToCallee(world, machine, envelope, call);
@@ -98,7 +90,7 @@ export class StreamRelayCheck extends InternalCheck {
     }
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<StreamRelayCheck>): void {
     const { kind, from, to, body } = envelope;
     if (kind === RESEND)
       for (const search of searchesOf(world.machines[from], envelope)) {
@@ -109,7 +101,7 @@ export class StreamRelayCheck extends InternalCheck {
     const request = this.steps.length > 0 && to >= 0 ? world.users.requestOf(envelope) : undefined;
     const step = this.steps.find((one) => to < 0 || one.request === request);
     if (step?.event !== world.events) return;
-    const { index } = body as Partial<Piece>;
+    const index = 'index' in body ? body.index : undefined;
     // An error ends the stream, but the next hop must still be stopped.
     const isDone = (duty: Duty): boolean =>
       kind === REFUSED ? duty[0] !== CANCEL : duty[0] === kind && duty[1] === to && duty[2] === index;
@@ -138,9 +130,9 @@ export class StreamRelayCheck extends InternalCheck {
     return [[PIECE, job.asker, index]];
   }
 
-  private dutiesToCaller(machine: Machine, envelope: Envelope): Duty[] {
-    const { kind, from, origin, n, attempt } = envelope;
-    const { index, isAbandoned } = envelope.body as Piece & Cancel;
+  private dutiesToCaller(machine: Machine, envelope: Envelope<typeof CANCEL | typeof RESEND>): Duty[] {
+    const { kind, from, origin, n, attempt, body } = envelope;
+    const isAbandoned = kind === CANCEL && body.isAbandoned === true;
     const refusal: Duty[] = [[REFUSED, from]];
     const job = machine.node.compute?.jobs.find(
       (one) =>
@@ -151,12 +143,13 @@ export class StreamRelayCheck extends InternalCheck {
         one.attempt === attempt,
     );
     if (job !== undefined && kind === RESEND) {
+      const { index } = body;
       const pieces = this.produced.get(job);
       return pieces?.has(index) === true && index >= pieces.size - WINDOW ? [[PIECE, from, index]] : [];
     }
     if (job !== undefined) {
       const stop: Duty[] = job.isStarted && job.stop === null ? [[CANCEL, ACCELERATOR]] : [];
-      return isAbandoned === true || !job.isStarted ? [...stop, ...refusal] : stop;
+      return isAbandoned || !job.isStarted ? [...stop, ...refusal] : stop;
     }
     const search = searchesOf(machine, envelope).find(
       (one) => one.asker === from && one.askerAttempt === attempt,
@@ -164,7 +157,8 @@ export class StreamRelayCheck extends InternalCheck {
     if (search === undefined || search.held !== null) return [];
     if (search.isFinding) return kind === CANCEL ? refusal : [];
     if (kind === CANCEL) this.cancelled.add(search);
-    return [[kind, search.asked, index], ...(isAbandoned === true ? refusal : [])];
+    if (kind === RESEND) return [[kind, search.asked, body.index]];
+    return [[kind, search.asked], ...(isAbandoned ? refusal : [])];
   }
 
   private dutiesToCallee(world: World, machine: Machine, envelope: Envelope, call: CallId): Duty[] {
@@ -172,11 +166,9 @@ export class StreamRelayCheck extends InternalCheck {
     const search = findCall(machine, from, call);
     if (search?.isFinding === true) return [];
     if (kind === REFUSED)
-      return search !== undefined && (body as Refused).code === INVALID_REQUEST
-        ? [[REFUSED, search.asker]]
-        : [];
+      return search !== undefined && body.code === INVALID_REQUEST ? [[REFUSED, search.asker]] : [];
     if (search === undefined) return [[CANCEL, from]];
-    const duties = kind === PIECE ? this.dutiesOfPiece(world, search, body as Piece) : [];
+    const duties = kind === PIECE ? this.dutiesOfPiece(world, search, body) : [];
     return this.cancelled.has(search) ? [...duties, [CANCEL, from]] : duties;
   }
 

@@ -4,7 +4,7 @@ import type { Search } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled } from '../support/invariant.ts';
 import { callsIn } from '../support/open-work.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
 
@@ -49,14 +49,14 @@ export class TimeoutsCheck extends InternalCheck {
     }
   }
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<TimeoutsCheck>): void {
     const { kind, from, to, body } = envelope;
     const { nowUs, machines } = world;
     if (to >= machines.length) return;
     if (kind === kinds.DIALLED) {
       for (const own of envelope.n === 0 ? this.waits.values() : [])
         for (const wait of own)
-          if (wait.machine.peer === to && wait.asked === (body as kinds.Dialled).peer)
+          if (wait.machine.peer === to && wait.asked === body.peer)
             wait.refusedUs = Math.min(wait.refusedUs, nowUs);
       return;
     }
@@ -72,8 +72,8 @@ export class TimeoutsCheck extends InternalCheck {
   }
 
   /** Checks a timeout, which is noted as a rejection with code 0. */
-  override onNoted(world: World, { from, origin, n, body }: Envelope): void {
-    const { chosen, code } = body as kinds.Noted;
+  override onNoted(world: World, { from, origin, n, body }: Envelope<typeof kinds.NOTED>): void {
+    const { chosen, code } = body;
     if (code !== 0) return;
     const wait = this.waits
       .get(keyOf(world, from, origin, n))

@@ -1,11 +1,12 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Kind } from '../../../core/kernel/payload.ts';
 import { NOTED, NOTES, VERIFIED, VERIFY } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { Ref, Shape } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
-const ALL_KINDS: readonly number[] = KINDS.flatMap((entry) => (entry === undefined ? [] : [entry.kind]));
+const ALL_KINDS: readonly Kind[] = KINDS.flatMap((entry) => (entry === undefined ? [] : [entry.kind]));
 
 /**
  * Checks that blobs stay out of the core: only declared reference fields may name a blob, and the blob must exist. This
@@ -24,7 +25,7 @@ export class ContentReferencesCheck extends InternalCheck {
       this.walk(world, envelope.kind, envelope.body);
   }
 
-  override onNoted(world: World, { body }: Envelope): void {
+  override onNoted(world: World, { body }: Envelope<typeof NOTED>): void {
     this.walk(world, NOTED, body);
   }
 

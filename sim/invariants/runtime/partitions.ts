@@ -4,7 +4,7 @@ import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { LinkFault } from '../../scenario/faults/resolved-link-faults.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled } from '../support/invariant.ts';
 import { TopologyPartitions } from './topology-partitions.ts';
 
 /** One side of a partition: clusters and single nodes, by index. */
@@ -44,7 +44,7 @@ export class PartitionsCheck extends InternalCheck {
   private topology: TopologyPartitions | null = null;
   private arrivals = 0;
 
-  override onHandled(world: World, envelope: Envelope, cause: number): void {
+  override onHandled(world: World, envelope: Handled<PartitionsCheck>, cause: number): void {
     // A piece from an accelerator crosses no link.
     if (envelope.from < 0) return;
     this.cuts ??= cutsOf(world);

@@ -1,10 +1,9 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { REFUSED, RUN, WORKING, type Refused } from '../../../core/schema/kinds.ts';
-import type { RequestSpec } from '../../../core/schema/request-spec.ts';
+import { REFUSED, RUN, WORKING } from '../../../core/schema/kinds.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { OVERLOADED, PEER } from '../support/constants.ts';
 import { isPublic } from '../support/public-requests.ts';
 
@@ -28,11 +27,11 @@ export class RateLimitsCheck extends InternalCheck {
   /** `hasTurn`: the request displaced another public request and takes over its allowance. */
   private asked: { readonly event: number; readonly key: string; hasTurn: boolean } | null = null;
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<RateLimitsCheck>): void {
     const { from, to, body } = envelope;
     const machine = world.machines[to];
     if (
-      !isPublic(body as RequestSpec) ||
+      !isPublic(body) ||
       machine.adversary !== null ||
       !hasFixedTrust(world, to) ||
       trustOf(world, to) !== PEER
@@ -41,7 +40,7 @@ export class RateLimitsCheck extends InternalCheck {
     this.asked = { event: world.events, key: keyOf(from, envelope), hasTurn: false };
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<RateLimitsCheck>): void {
     const { asked } = this;
     if (asked?.event !== world.events) return;
     const { kind, from, to, body } = envelope;
@@ -68,9 +67,9 @@ export class RateLimitsCheck extends InternalCheck {
           world,
           `${spec.name} serves a public request ${aheadUs} µs before its rate limit allows`,
         );
-    } else if ((body as Refused).code === OVERLOADED && aheadUs < -SLACK_US) {
+    } else if (body.code === OVERLOADED && aheadUs < -SLACK_US) {
       const isFull = node.compute!.jobs.length >= spec.slots + spec.queueLimit;
-      if (!isFull && codeOf((body as Refused).detail) !== 'queue-too-slow')
+      if (!isFull && codeOf(body.detail) !== 'queue-too-slow')
         this.violate(world, `${spec.name} rejects a public request below its rate limit`);
     }
   }

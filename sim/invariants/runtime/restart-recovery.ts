@@ -1,14 +1,14 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { DiskRecord } from '../../../core/schema/disk-records.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { JOINED, LOADED, NOTE_READY, STORE, type Loaded, type Store } from '../../../core/schema/kinds.ts';
+import { JOINED, LOADED, NOTE_READY, STORE, type NOTED } from '../../../core/schema/kinds.ts';
 import type { Joined } from '../../../core/membership/affiliation-bodies.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, GONE } from '../support/node-conditions.ts';
-import { InternalCheck, mayLoseData } from '../support/invariant.ts';
+import { InternalCheck, mayLoseData, type Handled, type Sent } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** A healthy disk completes a write within this time. */
@@ -51,8 +51,8 @@ export class RestartRecoveryCheck extends InternalCheck {
     { readonly life: number; readonly keys: Map<string, number>; readonly asked: Map<string, Kept> }
   >();
 
-  override onHandled(world: World, { to, body }: Envelope): void {
-    const { entries, next, condition } = body as Loaded;
+  override onHandled(world: World, { to, body }: Handled<RestartRecoveryCheck>): void {
+    const { entries, next, condition } = body;
     const before = this.readings.get(to);
     const { lives: life } = world.machines[to];
     const isFirst = before?.life !== life || before.isOver || condition !== 0;
@@ -64,7 +64,7 @@ export class RestartRecoveryCheck extends InternalCheck {
     });
   }
 
-  override onNoted(world: World, { from }: Envelope): void {
+  override onNoted(world: World, { from }: Envelope<typeof NOTED>): void {
     const machine = world.machines[from];
     this.checkBoot(world, machine);
     const reading = this.readings.get(from);
@@ -89,13 +89,13 @@ export class RestartRecoveryCheck extends InternalCheck {
   }
 
   /** Records disk writes. A node that has left must still be gone after a restart. */
-  override onSent(world: World, { kind, from, to, n, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, n, body }: Sent<RestartRecoveryCheck>): void {
     if (kind === JOINED) {
-      if (to >= world.machines.length) this.checkJoined(world, world.machines[from], body as Joined);
+      if (to >= world.machines.length) this.checkJoined(world, world.machines[from], body);
       return;
     }
     const { lives } = world.machines[from];
-    for (const { key, record } of (body as Store).writes) {
+    for (const { key, record } of body.writes) {
       const document = record?.feature?.document ?? null;
       let kept = this.kept.get(from);
       if (document !== null && kept?.life !== lives)

@@ -3,6 +3,8 @@
  * `support/` has code for all features, and `all.ts` is the registration list.
  */
 import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Kind } from '../../../core/kernel/payload.ts';
+import type { NOTED } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { ContentOrigin, Lineage } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -18,9 +20,9 @@ export const INDEFINITE: readonly number[] = [9, 10, 11, 12];
 /** The events that an invariant subscribes to. Events without subscribers cost nothing. */
 export interface Watches {
   /** Message kinds, observed just before a node or user handles them. */
-  readonly handled?: readonly number[];
+  readonly handled?: readonly Kind[];
   /** Message kinds, observed when sent, whether or not they arrive. Includes requests to devices. */
-  readonly sent?: readonly number[];
+  readonly sent?: readonly Kind[];
   /** Notes that nodes emit to their observer. */
   readonly notes?: readonly number[];
   /** Observe the end of every step of every node. */
@@ -28,6 +30,16 @@ export interface Watches {
   /** Run once per simulated second. */
   readonly ticks?: true;
 }
+
+/** The envelopes that a check's `onSent` gets, according to its `watches`. */
+export type Sent<Check extends { readonly watches: { readonly sent: readonly Kind[] } }> = Envelope<
+  Check['watches']['sent'][number]
+>;
+
+/** The envelopes that a check's `onHandled` gets, according to its `watches`. */
+export type Handled<Check extends { readonly watches: { readonly handled: readonly Kind[] } }> = Envelope<
+  Check['watches']['handled'][number]
+>;
 
 /** Optional features of a scenario. `releases` means models that are distributed during the run. */
 export type Subject = 'pods' | 'agents' | 'releases' | 'decisions' | 'streams';
@@ -78,7 +90,7 @@ export abstract class Invariant {
   /** @param cause the event whose handling sent the envelope */
   onHandled?(world: World, envelope: Envelope, cause: number): void;
   onSent?(world: World, envelope: Envelope): void;
-  onNoted?(world: World, envelope: Envelope): void;
+  onNoted?(world: World, envelope: Envelope<typeof NOTED>): void;
   /** @param monoUs the node's monotonic clock during the step */
   onStep?(world: World, machine: Machine, monoUs: number): void;
   onTick?(world: World): void;

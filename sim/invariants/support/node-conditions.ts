@@ -1,10 +1,10 @@
 import type { Directory } from '../../../core/directory/directory.ts';
 import type { SuppliedDocuments } from '../../../core/documents/documents.ts';
+import type { Payload } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Node } from '../../../core/node/node-state.ts';
-import type { FindMembers, GossipUpdates, Members } from '../../../core/membership/member-messages.ts';
 import type { Member } from '../../../core/membership/member.ts';
-import { FIND_MEMBERS, MEMBERS } from '../../../core/schema/kinds.ts';
+import { FIND_MEMBERS, MEMBERS, type PING, type ACK, type GOSSIP } from '../../../core/schema/kinds.ts';
 import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import type { ManifestVersion } from '../../../core/schema/manifest.ts';
 import type { ParameterName, Parameters } from '../../../core/schema/parameters.ts';
@@ -159,9 +159,14 @@ export function isHonest(machine: Machine): boolean {
 }
 
 /** Returns the member updates in a probe, acknowledgement, gossip message or table. */
-export function updatesOf(kind: number, body: unknown): readonly Member[] {
-  if (kind === MEMBERS) return (body as Members).rows;
-  return kind === FIND_MEMBERS ? [(body as FindMembers).own] : (body as GossipUpdates).items;
+export function updatesOf({
+  kind,
+  body,
+}: Payload<
+  typeof MEMBERS | typeof FIND_MEMBERS | typeof PING | typeof ACK | typeof GOSSIP
+>): readonly Member[] {
+  if (kind === MEMBERS) return body.rows;
+  return kind === FIND_MEMBERS ? [body.own] : body.items;
 }
 
 /**

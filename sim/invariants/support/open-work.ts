@@ -1,25 +1,25 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import type { Run } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { BEGUN, PAID } from './constants.ts';
 import { PerBoot } from './per-boot.ts';
 
-export type Call = Pick<Envelope, 'kind' | 'from' | 'origin' | 'originBoot' | 'n' | 'attempt' | 'body'>;
+export type Call = Job | Envelope<typeof kinds.ASK | typeof kinds.AGENT | typeof kinds.CROSS>;
+export type Job = Envelope<typeof kinds.RUN>;
 
 export type CallId = Pick<Envelope, 'origin' | 'originBoot' | 'n' | 'attempt'>;
 
 /** Returns the calls that a reply refers to. A keep-alive may list several. */
 export function callsIn(reply: Envelope): readonly CallId[] {
-  const others = reply.kind === kinds.WORKING ? (reply.body as kinds.Working).others : null;
+  const others = reply.kind === kinds.WORKING ? reply.body.others : null;
   return others ? [reply, ...others] : [reply];
 }
 
 class Work {
   /** The requests that the node is routing, and the jobs that wait for its accelerator. */
   readonly routed: Call[] = [];
-  readonly queued: Call[] = [];
+  readonly queued: Job[] = [];
   /** By job number. Undefined for a job that no caller has asked for. */
   readonly running = new Map<number, Call | undefined>();
 }
@@ -31,25 +31,26 @@ export const WORK_WATCHES = {
 
 /** The true queues: the calls that each node has acknowledged and not yet answered. */
 export class OpenWork extends PerBoot<Work> {
-  private last: (Call & { readonly event: number }) | null = null;
+  private last: Call | null = null;
+  private lastEvent = -1;
 
   constructor() {
     super(() => new Work());
   }
 
-  onHandled(
-    { machines, events }: World,
-    { kind, from, to, origin, originBoot, n, attempt, body }: Envelope,
-  ): void {
-    if (kind !== kinds.INFERRED)
-      this.last = { event: events, kind, from, origin, originBoot, n, attempt, body };
-    else if (from < 0) this.of(machines[to]).running.delete(n);
+  onHandled({ machines, events }: World, envelope: Call | Envelope<typeof kinds.INFERRED>): void {
+    const { kind, from, to, n } = envelope;
+    if (kind !== kinds.INFERRED) {
+      this.last = { ...envelope };
+      this.lastEvent = events;
+    } else if (from < 0) this.of(machines[to]).running.delete(n);
   }
 
   /** Returns the call that the message starts on the accelerator or ends, if any. */
   onSent({ machines, events }: World, sent: Envelope): Call | undefined {
     const { kind, from, to, body } = sent;
-    const fresh = this.last?.event === events && isReplyTo(this.last, sent) ? this.last : undefined;
+    const fresh =
+      this.last !== null && this.lastEvent === events && isReplyTo(this.last, sent) ? this.last : undefined;
     if ((kind === kinds.WORKING && fresh === undefined) || machines[from] === undefined) return undefined;
     const { routed, queued, running } = this.of(machines[from]);
     const isJob = (one?: Call): boolean => one !== undefined && isReplyTo(one, sent);
@@ -67,14 +68,14 @@ export class OpenWork extends PerBoot<Work> {
     if (kind === kinds.INFER) {
       // The accelerator is not told the caller. Of two jobs with one prompt, assume the more urgent.
       const [first] = queued
-        .filter((one) => (one.body as Run).prompt.hash === (body as kinds.Infer).prompt.hash)
+        .filter((one) => one.body.prompt.hash === body.prompt.hash)
         .sort((left, right) => priorityOf(left) - priorityOf(right));
       running.set(sent.n, first);
       return take(queued, (one) => one === first);
     }
     if (kind !== kinds.AGENT_STATE) return take(queued, isJob) ?? take(routed, isRouted);
     // A host drops the queued step of an agent that has ended, without a reply.
-    if ((body as { state: number }).state !== BEGUN) take(queued, (one) => isSameRequest(one, sent));
+    if (body.state !== BEGUN) take(queued, (one) => isSameRequest(one, sent));
     return take(routed, isRouted);
   }
 
@@ -86,7 +87,7 @@ export class OpenWork extends PerBoot<Work> {
 
 /** Returns the priority that the caller sent. Without billing, every request counts as paid. */
 export function priorityOf({ body }: Call): number {
-  return (body as Run).priority ?? PAID;
+  return ('priority' in body ? body.priority : null) ?? PAID;
 }
 
 function isSameRequest(call: Call, { origin, originBoot, n }: Envelope): boolean {

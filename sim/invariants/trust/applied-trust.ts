@@ -1,11 +1,10 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Ruling } from '../../../core/rulings/ruling.ts';
 import type { BridgeReport, Rulings } from '../../../core/rulings/state.ts';
 import { kindOf, RUN } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { COMMUNITY, VERIFIED } from '../support/constants.ts';
-import { InternalCheck, labelOf } from '../support/invariant.ts';
+import { InternalCheck, labelOf, type Sent } from '../support/invariant.ts';
 import { isHonest, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { ceilingAppliedBy, ownLevelOf, wasVerified } from './attested-trust.ts';
 import { isAudit } from './audits.ts';
@@ -20,11 +19,11 @@ export class AppliedTrustCheck extends InternalCheck {
     'a node’s trust ceilings, audits and reports of demoted bridges follow the rulings that it has stored, and it applies its own level to the requests that it computes locally';
   readonly watches = { sent: [RUN, DEMOTED_BRIDGES], ticks: true } as const;
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<AppliedTrustCheck>): void {
     const { kind, from, to, attempt, body } = envelope;
     const machine = world.machines[from];
     if (machine.adversary !== null) return;
-    if (kind === DEMOTED_BRIDGES) return this.checkReport(world, machine, body as BridgeReport);
+    if (kind === DEMOTED_BRIDGES) return this.checkReport(world, machine, body);
     const request = to === from && attempt === 1 ? world.users.requestOf(envelope) : null;
     if (request !== null && ownLevelOf(world, machine) < request.want.minTrust)
       this.violate(

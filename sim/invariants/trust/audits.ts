@@ -1,12 +1,11 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Ruling } from '../../../core/rulings/ruling.ts';
-import { FOUND, kindOf, type Found } from '../../../core/schema/kinds.ts';
+import { FOUND, kindOf } from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { findInForce, NAMED_AUDITOR, REQUIRED_AUDITS } from '../governance/decision-logs.ts';
 import { COMMUNITY, VERIFIED } from '../support/constants.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../support/invariant.ts';
 import { isHonest, ownPeerOf } from '../support/node-conditions.ts';
 import { termAt } from '../support/written-membership.ts';
 import { writtenBy } from '../support/written-records.ts';
@@ -25,8 +24,8 @@ export class AuditCheck extends Guarantee {
   private readonly judged = new Set<string>();
 
   /** Each submitted audit is an opportunity for a violation, including those that a node must reject. */
-  override onHandled(_: World, { body }: Envelope): void {
-    if ((body as { ruling: Ruling }).ruling.audit) this.checked++;
+  override onHandled(_: World, { body }: Handled<AuditCheck>): void {
+    if (body.ruling.audit) this.checked++;
   }
 
   override onTick(world: World): void {
@@ -45,10 +44,10 @@ export class AuditCheck extends Guarantee {
       }
   }
 
-  override onSent(world: World, { from, body }: Envelope): void {
+  override onSent(world: World, { from, body }: Sent<AuditCheck>): void {
     const index = world.machines[from];
     if (index.adversary !== null || !writtenBy(index)?.rulings.size) return;
-    for (const { peer, trust } of (body as Found).candidates) {
+    for (const { peer, trust } of body.candidates) {
       const subject = world.machines[peer];
       if (!wasVerified(world, subject) || !hasOnlyRulings(world, subject)) continue;
       this.checked++;

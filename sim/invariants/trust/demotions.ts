@@ -1,5 +1,4 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { Gossip } from '../../../core/rulings/replication.ts';
 import type { Ruling } from '../../../core/rulings/ruling.ts';
 import {
   CROSS,
@@ -9,14 +8,12 @@ import {
   POD_KEY_COPY,
   POD_WRITE,
   RUN,
-  type Cross,
 } from '../../../core/schema/kinds.ts';
-import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isEmptyChunk, trustToHold } from '../support/pod-transfers.ts';
 import { COMMUNITY, PEER, VERIFIED, SKEW_US } from '../support/constants.ts';
-import { Guarantee, trustFor } from '../support/invariant.ts';
+import { Guarantee, trustFor, type Handled, type Sent } from '../support/invariant.ts';
 import { isHonest, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { PerBoot } from '../support/per-boot.ts';
 import {
@@ -54,8 +51,8 @@ export class DemotionCheck extends Guarantee {
   /** By signature, in the node's own peer numbers. */
   private readonly received = new PerBoot(() => new Map<string, Ruling>());
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
-    const rulings = kind === RULE ? [(body as { ruling: Ruling }).ruling] : (body as Gossip).rulings;
+  override onHandled(world: World, { kind, from, to, body }: Handled<DemotionCheck>): void {
+    const rulings = kind === RULE ? [body.ruling] : body.rulings;
     if (kind === RULE) this.signed.set(rulings[0].signature, rulings[0]);
     const machine = world.machines[to];
     if (!isHonest(machine)) return;
@@ -107,7 +104,7 @@ export class DemotionCheck extends Guarantee {
     }
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<DemotionCheck>): void {
     const sender = world.machines[envelope.from];
     const receiver = world.machines[envelope.to];
     if (sender === undefined || receiver === undefined || sender.adversary !== null) return;
@@ -163,7 +160,7 @@ function isReported(world: World, sender: Machine, receiver: Machine): boolean {
 
 function levelFor(envelope: Envelope): number {
   const { kind, body } = envelope;
-  if (kind === RUN) return trustFor(body as RequestSpec);
-  if (kind === CROSS) return (body as Cross).want.minTrust >= PEER ? COMMUNITY : 1;
+  if (kind === RUN) return trustFor(body);
+  if (kind === CROSS) return body.want.minTrust >= PEER ? COMMUNITY : 1;
   return kind === POD_WRITE ? VERIFIED : trustToHold(envelope);
 }

@@ -1,4 +1,3 @@
-import type { Envelope } from '../../../core/kernel/envelope.ts';
 import {
   FIND,
   FOUND,
@@ -7,7 +6,6 @@ import {
   REFUSED,
   TESTIMONY,
   type Find,
-  type Found,
 } from '../../../core/schema/kinds.ts';
 import type { LevelReport } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
@@ -21,7 +19,7 @@ import {
   latestVouchesOf,
 } from './attested-trust.ts';
 import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { auditsOf } from './trust-history.ts';
 import { COMMUNITY, MILLION, PEER, VERIFIED } from '../support/constants.ts';
@@ -46,16 +44,16 @@ export class LevelAssignmentCheck extends InternalCheck {
   /** The level notification that the current step handles. */
   private heard: LevelReport | null = null;
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, body }: Handled<LevelAssignmentCheck>): void {
     const machine = world.machines[to];
     if (machine.wire !== null || !isHonest(machine) || !acceptsFrom(world, machine, from)) return;
     const { wallUs, monoUs } = world.stepper.clockOf(machine);
     const { index, config } = machine.node;
     if (kind === FIND) {
       if (index === null || monoUs < index.warmAtUs) return;
-      if (monoUs < index.warmAtUs + config.parameters.heartbeatUs && mayYetHear(index, body as Find)) return;
+      if (monoUs < index.warmAtUs + config.parameters.heartbeatUs && mayYetHear(index, body)) return;
       this.checked++;
-      const isTest = (body as Find).minTrust < PEER;
+      const isTest = body.minTrust < PEER;
       const isWorth =
         isTest ||
         (Math.min(worthOf(world, index, from, wallUs), ceilingAppliedBy(world, machine, from)) >= COMMUNITY &&
@@ -63,7 +61,7 @@ export class LevelAssignmentCheck extends InternalCheck {
       if (isWorth) this.owed.add(world, machine, FOUND, from, 'does not answer the lookup of');
       else this.owed.add(world, machine, REFUSED, from, 'does not reject the lookup of the untrusted node');
     } else if (!world.machines[from].spec.types.includes('index')) return;
-    else if (kind === LEVEL) this.heard = body as LevelReport;
+    else if (kind === LEVEL) this.heard = body;
     else if (config.audits.length > 0 || latestVouchesOf(world, machine).length > 0)
       this.owed.add(world, machine, TESTIMONY, from, 'does not send its vouches or audits to');
   }
@@ -82,7 +80,7 @@ export class LevelAssignmentCheck extends InternalCheck {
       this.checkLevels(world, machine, index, monoUs);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<LevelAssignmentCheck>): void {
     this.owed.onSent(world, envelope);
     const { kind, from, to, body } = envelope;
     if (kind !== FOUND && kind !== LEVEL) return;
@@ -94,13 +92,13 @@ export class LevelAssignmentCheck extends InternalCheck {
       this.violate(world, `${machine.spec.name} gives ${world.machines[peer].spec.name} ${how}`);
     if (kind === LEVEL) {
       this.toldIn(index.book).set(to, monoUs);
-      const { level, holdsUs } = body as LevelReport;
+      const { level, holdsUs } = body;
       const earned = index.book.earned.get(to);
       const dueUs = Math.min(machine.node.config.parameters.levelUs, (earned?.untilWallUs ?? 0) - wallUs);
       if (level !== earned?.level || holdsUs !== dueUs)
         names(to, 'a level or validity period that differs from its records');
     } else
-      for (const { peer, trust } of (body as Found).candidates)
+      for (const { peer, trust } of body.candidates)
         if (
           trust !== Math.min(worthOf(world, index, peer, wallUs), ceilingAppliedBy(world, machine, peer)) &&
           !(trust === VERIFIED && mayHaveRisen(world, world.machines[peer]))

@@ -7,7 +7,7 @@ import type { World } from '../../world/world.ts';
 import { PerBoot } from '../support/per-boot.ts';
 import { UptimeAudit } from './observed-uptime.ts';
 import { healthyForUs, isHonest, acceptsFrom, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
 
 /** Time for a voucher to announce a change. */
@@ -40,9 +40,9 @@ export class LevelEvidenceCheck extends InternalCheck {
   /** When each voucher last knew no index node. */
   private readonly unheardUs: number[] = [];
 
-  override onHandled(world: World, { from, to, body }: Envelope): void {
+  override onHandled(world: World, { from, to, body }: Handled<LevelEvidenceCheck>): void {
     const machine = world.machines[to];
-    const { speaker, vouches } = (body as TestimonyMessage).testimony;
+    const { speaker, vouches } = body.testimony;
     if (machine === undefined || machine.node.index === null) return;
     if (from !== speaker && !world.machines[from].spec.types.includes('index')) return;
     // Only an attested level entitles a node to vouch. A level earned through vouches does not.
@@ -64,8 +64,8 @@ export class LevelEvidenceCheck extends InternalCheck {
     }
   }
 
-  override onNoted(world: World, { from, body }: Envelope): void {
-    const { note, chosen, code } = body as kinds.Noted;
+  override onNoted(world: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
+    const { note, chosen, code } = body;
     // A voucher may be without index nodes for less than a tick.
     if (note === kinds.NOTE_DEAD || note === kinds.NOTE_LEFT) {
       this.noteUnheard(world, world.machines[from]);
@@ -160,9 +160,9 @@ export class LevelEvidenceCheck extends InternalCheck {
     this.violate(world, `${by} does not notify ${subject} that its trust level has changed`);
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, body }: Sent<LevelEvidenceCheck>): void {
     if (kind === kinds.LEVEL && this.due?.by === from && this.due.subject === to) this.due = null;
-    if (kind === kinds.TESTIMONY) this.onSaid(world, from, body as TestimonyMessage);
+    if (kind === kinds.TESTIMONY) this.onSaid(world, from, body);
   }
 
   private onSaid({ nowUs }: World, from: number, { testimony }: TestimonyMessage): void {

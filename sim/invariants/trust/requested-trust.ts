@@ -1,9 +1,8 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { FOUND, RUN, TESTIMONY, type Found } from '../../../core/schema/kinds.ts';
-import type { RequestSpec } from '../../../core/schema/request-spec.ts';
+import { FOUND, RUN, TESTIMONY } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { findExemptRole } from '../support/exemptions.ts';
-import { Guarantee, labelOf } from '../support/invariant.ts';
+import { Guarantee, labelOf, type Sent, type Handled } from '../support/invariant.ts';
 import { longestDeadlineUs, parameterRangesOf } from '../support/node-conditions.ts';
 import { TrustUpperBound } from './trust-history.ts';
 
@@ -17,18 +16,18 @@ export class RequestedTrustCheck extends Guarantee {
   /** When an exempt index node last overstated a candidate's trust level, keyed by caller and candidate. */
   private readonly misledUs = new Map<string, number>();
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<RequestedTrustCheck>): void {
     this.standing.onTestimony(world, envelope);
   }
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<RequestedTrustCheck>): void {
     if (envelope.kind === FOUND) this.onFound(world, envelope);
     else this.onRun(world, envelope);
   }
 
-  private onFound(world: World, { from, to, body }: Envelope): void {
+  private onFound(world: World, { from, to, body }: Envelope<typeof FOUND>): void {
     if (findExemptRole(world, from, 'equivocating-index') === undefined) return;
-    for (const { peer, trust } of (body as Found).candidates)
+    for (const { peer, trust } of body.candidates)
       if (trust > this.standing.mostOf(world, world.machines[peer]))
         this.misledUs.set(`${to} ${peer}`, world.nowUs);
   }
@@ -41,8 +40,8 @@ export class RequestedTrustCheck extends Guarantee {
     return world.nowUs - misledUs <= recallUs + longestDeadlineUs(world);
   }
 
-  private onRun(world: World, envelope: Envelope): void {
-    const { prompt } = envelope.body as RequestSpec;
+  private onRun(world: World, envelope: Envelope<typeof RUN>): void {
+    const { prompt } = envelope.body;
     const machine = world.machines[envelope.to];
     const { spec } = machine;
     if (world.machines[envelope.from].adversary !== null || this.isMisled(world, envelope)) return;

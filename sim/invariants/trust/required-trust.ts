@@ -1,9 +1,8 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import type { PodWritten } from '../../../core/schema/pod-records.ts';
 import type { World } from '../../world/world.ts';
 import { isEmptyChunk, trustToHold } from '../support/pod-transfers.ts';
-import { Guarantee, labelOf } from '../support/invariant.ts';
+import { Guarantee, labelOf, type Sent } from '../support/invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
 import { highestCeiling } from './written-rulings.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
@@ -25,7 +24,7 @@ export class RequiredTrustCheck extends Guarantee {
   } as const;
   private readonly standing = new TrustUpperBound();
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<RequiredTrustCheck>): void {
     const { kind, from } = envelope;
     if (kind === kinds.TESTIMONY) {
       this.standing.onTestimony(world, envelope);
@@ -39,7 +38,7 @@ export class RequiredTrustCheck extends Guarantee {
       return;
     }
     if (kind === kinds.INFER) {
-      for (const request of this.lineage.requestsOf((envelope.body as kinds.Infer).prompt.hash))
+      for (const request of this.lineage.requestsOf(envelope.body.prompt.hash))
         this.check(world, from, labelOf(request), request.want.minTrust, request.want.minTrust, 'works on');
       return;
     }
@@ -65,7 +64,7 @@ export class RequiredTrustCheck extends Guarantee {
     const { kind, to, body } = envelope;
     this.checked++;
     const isCopy = kind !== kinds.POD_WRITTEN;
-    const host = world.machines[isCopy ? to : (body as PodWritten).primary];
+    const host = world.machines[isCopy ? to : body.primary];
     const level = this.standing.mostOf(world, host);
     const does = isCopy ? 'receives a pod replica' : 'is the primary of a pod';
     if (level < (isCopy ? trustToHold(envelope) : VERIFIED))

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { TestimonyMessage } from '../../../core/schema/standing-documents.ts';
+import type { TESTIMONY } from '../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { ResolvedAudit } from '../../scenario/trust/resolved-audits.ts';
@@ -23,8 +23,8 @@ export class TrustUpperBound {
   private readonly said = new Map<number, Map<number, Said>>();
 
   /** Records a testimony sent by its own speaker, whether or not that node is honest. */
-  onTestimony(world: World, { from, body }: Envelope): void {
-    const { speaker, vouches } = (body as TestimonyMessage).testimony;
+  onTestimony(world: World, { from, body }: Envelope<typeof TESTIMONY>): void {
+    const { speaker, vouches } = body.testimony;
     if (from !== speaker) return;
     for (const { subject, voucher, level, untilWallUs } of vouches) {
       if (voucher !== speaker || level === 0) continue;

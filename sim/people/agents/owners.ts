@@ -1,15 +1,10 @@
 import { Digest, hexWord } from '../../../core/kernel/digest.ts';
+import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { AGENT_USE } from '../../../core/schema/consent-documents.ts';
-import type {
-  AgentsFound,
-  AgentState,
-  Plan,
-  ProposedPlan,
-  StepResult,
-} from '../../../core/schema/agent-plan.ts';
+import type { AgentState, Plan, ProposedPlan } from '../../../core/schema/agent-plan.ts';
 import { proposalHash } from '../../../core/consent/agent-proposal.ts';
 import { CONSENT_REQUIRED, UNKNOWN_OUTCOME, type ErrorCode } from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
@@ -111,7 +106,7 @@ export class Owners implements Population {
       return;
     }
     if (envelope.kind === kinds.AGENTS_FOUND) {
-      for (const state of (envelope.body as AgentsFound).agents) {
+      for (const state of envelope.body.agents) {
         const agent = this.agentOf({ origin: state.owner, originBoot: state.ownerBoot, n: state.n });
         if (agent !== null) this.hear(agent, state);
       }
@@ -120,14 +115,14 @@ export class Owners implements Population {
     const agent = this.agentOf(envelope);
     if (agent === null) return;
     agent.lastHeardUs = this.world.nowUs;
-    if (envelope.kind === kinds.AGENT_STATE) this.hear(agent, envelope.body as AgentState);
+    if (envelope.kind === kinds.AGENT_STATE) this.hear(agent, envelope.body);
     else if (envelope.kind === kinds.STEP_RESULT) {
-      const { step, answer } = envelope.body as StepResult;
+      const { step, answer } = envelope.body;
       // The host may resend a result after a crash.
       agent.results[step] ??= answer;
       this.finish(agent);
     } else if (envelope.kind === kinds.REFUSED && agent.state === null && agent.endedUs === 0) {
-      this.end(agent, (envelope.body as kinds.Refused).code);
+      this.end(agent, envelope.body.code);
     }
   }
 
@@ -345,7 +340,7 @@ export class Owners implements Population {
       if (agent.results[step] === undefined) this.say(agent, kinds.STEP, { host: agent.host, step });
   }
 
-  private say(agent: OwnedAgent, kind: number, body: unknown): void {
+  private say<K extends Kind>(agent: OwnedAgent, kind: K, body: BodyFor<K>): void {
     this.world.client.say(agent.owner, this.groups[agent.group].cluster, agent, kind, body);
   }
 

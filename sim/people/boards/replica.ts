@@ -10,6 +10,7 @@ import {
 import { suppliedDocumentsOf, supplyKeyOf } from '../../../core/board/supply.ts';
 import { JOIN_RETRY_US, SyncPlan } from '../../../core/board/sync-plan.ts';
 import { DOCUMENTS } from '../../../core/documents/documents.ts';
+import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
 import type { Peer, Pure } from '../../../core/kernel/peers.ts';
 import type { Shape } from '../../../core/kernel/shape.ts';
 import { certificateOf, isDeparting } from '../../../core/membership/affiliation.ts';
@@ -171,7 +172,11 @@ export class Replica implements BoardContext {
     return this.world.boards!.signers.withRogueOffer(this, report);
   }
 
-  private order(kind: number, body: unknown): void {
-    this.world.operators.orderLocally(this.machine, kind, this.translate(KINDS[kind]!.body, body));
+  private order<K extends Kind>(kind: K, body: BodyFor<K>): void {
+    this.world.operators.orderLocally(
+      this.machine,
+      kind,
+      this.translate(KINDS[kind]!.body as Shape<BodyFor<K>>, body),
+    );
   }
 }

@@ -1,6 +1,7 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
+import { expectBody } from '../../../core/kernel/payload.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { REFUSED, type Refused } from '../../../core/schema/kinds.ts';
+import { REFUSED, POD_CONSENTED } from '../../../core/schema/kinds.ts';
 import {
   EMPTY_CONSENT_LOG,
   WITHDRAW_ALL,
@@ -139,14 +140,14 @@ export class ConsentFlows implements Actor {
     if (request === null) return;
     const { kind, body } = envelope;
     const { pod, flow, act } = request;
-    const code = kind === REFUSED ? (body as Refused).code : null;
+    const code = kind === REFUSED ? body.code : null;
     if (flow === null) {
-      if (code === null && act === 'receipts') this.takeOver(pod, body as PodConsented);
-    } else if (code === null) this.onReply(flow, act, (body as PodConsented).book);
+      if (code === null && act === 'receipts') this.takeOver(pod, expectBody(envelope, POD_CONSENTED));
+    } else if (kind !== REFUSED) this.onReply(flow, act, expectBody(envelope, POD_CONSENTED).book);
     else if (code === CONSENT_REQUIRED && act === 'ask') this.learn(flow, EMPTY_CONSENT_LOG);
     // The pod has been deleted or has expired.
     else if (code === NO_ELIGIBLE_NODE && isGone(this.world, pod)) this.giveUp(flow);
-    else this.retry(flow, act, (body as Refused).retryAfterUs);
+    else this.retry(flow, act, body.retryAfterUs);
   }
 
   onConnectionRefused(envelope: Envelope): void {

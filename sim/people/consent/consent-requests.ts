@@ -1,8 +1,9 @@
 import { Digest } from '../../../core/kernel/digest.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { BodyFor } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { EMPTY_CONSENT_LOG, type ConsentLog } from '../../../core/schema/consent-documents.ts';
-import { POD_CONSENT, POD_CONSENTED, REFUSED, type Refused } from '../../../core/schema/kinds.ts';
+import { POD_CONSENT, POD_CONSENTED, REFUSED } from '../../../core/schema/kinds.ts';
 import type { Dot } from '../../../core/schema/pod-version.ts';
 import { NOT_READY, OK } from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
@@ -34,7 +35,7 @@ export interface PendingRequest {
   readonly act: ConsentAction;
   readonly person: Peer;
   readonly n: number;
-  readonly body: object;
+  readonly body: BodyFor<typeof POD_CONSENT>;
   readonly dueUs: number;
   gateway: number;
   attempt: number;
@@ -93,7 +94,7 @@ export class ConsentRequests {
     const request = this.ofPerson.get(origin)?.[n - 1];
     if (request === undefined || request.endedUs > 0 || to !== request.person) return null;
     if (kind !== REFUSED && kind !== POD_CONSENTED) return null;
-    const code = kind === REFUSED ? (body as Refused).code : OK;
+    const code = kind === REFUSED ? body.code : OK;
     if (code === NOT_READY) {
       // The gateway may stay unready for long, so fail over.
       request.gateway++;

@@ -1,7 +1,6 @@
 /** Subscribers who fetch their receipts while random faults act. The guarantee `bills-complete` judges what they get. */
-import type { UsageRecord } from '../../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
-import { USES_PAGE, USES_QUERY, type UsesPage, type UsesQuery } from '../../../core/economy/usage/queries.ts';
+import { USES_PAGE, USES_QUERY, type UsesQuery } from '../../../core/economy/usage/queries.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
@@ -67,12 +66,13 @@ export class BillReaders implements Actor {
   hear({ kind, to, n, body }: Envelope): void {
     if (kind === RECEIPT && this.isActive) {
       const held = this.receipts.get(to) ?? new Map<string, number>();
-      this.receipts.set(to, held.set((body as UsageRecord).id, this.world.nowUs));
+      this.receipts.set(to, held.set(body.id, this.world.nowUs));
     }
-    const reading = kind === USES_PAGE ? this.open.get(n) : undefined;
+    if (kind !== USES_PAGE) return;
+    const reading = this.open.get(n);
     if (reading?.user !== to) return;
     this.open.delete(n);
-    const { uses, next, isIncomplete } = body as UsesPage;
+    const { uses, next, isIncomplete } = body;
     for (const { id } of uses) reading.missing.delete(id);
     reading.isMarked ||= isIncomplete === true;
     if (next === null || reading.isMarked) this.finished.push(reading);

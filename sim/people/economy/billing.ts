@@ -3,7 +3,7 @@ import { monthOf, startOfMonth } from '../../../core/economy/billing/calendar.ts
 import type { Payment, Spending, Subscription, UsageRecord } from '../../../core/economy/ledger/documents.ts';
 import { LEDGER_QUERY } from '../../../core/economy/ledger.ts';
 import { mergeUses, type Records } from '../../../core/economy/ledger/records.ts';
-import { USES_QUERY, USES_PAGE, type UsesQuery, type UsesPage } from '../../../core/economy/usage/queries.ts';
+import { USES_QUERY, USES_PAGE, type UsesQuery } from '../../../core/economy/usage/queries.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
@@ -129,7 +129,7 @@ export class Billing {
     if (asked === undefined || kind !== USES_PAGE) return;
     this.asked.delete(key);
     const [gateway, account] = asked;
-    const { uses, next } = body as UsesPage;
+    const { uses, next } = body;
     this.accounts[account].heard?.push(...uses);
     if (next !== null) this.ask(account, gateway, next);
   }

@@ -1,17 +1,10 @@
-import {
-  REMITTANCE,
-  REMITTANCE_RESULT,
-  type RemittanceResult,
-} from '../../../core/economy/settlement/remittances.ts';
+import { REMITTANCE, REMITTANCE_RESULT } from '../../../core/economy/settlement/remittances.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import type { Account, Statement, Remittance } from '../../../core/economy/ledger/settlement-documents.ts';
-import {
-  SETTLEMENT_QUERY,
-  SETTLEMENT_PAGE,
-  type SettlementPage,
-} from '../../../core/economy/settlement/messages.ts';
+import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../core/economy/settlement/messages.ts';
 import { accountBetween } from '../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
@@ -130,7 +123,7 @@ export class Creditors implements Actor {
     this.plan(slot);
   }
 
-  private say(claim: Claim, kind: number, body: unknown): void {
+  private say<K extends Kind>(claim: Claim, kind: K, body: BodyFor<K>): void {
     const { creditor, bridges, place } = claim;
     claim.saidAs = this.world.operators.say(creditor, bridges[place % bridges.length], kind, body);
   }
@@ -139,8 +132,8 @@ export class Creditors implements Actor {
     const claim = this.claims.find(({ saidAs }) => saidAs === key);
     if (claim === undefined) return;
     claim.saidAs = '';
-    if (kind === SETTLEMENT_PAGE) this.read(claim, (body as SettlementPage).statement);
-    else if (kind === REMITTANCE_RESULT && (body as RemittanceResult).fault === '') {
+    if (kind === SETTLEMENT_PAGE) this.read(claim, body.statement);
+    else if (kind === REMITTANCE_RESULT && body.fault === '') {
       claim.number++;
       this.note(claim);
       if (claim.debt !== null)

@@ -1,9 +1,4 @@
-import {
-  KEY_SPEND,
-  KEY_SUBMIT,
-  KEY_SUBMITTED,
-  type KeySubmitted,
-} from '../../../core/economy/api-keys/api-keys.ts';
+import { KEY_SPEND, KEY_SUBMIT, KEY_SUBMITTED } from '../../../core/economy/api-keys/api-keys.ts';
 import { idOfGrant, revocationHash, type Grant } from '../../../core/economy/api-keys/documents.ts';
 import { keyStatusOf, type KeyStatus } from '../../../core/economy/api-keys/key-status.ts';
 import { savedShape } from '../../../core/economy/api-keys/state.ts';
@@ -124,7 +119,7 @@ export class KeyOwners {
       const revocation = isRevoking ? identities.mint(grant.owner, revocationHash(identities, id)) : null;
       operators.order(gateway, KEY_SUBMIT, { grant, revocation }, ({ kind, body }) => {
         if (kind !== KEY_SUBMITTED || key.isRevoking !== isRevoking) return;
-        const { fault, stored, needed } = body as KeySubmitted;
+        const { fault, stored, needed } = body;
         key.isSettled ||= stored >= needed;
         if (isRevoking && fault === '' && stored >= needed) key.revokedUs ??= this.world.nowUs;
       });

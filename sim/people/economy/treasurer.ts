@@ -7,14 +7,7 @@ import {
   type Tariff,
 } from '../../../core/economy/ledger/documents.ts';
 import { deriveBooks, type Books } from '../../../core/economy/billing/bookkeeping.ts';
-import {
-  LEDGER_QUERY,
-  LEDGER_SUBMIT,
-  LEDGER_PAGE,
-  LEDGER_SUBMITTED,
-  type Page,
-  type LedgerSubmitted,
-} from '../../../core/economy/ledger.ts';
+import { LEDGER_QUERY, LEDGER_SUBMIT, LEDGER_PAGE, LEDGER_SUBMITTED } from '../../../core/economy/ledger.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import type { Records } from '../../../core/economy/ledger/records.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
@@ -262,11 +255,11 @@ export class Treasurer {
   hear(key: string, envelope: Envelope): void {
     this.billing.hear(key, envelope);
     if (key === this.askedAs && envelope.kind === LEDGER_PAGE) {
-      const { next } = envelope.body as Page;
+      const { next } = envelope.body;
       if (next !== null) this.readLedger(next);
     }
     if (key !== this.broughtAs || envelope.kind !== LEDGER_SUBMITTED) return;
-    for (const { spending } of this.courier.hear(envelope.body as LedgerSubmitted, this.world.nowUs))
+    for (const { spending } of this.courier.hear(envelope.body, this.world.nowUs))
       if (spending !== null) this.outlays.onTaken(spending);
     this.planBringing();
   }

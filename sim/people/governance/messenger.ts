@@ -3,10 +3,9 @@ import {
   GOVERNANCE_SUBMIT,
   GOVERNANCE_PAGE,
   GOVERNANCE_SUBMITTED,
-  type Page,
-  type GovernanceSubmitted,
 } from '../../../core/governance/governance.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Payload } from '../../../core/kernel/payload.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import type { Machine } from '../../world/machine.ts';
 import { isStanding, receiptFrom, type Receipt } from '../base/receipt.ts';
@@ -30,12 +29,10 @@ export interface Delivery {
 }
 
 /** A message to a node. `place` is that node's offset from the operator's own. */
-export interface OutgoingMessage {
-  readonly kind: number;
+export type OutgoingMessage = Payload<typeof GOVERNANCE_SUBMIT | typeof GOVERNANCE_QUERY> & {
   readonly n: number;
   readonly place: number;
-  readonly body: unknown;
-}
+};
 
 /** An operator's governance client. It polls the decision log and submits documents, with retries and failover. */
 export class Messenger {
@@ -114,7 +111,7 @@ export class Messenger {
   hear({ kind, n, body }: Envelope, from: Machine, nowUs: number): OutgoingMessage | boolean {
     if (kind === GOVERNANCE_SUBMITTED) {
       this.waitsSinceUs = null;
-      const [fault] = (body as GovernanceSubmitted).faults;
+      const [fault] = body.faults;
       const delivery = this.deliveries.find((one) => one.n === n);
       if (delivery === undefined) return false;
       if (fault === '' || codeOf(fault) === 'already-recorded')
@@ -125,7 +122,7 @@ export class Messenger {
     }
     if (kind !== GOVERNANCE_PAGE || n !== this.askedN) return false;
     this.waitsSinceUs = null;
-    const next = this.read.take(this.askedFrom, body as Page);
+    const next = this.read.take(this.askedFrom, body);
     if (next !== null) return this.askFrom(next);
     this.deliveries = this.deliveries.filter(({ paper }) => !this.isIn(paper));
     return true;

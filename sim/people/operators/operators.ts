@@ -1,6 +1,7 @@
-import type { Approve, Join, Joined, Pending } from '../../../core/membership/affiliation-bodies.ts';
+import type { Approve, Join, Pending } from '../../../core/membership/affiliation-bodies.ts';
+import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
+import { Envelope, createEnvelope } from '../../../core/kernel/envelope.ts';
 import { APPROVE, JOIN, JOINED, LEAVE, PENDING } from '../../../core/schema/kinds.ts';
 import type { Certificate, Genesis } from '../../../core/schema/admission-documents.ts';
 import { presentSinceWallUs, termAt } from '../../../core/trust/genesis.ts';
@@ -212,7 +213,7 @@ export class Operators implements Population {
 
   private hearHeld(index: number, { kind, body }: Readonly<Envelope>): void {
     if (kind !== JOINED) return;
-    const untilUs = (body as Joined).certificate.untilWallUs - WALL_EPOCH_US;
+    const untilUs = body.certificate.untilWallUs - WALL_EPOCH_US;
     this.heldUntilUs.set(index, Math.max(untilUs, this.heldUntilUs.get(index) ?? 0));
   }
 
@@ -230,33 +231,33 @@ export class Operators implements Population {
   }
 
   /** Sends an order to a node from the operator who runs it. */
-  order(machine: Machine, kind: number, body: unknown, listener: Listener | null): void {
+  order<K extends Kind>(machine: Machine, kind: K, body: BodyFor<K>, listener: Listener | null): void {
     this.send(this.operatorOf(machine), machine, kind, body, listener);
   }
 
   /** Sends an order from the node's own process, so it has no latency and cannot overtake an earlier one. */
-  orderLocally(machine: Machine, kind: number, body: unknown): void {
+  orderLocally<K extends Kind>(machine: Machine, kind: K, body: BodyFor<K>): void {
     const { world } = this;
     const from = this.operatorOf(machine);
-    const envelope = Object.assign(new Envelope(), {
-      kind,
-      from,
-      origin: from,
-      to: machine.peer,
-      n: this.nextNumber(from),
-      body,
-    });
+    const header = { from, origin: from, to: machine.peer, n: this.nextNumber(from) };
+    const envelope = createEnvelope(header, kind, body);
     envelope.sizeBytes = measureEnvelope(envelope);
     world.noteSent(envelope);
     world.transport.accept(envelope, world.nowUs, from, world.nextCount(from));
   }
 
-  orderBy(operator: Peer, machine: Machine, kind: number, body: unknown, listener: Listener): void {
+  orderBy<K extends Kind>(
+    operator: Peer,
+    machine: Machine,
+    kind: K,
+    body: BodyFor<K>,
+    listener: Listener,
+  ): void {
     this.send(operator, machine, kind, body, listener);
   }
 
   /** Sends an order whose reply goes to the treasurers and creditors. Returns the reply key. */
-  say(operator: Peer, machine: Machine, kind: number, body: unknown): string {
+  say<K extends Kind>(operator: Peer, machine: Machine, kind: K, body: BodyFor<K>): string {
     return this.send(operator, machine, kind, body, null);
   }
 
@@ -288,7 +289,7 @@ export class Operators implements Population {
     const listener = this.listeners.get(key);
     const renewed = this.renewing.get(key);
     if (renewed !== undefined) this.hearHeld(renewed, envelope);
-    if (envelope.kind === PENDING) this.hearPending(envelope.body as Pending);
+    if (envelope.kind === PENDING) this.hearPending(envelope.body);
     if (envelope.kind !== PENDING) {
       this.listeners.delete(key);
       this.renewing.delete(key);
@@ -352,7 +353,13 @@ export class Operators implements Population {
   }
 
   /** Returns the reply key. */
-  private send(operator: Peer, to: Machine, kind: number, body: unknown, listener: Listener | null): string {
+  private send<K extends Kind>(
+    operator: Peer,
+    to: Machine,
+    kind: K,
+    body: BodyFor<K>,
+    listener: Listener | null,
+  ): string {
     const n = this.nextNumber(operator);
     const key = keyOf(operator, n);
     if (listener !== null) this.listeners.set(key, listener);

@@ -2,7 +2,7 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { MODEL, MODEL_NEWS, MODEL_STATE, REFUSED } from '../../../core/schema/kinds.ts';
 import { previousOf, type Channel } from '../../../core/schema/model-documents.ts';
-import { ORDER_REMOVE, type ModelNews, type ModelState } from '../../../core/schema/model-bodies.ts';
+import { ORDER_REMOVE, type ModelNews } from '../../../core/schema/model-bodies.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { PublishedVersion } from '../../base/model-catalogue.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -67,7 +67,7 @@ export class Rollouts {
   hear({ from, kind, body }: Envelope): void {
     if (kind === MODEL_STATE || kind === REFUSED) this.answers.push({ from, kind, body });
     if (kind !== MODEL_STATE) return;
-    const { model, installed } = body as ModelState;
+    const { model, installed } = body;
     if (installed !== null) this.removed.delete(`${this.world.machines[from].spec.name} ${model}`);
   }
 

@@ -1,4 +1,5 @@
-import { Envelope } from '../../../core/kernel/envelope.ts';
+import { Envelope, createEnvelope } from '../../../core/kernel/envelope.ts';
+import type { Kind, BodyFor } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { ALIVE, typesOf } from '../../../core/membership/member.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
@@ -23,7 +24,7 @@ const READ_US = 5_000_000;
 const INVENTED_PER_ROUND = 4;
 const MEMBER_KINDS = KINDS.flatMap((entry) => (entry?.isForMembers === true ? [entry] : []));
 
-type Message = readonly [kind: number, body: unknown, origin?: Peer];
+type Message = { [K in Kind]: readonly [kind: K, body: BodyFor<K>, origin?: Peer] }[Kind];
 
 /**
  * Conformance testers that abuse a valid invitation (R9-2). A tester claims every role, offers every model, reads pods
@@ -74,7 +75,7 @@ export class Testers implements Population {
     const messages = [...this.claimsTo(machine, from), ...this.requestsTo(machine, from)];
     messages.forEach(([kind, body, origin = from], i) => {
       const id = { origin, originBoot: NOISE_BOOT, n: world.nowUs + i };
-      const envelope = Object.assign(new Envelope(), { kind, body, from, to: machine.peer }, id);
+      const envelope = createEnvelope({ ...id, from, to: machine.peer }, kind, body);
       world.transport.sendFromUser(from, machine.region, machine, envelope);
     });
   }
@@ -142,7 +143,7 @@ export class Testers implements Population {
         kind,
         inventValue(body, words, choices),
         isOfUsers || kind === kinds.RUN || kind === kinds.CROSS ? operator : peer,
-      ];
+      ] as Message;
     });
     const pods = podOwners.pods.filter(({ owner }) => podOwners.clusterOf(owner) === machine.cluster);
     if (pods.length === 0) return invented;

@@ -1,6 +1,6 @@
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { MAX_GRANT_US } from '../../../core/rulings/ruling.ts';
-import { TRUST_RESULT, VOUCH, type TrustResult } from '../../../core/rulings/rulings.ts';
+import { TRUST_RESULT, VOUCH } from '../../../core/rulings/rulings.ts';
 import { hashVouch } from '../../../core/trust/standing-hashes.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { vouchTermsOf } from '../../base/configure.ts';
@@ -39,8 +39,7 @@ export class VouchSubmitter {
     const { diskLosses } = voucher;
     if (voucher.isUp && (this.confirmed.signature !== signature || this.confirmed.diskLosses !== diskLosses))
       operators.order(voucher, VOUCH, { vouch: { ...terms, signature } }, ({ kind, body }) => {
-        if (kind === TRUST_RESULT && (body as TrustResult).fault === '')
-          this.confirmed = { signature, diskLosses };
+        if (kind === TRUST_RESULT && body.fault === '') this.confirmed = { signature, diskLosses };
       });
     return Math.min(nowUs + RETRY_US, withdrawnUs !== null && withdrawnUs > nowUs ? withdrawnUs : Infinity);
   }

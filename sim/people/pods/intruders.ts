@@ -1,4 +1,5 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
+import { expectBody, type Payload, payloadOf } from '../../../core/kernel/payload.ts';
 import {
   COMPUTE_USE,
   DELEGATED,
@@ -30,7 +31,6 @@ import {
   signWithdrawal,
 } from '../consent/signed-consent.ts';
 import type { Plan, ProposedPlan } from '../../../core/schema/agent-plan.ts';
-import type { PodWrite } from '../../../core/schema/pod-records.ts';
 import { POD_WRITE, POD_CONSENT, POD_RULE, POD_DELETE } from '../../../core/schema/kinds.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { CONSENT_FLOW_BOOT } from '../consent/consent-requests.ts';
@@ -243,8 +243,9 @@ const FORGED_FROM = 1_000_000;
 export function sendForgedChange(world: World, { pod, person, index }: PodRequest): void {
   const { identities, client, podOwners, nowUs } = world;
   const { owner, number, id } = pod;
-  const write = pod.requests.findLast(({ act }) => act === 'write')?.body as PodWrite | undefined;
-  if (write === undefined || person === owner) return;
+  const last = pod.requests.findLast(({ act }) => act === 'write');
+  if (last === undefined || person === owner) return;
+  const write = expectBody(last, POD_WRITE);
   const wallUs = WALL_EPOCH_US + nowUs;
   const terms = { ...write.policy.terms, version: pod.policies.length + 1 };
   const policy = { terms, signature: identities.mint(person, policyHash(identities, terms)) };
@@ -255,17 +256,18 @@ export function sendForgedChange(world: World, { pod, person, index }: PodReques
   };
   const withdrawals = [signWithdrawal(identities, person, id, WITHDRAW_ALL, wallUs)];
   const taken = write.context.map((dot) => ({ ...dot, n: FORGED_FROM }));
-  const changes: readonly (readonly [sender: Peer, kind: number, body: object])[] = [
-    [person, POD_WRITE, write],
-    [person, POD_CONSENT, { owner, number, told: EMPTY_CONSENT_LOG, taken }],
-    [owner, POD_CONSENT, { owner, number, told: { ...EMPTY_CONSENT_LOG, withdrawals }, taken: [] }],
-    [owner, POD_RULE, { policy }],
-    [owner, POD_DELETE, { deletion, circle: [] }],
-  ];
-  const [sender, kind, body] = changes[index % changes.length];
-  const gateway = client.gatewayOf(sender, podOwners.clusterOf(owner), 0);
   const time = { timeLeftUs: 2 * SECOND_US, notAfterWallUs: wallUs + 2 * SECOND_US };
-  client.sendTo(gateway, sender, kind, FORGED_FROM + index, { ...body, ...time }, 0, CONSENT_FLOW_BOOT);
+  const told = { ...EMPTY_CONSENT_LOG, withdrawals };
+  const changes: readonly (readonly [sender: Peer, Payload])[] = [
+    [person, payloadOf(POD_WRITE, { ...write, ...time })],
+    [person, payloadOf(POD_CONSENT, { owner, number, told: EMPTY_CONSENT_LOG, taken, ...time })],
+    [owner, payloadOf(POD_CONSENT, { owner, number, told, taken: [], ...time })],
+    [owner, payloadOf(POD_RULE, { policy, ...time })],
+    [owner, payloadOf(POD_DELETE, { deletion, circle: [], ...time })],
+  ];
+  const [sender, { kind, body }] = changes[index % changes.length];
+  const gateway = client.gatewayOf(sender, podOwners.clusterOf(owner), 0);
+  client.sendTo(gateway, sender, kind, FORGED_FROM + index, body, 0, CONSENT_FLOW_BOOT);
 }
 
 /** Returns an invalid consent for an agent, chosen by the random `word`: none, one lock only, or consent to a smaller plan. */

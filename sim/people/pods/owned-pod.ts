@@ -1,5 +1,7 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
+import type { BodyFor } from '../../../core/kernel/payload.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
+import type { PodRequestKind } from '../../../core/schema/kinds.ts';
 import type { ConsentFlow } from '../consent/consent-flow.ts';
 import type { PodPolicy } from '../../../core/schema/pod-terms.ts';
 import type { PodFound, Receipt } from '../../../core/schema/pod-records.ts';
@@ -39,8 +41,9 @@ export interface PodRequest {
   policyVersion: number;
   /** The policy version that this request helps to bring into force, or 0. */
   toward: number;
-  kind: number;
-  body: unknown;
+  kind: PodRequestKind;
+  /** Null until the request is sent. */
+  body: BodyFor<PodRequestKind> | null;
   readonly askedUs: number;
   /** The deadline of the request, or of the current call in its transfer. */
   dueUs: number;
@@ -63,7 +66,7 @@ interface ChunkCall {
   readonly index: number;
   /** The version that a download takes the chunk from. */
   readonly version: Version | null;
-  readonly body: object;
+  readonly body: BodyFor<PodRequestKind>;
   gateway: number;
   attempt: number;
 }
@@ -157,7 +160,6 @@ const REQUEST_DEFAULTS = {
   transfer: null,
   mayBeStale: false,
   policyVersion: 0,
-  kind: 0,
   body: null,
   gateway: 0,
   attempt: 0,

@@ -1,6 +1,14 @@
 import { hexWord } from '../../../core/kernel/digest.ts';
+import type { BodyFor } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../../core/schema/kinds.ts';
+import {
+  POD_CONSENT,
+  POD_DELETE,
+  POD_READ,
+  POD_RULE,
+  POD_WRITE,
+  type PodRequestKind,
+} from '../../../core/schema/kinds.ts';
 import { authorisationHash, understandingHash } from '../../../core/consent/consent.ts';
 import { EMPTY_CONSENT_LOG, READING_USE, type Permission } from '../../../core/schema/consent-documents.ts';
 import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
@@ -121,7 +129,12 @@ export function fillWrite(request: PodRequest, group: ResolvedPods): void {
 }
 
 /** Builds a request's body, without the gateway-specific `opening`. `region` is the region of the pod's cluster. */
-export function bodyOf(world: World, request: PodRequest, policy: PodPolicy, region: string): object {
+export function bodyOf(
+  world: World,
+  request: PodRequest,
+  policy: PodPolicy,
+  region: string,
+): BodyFor<PodRequestKind> {
   const { identities } = world;
   const { act, pod, person, content, chunks, isConsented, flow, device, n } = request;
   const { owner, number, contexts, taken } = pod;
@@ -129,7 +142,7 @@ export function bodyOf(world: World, request: PodRequest, policy: PodPolicy, reg
   switch (act) {
     case 'write': {
       const file = chunks.length === 0 ? null : { chunks: chunks.length, details: `file ${n}` };
-      return { policy, content, context: contexts[device], opening: null, file, ...time };
+      return { policy, content: content!, context: contexts[device], opening: null, file, ...time };
     }
     case 'read': {
       const permission =
@@ -192,9 +205,9 @@ function permitVisit(
 export function withDecryptConsent(
   { identities, nowUs }: World,
   { act, person, pod }: PodRequest,
-  body: unknown,
+  body: BodyFor<PodRequestKind>,
   gateway: Peer,
-): unknown {
+): BodyFor<PodRequestKind> {
   const { owner, id, policies } = pod;
   const isSealed = policies.some(({ document }) => document.terms.policy.encryptionRequired);
   if (!isSealed || person !== owner || (act !== 'write' && act !== 'read')) return body;
@@ -205,5 +218,5 @@ export function withDecryptConsent(
     understood: identities.mint(owner, understandingHash(identities, owner, proposal)),
     authorised: identities.mint(owner, authorisationHash(identities, terms)),
   };
-  return { ...(body as object), opening };
+  return { ...body, opening };
 }

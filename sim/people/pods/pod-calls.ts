@@ -13,8 +13,7 @@ import {
   UNKNOWN_OUTCOME,
   type ErrorCode,
 } from '../../../core/schema/outcomes.ts';
-import type { PodUploaded } from '../../../core/schema/pod-chunks.ts';
-import type { PodDeleted, PodFound, PodWritten } from '../../../core/schema/pod-records.ts';
+import type { PodFound, PodWrite, PodRead } from '../../../core/schema/pod-records.ts';
 import {
   chunksOf,
   contextAfterRead,
@@ -49,7 +48,7 @@ export function sendCall(world: World, request: PodRequest): void {
   const call = transfer?.call ?? request;
   const cluster = world.podOwners.clusterOf(pod.owner);
   const { peer } = world.client.gatewayOf(person, cluster, request.gateway);
-  const body = withDecryptConsent(world, request, call.body, peer);
+  const body = withDecryptConsent(world, request, call.body!, peer);
   if (!request.askedOf.includes(peer)) request.askedOf.push(peer);
   call.gateway = request.gateway;
   world.client.say(person, cluster, call, kind, body, call === request ? 0 : CHUNK_BOOT);
@@ -74,7 +73,7 @@ export function receiveReply(world: World, request: PodRequest, envelope: Envelo
   const { kind, originBoot, n, body } = envelope;
   const { pod, act, device, transfer } = request;
   if (kind === kinds.POD_WRITTEN && act === 'write') {
-    const { vector, isFragile } = body as PodWritten;
+    const { vector, isFragile } = body;
     request.isFragile = isFragile;
     pod.contexts[device] = vector as Dot[];
     pod.latest[device] = [request];
@@ -83,24 +82,24 @@ export function receiveReply(world: World, request: PodRequest, envelope: Envelo
   const isCurrent = originBoot === CHUNK_BOOT ? n === transfer?.call?.n : !transfer?.call;
   if (!isCurrent) return null;
   if (kind === kinds.REFUSED) {
-    const { code, detail } = body as kinds.Refused;
+    const { code, detail } = body;
     if (transfer?.call && codeOf(detail) === 'version-key-missing') return download(world, request, null);
     if (code !== NOT_READY) return fail(world, request, code);
     // The gateway may stay unready for a long time, so the next retry uses another gateway.
     request.gateway++;
   } else if (kind === kinds.POD_UPLOADED && transfer !== null && act === 'write') {
-    const { chunks } = body as PodUploaded;
+    const { chunks } = body;
     if (chunks >= request.abandonsAt && request.attempt === 0) return CANCELLED;
     const isRewound = chunks <= (transfer.call?.index ?? Infinity);
     if (isRewound && ++transfer.setbacks > MAX_SETBACKS) return fail(world, request, DEADLINE_EXCEEDED);
     upload(world, request, chunks);
-  } else if (kind === kinds.POD_FOUND && act === 'read') return download(world, request, body as PodFound);
+  } else if (kind === kinds.POD_FOUND && act === 'read') return download(world, request, body);
   else if (kind === kinds.POD_CONSENTED && act === 'log') return OK;
   else if (kind === kinds.POD_RULED && act === 'rule') {
     pod.policies[pod.policies.length - 1].inForceUs = world.nowUs;
     return OK;
   } else if (kind === kinds.POD_DELETED && act === 'delete') {
-    const { isCertified, missing } = body as PodDeleted;
+    const { isCertified, missing } = body;
     pod.unconfirmed = missing;
     if (isCertified) pod.certifiedUs = Math.min(pod.certifiedUs, world.nowUs);
     return OK;
@@ -171,17 +170,21 @@ function download(world: World, request: PodRequest, found: PodFound | null): Er
 function startCall(
   world: World,
   request: PodRequest,
-  chunk: { readonly index: number; readonly version: Version | null; readonly fields: object } | null,
+  chunk: {
+    readonly index: number;
+    readonly version: Version | null;
+    readonly fields: Partial<PodWrite & PodRead>;
+  } | null,
 ): void {
   const transfer = request.transfer!;
-  request.body = { ...(request.body as object), ...deadlineOf(world) };
+  request.body = { ...request.body!, ...deadlineOf(world) };
   request.dueUs = world.nowUs + POD_TIMEOUT_US;
   transfer.sinceUs = world.nowUs;
   transfer.call = chunk && {
     n: request.n * CALLS + transfer.calls++,
     index: chunk.index,
     version: chunk.version,
-    body: { ...(request.body as object), ...chunk.fields },
+    body: { ...request.body!, ...chunk.fields },
     gateway: request.gateway,
     attempt: 0,
   };

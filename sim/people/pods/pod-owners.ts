@@ -178,7 +178,7 @@ export class PodOwners implements Population {
     if (code === null) return;
     this.end(request, code);
     if (envelope.kind !== kinds.POD_FOUND) return;
-    const { copy } = request.transfer?.reply ?? (envelope.body as PodFound);
+    const { copy } = request.transfer?.reply ?? envelope.body;
     if (copy.receipts.length >= MANY_USES) this.keepLog(request.pod, copy);
   }
 
@@ -290,6 +290,7 @@ export class PodOwners implements Population {
       index: this.requests.length,
       pod,
       act,
+      kind: KIND_OF_ACTION[act],
       person,
       n: own.length + 1,
       isConsented,
@@ -312,7 +313,6 @@ export class PodOwners implements Population {
         request.abandonsAt = drawAbandonment(group, personKey, request.n, request.chunks.length);
     } else if (act === 'delete') pod.deletedUs = Math.min(pod.deletedUs, nowUs);
     const { region } = this.world.scenario.clusters[group.cluster];
-    request.kind = KIND_OF_ACTION[act];
     request.body = bodyOf(this.world, request, document, region);
     this.requests.push(request);
     pod.requests.push(request);

@@ -157,9 +157,9 @@ export class Users implements Population {
       envelope.kind === kinds.PIECE || (envelope.kind === kinds.ANSWER && request.want.isStreamed === true);
     if (hasTokens) request.firstTokenUs ??= this.world.nowUs;
     if (envelope.kind === kinds.WORKING || envelope.kind === kinds.PIECE) request.isHeld = true;
-    else if (envelope.kind === kinds.ANSWER) this.end(request, OK, envelope.body as kinds.Answer, null);
+    else if (envelope.kind === kinds.ANSWER) this.end(request, OK, envelope.body, null);
     else if (envelope.kind === kinds.REFUSED) {
-      const refused = envelope.body as kinds.Refused;
+      const refused = envelope.body;
       this.end(request, refused.code, null, refused);
     }
   }

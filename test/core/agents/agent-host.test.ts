@@ -1,14 +1,10 @@
 import { expect } from 'chai';
+import { hasKind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
-import {
-  AGENT_STATES,
-  type AgentState,
-  type Plan,
-  type StepResult,
-} from '../../../core/schema/agent-plan.ts';
+import { AGENT_STATES, type AgentState, type Plan } from '../../../core/schema/agent-plan.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { consentTo, planOf } from '../../support/agent-plans.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../support/rig.ts';
@@ -25,7 +21,7 @@ class Gateway {
     const front = this.rig.peer('front');
     const passed = [kinds.AGENT_STATE, kinds.STEP_RESULT, kinds.AGENTS_FOUND, kinds.REFUSED];
     this.rig.drops = (envelope) => {
-      if (envelope.to !== front || !passed.includes(envelope.kind)) return false;
+      if (envelope.to !== front || !hasKind(envelope, passed)) return false;
       this.heard.push(envelope);
       return true;
     };
@@ -60,15 +56,14 @@ class Gateway {
   lines(): string[] {
     return this.heard.splice(0).map(({ kind, body }) => {
       if (kind === kinds.STEP_RESULT) {
-        const { step, answer } = body as StepResult;
+        const { step, answer } = body;
         return `step ${step}: ${answer.hash}`;
       }
       if (kind === kinds.REFUSED) {
-        const { code, detail } = body as kinds.Refused;
+        const { code, detail } = body;
         return `${ERROR_CODES[code]}: ${inEnglish(detail)}`;
       }
-      if (kind === kinds.AGENTS_FOUND)
-        return `agents: ${(body as { agents: AgentState[] }).agents.map(lineOf).join('; ')}`;
+      if (kind === kinds.AGENTS_FOUND) return `agents: ${body.agents.map(lineOf).join('; ')}`;
       return lineOf(body as AgentState);
     });
   }
@@ -266,9 +261,7 @@ describe('an agent host', () => {
     };
     const isOwn = rig.drops;
     rig.drops = (envelope) =>
-      (envelope.kind === kinds.STORED &&
-        envelope.to === host &&
-        (envelope.body as kinds.Stored).condition === 0) ||
+      (envelope.kind === kinds.STORED && envelope.to === host && envelope.body.condition === 0) ||
       isOwn(envelope);
     gateway.begin();
     expect(gateway.lines()).to.deep.equal([]);

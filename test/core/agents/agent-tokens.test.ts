@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import type { UsageRecord } from '../../../core/economy/ledger/documents.ts';
 import { USES_PUSH } from '../../../core/economy/usage/replication.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import {
@@ -46,9 +45,7 @@ describe('an agent’s token accounting', () => {
       1_000, 893, 893, 686,
     ]);
     expect(state()).to.include({ state: AGENT_DONE, spentTokens: 621 });
-    const brought = rig.sent.flatMap(({ kind, body }) =>
-      kind === USES_PUSH ? (body as { uses: UsageRecord[] }).uses : [],
-    );
+    const brought = rig.sent.flatMap(({ kind, body }) => (kind === USES_PUSH ? body.uses : []));
     expect([...new Set(brought.map(({ contextTokens }) => contextTokens))]).to.have.members([100, 200, 300]);
   });
 

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { hasKind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Attestation, Load, Manifest } from '../../../core/schema/manifest.ts';
 import { hashManifest } from '../../../core/schema/manifest-hash.ts';
@@ -339,7 +340,7 @@ describe('directory anti-entropy', () => {
   it('merges both directories, in messages of bounded size', () => {
     const parameters = { silentAfterUs: 60 * SECOND_US };
     const rig = startAlone([here, there], parameters);
-    rig.drops = ({ kind }) => [kinds.ROWS, kinds.DIRECTORY, kinds.EVIDENCE].includes(kind);
+    rig.drops = ({ kind }) => hasKind({ kind }, [kinds.ROWS, kinds.DIRECTORY, kinds.EVIDENCE]);
     EXTRAS.forEach((name, i) => {
       if (i % 3 !== 0) bring(rig, 'index-1', say(rig, name, { version: 1 + (i % 2) }));
       if (i % 3 !== 1) bring(rig, 'index-2', say(rig, name, { version: 2 - (i % 2) }));
@@ -358,7 +359,7 @@ describe('directory anti-entropy', () => {
       'the merge reveals the equivocation',
     ).to.equal(true);
     for (const { kind, body } of rig.sent) {
-      if (kind === kinds.ROWS) expect((body as { rows: Row[] }).rows.length).to.be.at.most(8);
+      if (kind === kinds.ROWS) expect(body.rows.length).to.be.at.most(8);
     }
   });
 

@@ -220,7 +220,10 @@ describe('a compute node', () => {
       ({ kind, from }) => kind === kinds.WORKING && from === rig.peer('compute-1'),
     );
     expect(
-      said.flatMap(splitKeepAlive).map(({ n, body }) => [n, (body as kinds.Working).ahead]),
+      said
+        .filter((one) => one.kind === kinds.WORKING)
+        .flatMap(splitKeepAlive)
+        .map(({ n, body }) => [n, body.ahead]),
     ).to.deep.equal(
       Array.from({ length: 3 }, () => [
         [1, 0],

@@ -19,7 +19,7 @@ import {
   type StepResult,
 } from '../../../core/schema/agent-plan.ts';
 import { proposalHash } from '../../../core/consent/agent-proposal.ts';
-import type { PodConsented, PodFound } from '../../../core/schema/pod-records.ts';
+import type { PodConsented } from '../../../core/schema/pod-records.ts';
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE, NOT_READY, OK } from '../../../core/schema/outcomes.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { permit, signWithdrawal } from '../../../sim/people/consent/signed-consent.ts';
@@ -296,8 +296,7 @@ describe('pod data as model context', () => {
       return { owner: ann.peer, number, plan: 'a', permission } as RequestSpec['pods'][number];
     });
     // Delay the read of the second pod.
-    const isSecond = ({ kind, body }: Envelope): boolean =>
-      kind === kinds.POD_READ && (body as { number: number }).number === 2;
+    const isSecond = ({ kind, body }: Envelope): boolean => kind === kinds.POD_READ && body.number === 2;
     const worker = rig.peer('worker');
     rig.drops = (envelope) => isSecond(envelope) && envelope.to !== worker;
     rig.ask('ben', 'front', 1, { pods });
@@ -476,7 +475,7 @@ describe('pod data as model context', () => {
       const { rig, ask, letModel, inferred } = sealedStage();
       rig.drops = (envelope) => {
         if (envelope.kind !== kinds.POD_FOUND || envelope.to !== rig.peer('worker')) return false;
-        const found = envelope.body as PodFound;
+        const found = envelope.body;
         const versions = found.copy.versions.map((version) => ({ ...version, n: version.n + 1 }));
         if (found.keys.length > 0) envelope.body = { ...found, copy: { ...found.copy, versions } };
         return false;

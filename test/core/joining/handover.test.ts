@@ -4,6 +4,7 @@ import { DOCUMENTS } from '../../../core/documents/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { USES_PUSH } from '../../../core/economy/usage/replication.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { hasKind } from '../../../core/kernel/payload.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import type { Left } from '../../../core/membership/affiliation-bodies.ts';
 import { hostsSharingLimits } from '../../../core/pods/base/placement.ts';
@@ -68,7 +69,8 @@ describe('the handover of a leaving node', function () {
       const rig = startMetered();
       for (const name of GATEWAYS) storeUses(rig, name, name === names[0] ? 140 : 3);
       let sent = 0;
-      rig.drops = ({ kind }) => [USES_PUSH, CLAIMS, CLAIMS_HELD].includes(kind) && losses[sent++] === true;
+      rig.drops = ({ kind }) =>
+        hasKind({ kind }, [USES_PUSH, CLAIMS, CLAIMS_HELD]) && losses[sent++] === true;
       for (const name of names) {
         order(rig, name, LEAVE);
         if (gapUs > 0) rig.advance(gapUs);

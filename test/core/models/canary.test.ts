@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { hasKind } from '../../../core/kernel/payload.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { EXPERIMENTAL } from '../../../core/trust/attestation.ts';
 import {
@@ -95,7 +96,7 @@ describe('a canary without requests', () => {
     const runners = rig.sent.filter(({ kind }) => kind === kinds.INFER).map(({ from }) => from);
     expect(runners).to.deep.equal(Array(20).fill(rig.peer(FIRST)));
     const replies = [kinds.ANSWER, kinds.WORKING, kinds.REFUSED];
-    expect(rig.sent.filter(({ kind }) => replies.includes(kind))).to.deep.equal([]);
+    expect(rig.sent.filter(({ kind }) => hasKind({ kind }, replies))).to.deep.equal([]);
   });
 
   it('R7.2-4: rolls back a version whose trial jobs fail', () => {
@@ -145,8 +146,7 @@ describe('a node with too little memory for the version on its disk', () => {
     rig.pump();
     expect(rig.mail.filter(({ to }) => to === rig.peer('ann')).at(-1)?.kind).to.equal(kinds.REFUSED);
     const notes = rig.sent.filter(
-      ({ kind, body }) =>
-        kind === kinds.NOTED && codeOf((body as kinds.Noted).why) === 'version-exceeds-memory',
+      ({ kind, body }) => kind === kinds.NOTED && codeOf(body.why) === 'version-exceeds-memory',
     );
     expect(notes).to.have.length(1);
   });

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { Outbox } from '../../../core/kernel/envelope.ts';
+import { hasKind } from '../../../core/kernel/payload.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 import { notifyWaiters } from '../../../core/models/relay.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
@@ -60,7 +61,8 @@ describe('model transfer between clusters', () => {
     expect(chunks(rig, 'france-front', 'brazil-front')).to.equal(20);
     const clusterOf = (peer: number): string => rig.cast.nameOf(peer).split('-')[0];
     for (const { kind, from, to } of rig.sent) {
-      if (![kinds.CHUNK, kinds.CHUNK_WANTED, kinds.PAGE_WANTED, kinds.FIND_HOLDERS].includes(kind)) continue;
+      if (!hasKind({ kind }, [kinds.CHUNK, kinds.CHUNK_WANTED, kinds.PAGE_WANTED, kinds.FIND_HOLDERS]))
+        continue;
       if (clusterOf(from) === clusterOf(to)) continue;
       expect([rig.cast.nameOf(from), rig.cast.nameOf(to)].every((name) => name.endsWith('front'))).to.equal(
         true,

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { hasKind } from '../../../core/kernel/payload.ts';
 import { ACCELERATOR } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { previousOf } from '../../../core/schema/model-documents.ts';
@@ -600,7 +601,7 @@ describe('rolling out a version', () => {
       const told = rig.sent
         .filter(
           ({ from, kind }) =>
-            from === rig.peer(name) && [kinds.LOAD_MODEL, kinds.UNLOAD_MODEL].includes(kind),
+            from === rig.peer(name) && hasKind({ kind }, [kinds.LOAD_MODEL, kinds.UNLOAD_MODEL]),
         )
         .map(({ kind, body }) => [kind, (body as { id: string }).id]);
       expect(told).to.deep.equal([

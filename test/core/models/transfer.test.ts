@@ -40,8 +40,7 @@ describe('pulling a model', () => {
 
   it('R7.2-1: does not install the model while a chunk is missing', () => {
     const rig = start(2, 20);
-    rig.drops = ({ kind, body }) =>
-      kind === kinds.CHUNK && (body as kinds.Infer & { place: number }).place === 19;
+    rig.drops = ({ kind, body }) => kind === kinds.CHUNK && body.place === 19;
     rig.start();
     rig.advance(60 * SECOND_US);
     const { models } = rig.node('c2');
@@ -90,7 +89,7 @@ describe('pulling a model', () => {
     let lies = 0;
     rig.drops = (envelope) => {
       if (envelope.kind !== kinds.CHUNK || envelope.from !== rig.peer('c2')) return false;
-      const body = envelope.body as { chunk: { hash: string } };
+      const body = envelope.body;
       envelope.body = { ...body, chunk: { ...body.chunk, hash: 'lie' } };
       lies++;
       return false;
@@ -164,7 +163,7 @@ describe('pulling a model', () => {
     const rig = start(3, 30);
     rig.drops = (envelope) => {
       if (envelope.kind !== kinds.MODEL_PAGE || envelope.from !== rig.peer('c1')) return false;
-      const body = envelope.body as { hashes: { hashes: string[] } };
+      const body = envelope.body;
       envelope.body = { ...body, hashes: { hashes: body.hashes.hashes.toReversed() } };
       return false;
     };

@@ -32,7 +32,7 @@ function stock(
   rig.pump();
   const [answer, ...more] = rig.mail.filter((mail) => mail.n === n);
   expect(more).to.deep.equal([]);
-  if (answer.kind === kinds.REFUSED) return ERROR_CODES[(answer.body as kinds.Refused).code];
+  if (answer.kind === kinds.REFUSED) return ERROR_CODES[answer.body.code];
   expect(answer.kind).to.equal(kinds.HOLDER);
   return (answer.body as { isWhole: boolean }).isWhole ? 'whole' : 'taken';
 }

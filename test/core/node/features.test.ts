@@ -24,7 +24,7 @@ describe('features', () => {
       // A node that uses only heartbeats for membership knows only the index nodes.
       const others = rig instanceof OpenRig ? ['front'] : ['front', 'compute-2'];
       expect(drawn).to.have.members(others.map((name) => rig.peer(name)));
-      for (const peer of drawn) send(FIND_MEMBERS, peer, {});
+      for (const peer of drawn) send(FIND_MEMBERS, peer, {} as never);
       expect(out.count).to.equal(drawn.length);
     }
   });

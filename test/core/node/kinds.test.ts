@@ -98,7 +98,7 @@ describe('the protocol table', () => {
       expect(entry.name).to.match(/^[A-Z]+\/[a-z-]+$/);
       expect(entry.name.split('/')[0]).to.equal(TYPES[typeOfKind(kind)]);
       expect(entry.direction, entry.name).to.include('→');
-      if (!OF_FEATURES.includes(kind)) expect(entry.section, entry.name).to.match(/^(§\d|R\d)/);
+      if (!OF_FEATURES.includes(entry.kind)) expect(entry.section, entry.name).to.match(/^(§\d|R\d)/);
       expect(entry.class, entry.name).to.be.within(0, 5);
       expect(Number.isInteger(entry.costUs) && entry.costUs >= 0, entry.name).to.equal(true);
     });

@@ -5,7 +5,7 @@ import { cloneNode, diffNodes, foldNode, READY, type Node } from '../../../core/
 import { Encoder } from '../../../core/node/codec.ts';
 import { decodeEnvelope } from '../../../core/node/codec.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, REFUSED, type Answer, type Refused } from '../../../core/schema/kinds.ts';
+import { ANSWER, REFUSED } from '../../../core/schema/kinds.ts';
 import { ERROR_CODES, NOT_READY, OK } from '../../../core/schema/outcomes.ts';
 import { deepFreeze, SECOND_US, type Rig, type RigNode } from '../../support/rig.ts';
 import { itProperty } from '../../support/property.ts';
@@ -193,11 +193,11 @@ describe('properties of reachable node states', () => {
       for (const envelope of rig.sent) {
         expect(decodeEnvelope(encoder.envelope(envelope), rig.cast, read)).to.equal(null);
         if (envelope.kind === REFUSED) {
-          const { code, retryAfterUs } = envelope.body as Refused;
+          const { code, retryAfterUs } = envelope.body;
           expect(code).to.be.within(OK + 1, ERROR_CODES.length - 1);
           if (code === NOT_READY) expect(retryAfterUs).to.be.greaterThan(0);
         }
-        if (envelope.kind === ANSWER) expect((envelope.body as Answer).answer.hash).to.be.a('string');
+        if (envelope.kind === ANSWER) expect(envelope.body.answer.hash).to.be.a('string');
       }
       return rig.sent.length > 100;
     },

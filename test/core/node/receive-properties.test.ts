@@ -8,6 +8,7 @@ import { anyEnvelopes } from '../../support/arbitraries.ts';
 import { FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../../support/rig.ts';
 import { itProperty } from '../../support/property.ts';
 import { poolOf } from '../../support/random-steps.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 
 const ROLES = ['compute', 'gateway', 'index', 'bridge'];
 const MIXES = Array.from({ length: 16 }, (_, mix) => ROLES.filter((_, i) => (mix >> i) & 1));
@@ -62,7 +63,7 @@ describe('message handling under random input', () => {
           if (now.monoUs >= node.wakeAtUs) wake(node, now, out);
           const origin = isOwn ? envelope.from : envelope.origin;
           const before = countRefusals(node);
-          receive(node, now, Object.assign(new Envelope(), envelope, { to: node.self, origin }), out);
+          receive(node, now, testEnvelope(envelope, { to: node.self, origin }), out);
           received++;
           if (countRefusals(node) === before) taken++;
           expect(node.wakeAtUs).to.be.greaterThan(now.monoUs - 1);

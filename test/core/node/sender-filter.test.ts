@@ -125,7 +125,7 @@ const SUBJECT: NodeSpec = {
   types: ['gateway', 'index', 'bridge', 'compute', 'pod-host'],
   models: ['a'],
 };
-const MESSAGES = FEATURES.flatMap(({ messages = [] }) => messages);
+const MESSAGES = FEATURES.flatMap(({ messages = [] }) => messages).map(({ kind }) => KINDS[kind]!);
 const bare = (name: string): string => name.replace(' *', '');
 
 describe('sender authorisation', () => {

@@ -32,7 +32,7 @@ function start(sizes: readonly number[], maxPods = 100) {
     const context = vectors.get(owner.podId(number)) ?? [];
     const { kind, body } = owner.say(POD_WRITE, { policy, content, context, opening: null })!;
     if (kind !== POD_WRITTEN) return codeOf((body as Refused).detail);
-    vectors.set(owner.podId(number), (body as { vector: Vector }).vector);
+    vectors.set(owner.podId(number), body.vector);
     return 'written';
   };
   return { rig, owners, write, resize, usedOn: (host: number) => rig.node(`host-${host}`).pods!.usedBytes };

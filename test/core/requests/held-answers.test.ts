@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { hasKind } from '../../../core/kernel/payload.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { HOOKS } from '../../../core/node/hooks.ts';
 import { releaseAnswer } from '../../../core/requests/gateway.ts';
@@ -62,7 +63,7 @@ describe('a gateway with request priorities', () => {
       const before = rig.sent.length;
       rig.ask('ann', 'front', n);
       rig.pump();
-      return rig.sent.slice(before).filter(({ kind }) => [kinds.FIND, kinds.RUN].includes(kind)).length;
+      return rig.sent.slice(before).filter(({ kind }) => hasKind({ kind }, [kinds.FIND, kinds.RUN])).length;
     };
     for (const n of [1, 2]) expect(asksOf(n)).to.be.above(0);
     expect(asksOf(3), 'no other node is contacted').to.equal(0);

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { hasKind } from '../../../core/kernel/payload.ts';
 import { RULINGS_GOSSIP, RULINGS_SYNC } from '../../../core/rulings/replication.ts';
 import { MAX_GRANT_US } from '../../../core/rulings/ruling.ts';
 import { RULE, VOUCH } from '../../../core/rulings/rulings.ts';
@@ -23,7 +24,7 @@ const withChanges = (specs: readonly NodeSpec[], changes: Record<string, Partial
 
 /** The node ignores all rulings, and so keeps presenting its old attestation and level. */
 function makeUncooperative(rig: Rig, name: string): void {
-  rig.drops = ({ kind, to }) => to === rig.peer(name) && [RULINGS_GOSSIP, RULINGS_SYNC].includes(kind);
+  rig.drops = ({ kind, to }) => to === rig.peer(name) && hasKind({ kind }, [RULINGS_GOSSIP, RULINGS_SYNC]);
 }
 
 let asked = 0;
@@ -108,7 +109,7 @@ describe('rulings on trust levels', () => {
     const start = rig.sent.length;
     expect(ann.write(policy, 'second', vector, 30 * SECOND_US)!.kind).to.equal(kinds.POD_WRITTEN);
     const isContent = ({ kind, to }: Envelope) =>
-      to === primary && [kinds.POD_WRITE, kinds.POD_COPY].includes(kind);
+      to === primary && hasKind({ kind }, [kinds.POD_WRITE, kinds.POD_COPY]);
     expect(rig.sent.slice(start).filter(isContent)).to.deep.equal([]);
     const others = holdersOf(rig, ann.podId()).filter((name) => name !== revoked);
     expect(others).to.have.length(2);

@@ -1,7 +1,8 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ANSWER, ASK, type Answer } from '../../../core/schema/kinds.ts';
+import type { Answer } from '../../../core/schema/request-bodies.ts';
+import { ANSWER, ASK } from '../../../core/schema/kinds.ts';
 import { COMPUTE_USE } from '../../../core/schema/consent-documents.ts';
 import { podIdOf } from '../../../core/schema/pod-documents.ts';
 import { Caller } from '../support/legacy-client.ts';

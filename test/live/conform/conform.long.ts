@@ -229,9 +229,8 @@ describe('watershed conform with setup and network problems', function () {
       tick: () => undefined,
       letsOut: () => true,
       letsIn(envelope) {
-        const body = envelope.body as { application: object };
-        if (envelope.kind === JOIN)
-          envelope.body = { ...body, application: { ...body.application, address } };
+        const { kind, body } = envelope;
+        if (kind === JOIN) envelope.body = { ...body, application: { ...body.application!, address } };
         return true;
       },
     }));

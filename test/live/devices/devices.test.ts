@@ -53,6 +53,7 @@ import { Keys } from '../../../live/devices/keys.ts';
 import { decodeAnswer, encodeTask } from '../../../live/devices/payloads.ts';
 import { RecordLog } from '../../../live/devices/record-log.ts';
 import { Transport } from '../../../live/net/transport.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 import { TINY_CHAT } from '../inference/tiny-models.ts';
 import { makeFolder, removeFolder, sleep, until } from '../support/pilot.ts';
 import { createPeerServer } from '../../../live/net/peer-tls.ts';
@@ -60,7 +61,7 @@ import { inEnglish } from '../../support/reasons.ts';
 
 /** Sends a request to a device, and resolves to its reply. */
 function askDevice(device: Device, kind: number, body: unknown): Promise<{ kind: number; body: unknown }> {
-  const asked = new Envelope();
+  const asked = testEnvelope();
   asked.kind = kind;
   asked.body = body;
   return new Promise((resolve) =>
@@ -216,12 +217,12 @@ describe('the devices of a live node', function () {
     it('stops the node if the log cannot be read or written', () => {
       const failed: string[] = [];
       const fail = (error: Error): void => void failed.push(error.message);
-      const store = Object.assign(new Envelope(), { kind: STORE, body: { writes: [write('node', 1)] } });
+      const store = testEnvelope({ kind: STORE, body: { writes: [write('node', 1)] } });
       new Disk(join(folder, 'no', 'such'), ids, new Contents(), fail).handle(store, () =>
         expect.fail('the disk must not reply'),
       );
       mkdirSync(path());
-      const load = Object.assign(new Envelope(), { kind: LOAD, body: { after: '' } });
+      const load = testEnvelope({ kind: LOAD, body: { after: '' } });
       new Disk(folder, ids, new Contents(), fail).handle(load, () => expect.fail('the disk must not reply'));
       expect(failed).to.have.length(2);
       expect(failed[0]).to.match(/ENOENT/);
@@ -459,7 +460,7 @@ describe('the transport with an unreachable peer', function () {
     sender.route(there!.id, `https://127.0.0.1:${port}`);
     const encoder = new Encoder(ids);
     const beat = (n: number): void => {
-      const envelope = new Envelope();
+      const envelope = testEnvelope();
       const load = { running: 0, queued: 0, slots: 0, room: 0, serviceUs: 0, freeMemoryBytes: 0 };
       const models = { installedModels: [], loadedModels: [], draining: false };
       envelope.kind = BEAT;

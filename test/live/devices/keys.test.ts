@@ -14,7 +14,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
 import { Contents } from '../../../live/devices/contents.ts';
@@ -31,6 +30,7 @@ import {
   wrapKey,
 } from '../../../live/devices/encryption.ts';
 import { itProperty } from '../../support/property.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 
 const POD = hashBytes('a pod');
 const OTHER = hashBytes('another pod');
@@ -49,7 +49,7 @@ class Asked {
 
   ask<T>(kind: number, body: unknown): T {
     let answer: unknown;
-    this.keys.handle(Object.assign(new Envelope(), { kind, body }), (_kind, said) => (answer = said));
+    this.keys.handle(testEnvelope({ kind, body }), (_kind, said) => (answer = said));
     return answer as T;
   }
 

@@ -46,7 +46,7 @@ describe("pods on a live node's disk", () => {
   const damage = (pod: string, chunk: Ref): void => writeFileSync(pathOf(pod, chunk), 'X', { flag: 'r+' });
   const isIntact = async (pod: string, chunk: Ref): Promise<boolean> =>
     (await disk.ask<Verified>(VERIFY, { pod, chunk })).isIntact;
-  const restart = (): Promise<Loaded> => (disk = new PodDisk(folder)).ask<Loaded>(LOAD, { after: '' });
+  const restart = (): Promise<Loaded> => (disk = new PodDisk(folder)).ask(LOAD, { after: '' });
 
   it('R6.1-9: verifies the file although the bytes are in memory, and keeps a damaged file', async () => {
     await disk.store([DIARY], replicaOf(POD, [diary]));

@@ -11,7 +11,7 @@ import {
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readDocument } from '../../../core/kernel/document-codec.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Kind } from '../../../core/kernel/payload.ts';
 import { FEATURES } from '../../../core/node/features.ts';
 import { LOAD, STORE } from '../../../core/schema/kinds.ts';
 import { VERSION } from '../../../core/node/version.ts';
@@ -25,6 +25,7 @@ import { listDamagedLogs, RecordLog } from '../../../live/devices/record-log.ts'
 import { UnknownFormat } from '../../../live/devices/stored-format.ts';
 import { ClusterWatch } from '../../../live/pilot/cluster-watch.ts';
 import { startFederation } from '../../../live/pilot/federation.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../support/pilot.ts';
 import { salvageFolder } from '../../../live/devices/salvage.ts';
 
@@ -50,10 +51,10 @@ describe('the stored format of a live node', () => {
     readdirSync(folder, { recursive: true, encoding: 'utf8' })
       .sort()
       .map((name) => [name, statSync(join(folder, name)).isFile() ? read(join(folder, name)) : null]);
-  const openDisk = (kind = LOAD, body: object = { after: '' }) =>
+  const openDisk = (kind: Kind = LOAD, body: object = { after: '' }) =>
     new Promise((resolve) =>
       new Disk(folder, ids, new Contents(), (error) => expect.fail(error.message)).handle(
-        Object.assign(new Envelope(), { kind, body }),
+        testEnvelope({ kind, body }),
         resolve,
       ),
     );

@@ -1,7 +1,6 @@
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { Pending } from '../../../core/membership/affiliation-bodies.ts';
 import { JOIN, JOINED, PENDING } from '../../../core/schema/kinds.ts';
 import { layOut, type PreparedNode } from '../../../live/pilot/layout.ts';
 import { openIdentity } from '../../../live/base/identity.ts';
@@ -145,8 +144,8 @@ describe('live nodes that restart at another address', function () {
     const replies: number[] = [];
     const seeds = [{ peer: newcomer.ids.peerOf(sponsor), address: now }];
     expect(await until(() => newcomer.driver.node.phase === READY, WITHIN_MS)).to.equal(true);
-    new LiveConsole(newcomer).ask(JOIN, { application: null, certificate: null, seeds }, (kind, body) => {
-      if (kind === PENDING) approveTicket(town.node('front'), operator, (body as Pending).ticket);
+    new LiveConsole(newcomer).ask(JOIN, { application: null, certificate: null, seeds }, ({ kind, body }) => {
+      if (kind === PENDING) approveTicket(town.node('front'), operator, body.ticket);
       return replies.push(kind) > 0;
     });
     expect(await town.knowOneAnother(['front', 'newcomer'])).to.equal(true);

@@ -6,13 +6,13 @@ import { mock } from 'node:test';
 import { Server as SocketServer, type Socket as ServerSocket } from 'socket.io';
 import { io } from 'socket.io-client';
 import { Encoder } from '../../../core/node/codec.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
 import { MANIFEST_WANTED } from '../../../core/schema/kinds.ts';
 import { Contents } from '../../../live/devices/contents.ts';
 import { LiveIds, openIdentity, signHello, type Identity } from '../../../live/base/identity.ts';
 import { OWN_GREETING } from '../../../live/net/greeting.ts';
 import { dial, Link, LINK_NONCE } from '../../../live/net/link.ts';
 import { Transport } from '../../../live/net/transport.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 import { makeFolder, removeFolder, until } from '../support/pilot.ts';
 import { createPeerServer, PeerAgent } from '../../../live/net/peer-tls.ts';
 
@@ -150,7 +150,7 @@ describe('dialling', function () {
     speaking.route(there.id, url);
     const from = ids.peerOf(here.id);
     const to = ids.peerOf(there.id);
-    const envelope = Object.assign(new Envelope(), {
+    const envelope = testEnvelope({
       kind: MANIFEST_WANTED,
       from,
       to,
@@ -188,7 +188,7 @@ describe('dialling', function () {
     });
     closed.push(() => transport.close());
     transport.route(there.id, nowhere);
-    const envelope = Object.assign(new Envelope(), {
+    const envelope = testEnvelope({
       kind: MANIFEST_WANTED,
       from: ids.peerOf(here.id),
       to: ids.peerOf(there.id),

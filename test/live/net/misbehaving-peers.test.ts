@@ -6,22 +6,14 @@ import { ALIVE, bitOfType, DEAD, type Member } from '../../../core/membership/me
 import { decodeEnvelope, Encoder } from '../../../core/node/codec.ts';
 import type { NodeConfig } from '../../../core/schema/config.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  APPROVE,
-  BEAT,
-  FIND_MEMBERS,
-  GOSSIP,
-  MANIFEST,
-  REFUSED,
-  RUN,
-  type Refused,
-} from '../../../core/schema/kinds.ts';
+import { APPROVE, BEAT, FIND_MEMBERS, GOSSIP, MANIFEST, REFUSED, RUN } from '../../../core/schema/kinds.ts';
 import { NOT_ADMITTED } from '../../../core/schema/outcomes.ts';
 import { admissionHash } from '../../../core/trust/admission.ts';
 import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import { readNodeConfig } from '../../../live/node/config.ts';
 import { startFederation, type Federation, type RunningNode } from '../../../live/pilot/federation.ts';
 import { hashBytes, LiveIds, openIdentity, signHash, type Identity } from '../../../live/base/identity.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 import {
   ask,
   askUntil,
@@ -115,7 +107,7 @@ describe('a live cluster among misbehaving peers', function () {
 
   let nextN = 1_000_000;
   function bytesOf(speaker: Identity, to: RunningNode, kind: number, body: unknown): Uint8Array {
-    const envelope = new Envelope();
+    const envelope = testEnvelope();
     envelope.kind = kind;
     envelope.from = envelope.origin = ids.peerOf(speaker.id);
     envelope.to = configOf(to).manifest.id;
@@ -204,7 +196,7 @@ describe('a live cluster among misbehaving peers', function () {
     voice.socket.on('envelope', (...frame: unknown[]) => {
       const answer = new Envelope();
       if (decodeEnvelope(frame[2] as Uint8Array, ids, answer) !== null || answer.kind !== REFUSED) return;
-      const { code, detail } = answer.body as Refused;
+      const { code, detail } = answer.body;
       expect(code).to.equal(NOT_ADMITTED);
       refusals.push(explain(detail));
     });

@@ -11,6 +11,7 @@ import { connect, createServer as createTlsServer, type ConnectionOptions } from
 import { expect } from 'chai';
 import { io } from 'socket.io-client';
 import { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Kind } from '../../../core/kernel/payload.ts';
 import { Encoder } from '../../../core/node/codec.ts';
 import { VERSION } from '../../../core/node/version.ts';
 import { NO_ADDRESS } from '../../../core/schema/admission-documents.ts';
@@ -31,6 +32,7 @@ import {
 } from '../../../live/net/peer-tls.ts';
 import type { PeerClass } from '../../../live/net/standing.ts';
 import { Transport } from '../../../live/net/transport.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 import { until } from '../support/pilot.ts';
 
 const refusal = (detail: string) => ({ code: 1, retryAfterUs: 0, detail, struck: [] });
@@ -78,9 +80,9 @@ describe('mutual TLS between nodes', function () {
     standings.set(identity.id, standing);
     addresses.set(identity.id, address);
     closers.push(() => transport.close());
-    const send = (to: { id: string }, kind = FIND_OFFERS, body: unknown = {}, from = identity.id) => {
+    const send = (to: { id: string }, kind: Kind = FIND_OFFERS, body: unknown = {}, from = identity.id) => {
       const place = { from: ids.peerOf(from), origin: ids.peerOf(from), to: ids.peerOf(to.id) };
-      const envelope = Object.assign(new Envelope(), { kind, body, n: 1, ...place });
+      const envelope = testEnvelope({ kind, body, n: 1, ...place });
       transport.send(envelope, new Encoder(ids).envelope(envelope));
     };
     return { id: identity.id, identity, ids, port, address, transport, received, send };

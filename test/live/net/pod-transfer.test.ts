@@ -4,11 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import express from 'express';
-import { Envelope } from '../../../core/kernel/envelope.ts';
 import { Encoder } from '../../../core/node/codec.ts';
 import { NO_ADDRESS } from '../../../core/schema/admission-documents.ts';
 import { MANIFEST_WANTED, POD_CHUNK } from '../../../core/schema/kinds.ts';
-import type { PodChunk } from '../../../core/schema/pod-chunks.ts';
 import { ephemeralIdentity, hashBytes, LiveIds } from '../../../live/base/identity.ts';
 import { chunkPathOf } from '../../../live/devices/chunk-files.ts';
 import { routeContents } from '../../../live/http/models/contents-http.ts';
@@ -16,6 +14,7 @@ import { isStalled } from '../../../live/net/link.ts';
 import { createPeerServer } from '../../../live/net/peer-tls.ts';
 import { Transport } from '../../../live/net/transport.ts';
 import type { LiveNode } from '../../../live/node/live-node.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 import { makeFolder, removeFolder, until } from '../support/pilot.ts';
 import { PodDisk, refOf, replicaOf } from '../support/pod-disk.ts';
 
@@ -59,7 +58,7 @@ describe('pod chunks between nodes', function () {
       },
       addressOf: (id) => addresses.get(id) ?? '',
       deliver: ({ kind, body }) => {
-        arrivals.push(kind === POD_CHUNK ? hashBytes(contents.get((body as PodChunk).chunk!)!) : 'probe');
+        arrivals.push(kind === POD_CHUNK ? hashBytes(contents.get(body.chunk!)!) : 'probe');
         return null;
       },
     });
@@ -71,7 +70,7 @@ describe('pod chunks between nodes', function () {
     );
     const send = (to: string, kind: number, body: unknown): void => {
       const from = ids.peerOf(identity.id);
-      const envelope = Object.assign(new Envelope(), { kind, from, origin: from, to: ids.peerOf(to), body });
+      const envelope = testEnvelope({ kind, from, origin: from, to: ids.peerOf(to), body });
       transport.send(envelope, new Encoder(ids).envelope(envelope));
     };
     return { id: identity.id, folder, disk, transport, arrivals, send };

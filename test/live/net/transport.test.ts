@@ -10,6 +10,7 @@ import type { FrameContent } from '../../../live/base/frames.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { hashBytes, LiveIds, openIdentity, type Identity } from '../../../live/base/identity.ts';
 import { replayJournal } from '../../../live/node/replay.ts';
+import type { TestEnvelope } from '../../support/test-envelope.ts';
 import {
   ask,
   askUntil,
@@ -74,7 +75,7 @@ describe('an anonymous user port that receives signed frames from earlier client
     removeFolder(folder);
   });
 
-  function envelopeOf(kind: number, body: unknown, changes: Partial<Envelope> = {}): Uint8Array {
+  function envelopeOf(kind: number, body: unknown, changes: Partial<TestEnvelope> = {}): Uint8Array {
     const envelope = new Envelope();
     Object.assign(envelope, { kind, body, n: 1, originBoot: 1 });
     envelope.from = ids.peerOf(client.id);
@@ -83,7 +84,7 @@ describe('an anonymous user port that receives signed frames from earlier client
     return encoder.envelope(Object.assign(envelope, changes));
   }
 
-  function beat(changes: Partial<Envelope> = {}): Uint8Array {
+  function beat(changes: Partial<TestEnvelope> = {}): Uint8Array {
     return envelopeOf(BEAT, { version: { epoch: 1, version: 1 }, load: LOAD }, changes);
   }
 

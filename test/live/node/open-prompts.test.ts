@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { RUN } from '../../../core/schema/kinds.ts';
 import { Contents } from '../../../live/devices/contents.ts';
 import { encodeTask } from '../../../live/devices/payloads.ts';
 import { IdempotencyKeys } from '../../../live/http/base/idempotency-keys.ts';
 import { OpenPrompts } from '../../../live/node/open-prompts.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 
 describe('the memory of a long request', () => {
   let nowMs = 0;
@@ -19,7 +19,7 @@ describe('the memory of a long request', () => {
     const driver = { node: { compute: { jobs } } as unknown as Node, waiting: 1 };
     const prompts = new OpenPrompts(driver, contents);
     const want = { prompt: contents.put(task())!, pods: [] };
-    prompts.track(Object.assign(new Envelope(), { kind: RUN, body: want }));
+    prompts.track(testEnvelope({ kind: RUN, body: want }));
     expect(contents.put(task())).to.equal(null);
     driver.waiting = 0;
     jobs.push({ want });

@@ -167,8 +167,7 @@ describe('the status of a pod host', () => {
     let isWithheld = false;
     const { rig } = start(3, (rig) => {
       rig.drops = (envelope) => {
-        if (envelope.kind === kinds.LEASED)
-          envelope.body = { ...(envelope.body as object), inventorySeq: null };
+        if (envelope.kind === kinds.LEASED) envelope.body = { ...envelope.body, inventorySeq: null };
         return isWithheld && envelope.kind === kinds.POD_OFFER;
       };
     });

@@ -7,7 +7,7 @@ import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import { decodeEnvelope } from '../../../core/node/codec.ts';
-import { CROSS, RUN, type Cross } from '../../../core/schema/kinds.ts';
+import { CROSS, RUN } from '../../../core/schema/kinds.ts';
 import { LiveIds } from '../../../live/base/identity.ts';
 import { embedReference, hashFnv1a32, hashNgrams } from '../../../live/devices/embedding-model.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
@@ -438,7 +438,7 @@ function routesIn(journal: string): ('home' | 'overflow' | 'failover')[] {
   const envelope = new Envelope();
   return envelopesOf(journal).flatMap((bytes) => {
     if (decodeEnvelope(bytes, ids, envelope) !== null) return [];
-    if (envelope.kind === CROSS) return (envelope.body as Cross).waitUs === null ? 'failover' : 'overflow';
+    if (envelope.kind === CROSS) return envelope.body.waitUs === null ? 'failover' : 'overflow';
     return envelope.kind === RUN ? 'home' : [];
   });
 }

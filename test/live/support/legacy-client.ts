@@ -5,6 +5,7 @@ import { Envelope } from '../../../core/kernel/envelope.ts';
 import { REFUSED, type Refused } from '../../../core/schema/kinds.ts';
 import { joinContents, type FrameContent } from '../../../live/base/frames.ts';
 import { signFrame, type Identity, LiveIds } from '../../../live/base/identity.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 import { until } from './pilot.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { explainReceived } from '../../../core/wording/released.ts';
@@ -76,7 +77,7 @@ export class Caller {
 
   /** Sends a message, and returns the request number that its replies will carry. */
   say(kind: number, body: unknown, contents: FrameContent[] = []): number {
-    const envelope = new Envelope();
+    const envelope = testEnvelope();
     const n = this.nextN++;
     envelope.kind = kind;
     envelope.from = envelope.origin = this.ids.peerOf(this.identity.id);

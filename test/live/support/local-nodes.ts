@@ -1,6 +1,5 @@
 /** Runs the folders that `layOut` prepares in the test's own process, so that a test can look inside the nodes. */
 import pino from 'pino';
-import { Envelope } from '../../../core/kernel/envelope.ts';
 import { APPROVE } from '../../../core/schema/kinds.ts';
 import { LiveIds, readIdentity, signHash, type Identity } from '../../../live/base/identity.ts';
 import { readDocuments } from '../../../live/folder/documents.ts';
@@ -10,6 +9,7 @@ import { NodeHost, type Launcher } from '../../../live/host/node-host.ts';
 import type { LiveConfig } from '../../../live/node/config.ts';
 import type { LiveNode } from '../../../live/node/live-node.ts';
 import type { PreparedNode } from '../../../live/pilot/layout.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 
 /** Starts a node. Its failures and the errors in its log are added to `failed`. */
 export async function startInProcess(
@@ -43,7 +43,5 @@ export function configIn(folder: string, fields: object = {}): LiveConfig {
 export function approveTicket({ ids, driver }: LiveNode, operator: Identity, ticket: string): void {
   const from = ids.peerOf(operator.id);
   const body = { ticket, signature: signHash(operator, ticket) };
-  driver.deliverOwn(
-    Object.assign(new Envelope(), { kind: APPROVE, from, origin: from, to: driver.node.self, n: 1, body }),
-  );
+  driver.deliverOwn(testEnvelope({ kind: APPROVE, from, origin: from, to: driver.node.self, n: 1, body }));
 }

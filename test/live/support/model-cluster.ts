@@ -15,6 +15,7 @@ import { encodeModel, type GraphNode } from '../../../live/models/onnx-writer.ts
 import { Publisher, type Description, type Release } from '../../../live/client/publisher.ts';
 import type { NodeModels } from '../../../live/node/model-sync.ts';
 import type { ResolvedNode } from '../../../sim/scenario/resolved.ts';
+import type { TestEnvelope } from '../../support/test-envelope.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 import type { NodeHost } from '../../../live/host/node-host.ts';
 import { startInProcess } from './local-nodes.ts';
@@ -149,7 +150,7 @@ export class ModelCluster {
     for (const member of members.filter((one) => !isApart(one))) {
       const { name } = member.spec;
       const host = await startInProcess(member, failed, {
-        onNoted: (envelope) => {
+        onNoted: (envelope: TestEnvelope) => {
           const liar = nodes.find((one) => one.name === name)?.live.liarIn(envelope);
           if (liar) lies.push(liar);
         },

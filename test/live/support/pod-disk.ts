@@ -1,13 +1,14 @@
 /** A real DISK device, called as the core calls it, and the records of pods to store on it. */
 import { expect } from 'chai';
-import { Envelope } from '../../../core/kernel/envelope.ts';
+import type { BodyOf } from '../../../core/kernel/payload.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
 import { recordOf, type DiskWrite } from '../../../core/schema/disk-records.ts';
-import { STORE, type Stored } from '../../../core/schema/kinds.ts';
+import { STORE, type STORED } from '../../../core/schema/kinds.ts';
 import { EMPTY_COPY, podKey } from '../../../core/schema/pod-records.ts';
 import { ephemeralIdentity, hashBytes, LiveIds } from '../../../live/base/identity.ts';
 import { Contents } from '../../../live/devices/contents.ts';
 import { Disk } from '../../../live/devices/disk.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 
 export const POD_IDS = new LiveIds([]);
 const OWNER = POD_IDS.peerOf(ephemeralIdentity().id);
@@ -45,14 +46,14 @@ export class PodDisk {
   }
 
   ask<T>(kind: number, body: unknown): Promise<T> {
-    const asked = Object.assign(new Envelope(), { kind, body });
+    const asked = testEnvelope({ kind, body });
     return new Promise((resolve) => this.disk.handle(asked, (_kind, answer) => resolve(answer as T)));
   }
 
   /** Stores the writes while `blobs` are in memory, and returns the disk's condition once they are dropped again. */
   async store(blobs: readonly Uint8Array[], ...writes: DiskWrite[]): Promise<number> {
     for (const bytes of blobs) this.contents.putPod(bytes);
-    const { condition } = await this.ask<Stored>(STORE, { writes });
+    const { condition } = await this.ask<BodyOf<typeof STORED>>(STORE, { writes });
     await new Promise(setImmediate);
     return condition;
   }

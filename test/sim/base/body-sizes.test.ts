@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { ALIVE, type Member } from '../../../core/membership/member.ts';
 import { sizeOfValue } from '../../../core/kernel/document-codec.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
 import { FIND_MEMBERS, GOSSIP, MEMBERS } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import { BodySizes } from '../../../sim/base/body-sizes.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 
 describe('message body sizes', () => {
   const signatures = [{ operator: 7, signature: 'signed' }];
@@ -38,7 +38,7 @@ describe('message body sizes', () => {
         [FIND_MEMBERS, { cluster: 'a', own: known[0], ...sums }],
       ];
       for (const [kind, body] of bodies) {
-        const envelope = Object.assign(new Envelope(), { kind, body });
+        const envelope = testEnvelope({ kind, body });
         expect(sizes.of(0, envelope), `${KINDS[kind]!.name}, list ${i}`).to.equal(
           sizeOfValue(KINDS[kind]!.body, body),
         );

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { fileURLToPath } from 'node:url';
-import { Envelope } from '../../../core/kernel/envelope.ts';
 import { DISK } from '../../../core/kernel/peers.ts';
 import { STORE } from '../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
@@ -9,6 +8,7 @@ import { loadScenario } from '../../../sim/run/load.ts';
 import { simulate, Simulation } from '../../../sim/run/simulate.ts';
 import { healthyForUs } from '../../../sim/invariants/support/node-conditions.ts';
 import { hashScenario } from '../../../sim/scenario/hash.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 import { expectSameResults } from './checks-comparison.ts';
 import { podScenario } from '../support/pod-scenario.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
@@ -76,10 +76,7 @@ describe('checking only guarantees', () => {
       Object.assign(host.platter.records.get(`pod-law/${pod.id}`)!.podLaw!, { policy: { terms: expired } });
       const body = { writes: [{ key: `pod/${pod.id}`, record: null }] };
       const invariant = checker.invariants.find(({ name }) => name === 'writes-survive')!;
-      invariant.onSent!(
-        world,
-        Object.assign(new Envelope(), { kind: STORE, from: host.peer, to: DISK, body }),
-      );
+      invariant.onSent!(world, testEnvelope({ kind: STORE, from: host.peer, to: DISK, body }));
       expect(simulation.verdict().verdict).to.equal(verdict);
       if (isExtended)
         expect(simulation.verdict().reasons[0]).to.match(/a later policy extends its retention/);

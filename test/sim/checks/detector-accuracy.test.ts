@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { OBSERVER } from '../../../core/kernel/peers.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
 import { NOTE_DEAD, NOTED } from '../../../core/schema/kinds.ts';
 import { DetectorAccuracy } from '../../../sim/checks/detector-accuracy.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import { summarize } from '../../../sim/record/summary.ts';
 import { World } from '../../../sim/world/world.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 import { at, withFaults } from '../support/faulty-world.ts';
 
 const FRONT = 0;
@@ -21,7 +21,7 @@ function summaryOf(...faults: ResolvedFault[]) {
 function giveUp(world: World, accuracy: DetectorAccuracy) {
   const body = { note: NOTE_DEAD, model: '', chosen: COMPUTE, stage: 0, code: 0, struck: [] };
   const said = { kind: NOTED, from: FRONT, to: OBSERVER, body };
-  accuracy.onNoted(world, Object.assign(new Envelope(), said));
+  accuracy.onNoted(world, testEnvelope(said));
   return Object.entries(accuracy.dead).flatMap(([truth, count]) => (count > 0 ? [truth] : []));
 }
 

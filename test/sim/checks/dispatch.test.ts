@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { fileURLToPath } from 'node:url';
 import { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Kind } from '../../../core/kernel/payload.ts';
 import { selectInvariants, dispatchOf } from '../../../sim/checks/dispatch.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
@@ -35,9 +36,9 @@ describe('invariant dispatch', () => {
       expect(calls.splice(0)).to.deep.equal(watching.map(({ name }) => [name, hook, world, ...given]));
     };
     handled.forEach((call, kind) =>
-      check(call, 'onHandled', [envelope, 7], (of) => of.handled?.includes(kind)),
+      check(call, 'onHandled', [envelope, 7], (of) => of.handled?.includes(kind as Kind)),
     );
-    sent.forEach((call, kind) => check(call, 'onSent', [envelope], (of) => of.sent?.includes(kind)));
+    sent.forEach((call, kind) => check(call, 'onSent', [envelope], (of) => of.sent?.includes(kind as Kind)));
     noted.forEach((call, note) => check(call, 'onNoted', [envelope], (of) => of.notes?.includes(note)));
     check(step, 'onStep', [machine, 7], (of) => of.steps);
     check(tick, 'onTick', [], (of) => of.ticks);

@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { RUN } from '../../../core/schema/kinds.ts';
 import { OK, OVERLOADED } from '../../../core/schema/outcomes.ts';
 import { LIFELINE } from '../../../core/schema/priority.ts';
-import type { Run } from '../../../core/schema/request-spec.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import type { UserRequest } from '../../../sim/people/users/user-request.ts';
 import type { Watcher } from '../../../sim/world/watcher.ts';
@@ -53,7 +52,7 @@ describe('lifelines under load', () => {
     const lifelines = new Set<UserRequest>();
     const watcher: Watcher = {
       onSent({ users }, envelope) {
-        if (envelope.kind === RUN && (envelope.body as Run).priority === LIFELINE)
+        if (envelope.kind === RUN && envelope.body.priority === LIFELINE)
           lifelines.add(users.requestOf(envelope)!);
       },
     };

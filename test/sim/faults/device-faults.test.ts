@@ -15,7 +15,6 @@ import {
   type Inferred,
   type Loaded,
   type Noted,
-  type Stored,
 } from '../../../core/schema/kinds.ts';
 import { LOADING, READY, STORING } from '../../../core/node/node-state.ts';
 import { OK } from '../../../core/schema/outcomes.ts';
@@ -98,7 +97,7 @@ describe('disk faults', () => {
       watchers: [
         {
           onHandled: ({ nowUs }, { kind, from, to, body }) => {
-            if (kind === LOADED && from === DISK && to === COMPUTE && nowUs > 0) loaded.push(body as Loaded);
+            if (kind === LOADED && from === DISK && to === COMPUTE && nowUs > 0) loaded.push(body);
           },
         },
       ],
@@ -134,7 +133,7 @@ describe('disk faults', () => {
       watchers: [
         {
           onHandled: (_world, { kind, to, body }) => {
-            if (kind === STORED && to === COMPUTE) stored.push((body as Stored).condition);
+            if (kind === STORED && to === COMPUTE) stored.push(body.condition);
           },
         },
       ],
@@ -261,7 +260,7 @@ describe('accelerator faults', () => {
         {
           onHandled: ({ nowUs }, { kind, from, to, body }) => {
             const isMeant = kind === INFERRED && from === ACCELERATOR && to === COMPUTE;
-            if (isMeant && nowUs >= 10 * SECOND_US) inferred.push(body as Inferred);
+            if (isMeant && nowUs >= 10 * SECOND_US) inferred.push(body);
           },
         },
       ],

@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { Envelope } from '../../../core/kernel/envelope.ts';
 import { POD_READ, REFUSED } from '../../../core/schema/kinds.ts';
 import { because } from '../../../core/wording/reason.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
@@ -9,6 +8,7 @@ import { UsagePrivacyCheck } from '../../../sim/invariants/pods/access/usage-pri
 import { SlotSharesCheck } from '../../../sim/invariants/pods/replication/slot-shares.ts';
 import { StorageQuotaCheck } from '../../../sim/invariants/pods/replication/storage-quota.ts';
 import { copyOn } from '../../../sim/invariants/pods/support/record-order.ts';
+import { testEnvelope } from '../../support/test-envelope.ts';
 import { podScenario } from '../support/pod-scenario.ts';
 import { load } from '../support/scenario-text.ts';
 
@@ -66,7 +66,7 @@ describe('fairness invariants', () => {
     const { world } = simulate({ ...scenario, pods });
     const [pod] = world.podOwners.pods;
     const { n } = pod.requests.find(({ isConsented }) => !isConsented)!;
-    const refusal = Object.assign(new Envelope(), {
+    const refusal = testEnvelope({
       kind: REFUSED,
       from: 1,
       to: 0,
@@ -88,7 +88,7 @@ describe('fairness invariants', () => {
       const ask = (origin: number, n: number) =>
         invariant.onHandled(
           world,
-          Object.assign(new Envelope(), {
+          testEnvelope({
             kind: POD_READ,
             from: 0,
             to: 1,
@@ -100,10 +100,7 @@ describe('fairness invariants', () => {
       for (let n = world.scenario.parameters.maxPodRequests; n > 0; n--) ask(ann, n);
       const body = { detail: because('host-request-limit') };
       ask(origin, 0);
-      invariant.onSent(
-        world,
-        Object.assign(new Envelope(), { kind: REFUSED, from: 1, to: 0, origin, n: 0, body }),
-      );
+      invariant.onSent(world, testEnvelope({ kind: REFUSED, from: 1, to: 0, origin, n: 0, body }));
       return invariant.violated;
     };
     expect([refuse(ann), refuse(ben)]).to.deep.equal([0, 1]);

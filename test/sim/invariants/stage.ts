@@ -1,10 +1,10 @@
-import { Envelope } from '../../../core/kernel/envelope.ts';
 import { ASK } from '../../../core/schema/kinds.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import type { UserRequest } from '../../../sim/people/users/user-request.ts';
 import type { World } from '../../../sim/world/world.ts';
+import { testEnvelope, type TestEnvelope } from '../../support/test-envelope.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
 /** Indices into the node list of tinyScenario. */
@@ -39,6 +39,6 @@ export function createStage(changes: Partial<ResolvedScenario> = {}): Stage {
 }
 
 /** Builds an envelope that belongs to the given request. */
-export function said({ user, n }: UserRequest, fields: Partial<Envelope>): Envelope {
-  return Object.assign(new Envelope(), { origin: user, originBoot: 0, n }, fields);
+export function said({ user, n }: UserRequest, fields: Partial<TestEnvelope>): TestEnvelope {
+  return testEnvelope({ origin: user, originBoot: 0, n }, fields);
 }

@@ -1,16 +1,6 @@
 import { expect } from 'chai';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  BEAT,
-  FOUND,
-  MANIFEST,
-  NOTE_DEAD,
-  NOTE_REFUTED,
-  ROWS,
-  RUN,
-  type Found,
-  type Noted,
-} from '../../../core/schema/kinds.ts';
+import { BEAT, FOUND, MANIFEST, NOTE_DEAD, NOTE_REFUTED, ROWS, RUN } from '../../../core/schema/kinds.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import { ERROR_CODES, OK } from '../../../core/schema/outcomes.ts';
 import { loadScenarioText } from '../../../sim/run/load.ts';
@@ -163,7 +153,7 @@ describe('an equivocating index node', () => {
       withMalice([malicious('france/front', 'equivocating-index')]),
       ({ nowUs }, { kind, to, body }) => {
         if (kind !== FOUND || nowUs < 10 * SECOND_US) return;
-        const candidates = (body as Found).candidates.map(({ peer, trust }) => `${peer}:${trust}`);
+        const candidates = body.candidates.map(({ peer, trust }) => `${peer}:${trust}`);
         const lists = told.get(to) ?? new Set();
         told.set(to, lists.add(candidates.join(' ')));
       },
@@ -354,7 +344,7 @@ describe('a forger', () => {
     let forgedHeard = 0;
     const world = finish(scenario, (_world, { kind, from, origin, body }) => {
       if (kind === BEAT && from !== 2 && origin === 2) forgedHeard++;
-      const isForeign = kind === MANIFEST && from !== (body as { manifest: { id: number } }).manifest.id;
+      const isForeign = kind === MANIFEST && from !== body.manifest.id;
       if (isForeign) expect(from).to.equal(2);
     });
     expect(forgedHeard).to.equal(0);
@@ -379,7 +369,7 @@ describe('a rumour-monger', () => {
     let refuted = 0;
     const world = new World(scenario, {
       onNoted: (_world, { body }) => {
-        const { note, chosen } = body as Noted;
+        const { note, chosen } = body;
         if (note === NOTE_DEAD) dead.push(chosen);
         if (note === NOTE_REFUTED) refuted++;
       },

@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { RUN } from '../../../core/schema/kinds.ts';
 import { OK } from '../../../core/schema/outcomes.ts';
 import { LIFELINE } from '../../../core/schema/priority.ts';
-import type { Run } from '../../../core/schema/request-spec.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { World, type Watcher } from '../../../sim/world/world.ts';
 import { loadWithBundled, overflowScenario } from '../support/overflow-scenario.ts';
@@ -21,7 +20,7 @@ describe('of two runs with the same seed', () => {
   function runBilled(seed: number, orders: string): { ledger: string[]; answers: Map<string, object> } {
     const lifelines = new Set<number>();
     const onSent: Watcher['onSent'] = ({ users }, envelope) => {
-      if (envelope.kind === RUN && (envelope.body as Run).priority === LIFELINE)
+      if (envelope.kind === RUN && envelope.body.priority === LIFELINE)
         lifelines.add(users.requestOf(envelope)!.index);
     };
     const scenario = loadWithBundled(`

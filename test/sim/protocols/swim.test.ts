@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { NOTE_DEAD, NOTE_SUSPECTED, PING, type Noted } from '../../../core/schema/kinds.ts';
+import { NOTE_DEAD, NOTE_SUSPECTED, PING } from '../../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
 import { World } from '../../../sim/world/world.ts';
@@ -51,7 +51,7 @@ function crashMany(): Noticed[] {
       if (kind === PING && attempt === 0) notice(world, to, 'pinged');
     },
     onNoted: (world, { body }) => {
-      const { note, chosen } = body as Noted;
+      const { note, chosen } = body;
       if (note === NOTE_SUSPECTED) notice(world, chosen, 'suspected');
       if (note === NOTE_DEAD) notice(world, chosen, 'dead');
     },

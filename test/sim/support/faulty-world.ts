@@ -1,5 +1,5 @@
 import { NODE_KEY, type NodeRecord } from '../../../core/schema/disk-records.ts';
-import { NOTES, type Noted } from '../../../core/schema/kinds.ts';
+import { NOTES } from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
@@ -28,7 +28,7 @@ export function runUntil(scenario: ResolvedScenario, seconds: number): { world: 
   const notes: string[] = [];
   const world = new World(scenario, {
     onNoted: ({ nowUs, identities }, { from, body }) => {
-      const { note } = body as Noted;
+      const { note } = body;
       if (NOTES[note] === 'corrupt' || NOTES[note] === 'unstored')
         notes.push(`${identities.names[from]} ${NOTES[note]} ${Math.floor(nowUs / SECOND_US)} s`);
     },

@@ -1,12 +1,9 @@
-import type { KeySpend, KeySubmitted } from '../../../../core/economy/api-keys/api-keys.ts';
-import type { SignedKey } from '../../../../core/economy/api-keys/documents.ts';
 import type { ApiKeys, KeyRecord } from '../../../../core/economy/api-keys/state.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { OwnedKey } from '../../../people/economy/key-owners.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck } from '../../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { isAlive, isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { isBeyondModel, keyHostsOf } from './revocation.ts';
@@ -29,15 +26,15 @@ export class KeyLimitsCheck extends InternalCheck {
   /** The key that the current step revokes. */
   private revoked: OwnedKey | undefined;
 
-  override onHandled(world: World, { kind, to, body }: Envelope): void {
+  override onHandled(world: World, { kind, to, body }: Handled<KeyLimitsCheck>): void {
     if (kind === KEY_SUBMIT) {
-      const { grant, revocation } = body as SignedKey;
+      const { grant, revocation } = body;
       this.revoked = world.orders.keyOwners.keys.find(
         (key) => revocation !== null && key.grant.signature === grant.signature,
       );
       return;
     }
-    const { id, tokens } = body as KeySpend;
+    const { id, tokens } = body;
     const gateway = world.machines[to];
     this.used.set(id, (this.used.get(id) ?? 0) + tokens);
     const least = this.least.of(gateway);
@@ -45,8 +42,8 @@ export class KeyLimitsCheck extends InternalCheck {
       least.set(id, least.get(id)! + tokens);
   }
 
-  override onSent(world: World, { from, body }: Envelope): void {
-    const { fault, stored, needed } = body as KeySubmitted;
+  override onSent(world: World, { from, body }: Sent<KeyLimitsCheck>): void {
+    const { fault, stored, needed } = body;
     const key = this.revoked;
     const gateway = world.machines[from];
     if (key === undefined || fault !== '' || stored < needed || isBeyondModel(world, key)) return;

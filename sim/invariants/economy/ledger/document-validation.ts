@@ -1,10 +1,10 @@
-import type { LedgerSubmit, LedgerSubmitted } from '../../../../core/economy/ledger.ts';
+import type { LedgerSubmit } from '../../../../core/economy/ledger.ts';
 import type { LedgerDocument, Spending } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
+import { InternalCheck, mayLoseData, type Handled, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, type EffectiveTariff } from '../support/accounts.ts';
 import { findBrokenRule } from '../support/tariff-rules.ts';
 import { indexOfLedger, signatureOf } from '../support/ledger-index.ts';
@@ -42,10 +42,10 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
     { documents: LedgerSubmit['documents']; expected: Expected[] }
   >();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<LedgerDocumentValidationCheck>): void {
     const machine = world.machines[envelope.to];
     if (machine === undefined || machine.adversary !== null) return;
-    const { documents } = envelope.body as LedgerSubmit;
+    const { documents } = envelope.body;
     const tariffs = [...this.accounts.tariffsOf(world, machine)];
     const expected = documents.map((document) => {
       if (Object.values(document).filter((one) => one !== null).length !== 1)
@@ -60,14 +60,14 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
     this.submitted.set(keyOf(envelope), { documents, expected });
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<LedgerDocumentValidationCheck>): void {
     const key = keyOf(envelope);
     const told = this.submitted.get(key);
     if (told === undefined) return;
     this.submitted.delete(key);
     const machine = world.machines[envelope.from];
     const { name } = machine.spec;
-    const { faults } = envelope.body as LedgerSubmitted;
+    const { faults } = envelope.body;
     told.documents.forEach((document, i) => {
       const said = faults[i];
       const expected = told.expected[i];

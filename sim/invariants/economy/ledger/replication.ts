@@ -1,13 +1,12 @@
-import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { UsesAck } from '../../../../core/economy/usage/replication.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { kindOf, NOTE_DEAD, type Noted } from '../../../../core/schema/kinds.ts';
+import { kindOf, NOTE_DEAD, type NOTED } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isHonest, ownPeerOf, SUSPECT, worldPeerOf } from '../../support/node-conditions.ts';
-import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
+import { InternalCheck, mayLoseData, type Sent } from '../../support/invariant.ts';
 import { RECEIPT, usesAt } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 
@@ -38,20 +37,20 @@ export class LedgerReplicationCheck extends InternalCheck {
   /** When one node last declared another dead. Nothing is replicated to a dead node. */
   private readonly declaredDeadUs = new Map<string, number>();
 
-  override onNoted(world: World, { from, body }: Envelope): void {
-    this.declaredDeadUs.set(`${from} ${(body as Noted).chosen}`, world.nowUs);
+  override onNoted(world: World, { from, body }: Envelope<typeof NOTED>): void {
+    this.declaredDeadUs.set(`${from} ${body.chosen}`, world.nowUs);
   }
 
-  override onSent(world: World, { kind, from, body }: Envelope): void {
+  override onSent(world: World, { kind, from, body }: Sent<LedgerReplicationCheck>): void {
     const by = world.machines[from];
     if (by === undefined || by.adversary !== null) return;
     if (kind === USES_ACK) {
-      this.checkHeld(world, by, body as UsesAck);
+      this.checkHeld(world, by, body);
       return;
     }
     const to = partnerOf(world, by, 'gateway');
     if (to === null || isDeadTo(world, by, to)) return;
-    this.uses.push({ by, life: by.lives, to, id: (body as UsageRecord).id, atUs: world.nowUs });
+    this.uses.push({ by, life: by.lives, to, id: body.id, atUs: world.nowUs });
   }
 
   /** Checks that acknowledged records are on disk. The receiver relies on that to erase its copy or to send an answer. */

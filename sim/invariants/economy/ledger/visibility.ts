@@ -1,11 +1,9 @@
 import type { LedgerDocument } from '../../../../core/economy/ledger/documents.ts';
-import type { LedgerQuery, Page } from '../../../../core/economy/ledger.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf, CLOCKS_APART_US } from '../../support/node-conditions.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { countDocuments, countNames, indexOfWrittenLedger } from '../support/ledger-index.ts';
 import { writtenBy } from '../../support/written-records.ts';
 
@@ -22,15 +20,15 @@ export class LedgerVisibilityCheck extends Guarantee {
   private readonly after = new Map<Peer, string>();
   private readonly subscribers: (ReadonlySet<Peer> | undefined)[] = [];
 
-  override onHandled(_world: World, { to, body }: Envelope): void {
-    this.after.set(to, (body as LedgerQuery).after);
+  override onHandled(_world: World, { to, body }: Handled<LedgerVisibilityCheck>): void {
+    this.after.set(to, body.after);
   }
 
-  override onSent(world: World, { from, to, body }: Envelope): void {
+  override onSent(world: World, { from, to, body }: Sent<LedgerVisibilityCheck>): void {
     const machine = world.machines[from];
     if (machine.adversary !== null) return;
     this.checked++;
-    const { documents, next } = body as Page;
+    const { documents, next } = body;
     const { name } = machine.spec;
     const isSubscriber = (this.subscribers[machine.cluster] ??= new Set(
       world.payers.in(machine.cluster).map(({ user }) => user),

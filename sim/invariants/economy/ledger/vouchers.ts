@@ -1,12 +1,11 @@
 import type { Voucher } from '../../../../core/economy/ledger/documents.ts';
-import type { Redeem, Redeemed } from '../../../../core/economy/ledger/vouchers.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import type { Redeem } from '../../../../core/economy/ledger/vouchers.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import { codeOf, explain } from '../../../../core/wording/reason.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee, mayLoseData } from '../../support/invariant.ts';
+import { Guarantee, mayLoseData, type Handled, type Sent } from '../../support/invariant.ts';
 import { isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { indexOfWrittenLedger } from '../support/ledger-index.ts';
 import { writtenBy } from '../../support/written-records.ts';
@@ -30,17 +29,17 @@ export class VoucherCheck extends Guarantee {
   /** The first account that any disk held for each voucher, by nonce. */
   private readonly accounts = new Map<string, { subscriber: Peer; fromWallUs: number }>();
 
-  override onHandled(world: World, { from, body }: Envelope): void {
-    this.request = world.operators.holds(from) ? (body as Redeem) : null;
+  override onHandled(world: World, { from, body }: Handled<VoucherCheck>): void {
+    this.request = world.operators.holds(from) ? body : null;
     if (this.request !== null) this.holders.set(this.request.subscriber, this.request.redemption.voucher);
   }
 
-  override onSent(world: World, { from, body }: Envelope): void {
+  override onSent(world: World, { from, body }: Sent<VoucherCheck>): void {
     const machine = world.machines[from];
     if (this.request === null || machine.adversary !== null) return;
     const { subscriber, redemption } = this.request;
     const { gateway, nonce } = redemption.voucher;
-    const { fault } = body as Redeemed;
+    const { fault } = body;
     const { name } = machine.spec;
     this.checked++;
     this.checkLedger(world, machine);

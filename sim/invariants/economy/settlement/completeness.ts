@@ -1,5 +1,3 @@
-import type { SettlementQuery, SettlementPage } from '../../../../core/economy/settlement/messages.ts';
-import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type {
   Account,
   Statement,
@@ -12,7 +10,7 @@ import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, lastFaultUs, worldPeerOf } from '../../support/node-conditions.ts';
-import { hadFullDisk, Guarantee, mayLoseData } from '../../support/invariant.ts';
+import { hadFullDisk, Guarantee, mayLoseData, type Sent } from '../../support/invariant.ts';
 import { RECEIPT } from '../support/accounts.ts';
 import { costsOf, isPaidFor, hadByzantineBridge } from './agreed-prices.ts';
 import { writtenAccounts, type WrittenAccount } from './written-accounts.ts';
@@ -51,18 +49,18 @@ export class SettlementCompletenessCheck extends Guarantee {
   /** For each account, maps the id of each settled item to its statement number. Checked statement numbers are also keys. */
   private readonly settled = new Map<string, Map<string, number>>();
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<SettlementCompletenessCheck>): void {
     const { kind, body } = envelope;
     if (kind === SETTLEMENT_PAGE) this.checkPage(world, envelope);
     else if (kind === RECEIPT) {
-      const { id, contextTokens, generatedTokens } = body as UsageRecord;
+      const { id, contextTokens, generatedTokens } = body;
       this.tokens.set(id.slice(0, ID_LENGTH), contextTokens + generatedTokens);
     } else this.noteQuestion(world, envelope);
   }
 
-  private noteQuestion({ machines, nowUs }: World, envelope: Envelope): void {
+  private noteQuestion({ machines, nowUs }: World, envelope: Envelope<typeof SETTLEMENT_QUERY>): void {
     const { from, body } = envelope;
-    const { account, number, untilWallUs } = body as SettlementQuery;
+    const { account, number, untilWallUs } = body;
     if (number > 0 || machines[from] === undefined) return;
     const key = `${from} ${nameOf(account)} ${untilWallUs}`;
     if (!this.askedUs.has(key)) this.askedUs.set(key, nowUs);
@@ -70,8 +68,8 @@ export class SettlementCompletenessCheck extends Guarantee {
   }
 
   /** Checks that a page has no entries from after the end of the period, which the other side would not sign. */
-  private checkPage(world: World, envelope: Envelope): void {
-    const { account, number, items } = envelope.body as SettlementPage;
+  private checkPage(world: World, envelope: Envelope<typeof SETTLEMENT_PAGE>): void {
+    const { account, number, items } = envelope.body;
     const machine = world.machines[envelope.from];
     const untilWallUs = this.untilWallUs.get(questionOf(envelope));
     if (number > 0 || machine === undefined || machine.adversary !== null || untilWallUs === undefined)

@@ -3,7 +3,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck } from '../../support/invariant.ts';
+import { InternalCheck, type Sent } from '../../support/invariant.ts';
 
 /** Checks the records of cross-cluster requests. Payment is owed only if both clusters record the same price (R2-9). */
 export class CrossingRecordsCheck extends InternalCheck {
@@ -21,15 +21,15 @@ export class CrossingRecordsCheck extends InternalCheck {
     this.broughtBy = from;
   }
 
-  override onSent(world: World, { from, to, body }: Envelope): void {
+  override onSent(world: World, { from, to, body }: Sent<CrossingRecordsCheck>): void {
     if (this.broughtIn !== world.events) return;
     const source = world.machines[this.broughtBy];
     const bridge = world.machines[from];
     const sink = world.machines[to];
     if (source === undefined || bridge === undefined || bridge.adversary !== null) return;
     const isServed = sink !== undefined && sink.cluster !== bridge.cluster;
-    if (isServed) this.check(world, bridge, sink, true, body as Answer);
-    else if (source.cluster !== bridge.cluster) this.check(world, bridge, source, false, body as Answer);
+    if (isServed) this.check(world, bridge, sink, true, body);
+    else if (source.cluster !== bridge.cluster) this.check(world, bridge, source, false, body);
   }
 
   private check(world: World, bridge: Machine, other: Machine, isServed: boolean, answer: Answer): void {

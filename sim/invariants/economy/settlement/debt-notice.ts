@@ -1,17 +1,9 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import {
-  ANSWER,
-  CROSS,
-  NOTE_LIMITED,
-  REFUSED,
-  type Cross,
-  type Noted,
-  type Refused,
-} from '../../../../core/schema/kinds.ts';
+import { ANSWER, CROSS, NOTE_LIMITED, REFUSED, type NOTED } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadNodeFault } from '../../support/exemptions.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { LONGEST_US } from '../support/accounts.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
@@ -36,27 +28,27 @@ export class DebtNoticeCheck extends Guarantee {
   /** By cluster: the bridge's count of settlement writes when it last announced a limit. Any later write may lift it. */
   private readonly announced = new PerBoot(() => new Map<string, number | undefined>());
 
-  override onNoted({ machines, scenario }: World, { from, body }: Envelope): void {
+  override onNoted({ machines, scenario }: World, { from, body }: Envelope<typeof NOTED>): void {
     const announced = this.announced.of(machines[from]);
-    const { model: debtor } = body as Noted;
+    const { model: debtor } = body;
     if (scenario.clusters.some(({ name }) => name === debtor))
       announced.set(debtor, writtenBy(machines[from])?.settlementWrites);
     // A bridge that has just booted lacks the debtor's record, and so cannot name it.
     else for (const { name } of scenario.clusters) announced.set(name, announced.get(name));
   }
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<DebtNoticeCheck>): void {
     const asker = world.machines[envelope.from];
     const bridge = world.machines[envelope.to];
     const writes = bridge && writtenBy(bridge)?.settlementWrites;
     if (!writes || asker.cluster === bridge.cluster) return;
     const isLimited = this.announced.of(bridge).get(asker.spec.cluster) === writes && isFixed(world, bridge);
     const key = requestAt(envelope.to, envelope);
-    const isRefusable = isLimited && (envelope.body as Cross).priority !== LIFELINE;
+    const isRefusable = isLimited && envelope.body.priority !== LIFELINE;
     this.limited.set(key, isRefusable && this.limited.get(key) !== false);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<DebtNoticeCheck>): void {
     const { kind, from, to, body } = envelope;
     const speaker = world.machines[from];
     const hearer = world.machines[to];
@@ -75,11 +67,11 @@ export class DebtNoticeCheck extends Guarantee {
         this.servedUs.set(`${own} ${other}`, world.nowUs);
     } else if (kind === CROSS) {
       // An adversary may also send the same request without lifeline priority.
-      if ((body as Cross).priority === LIFELINE && speaker.adversary === null)
+      if (body.priority === LIFELINE && speaker.adversary === null)
         this.lifelines.set(keyOf(to, from, envelope), world.nowUs);
       // After a gateway restart, a bridge can forward the same request and attempt again at a lower priority.
       else this.lifelines.delete(keyOf(to, from, envelope));
-    } else if (codeOf((body as Refused).detail) === 'unpaid-bills' && speaker.adversary === null) {
+    } else if (codeOf(body.detail) === 'unpaid-bills' && speaker.adversary === null) {
       this.check(world, speaker, other, this.lifelines.get(keyOf(from, to, envelope)));
       if (!this.announced.of(speaker).has(other))
         this.violate(world, `${speaker.spec.name} rejects a request of ${other}, which is not in arrears`);

@@ -1,11 +1,10 @@
 import type { Remittance } from '../../../../core/economy/ledger/settlement-documents.ts';
-import type { RemittanceResult } from '../../../../core/economy/settlement/remittances.ts';
 import type { AccountState } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { kindOf, NOTE_PAID } from '../../../../core/schema/kinds.ts';
+import { kindOf, NOTE_PAID, type NOTED } from '../../../../core/schema/kinds.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck } from '../../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { accountsAt } from './agreed-prices.ts';
 
 const REMITTANCE = kindOf('REQUEST', 12);
@@ -24,15 +23,15 @@ export class RemittancesCheck extends InternalCheck {
   /** Each account's remittances after its last change. A restart replaces the account's state. */
   private readonly recorded = new WeakMap<AccountState, ReadonlyMap<number, Remittance>>();
 
-  override onHandled(_world: World, { body }: Envelope): void {
-    this.submitted = body as Remittance;
+  override onHandled(_world: World, { body }: Handled<RemittancesCheck>): void {
+    this.submitted = body;
     this.signed.set(this.submitted.signature, this.submitted);
   }
 
-  override onSent(world: World, { from, to, body }: Envelope): void {
+  override onSent(world: World, { from, to, body }: Sent<RemittancesCheck>): void {
     const bridge = world.machines[from];
     const submitted = this.submitted!;
-    const { fault } = body as RemittanceResult;
+    const { fault } = body;
     const { left, right, currency, number, micros, operator } = submitted;
     const held = accountsAt(bridge).find(
       ({ account }) => account.left === left && account.right === right && account.currency === currency,
@@ -52,7 +51,7 @@ export class RemittancesCheck extends InternalCheck {
       this.violate(world, `${bridge.spec.name} acknowledges a total that it does not record`);
   }
 
-  override onNoted(world: World, { from }: Envelope): void {
+  override onNoted(world: World, { from }: Envelope<typeof NOTED>): void {
     const { name } = world.machines[from].spec;
     for (const held of accountsAt(world.machines[from])) {
       for (const [number, kept] of held.remittances) {

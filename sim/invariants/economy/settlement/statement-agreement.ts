@@ -1,9 +1,8 @@
 import type { Statement } from '../../../../core/economy/ledger/settlement-documents.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
+import { ANSWER } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee, mayLoseData } from '../../support/invariant.ts';
+import { Guarantee, mayLoseData, type Sent } from '../../support/invariant.ts';
 import { worldPeerOf } from '../../support/node-conditions.ts';
 import { pricesOf, hadByzantineBridge } from './agreed-prices.ts';
 import { writtenAccounts, type WrittenAccount } from './written-accounts.ts';
@@ -21,11 +20,14 @@ export class StatementAgreementCheck extends Guarantee {
   private readonly firsts = new Map<string, { readonly statement: Statement; readonly by: string }>();
   private readonly judged = new Map<string, number>();
 
-  override onSent(world: World, { from, to, origin, originBoot, n, body }: Envelope): void {
+  override onSent(
+    world: World,
+    { from, to, origin, originBoot, n, body }: Sent<StatementAgreementCheck>,
+  ): void {
     const server = world.machines[from];
     const served = world.machines[to];
     if (server === undefined || served === undefined || server.cluster === served.cluster) return;
-    const { contextTokens, generatedTokens } = body as Answer;
+    const { contextTokens, generatedTokens } = body;
     for (const [currency, micros] of pricesOf(world, server.spec.cluster, served.spec.cluster)) {
       const way = `${server.spec.cluster} ${served.spec.cluster} ${currency}`;
       const key = `${way} ${origin} ${originBoot} ${n}`;

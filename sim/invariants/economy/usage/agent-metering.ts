@@ -2,10 +2,9 @@ import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs } from '../../support/node-conditions.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
-import { STEP_RESULT, STORE, type Store } from '../../../../core/schema/kinds.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { STEP_RESULT, STORE } from '../../../../core/schema/kinds.ts';
 
 /** Time for a usage record to reach the gateways that store it. */
 const TOLD_US = 15_000_000;
@@ -40,18 +39,18 @@ export class AgentMeteringCheck extends Guarantee {
     }
   }
 
-  override onSent(world: World, { kind, from, origin, originBoot, n, body }: Envelope): void {
+  override onSent(world: World, { kind, from, origin, originBoot, n, body }: Sent<AgentMeteringCheck>): void {
     const host = world.machines[from];
     if (world.treasurers.list.length === 0 || host?.adversary !== null) return;
     if (kind === STORE) {
-      for (const { owner, ownerBoot, n: number, results } of (body as Store).writes.flatMap(
+      for (const { owner, ownerBoot, n: number, results } of body.writes.flatMap(
         ({ record }) => record?.agent ?? [],
       ))
         results.forEach((_, step) => this.doneBy(host, owner).steps.add(`${ownerBoot} ${number} ${step}`));
       return;
     }
     const { steps, owedUs } = this.doneBy(host, origin);
-    const name = `${originBoot} ${n} ${(body as { step: number }).step}`;
+    const name = `${originBoot} ${n} ${body.step}`;
     if (steps.has(name) && !owedUs.has(name))
       owedUs.set(name, this.accounts.termsOf(world, host, origin) === null ? Infinity : world.nowUs);
   }

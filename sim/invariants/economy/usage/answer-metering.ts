@@ -1,10 +1,9 @@
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { ANSWER, ASK, type Answer } from '../../../../core/schema/kinds.ts';
+import { ANSWER, ASK } from '../../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee, labelOf } from '../../support/invariant.ts';
+import { Guarantee, labelOf, type Handled, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, RECEIPT } from '../support/accounts.ts';
 
 /** An answer whose receipt has not been sent yet. */
@@ -31,7 +30,7 @@ export class AnswerMeteringCheck extends Guarantee {
   /** The keys of `received` for which the gateway knew of no tariff yet, and so did not record the time. */
   private readonly untimed = new Set<string>();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<AnswerMeteringCheck>): void {
     if (world.treasurers.list.length === 0) return;
     const machine = world.machines[envelope.to];
     const request = world.users.requestOf(envelope);
@@ -43,7 +42,7 @@ export class AnswerMeteringCheck extends Guarantee {
     this.received.set(key, [...(this.received.get(key) ?? []), wallUs]);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<AnswerMeteringCheck>): void {
     if (world.treasurers.list.length === 0) return;
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
@@ -51,13 +50,13 @@ export class AnswerMeteringCheck extends Guarantee {
     if (machine === undefined || machine.adversary !== null || request === null || to !== request.user)
       return;
     if (kind === RECEIPT) {
-      this.checkReceipt(world, machine, request, body as UsageRecord);
+      this.checkReceipt(world, machine, request, body);
       return;
     }
     const key = `${request.index} ${from} ${machine.lives}`;
     const isFirst = !this.answered.has(key);
     this.answered.add(key);
-    const { contextTokens, generatedTokens } = body as Answer;
+    const { contextTokens, generatedTokens } = body;
     if (isFirst && this.accounts.termsOf(world, machine, request.user) !== null)
       this.owed.set(request, { machine, request, tokens: contextTokens + generatedTokens });
   }

@@ -1,5 +1,4 @@
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Account } from '../../../people/economy/billing.ts';
@@ -9,7 +8,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from '../support/charges.ts';
 import { healthyForUs } from '../../support/node-conditions.ts';
-import { INDEFINITE, Guarantee, mayLoseData, OK } from '../../support/invariant.ts';
+import { INDEFINITE, Guarantee, mayLoseData, OK, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, RECEIPT, tokensOf, type EffectiveTariff } from '../support/accounts.ts';
 import { flatMap } from '../../support/lists.ts';
 
@@ -41,8 +40,8 @@ export class BillAmountsCheck extends Guarantee {
   private readonly shown = new Map<number, readonly (readonly EffectiveTariff[])[]>();
   private readonly receipts = new Map<number, Receipt[]>();
 
-  override onSent({ nowUs }: World, { to, body }: Envelope): void {
-    const use = body as UsageRecord;
+  override onSent({ nowUs }: World, { to, body }: Sent<BillAmountsCheck>): void {
+    const use = body;
     const { id, wallUs } = use;
     const receipts = this.receipts.get(to) ?? [];
     this.receipts.set(to, receipts);

@@ -1,7 +1,7 @@
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { NOTE_POD_GONE, SIGN } from '../../../../core/schema/kinds.ts';
+import { NOTE_POD_GONE, SIGN, type NOTED } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadNodeFault } from '../../support/exemptions.ts';
@@ -43,7 +43,7 @@ export class HostMeteringCheck extends InternalCheck {
   }
 
   /** A replica may be dropped and restored between two ticks. */
-  override onNoted({ machines }: World, { from }: Envelope): void {
+  override onNoted({ machines }: World, { from }: Envelope<typeof NOTED>): void {
     this.dayEnds.of(machines[from]).due = null;
   }
 

@@ -1,11 +1,9 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { ASK, CROSS, REFUSED, RUN, type Refused } from '../../../../core/schema/kinds.ts';
-import type { Run } from '../../../../core/schema/request-spec.ts';
+import { ASK, CROSS, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { World } from '../../../world/world.ts';
 import { DEADLINE_EXCEEDED, LIFELINE } from '../../support/constants.ts';
-import { Guarantee, INDEFINITE, labelOf, OK } from '../../support/invariant.ts';
+import { Guarantee, INDEFINITE, labelOf, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { ALL_KEEP, dayOf, KnownAccounts } from '../support/accounts.ts';
 
@@ -24,7 +22,7 @@ export class LifelineAllowanceCheck extends Guarantee {
   /** For each request that a gateway has received: true if it is a lifeline and has yet to be checked. */
   private readonly isDue = new PerBoot(() => new WeakMap<UserRequest, boolean>());
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<LifelineAllowanceCheck>): void {
     const machine = world.machines[envelope.to];
     const request = world.users.requestOf(envelope);
     if (world.treasurers.list.length === 0 || machine === undefined || request === null) return;
@@ -43,7 +41,7 @@ export class LifelineAllowanceCheck extends Guarantee {
     this.isDue.of(machine).set(request, left > 0);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<LifelineAllowanceCheck>): void {
     if (this.byDay.size === 0) return;
     const { kind, from, body } = envelope;
     const machine = world.machines[from];
@@ -51,15 +49,11 @@ export class LifelineAllowanceCheck extends Guarantee {
     if (machine === undefined || request === null) return;
     const isDue = this.isDue.of(machine);
     // A retry gets its priority afresh.
-    if (kind === REFUSED && INDEFINITE.includes((body as Refused).code)) isDue.delete(request);
+    if (kind === REFUSED && INDEFINITE.includes(body.code)) isDue.delete(request);
     if (isDue.get(request) !== true) return;
     isDue.set(request, false);
     this.checked++;
-    if (
-      kind === REFUSED
-        ? codeOf((body as Refused).detail) === 'load-shed'
-        : (body as Run).priority !== LIFELINE
-    )
+    if (kind === REFUSED ? codeOf(body.detail) === 'load-shed' : body.priority !== LIFELINE)
       this.violate(
         world,
         `${labelOf(request)}: ${machine.spec.name} denies it lifeline priority although it is within the daily allowance`,

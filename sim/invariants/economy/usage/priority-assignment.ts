@@ -1,15 +1,13 @@
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Account, Usage } from '../../../../core/economy/usage/state.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
-import { AGENT, ASK, CROSS, REFUSED, RUN, type Refused } from '../../../../core/schema/kinds.ts';
-import type { Run } from '../../../../core/schema/request-spec.ts';
+import { AGENT, ASK, CROSS, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadNodeFault } from '../../support/exemptions.ts';
 import { ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
-import { INDEFINITE, InternalCheck, labelOf } from '../../support/invariant.ts';
+import { INDEFINITE, InternalCheck, labelOf, type Handled, type Sent } from '../../support/invariant.ts';
 import { dayOf, KnownAccounts, tokensOf, usesAt, type Terms, ALL_KEEP, debtOf } from '../support/accounts.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID, PRIORITIES } from '../../support/constants.ts';
@@ -54,7 +52,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
   /** The subscribers of each cluster. */
   private readonly subscribers: ReadonlySet<Peer>[] = [];
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<PriorityAssignmentCheck>): void {
     if (world.treasurers.list.length === 0) return;
     const machine = world.machines[envelope.to];
     if (machine === undefined) return;
@@ -78,24 +76,24 @@ export class PriorityAssignmentCheck extends InternalCheck {
     this.asked.set(key, { terms, strangers, isInArrears, used });
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PriorityAssignmentCheck>): void {
     if (this.asked.size === 0) return;
-    const { from, body } = envelope;
+    const { kind, from, body } = envelope;
     const machine = world.machines[from];
     const request = world.users.requestOf(envelope);
     if (machine === undefined || request === null) return;
     const key = `${from} ${machine.lives} ${request.index}`;
     const known = this.asked.get(key);
     if (known === undefined) return;
-    if (envelope.kind === REFUSED) {
-      const { code, detail } = body as Refused;
+    if (kind === REFUSED) {
+      const { code, detail } = body;
       // A retry gets its priority afresh, and the gateway may know the account by then.
       if (INDEFINITE.includes(code)) this.asked.delete(key);
       if (codeOf(detail) === 'load-shed') this.checkShed(world, machine, request, known);
       if (codeOf(detail) === 'guest-quota') this.checkStranger(world, machine, request, known);
       return;
     }
-    const priority = (body as Run).priority ?? null;
+    const priority = body.priority ?? null;
     // Check only the first attempt. The gateway may try other nodes later.
     if (priority === null || this.passedOn.has(known)) return;
     this.passedOn.add(known);

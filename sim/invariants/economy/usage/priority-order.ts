@@ -1,11 +1,10 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { INFER, REFUSED, RUN, type Refused } from '../../../../core/schema/kinds.ts';
+import { INFER, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import type { Run } from '../../../../core/schema/request-spec.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { World } from '../../../world/world.ts';
 import { LIFELINE, PRIORITIES } from '../../support/constants.ts';
-import { Guarantee } from '../../support/invariant.ts';
-import { OpenWork, priorityOf, WORK_WATCHES, type Call } from '../../support/open-work.ts';
+import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
+import { OpenWork, priorityOf, WORK_WATCHES, type Job } from '../../support/open-work.ts';
 import { isPublic } from '../../support/public-requests.ts';
 
 const NO_ROOM = ['queue-full', 'queue-outranked', 'peer-rate-limit'];
@@ -17,22 +16,22 @@ export class PriorityOrderCheck extends Guarantee {
   readonly watches = WORK_WATCHES;
   private readonly work = new OpenWork();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<PriorityOrderCheck>): void {
     if (world.treasurers.list.length > 0) this.work.onHandled(world, envelope);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PriorityOrderCheck>): void {
     if (world.treasurers.list.length === 0) return;
     const job = this.work.onSent(world, envelope);
     const machine = world.machines[envelope.from];
     if (job?.kind !== RUN || machine.adversary !== null) return;
-    const want = job.body as Run;
+    const want = job.body;
     const priority = priorityOf(job);
     const check = (does: string, isWrong: (other: Run, rank: number) => boolean): void => {
       this.checked++;
       // An agent's step may have left the queue without a message.
-      const isRival = (one: Call): boolean =>
-        isWrong(one.body as Run, priorityOf(one)) && world.users.requestOf(one) !== null;
+      const isRival = (one: Job): boolean =>
+        isWrong(one.body, priorityOf(one)) && world.users.requestOf(one) !== null;
       const rival = this.work.of(machine).queued.find(isRival);
       if (rival === undefined) return;
       const [high, low] = [priority, priorityOf(rival)].sort((left, right) => left - right);
@@ -45,7 +44,7 @@ export class PriorityOrderCheck extends Guarantee {
         ({ model, pods }, rank) => rank < priority && model === want.model && pods.length === 0,
       );
     if (envelope.kind !== REFUSED) return;
-    const reason = codeOf((envelope.body as Refused).detail) ?? '';
+    const reason = codeOf(envelope.body.detail) ?? '';
     // Only public jobs compete for a rate limit.
     const mayBeRate = reason !== 'queue-full' && isPublic(want);
     // Dropping jobs of lower priority would not help a job to meet its deadline. Lifelines get their chance regardless.

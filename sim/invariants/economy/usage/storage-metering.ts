@@ -1,6 +1,5 @@
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { STORE, type Store } from '../../../../core/schema/kinds.ts';
+import { STORE } from '../../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Account } from '../../../people/economy/billing.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
@@ -9,7 +8,7 @@ import type { World } from '../../../world/world.ts';
 import { hadAdversary } from '../../support/exemptions.ts';
 import { healthyForUs, lastFaultUs } from '../../support/node-conditions.ts';
 import { REPAIR_US } from '../../pods/support/disk-losses.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
 import { HOUR_US } from '../../support/constants.ts';
 import type { PodCopy } from '../../../../core/schema/pod-records.ts';
@@ -44,8 +43,8 @@ export class StorageMeteringCheck extends Guarantee {
   private readonly judged = new Map<number, number>();
 
   /** A pod may be written and deleted between two ticks, with the end of a day in between. */
-  override onSent(world: World, { body }: Envelope): void {
-    for (const { record } of (body as Store).writes) {
+  override onSent(world: World, { body }: Sent<StorageMeteringCheck>): void {
+    for (const { record } of body.writes) {
       const pod = record?.pod && world.podOwners.podOf(record.pod.pod);
       if (!pod) continue;
       const size = this.sizeOf(pod, world.nowUs);

@@ -1,11 +1,9 @@
-import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, lastFaultUs } from '../../support/node-conditions.ts';
-import { INDEFINITE, Guarantee, labelOf, mayLoseData, OK } from '../../support/invariant.ts';
+import { INDEFINITE, Guarantee, labelOf, mayLoseData, OK, type Sent } from '../../support/invariant.ts';
 import { RECEIPT, usesOnDisk } from '../support/accounts.ts';
 import { isInService } from '../../support/undisturbed.ts';
 
@@ -38,11 +36,11 @@ export class UsageDurabilityCheck extends Guarantee {
   private nextReceipt = 0;
   private nextRequest = 0;
 
-  override onSent({ users, machines, nowUs }: World, envelope: Envelope): void {
+  override onSent({ users, machines, nowUs }: World, envelope: Sent<UsageDurabilityCheck>): void {
     const request = users.requestOf(envelope);
     const machine = machines[envelope.from];
     if (request === null || machine === undefined || machine.adversary !== null) return;
-    const { id } = envelope.body as UsageRecord;
+    const { id } = envelope.body;
     this.receipts.push({ request, key: `usage/${id}`, cluster: machine.cluster, hosts: [], atUs: nowUs });
   }
 

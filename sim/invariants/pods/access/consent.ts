@@ -1,11 +1,10 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { INFER, POD_FOUND, POD_READ, type Infer } from '../../../../core/schema/kinds.ts';
-import type { PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
+import { INFER, POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { ConsentFlow } from '../../../people/consent/consent-flow.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -34,11 +33,11 @@ export class PodConsentRequiredCheck extends Guarantee {
   /** Since when a majority of pod hosts have had each withdrawal on disk. */
   private readonly knownUs = new Map<number, number>();
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PodConsentRequiredCheck>): void {
     if (envelope.kind === INFER) this.checkModel(world, envelope);
     else if (envelope.kind === POD_FOUND) this.checkServed(world, envelope);
     else {
-      const { permission } = envelope.body as PodRead;
+      const { permission } = envelope.body;
       if (!permission) return;
       this.grounds.set(keyOf(envelope), permission.proposal.signature);
       this.signedWallUs.set(
@@ -67,7 +66,7 @@ export class PodConsentRequiredCheck extends Guarantee {
     }
   }
 
-  private checkServed(world: World, envelope: Envelope): void {
+  private checkServed(world: World, envelope: Envelope<typeof POD_FOUND>): void {
     const { from, to, origin, body } = envelope;
     const isHost = from < world.machines.length && world.machines[from].spec.types.includes('pod-host');
     if (
@@ -90,7 +89,7 @@ export class PodConsentRequiredCheck extends Guarantee {
     const signature = this.grounds.get(keyOf(envelope)) ?? '';
     this.checkAge(world, envelope, signature);
     this.checkKnown(world, world.machines[from], signature);
-    for (const { hash } of versionsIn(body as PodFound).map(({ content }) => content)) {
+    for (const { hash } of versionsIn(body).map(({ content }) => content)) {
       const pod = this.lineage.podOf(hash);
       if (pod !== undefined)
         this.check(world, pod, world.consentFlows.flowOf(signature), signature, 'it is served');
@@ -115,12 +114,12 @@ export class PodConsentRequiredCheck extends Guarantee {
   }
 
   /** Consent covers only data written before the time named in the proposal. */
-  private checkAge(world: World, { from, body }: Envelope, signature: string): void {
+  private checkAge(world: World, { from, body }: Envelope<typeof POD_FOUND>, signature: string): void {
     const flow = world.consentFlows.flowOf(signature);
     const round = flow?.rounds.find(({ proposal }) => proposal.signature === signature);
     if (flow === undefined || round === undefined) return;
     const { writtenByWallUs } = round.proposal.terms;
-    if (versionsIn(body as PodFound).some(({ wallUs }) => wallUs > writtenByWallUs))
+    if (versionsIn(body).some(({ wallUs }) => wallUs > writtenByWallUs))
       this.violate(
         world,
         `${nameOf(flow.pod)}: ${world.machines[from].spec.name} serves data written after the time that the consent covers`,
@@ -128,8 +127,8 @@ export class PodConsentRequiredCheck extends Guarantee {
   }
 
   /** Checks that the requester has consent for every pod passed to a model. */
-  private checkModel(world: World, { from, body }: Envelope): void {
-    const { prompt, contexts, resultKey = null } = body as Infer;
+  private checkModel(world: World, { from, body }: Envelope<typeof INFER>): void {
+    const { prompt, contexts, resultKey = null } = body;
     if (contexts.length === 0 || world.machines[from].adversary !== null) return;
     const asked = this.lineage.requestsOf(prompt.hash);
     const plans = asked.flatMap((one) => ('agent' in one ? [world.owners.agents[one.agent].plan.plan] : []));

@@ -1,16 +1,16 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { OPENED, POD_COPY, STORE, type Opened } from '../../../../core/schema/kinds.ts';
+import { OPENED, POD_COPY, STORE } from '../../../../core/schema/kinds.ts';
+import type { Kind } from '../../../../core/kernel/payload.ts';
 import { KINDS } from '../../../../core/node/protocol.ts';
 import type { PodCopied } from '../../../../core/schema/pod-records.ts';
 import type { OwnedAgent } from '../../../people/agents/owned-agent.ts';
 import type { OwnedPod, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Sent, type Handled } from '../../support/invariant.ts';
 import { nameOf } from '../support/policies.ts';
 
 /** Network messages and disk writes that refer to blobs. Accelerator requests stay in memory and are excluded. */
-const NAMING: readonly number[] = KINDS.flatMap((entry) =>
+const NAMING: readonly Kind[] = KINDS.flatMap((entry) =>
   entry !== undefined && entry.hasRefs && (entry.type !== 'DEVICE' || entry.kind === STORE)
     ? [entry.kind]
     : [],
@@ -24,11 +24,11 @@ export class PodEncryptionCheck extends Guarantee {
     'data that must be encrypted is never in plaintext on a disk or link, and is decrypted only where its owner allows';
   readonly watches = { sent: NAMING, handled: [OPENED], ticks: true } as const;
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PodEncryptionCheck>): void {
     const { from, to, kind, body } = envelope;
     const { machines, sealedContents } = world;
     if (from >= machines.length || to >= machines.length || from === to) return;
-    if (kind === POD_COPY) this.checkHolder(world, body as PodCopied, to);
+    if (kind === POD_COPY) this.checkHolder(world, body, to);
     for (const { hash } of refsIn(kind, body)) {
       const write = this.writeToSeal(hash);
       const where = to < 0 ? 'its disk' : machines[to].spec.name;
@@ -58,8 +58,8 @@ export class PodEncryptionCheck extends Guarantee {
       this.violate(world, `a replica that must be encrypted is sent to ${name}, which stores no keys`);
   }
 
-  override onHandled(world: World, { to, body }: Envelope): void {
-    const { content } = body as Opened;
+  override onHandled(world: World, { to, body }: Handled<PodEncryptionCheck>): void {
+    const { content } = body;
     const write = content === null ? null : this.writeToSeal(content.hash);
     if (content === null || write === null) return;
     this.checked++;

@@ -1,11 +1,10 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_FOUND } from '../../../../core/schema/kinds.ts';
-import type { PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
+import { POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
+import { expectBody } from '../../../../core/kernel/payload.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { hadAdversary } from '../../support/exemptions.ts';
-import { Guarantee, losesSyncedWrites, OK } from '../../support/invariant.ts';
+import { Guarantee, losesSyncedWrites, OK, type Handled } from '../../support/invariant.ts';
 import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
 import { hadClusterFault, NEWS_US } from '../../support/undisturbed.ts';
 import { versionsIn } from '../support/envelopes.ts';
@@ -24,12 +23,12 @@ export class FreshReadsCheck extends Guarantee {
     'a read that is not marked as possibly stale returns every write that was acknowledged before it began, or a version that replaces it';
   readonly watches = { handled: [POD_FOUND] } as const;
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<FreshReadsCheck>): void {
     const read = envelope.to < world.machines.length ? null : world.podOwners.requestOf(envelope);
-    const found = envelope.body as PodFound;
+    const found = envelope.body;
     if (read === null || found.mayBeStale === true || world.podOwners.isChunkCall(envelope)) return;
     // A consent may exclude the latest versions.
-    const coveredUs = (read.body as PodRead).permission?.proposal.terms.writtenByWallUs ?? Infinity;
+    const coveredUs = expectBody(read, POD_READ).permission?.proposal.terms.writtenByWallUs ?? Infinity;
     if (coveredUs < WALL_EPOCH_US + world.nowUs + CLOCKS_APART_US) return;
     const due = read.pod.requests
       .filter(({ act, code, endedUs }) => act === 'write' && code === OK && endedUs < read.askedUs)

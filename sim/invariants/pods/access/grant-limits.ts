@@ -1,12 +1,10 @@
 import { lastFaultUs } from '../../support/node-conditions.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
-import type { PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { ConsentFlow, ConsentRound } from '../../../people/consent/consent-flow.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { circleOn } from '../support/host-views.ts';
@@ -40,7 +38,7 @@ export class GrantLimitsCheck extends Guarantee {
   /** How each host divided the uses when a read first arrived, keyed by host and request. */
   private readonly divisions = new Map<string, string>();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<GrantLimitsCheck>): void {
     const host = world.machines[envelope.to];
     const ground = this.grounds.get(keyOf(envelope));
     const use = `${envelope.to} ${keyOf(envelope)}`;
@@ -49,11 +47,11 @@ export class GrantLimitsCheck extends Guarantee {
     if (!this.divisions.has(use)) this.divisions.set(use, divisionAt(world, host, version));
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<GrantLimitsCheck>): void {
     const { kind, from, to, body } = envelope;
     const key = keyOf(envelope);
     if (kind === POD_READ) {
-      const signature = (body as PodRead).permission?.proposal.signature ?? '';
+      const signature = body.permission?.proposal.signature ?? '';
       const flow = world.consentFlows.flowOf(signature);
       const round = flow?.rounds.find(({ proposal }) => proposal.signature === signature);
       if (flow !== undefined && round !== undefined) this.grounds.set(key, { flow, round });
@@ -68,7 +66,7 @@ export class GrantLimitsCheck extends Guarantee {
     // A download is one use, however many chunks it has. `receipts-true` checks that a read has preceded them.
     if (usesOf(ground) === 0 || world.podOwners.isChunkCall(envelope)) return;
     const use = `${from} ${key}`;
-    const division = divisionAt(world, host, (body as PodFound).policy.terms.version);
+    const division = divisionAt(world, host, body.policy.terms.version);
     // A host counts a use before it replicates the receipt. If the division changes meanwhile, either may have applied.
     const shares = (this.divisions.get(use) ?? division) === division ? division : use;
     this.checkCount(world, host, ground, use, shares);

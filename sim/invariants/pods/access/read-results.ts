@@ -6,7 +6,7 @@ import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, versionsIn } from '../support/envelopes.ts';
-import { InternalCheck, mayRegress } from '../../support/invariant.ts';
+import { InternalCheck, mayRegress, type Sent } from '../../support/invariant.ts';
 import { copyOn, findLostFromPolicies, isSameDot, latestOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { mayBeVoid } from '../../support/salvages.ts';
@@ -19,21 +19,19 @@ export class ReadResultsCheck extends InternalCheck {
     'a read returns the host’s current versions as written; the owner also sees every use and consent record that the host knows, and others see the records that involve them';
   readonly watches = { sent: [POD_FOUND, POD_CONSENTED] } as const;
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<ReadResultsCheck>): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     // A gateway relays any host's reply to users, or to models on its own machine.
     // `versions-whole` checks the chunks of a download.
     if (machine === undefined || world.podOwners.isChunkCall(envelope)) return;
     if (to >= world.machines.length || isWithinNode(envelope)) {
-      if (kind === POD_FOUND) this.checkShown(world, machine, body as PodFound);
+      if (kind === POD_FOUND) this.checkShown(world, machine, body);
       return;
     }
     if (machine.adversary !== null || machine.wire !== null || mayRegress(world, machine.spec.name)) return;
     const pod =
-      kind === POD_FOUND
-        ? world.podOwners.findPod((body as PodFound).policy.terms)
-        : world.podOwners.podOf((body as PodConsented).pod);
+      kind === POD_FOUND ? world.podOwners.findPod(body.policy.terms) : world.podOwners.podOf(body.pod);
     // During a write, the disk may be ahead of the host's state.
     if (pod === undefined || machine.node.pods?.entries.get(pod.id)?.storing !== 0) return;
     // A deletion applies on receipt, even if the disk is full, and leaves no consent records to report.
@@ -41,8 +39,8 @@ export class ReadResultsCheck extends InternalCheck {
       pod.deletedUs < Infinity && machine.node.pods.entries.get(pod.id)!.law.deletion !== null;
     if (kind === POD_CONSENTED && isDeleted) return;
     if (kind === POD_FOUND) this.checkFound(world, machine, pod, envelope);
-    else if (envelope.origin === pod.owner) this.checkConsented(world, machine, pod, body as PodConsented);
-    else this.checkPart(world, machine, pod, envelope.origin, body as PodConsented);
+    else if (envelope.origin === pod.owner) this.checkConsented(world, machine, pod, body);
+    else this.checkPart(world, machine, pod, envelope.origin, body);
   }
 
   /** Checks that a gateway returns the blobs as they were written, without keys. */
@@ -93,10 +91,10 @@ export class ReadResultsCheck extends InternalCheck {
     world: World,
     machine: Machine,
     pod: OwnedPod,
-    { origin, originBoot, n, body }: Envelope,
+    { origin, originBoot, n, body }: Envelope<typeof POD_FOUND>,
   ): void {
-    const { copy, keys } = body as PodFound;
-    const versions = versionsIn(body as PodFound);
+    const { copy, keys } = body;
+    const versions = versionsIn(body);
     const held = copyOn(machine, pod.id);
     const isGiven = ({ dot, content }: Version): boolean =>
       versions.some((one) => isSameDot(one.dot, dot) && one.content.hash === content.hash);

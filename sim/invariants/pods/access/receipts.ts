@@ -1,14 +1,14 @@
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type { PodFound, PodOffer, PodRead, Receipt } from '../../../../core/schema/pod-records.ts';
+import type { PodRead, Receipt } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf, versionsIn } from '../support/envelopes.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { DiskLosses } from '../support/disk-losses.ts';
-import { losesSyncedWrites, Guarantee } from '../../support/invariant.ts';
+import { losesSyncedWrites, Guarantee, type Sent } from '../../support/invariant.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
 import { copyOn, hadRecentDiskFault, isSameDot, isSeenBy } from '../support/record-order.ts';
 import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
@@ -83,22 +83,22 @@ export class PodReceiptsCheck extends Guarantee {
   /** Nodes that have ever been suspected. */
   private readonly doubted = new Set<number>();
 
-  override onNoted(_: World, { body }: Envelope): void {
-    this.doubted.add((body as kinds.Noted).chosen);
+  override onNoted(_: World, { body }: Envelope<typeof kinds.NOTED>): void {
+    this.doubted.add(body.chosen);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PodReceiptsCheck>): void {
     if (isWithinNode(envelope)) return;
     const { kind, from, to, body } = envelope;
     if (kind === kinds.POD_OFFER) {
-      const key = `${from} ${(body as PodOffer).pod}`;
+      const key = `${from} ${body.pod}`;
       if (!this.offered.has(key)) this.offered.set(key, new Map());
       this.offered.get(key)!.set(to, world.nowUs);
       return;
     }
     const request = keyOf(envelope);
     if (kind === kinds.POD_READ) {
-      const asked = this.asked.get(request) ?? { read: body as PodRead, lastUs: 0, hosts: new Map() };
+      const asked = this.asked.get(request) ?? { read: body, lastUs: 0, hosts: new Map() };
       asked.lastUs = world.nowUs;
       // Reinsert the key to move it to the end.
       this.asked.delete(request);
@@ -119,8 +119,13 @@ export class PodReceiptsCheck extends Guarantee {
   }
 
   /** A reader with no receipts at a host must not be rejected because of other readers' receipts. */
-  private checkRefusal(world: World, host: Machine, { body }: Envelope, { permission }: PodRead): void {
-    if ((body as kinds.Refused).code !== OVERLOADED || permission === null || host.adversary !== null) return;
+  private checkRefusal(
+    world: World,
+    host: Machine,
+    { body }: Envelope<typeof kinds.REFUSED>,
+    { permission }: PodRead,
+  ): void {
+    if (body.code !== OVERLOADED || permission === null || host.adversary !== null) return;
     const { pods, proposer } = permission.proposal.terms;
     const pod = world.podOwners.podOf(pods[0]);
     if (pod === undefined) return;
@@ -134,7 +139,12 @@ export class PodReceiptsCheck extends Guarantee {
     );
   }
 
-  private check(world: World, host: Machine, envelope: Envelope, { owner, permission }: PodRead): void {
+  private check(
+    world: World,
+    host: Machine,
+    envelope: Envelope<typeof kinds.POD_FOUND>,
+    { owner, permission }: PodRead,
+  ): void {
     if (envelope.origin === owner || permission === null || host.adversary !== null) return;
     const { terms } = permission.proposal;
     const pod = world.podOwners.podOf(terms.pods[0]);
@@ -143,7 +153,7 @@ export class PodReceiptsCheck extends Guarantee {
     const request = keyOf(envelope);
     const hasIt = (machine: Machine): Receipt | undefined =>
       receiptsOn(machine, pod).find((one) => requestOf(one) === request && one.dot.host === host.peer);
-    const versions = versionsIn(envelope.body as PodFound);
+    const versions = versionsIn(envelope.body);
     const coversChunk = (one: Receipt): boolean =>
       one.reader === terms.proposer && one.versions.some((named) => isSameDot(named, versions[0].dot));
     // The receipt of a read also covers the download of its chunks.

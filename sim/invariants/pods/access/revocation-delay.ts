@@ -9,18 +9,9 @@ import {
   POD_RULED,
   POD_DELETED,
 } from '../../../../core/schema/kinds.ts';
-import type {
-  PodConsent,
-  PodConsented,
-  PodFound,
-  PodMetadataAck,
-  PodRead,
-  PodRuled,
-  PodDeleted,
-} from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
-import { InternalCheck } from '../../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { nameOf } from '../support/policies.ts';
 import { DRIFT_US } from '../../support/constants.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
@@ -60,8 +51,8 @@ export class RevocationDelayCheck extends InternalCheck {
   private readonly served = new Map<string, Served[]>();
 
   /** Records the expiry of a fetched pod, counted from when the host sent it, so that network delay cannot extend it. */
-  private noteFresh({ machines, nowUs }: World, { to, n, origin, body }: Envelope): void {
-    const { leftUs } = body as PodFound;
+  private noteFresh({ machines, nowUs }: World, { to, n, origin, body }: Envelope<typeof POD_FOUND>): void {
+    const { leftUs } = body;
     if (origin !== to || machines[to] === undefined || machines[to].spec.compute === null) return;
     const key = `${to} ${machines[to].lives} ${n}`;
     this.freshUs.set(key, Math.max(this.freshUs.get(key) ?? 0, nowUs + leftUs));
@@ -83,8 +74,8 @@ export class RevocationDelayCheck extends InternalCheck {
     }
   }
 
-  override onHandled(_: World, envelope: Envelope): void {
-    const { told } = envelope.body as PodConsent;
+  override onHandled(_: World, envelope: Handled<RevocationDelayCheck>): void {
+    const { told } = envelope.body;
     if (
       told.withdrawals.length > 0 ||
       told.matters.some(({ decided }) => decided !== null && decided.said > 0)
@@ -92,7 +83,7 @@ export class RevocationDelayCheck extends InternalCheck {
       this.updates.set(keyOf(envelope), told);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<RevocationDelayCheck>): void {
     const { kind, from, to, body } = envelope;
     if (kind === INFER) {
       this.checkModel(world, envelope);
@@ -100,7 +91,7 @@ export class RevocationDelayCheck extends InternalCheck {
     }
     if (isWithinNode(envelope)) return;
     if (kind === POD_READ) {
-      const { use, permission } = body as PodRead;
+      const { use, permission } = body;
       if (use !== 0) this.proposals.set(keyOf(envelope), permission?.proposal.signature ?? '');
       return;
     }
@@ -109,7 +100,7 @@ export class RevocationDelayCheck extends InternalCheck {
     if (!machine.spec.types.includes('pod-host')) return;
     if (kind === POD_FOUND) {
       this.noteFresh(world, envelope);
-      const { policy, leftUs } = body as PodFound;
+      const { policy, leftUs } = body;
       const proposal = this.proposals.get(keyOf(envelope));
       const pod = world.podOwners.findPod(policy.terms);
       if (pod === undefined || proposal === undefined) return;
@@ -122,8 +113,8 @@ export class RevocationDelayCheck extends InternalCheck {
       ]);
       return;
     }
-    const { pod: id } = body as PodMetadataAck | PodRuled | PodConsented | PodDeleted;
-    const toldUs = kind === POD_LAW_KEPT ? (body as PodMetadataAck).inUseUs : 0;
+    const { pod: id } = body;
+    const toldUs = kind === POD_LAW_KEPT ? body.inUseUs : 0;
     for (const served of this.served.get(id) ?? []) {
       // A host that lost its disk has forgotten the read.
       if (served.host.diskLostUs >= served.atUs || !this.isEndedBy(world, served, envelope)) continue;
@@ -143,9 +134,9 @@ export class RevocationDelayCheck extends InternalCheck {
   private isEndedBy(world: World, { host, policyVersion, proposal }: Served, envelope: Envelope): boolean {
     const { kind, from, body } = envelope;
     if (kind === POD_LAW_KEPT) return host.peer === from;
-    if (kind === POD_RULED) return policyVersion < (body as PodRuled).version;
+    if (kind === POD_RULED) return policyVersion < body.version;
     if (kind === POD_DELETED) {
-      const { signature, missing } = body as PodDeleted;
+      const { signature, missing } = body;
       return signature !== '' && !missing.includes(host.peer);
     }
     const update = this.updates.get(keyOf(envelope));

@@ -1,4 +1,3 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   CANCEL,
   INFER,
@@ -7,14 +6,13 @@ import {
   POD_CHECKED,
   REFUSED,
   RUN,
-  type Infer,
 } from '../../../../core/schema/kinds.ts';
 import type { Refused } from '../../../../core/schema/request-bodies.ts';
 import type { PodCheck, PodChecked } from '../../../../core/schema/pod-records.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { LATE_US, parameterRangesOf, isHonest, SECOND_US } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { nameOf } from '../support/policies.ts';
@@ -22,7 +20,6 @@ import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { endOf, mayBeExpired } from '../support/retention-period.ts';
 import { storesWithdrawal } from './consent.ts';
 import { knowsAlive } from '../support/host-views.ts';
-import type { Run } from '../../../../core/schema/request-spec.ts';
 import { mayBeVoid } from '../../support/salvages.ts';
 
 /** When the consent for one pod of a running job was last queried and confirmed, on the node's monotonic clock. */
@@ -53,15 +50,18 @@ export class RunningJobsCheck extends Guarantee {
   private query: PodCheck | null = null;
   private stopped: { readonly event: number; readonly uses: readonly PodUse[] } | null = null;
 
-  override onHandled(world: World, { kind, from, to, originBoot, n, attempt, body }: Envelope): void {
+  override onHandled(
+    world: World,
+    { kind, from, to, originBoot, n, attempt, body }: Handled<RunningJobsCheck>,
+  ): void {
     if (world.podOwners.pods.length === 0) return;
     if (kind === RUN) {
-      const { prompt, pods } = body as Run;
+      const { prompt, pods } = body;
       if (pods.length > 1) this.podCounts.set(prompt.hash, pods.length);
       return;
     }
     if (kind === POD_CHECK) {
-      this.query = world.machines[from]?.adversary === null ? (body as PodCheck) : null;
+      this.query = world.machines[from]?.adversary === null ? body : null;
       return;
     }
     const machine = world.machines[to];
@@ -76,14 +76,17 @@ export class RunningJobsCheck extends Guarantee {
     }
     const use = uses.at(attempt);
     if (use === undefined) return;
-    if ((body as PodChecked).refusal !== null) use.isRefused ||= knowsAlive(machine, from);
+    if (body.refusal !== null) use.isRefused ||= knowsAlive(machine, from);
     else {
       use.confirmedUs = world.stepper.clockOf(machine).monoUs;
       if (knowsAlive(machine, from)) use.acceptedUs = use.confirmedUs;
     }
   }
 
-  override onSent(world: World, { kind, from, to, originBoot, n, attempt, body }: Envelope): void {
+  override onSent(
+    world: World,
+    { kind, from, to, originBoot, n, attempt, body }: Sent<RunningJobsCheck>,
+  ): void {
     const { events, machines, podOwners } = world;
     const machine = machines[from];
     if (podOwners.pods.length === 0 || machine?.adversary !== null) return;
@@ -91,10 +94,10 @@ export class RunningJobsCheck extends Guarantee {
     const job = `${originBoot} ${n}`;
     const uses = jobs.get(job);
     const { monoUs } = world.stepper.clockOf(machine);
-    if (kind === POD_CHECKED) this.checkReply(world, machine, body as PodChecked);
-    else if (kind === REFUSED) this.checkTimeout(world, machine, body as Refused);
+    if (kind === POD_CHECKED) this.checkReply(world, machine, body);
+    else if (kind === REFUSED) this.checkTimeout(world, machine, body);
     else if (kind === INFER) {
-      const { prompt, contexts } = body as Infer;
+      const { prompt, contexts } = body;
       if (contexts.length === 0) return;
       const fresh = { askedUs: monoUs, confirmedUs: monoUs, acceptedUs: monoUs, isRefused: false };
       jobs.set(

@@ -1,11 +1,11 @@
 import type { Peer } from '../../../../core/kernel/peers.ts';
+import { expectBody } from '../../../../core/kernel/payload.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_CONSENTED, POD_FOUND, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
+import { POD_CONSENTED, POD_FOUND, REFUSED, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { Proposal } from '../../../../core/schema/consent-documents.ts';
-import type { PodConsented, PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { nameOf } from '../support/policies.ts';
 import type { Machine } from '../../../world/machine.ts';
 
@@ -20,7 +20,7 @@ export class UsagePrivacyCheck extends Guarantee {
     'only the owner learns who has used a pod, and only participants see its consent records';
   readonly watches = { sent: [POD_CONSENTED, POD_FOUND, REFUSED] } as const;
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<UsagePrivacyCheck>): void {
     const { kind, from, origin, body } = envelope;
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
@@ -29,7 +29,7 @@ export class UsagePrivacyCheck extends Guarantee {
       return;
     }
     if (kind === POD_FOUND) {
-      const { policy, copy } = body as PodFound;
+      const { policy, copy } = body;
       const pod = world.podOwners.findPod(policy.terms);
       if (pod === undefined || origin === pod.owner) return;
       this.checked++;
@@ -37,7 +37,7 @@ export class UsagePrivacyCheck extends Guarantee {
         this.violate(world, `${nameOf(pod)}: ${machine.spec.name} reveals who has used it to a non-owner`);
       return;
     }
-    const { pod: id, receipts, taken, book } = body as PodConsented;
+    const { pod: id, receipts, taken, book } = body;
     const pod = world.podOwners.podOf(id);
     if (pod === undefined || origin === pod.owner) return;
     this.checked++;
@@ -48,13 +48,13 @@ export class UsagePrivacyCheck extends Guarantee {
   }
 
   /** A requester without consent must get the same error whether the pod exists, was deleted or is stored elsewhere. */
-  private checkRefusal(world: World, { spec }: Machine, envelope: Envelope): void {
+  private checkRefusal(world: World, { spec }: Machine, envelope: Envelope<typeof REFUSED>): void {
     const request = world.podOwners.requestOf(envelope);
     if (request === null || request.isConsented || envelope.to >= world.machines.length) return;
     // In a group of one person, the simulated intruder is the owner.
-    if ((request.body as PodRead).permission !== null || envelope.origin === request.pod.owner) return;
+    if (expectBody(request, POD_READ).permission !== null || envelope.origin === request.pod.owner) return;
     this.checked++;
-    if (TELLING.includes((envelope.body as Refused).code))
+    if (TELLING.includes(envelope.body.code))
       this.violate(
         world,
         `${nameOf(request.pod)}: ${spec.name} reveals its status to a requester without consent`,

@@ -1,10 +1,8 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_READ, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
-import type { PodRead } from '../../../../core/schema/pod-records.ts';
+import { POD_READ, REFUSED } from '../../../../core/schema/kinds.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { keyOf } from '../support/envelopes.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { allows, nameOf } from '../support/policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { NO_ELIGIBLE_NODE } from '../../support/constants.ts';
@@ -23,11 +21,11 @@ export class AllowedReadersCheck extends Guarantee {
   /** Keyed by request. */
   private readonly asked = new Map<string, OwnedPod>();
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<AllowedReadersCheck>): void {
     const { kind, from, to, body } = envelope;
     const key = keyOf(envelope);
     if (kind === POD_READ) {
-      const pod = world.podOwners.findPod(body as PodRead);
+      const pod = world.podOwners.findPod(body);
       if (pod !== undefined) this.asked.set(key, pod);
       return;
     }
@@ -37,8 +35,8 @@ export class AllowedReadersCheck extends Guarantee {
     if (pod === undefined || asker === undefined || pod.deletedUs < Infinity || mayBeExpired(world, pod))
       return;
     this.checked++;
-    if ((body as Refused).code !== NO_ELIGIBLE_NODE) return;
-    if (IN_EVERY_REGION.includes(codeOf((body as Refused).detail))) return;
+    if (body.code !== NO_ELIGIBLE_NODE) return;
+    if (IN_EVERY_REGION.includes(codeOf(body.detail))) return;
     // Skip adversaries, and encrypted pods, which may be refused to agents in any region (R6.1-4).
     const isHonest = [world.machines[from], asker].every(({ adversary }) => adversary === null);
     const isSealed = pod.policies.some(({ document }) => document.terms.policy.encryptionRequired);

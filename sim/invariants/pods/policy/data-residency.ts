@@ -1,13 +1,12 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type { PodCopied } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
 import { healthyForUs, isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { findExemptRole } from '../../support/exemptions.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { podHostsOf, policiesOn, copyOn } from '../support/record-order.ts';
 import { versionsIn } from '../support/envelopes.ts';
 import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
@@ -40,16 +39,16 @@ export class DataResidencyCheck extends Guarantee {
   /** Keyed by host, boot and pod. */
   private readonly reported = new Set<string>();
 
-  override onNoted({ machines }: World, { from, body }: Envelope): void {
-    this.reported.add(`${from} ${machines[from].lives} ${(body as kinds.Noted).model}`);
+  override onNoted({ machines }: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
+    this.reported.add(`${from} ${machines[from].lives} ${body.model}`);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<DataResidencyCheck>): void {
     const { from, to, kind, body } = envelope;
     if (from >= world.machines.length || to >= world.machines.length || from === to) return;
     const region = regionOf(world, world.machines[to]);
     const hasVersions = kind === kinds.POD_COPY || kind === kinds.POD_FOUND;
-    const listed = hasVersions ? versionsIn(body as PodCopied).map(({ content }) => content) : [];
+    const listed = hasVersions ? versionsIn(body).map(({ content }) => content) : [];
     for (const { hash } of new Set([...refsIn(kind, body), ...listed])) {
       const pod = this.lineage.podOf(hash);
       if (pod === undefined) continue;

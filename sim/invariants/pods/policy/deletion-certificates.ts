@@ -1,11 +1,9 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_DELETED, POD_FOUND } from '../../../../core/schema/kinds.ts';
-import type { PodDeleted, PodFound } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { findExemptRole } from '../../support/exemptions.ts';
-import { Guarantee, mayRegress } from '../../support/invariant.ts';
+import { Guarantee, mayRegress, type Sent } from '../../support/invariant.ts';
 import { hasCopy, hasKey } from '../support/stored-data.ts';
 import { isQualified, mayBeRemoved } from '../support/removed-hosts.ts';
 import { nameOf } from '../support/policies.ts';
@@ -25,12 +23,12 @@ export class DeletionCertificatesCheck extends Guarantee {
   private readonly certified = new Map<OwnedPod, readonly number[]>();
   private readonly since = new Map<string, number>();
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, body }: Sent<DeletionCertificatesCheck>): void {
     if (from < world.machines.length && world.machines[from].adversary !== null) return;
     if (kind === POD_DELETED) {
-      const { isCertified, missing, pod: id } = body as PodDeleted;
+      const { isCertified, missing, pod: id } = body;
       const pod = world.podOwners.podOf(id);
-      if (!(isCertified || isQualified(body as PodDeleted)) || pod === undefined) return;
+      if (!(isCertified || isQualified(body)) || pod === undefined) return;
       this.checked++;
       if (pod.deletedUs === Infinity)
         this.violate(world, `${nameOf(pod)}: its owner has not asked for its deletion`);
@@ -53,7 +51,7 @@ export class DeletionCertificatesCheck extends Guarantee {
     if (to >= world.machines.length) return;
     // Data that has reappeared on a disk is checked by how long it stays there.
     if (mayRegress(world, world.machines[from].spec.name)) return;
-    const { terms } = (body as PodFound).policy;
+    const { terms } = body.policy;
     const pod = [...this.certified.keys()].find(
       ({ owner, number }) => owner === terms.owner && number === terms.number,
     );

@@ -1,10 +1,10 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type { Leased, PodDelete, PodDeleted, PodMetadataAck } from '../../../../core/schema/pod-records.ts';
+import type { PodDelete, PodDeleted } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
-import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
+import { InternalCheck, mayLoseData, type Handled, type Sent } from '../../support/invariant.ts';
 import { podHostsOf } from '../support/record-order.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { nameOf } from '../support/policies.ts';
@@ -35,7 +35,7 @@ export class DeletionProtocolCheck extends InternalCheck {
   /** The last event in which an owner asked a gateway. The gateway fixes its host list then, and reuses it in retries. */
   private askedIn = -1;
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<DeletionProtocolCheck>): void {
     const { kind, from, to, originBoot, n, body } = envelope;
     const host = world.machines[to];
     const { pods, bootCount } = host.node;
@@ -43,7 +43,7 @@ export class DeletionProtocolCheck extends InternalCheck {
     if (pods === null || from >= world.machines.length) return;
     const heard = this.heardBy(host);
     if (kind === kinds.LEASED) {
-      const { boot } = body as Leased;
+      const { boot } = body;
       if (heard.boots.get(from)?.boot === boot) return;
       // Only the reply to the latest lease request counts.
       const isAwaited =
@@ -51,25 +51,29 @@ export class DeletionProtocolCheck extends InternalCheck {
       if (isAwaited && acceptsFrom(world, host, from))
         heard.boots.set(from, { boot, wallUs: world.stepper.clockOf(host).wallUs, event: world.events });
     } else if (kind === kinds.POD_LAW_KEPT) {
-      const { pod, isDeleted } = body as PodMetadataAck;
+      const { pod, isDeleted } = body;
       if (isDeleted) deletionOf(heard, pod).confirmedIn.set(from, world.events);
     } else if (world.stepper.clockOf(host).monoUs >= pods.readyUs && acceptsFrom(world, host, from))
       this.noteNamed(world, host, envelope);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<DeletionProtocolCheck>): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null || isEmptyChunk(envelope)) return;
-    if (kind === kinds.STORE) this.checkList(world, machine, body as kinds.Store);
+    if (kind === kinds.STORE) this.checkList(world, machine, body);
     else if (kind === kinds.POD_COPY || kind === kinds.POD_CHUNK) this.checkListed(world, machine, to);
-    else if (kind === kinds.POD_DELETE) this.checkNamed(world, machine, body as PodDelete);
-    else if (to < world.machines.length) this.checkCertificate(world, machine, body as PodDeleted);
+    else if (kind === kinds.POD_DELETE) this.checkNamed(world, machine, body);
+    else if (to < world.machines.length) this.checkCertificate(world, machine, body);
   }
 
   /** Records the hosts named in a deletion request, unless the request is a duplicate or must be rejected. */
-  private noteNamed(world: World, host: Machine, { origin, originBoot, n, body }: Envelope): void {
-    const { deletion, circle } = body as PodDelete;
+  private noteNamed(
+    world: World,
+    host: Machine,
+    { origin, originBoot, n, body }: Envelope<typeof kinds.POD_DELETE>,
+  ): void {
+    const { deletion, circle } = body;
     const { works, entries } = host.node.pods!;
     const id = world.podOwners.findPod(deletion)?.id ?? '';
     const isHeld = entries.get(id)?.law.policy?.terms.policy.retention.legalHold === true;

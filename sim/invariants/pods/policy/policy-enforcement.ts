@@ -1,11 +1,10 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type { PodChunk } from '../../../../core/schema/pod-chunks.ts';
-import type { PodCopied, PodMetadata } from '../../../../core/schema/pod-records.ts';
+import type { PodMetadata } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
-import { InternalCheck } from '../../support/invariant.ts';
+import { InternalCheck, type Sent } from '../../support/invariant.ts';
 import { isKnown } from '../support/replica-counts.ts';
 import { nameOf } from '../support/policies.ts';
 import { versionsIn } from '../support/envelopes.ts';
@@ -22,13 +21,13 @@ export class PolicyEnforcementCheck extends InternalCheck {
     sent: [kinds.POD_WRITE, kinds.POD_COPY, kinds.POD_CHUNK, kinds.POD_KEY_COPY, kinds.STORE],
   } as const;
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PolicyEnforcementCheck>): void {
     const { kind, from, body } = envelope;
     const sender = world.machines[from];
     if (sender?.adversary !== null) return;
     if (kind !== kinds.STORE) this.checkTrust(world, envelope);
     else
-      for (const { record } of (body as kinds.Store).writes)
+      for (const { record } of body.writes)
         if (record?.podLaw) this.checkSigned(world, sender, record.podLaw);
   }
 
@@ -66,13 +65,13 @@ export class PolicyEnforcementCheck extends InternalCheck {
 
 function isForbiddenPlaintext({ node }: Machine, { kind, body }: Envelope): boolean {
   if (kind === kinds.POD_CHUNK) {
-    const { pod, chunk } = body as PodChunk;
+    const { pod, chunk } = body;
     const policy = node.pods!.entries.get(pod)?.law.policy;
     return chunk!.keyId === 0 && policy?.terms.policy.encryptionRequired === true;
   }
   return (
     kind === kinds.POD_COPY &&
-    (body as PodCopied).policy.terms.policy.encryptionRequired &&
-    versionsIn(body as PodCopied).some(({ content }) => content.keyId === 0)
+    body.policy.terms.policy.encryptionRequired &&
+    versionsIn(body).some(({ content }) => content.keyId === 0)
   );
 }

@@ -1,4 +1,5 @@
 import type { Peer } from '../../../../core/kernel/peers.ts';
+import { expectBody, type Kind } from '../../../../core/kernel/payload.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   LEASE,
@@ -12,26 +13,16 @@ import {
   POD_OFFER,
   POD_RULED,
   POD_CHECKED,
+  POD_WRITE,
 } from '../../../../core/schema/kinds.ts';
-import type {
-  Lease,
-  Leased,
-  PodCopied,
-  PodFound,
-  PodKept,
-  PodKeyCopied,
-  PodOffer,
-  PodRuled,
-  PodWrite,
-  PodChecked,
-} from '../../../../core/schema/pod-records.ts';
+import type { Lease, PodOffer, PodRuled } from '../../../../core/schema/pod-records.ts';
 import type { HostDisk } from '../../../../core/schema/host-sets.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../support/envelopes.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
-import { InternalCheck, mayRegress, OK } from '../../support/invariant.ts';
+import { InternalCheck, mayRegress, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { KEPT } from '../../support/constants.ts';
@@ -41,7 +32,7 @@ import { isCounted, isRetired } from '../../support/host-sets.ts';
 /** Maximum drift between monotonic clocks over the longest lease. */
 const LATE_US = 10_000;
 
-const REPAIRS: readonly number[] = [POD_OFFER, POD_CHUNK, POD_COPY, POD_KEY_COPY];
+const REPAIRS: readonly Kind[] = [POD_OFFER, POD_CHUNK, POD_COPY, POD_KEY_COPY];
 
 /** A lease that one pod host has from another, timed by the holder's monotonic clock. */
 interface Grant {
@@ -83,20 +74,20 @@ export class PolicyLeaseCheck extends InternalCheck {
   /** Each host's disk loss count when it last received another host's policies. */
   private readonly taughtAfter = new Map<number, number>();
 
-  override onHandled(world: World, { kind, from, to, originBoot, n, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, originBoot, n, body }: Handled<PolicyLeaseCheck>): void {
     if (kind === LEASE) {
-      if ((body as Lease).wantsLaws) this.questions.set(`${to} ${from} ${originBoot} ${n}`, body as Lease);
+      if (body.wantsLaws) this.questions.set(`${to} ${from} ${originBoot} ${n}`, body);
       return;
     }
-    const { isComplete, laws } = body as Leased;
+    const { isComplete, laws } = body;
     const asker = world.machines[to];
     if (asker !== undefined && (isComplete || laws.length === 0)) this.taughtAfter.set(to, asker.diskLosses);
     const grant = this.grants.get(from * world.machines.length + to);
-    if (grant === undefined || grant.askedN !== n || !(body as Leased).isComplete) return;
+    if (grant === undefined || grant.askedN !== n || !body.isComplete) return;
     grant.grantedUs = grant.askedUs;
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PolicyLeaseCheck>): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null || !machine.spec.types.includes('pod-host'))
@@ -107,34 +98,34 @@ export class PolicyLeaseCheck extends InternalCheck {
         if (to < world.machines.length) this.checkRelearned(world, machine, 'accepts a write');
         return;
       case POD_KEPT:
-        if ((body as PodKept).keeping === KEPT) this.checkRelearned(world, machine, 'accepts a replica');
+        if (body.keeping === KEPT) this.checkRelearned(world, machine, 'accepts a replica');
         return;
       case LEASE:
-        if ((body as Lease).wantsLaws) this.noteQuestion(world, machine, envelope);
+        if (body.wantsLaws) this.noteQuestion(world, machine, envelope);
         return;
       case LEASED:
-        if ((body as Leased).isComplete) this.checkRelearned(world, machine, 'grants a lease');
+        if (body.isComplete) this.checkRelearned(world, machine, 'grants a lease');
         this.checkGrant(world, machine, envelope);
         return;
       case POD_RULED: {
-        const { pod, version } = body as PodRuled;
-        this.checkInForce(world, machine, body as PodRuled);
+        const { pod, version } = body;
+        this.checkInForce(world, machine, body);
         this.inForce.set(pod, Math.max(version, this.inForce.get(pod) ?? 0));
         return;
       }
       case POD_CHECKED:
-        if ((body as PodChecked).refusal === null) this.checkExport(world, machine, 0, 'confirms a consent');
+        if (body.refusal === null) this.checkExport(world, machine, 0, 'confirms a consent');
         return;
       case POD_OFFER:
-        this.checkExport(world, machine, awaitedUntil(world, body as PodOffer), 'offers a replica');
+        this.checkExport(world, machine, awaitedUntil(world, body), 'offers a replica');
         return;
       case POD_CHUNK:
         if (!isEmptyChunk(envelope))
-          this.checkExport(world, machine, awaitedUntil(world, body as PodOffer), 'sends a chunk');
+          this.checkExport(world, machine, awaitedUntil(world, body), 'sends a chunk');
         return;
       case POD_COPY:
       case POD_KEY_COPY: {
-        const { policy, byWallUs } = body as PodCopied | PodKeyCopied;
+        const { policy, byWallUs } = body;
         this.checkExport(
           world,
           machine,
@@ -145,7 +136,7 @@ export class PolicyLeaseCheck extends InternalCheck {
         return;
       }
       default: {
-        const { policy, leftUs } = body as PodFound;
+        const { policy, leftUs } = body;
         if (to >= world.machines.length || isWithinNode(envelope) || envelope.origin === policy.terms.owner)
           return;
         this.checkExport(world, machine, 0, 'serves a pod to a non-owner');
@@ -191,9 +182,9 @@ export class PolicyLeaseCheck extends InternalCheck {
   }
 
   /** Checks that a grant includes every policy that it claims to include. */
-  private checkGrant(world: World, { node, spec }: Machine, envelope: Envelope): void {
+  private checkGrant(world: World, { node, spec }: Machine, envelope: Envelope<typeof LEASED>): void {
     const { from, to, originBoot, n, body } = envelope;
-    const { isComplete, seen, laws } = body as Leased;
+    const { isComplete, seen, laws } = body;
     const key = `${from} ${to} ${originBoot} ${n}`;
     const question = this.questions.get(key);
     this.questions.delete(key);
@@ -288,12 +279,12 @@ export class PolicyLeaseCheck extends InternalCheck {
 }
 
 /** Returns until when the owner waits for a write. During that time, a host needs no lease to replicate the pod. */
-function awaitedUntil({ podOwners }: World, { pod }: PodOffer): number {
+function awaitedUntil({ podOwners }: World, { pod }: Pick<PodOffer, 'pod'>): number {
   // After a retry, one host may still be working on a write that another has acknowledged.
   const write = podOwners
     .podOf(pod)
     ?.requests.findLast(({ act, code, attempt }) => act === 'write' && (code !== OK || attempt > 1));
-  return write === undefined ? 0 : (write.body as PodWrite).notAfterWallUs;
+  return write === undefined ? 0 : expectBody(write, POD_WRITE).notAfterWallUs;
 }
 
 /** Returns true if the host and those that granted it leases are most of the counted hosts, or half including the first. */

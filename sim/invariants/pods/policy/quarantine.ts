@@ -1,4 +1,3 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   LEASED,
   POD_CHUNK,
@@ -11,8 +10,6 @@ import {
   POD_WRITTEN,
   STORE,
 } from '../../../../core/schema/kinds.ts';
-import type { DiskWrite } from '../../../../core/schema/disk-records.ts';
-import type { Leased, PodOverride } from '../../../../core/schema/pod-records.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
@@ -23,7 +20,7 @@ import {
   READY,
   SECOND_US,
 } from '../../support/node-conditions.ts';
-import { InternalCheck, mayLoseData, mayRegress } from '../../support/invariant.ts';
+import { InternalCheck, mayLoseData, mayRegress, type Handled, type Sent } from '../../support/invariant.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { copyOn, podHostsOf, policiesOn } from '../support/record-order.ts';
 import { mayBeRemoved } from '../support/removed-hosts.ts';
@@ -60,25 +57,25 @@ export class PodQuarantineCheck extends InternalCheck {
   } as const;
   private readonly hosts = new Map<Machine, Watch>();
 
-  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, body }: Handled<PodQuarantineCheck>): void {
     const watch = this.watch(world, world.machines[to]);
     if (watch === null) return;
     if (kind === POD_OVERRIDE) {
-      if ((body as PodOverride).release) watch.awaited = [];
-      if ((body as PodOverride).confirmClock) watch.isClockConfirmed = true;
+      if (body.release) watch.awaited = [];
+      if (body.confirmClock) watch.isClockConfirmed = true;
       return;
     }
     watch.awaited = watch.awaited.filter((peer) => peer !== from);
-    if ((body as Leased).isComplete) watch.heardUs.set(from, world.nowUs);
+    if (body.isComplete) watch.heardUs.set(from, world.nowUs);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PodQuarantineCheck>): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     const watch = this.watch(world, machine);
     if (watch === null) return;
     if (kind === STORE) {
-      for (const { key, record } of (body as { writes: DiskWrite[] }).writes)
+      for (const { key, record } of body.writes)
         if (record === null && key.startsWith('pod/')) this.checkErasure(world, machine, watch, key.slice(4));
       return;
     }

@@ -1,14 +1,12 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodPolicy } from '../../../../core/schema/pod-terms.ts';
-import type { PodFound } from '../../../../core/schema/pod-records.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../support/envelopes.ts';
 import { healthyForUs, parameterRangesOf } from '../../support/node-conditions.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { endOf } from '../support/retention-period.ts';
@@ -33,10 +31,10 @@ export class PodRetentionCheck extends Guarantee {
   /** When each host was last seen in quarantine, or with an unconfirmed clock jump. */
   private readonly waitedUs = new Map<Machine, number>();
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PodRetentionCheck>): void {
     const { from, to, body } = envelope;
     const machine = world.machines[from];
-    const { policy } = body as PodFound;
+    const { policy } = body;
     // Skip gateways, which only relay the reply and have a different clock.
     if (to >= world.machines.length || isWithinNode(envelope)) return;
     if (machine === undefined || machine.spec.podStorage === null || machine.adversary !== null) return;

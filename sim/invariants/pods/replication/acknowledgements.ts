@@ -1,27 +1,14 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { expectBody } from '../../../../core/kernel/payload.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type {
-  PodConsent,
-  PodCopied,
-  PodCopy,
-  PodKept,
-  PodMetadata,
-  PodMetadataAck,
-  PodMetadataUpdate,
-  PodOffer,
-  PodRule,
-  PodRuled,
-  PodWrite,
-  PodWritten,
-} from '../../../../core/schema/pod-records.ts';
-import type { VerifyKeys } from '../../../../core/schema/pod-chunks.ts';
+import type { PodConsent, PodCopy, PodMetadata, PodRule } from '../../../../core/schema/pod-records.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { keyOf, versionsIn } from '../support/envelopes.ts';
-import { Guarantee, isCovered, mayRegress, OK } from '../../support/invariant.ts';
+import { Guarantee, isCovered, mayRegress, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import {
   copyOn,
   findLostFromCopy,
@@ -103,7 +90,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
     () => new Map<number, { pod: string; before?: PodCopy | null; keys?: readonly number[] }>(),
   );
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<PodAcknowledgementsCheck>): void {
     const { kind, to, body } = envelope;
     if (world.machines[to]?.spec.types.includes('pod-host') !== true) return;
     if (kind === kinds.STORED || kind === kinds.KEYS_DESTROYED || kind === kinds.KEYS_VERIFIED) {
@@ -117,50 +104,43 @@ export class PodAcknowledgementsCheck extends Guarantee {
     let policies: PodMetadata | null = null;
     // If the receiver's disk may lose data, its acknowledgement covers only the part of the replica that was sent.
     if (kind === kinds.POD_COPY)
-      copy = (mayRegress(world, world.machines[to].spec.name)
-        ? undefined
-        : this.offered.get(body as object)) ?? {
-        ...(body as PodCopied).copy,
-        versions: versionsIn(body as PodCopied),
+      copy = (mayRegress(world, world.machines[to].spec.name) ? undefined : this.offered.get(body)) ?? {
+        ...body.copy,
+        versions: versionsIn(body),
       };
-    else if (kind === kinds.POD_OFFER) copy = this.offered.get(body as object) ?? null;
-    else if (kind === kinds.POD_LAW) policies = (body as PodMetadataUpdate).law;
+    else if (kind === kinds.POD_OFFER) copy = this.offered.get(body) ?? null;
+    else if (kind === kinds.POD_LAW) policies = body.law;
     else if (kind === kinds.POD_CONSENT)
-      policies = { pod: '', policy: null, deletion: null, book: (body as PodConsent).told } as PodMetadata;
+      policies = { pod: '', policy: null, deletion: null, book: body.told } as PodMetadata;
     // A host acknowledges a listing without the versions that the sender cannot supply.
-    if (kind === kinds.POD_COPY) copy = withoutDamaged(copy!, (body as PodCopied).listing?.damaged ?? []);
+    if (kind === kinds.POD_COPY) copy = withoutDamaged(copy!, body.listing?.damaged ?? []);
     if (copy === null && policies === null && kind !== kinds.POD_RULE) return;
-    const said =
-      kind === kinds.POD_RULE || kind === kinds.POD_CONSENT ? changeKeyOf(body as PodRule | PodConsent) : '';
+    const said = kind === kinds.POD_RULE || kind === kinds.POD_CONSENT ? changeKeyOf(body) : '';
     const sinceUs = this.said.get(said) ?? world.nowUs;
     if (said !== '') this.said.set(said, sinceUs);
     this.told.set(key, { atUs: world.nowUs, sinceUs, copy, policies });
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PodAcknowledgementsCheck>): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     if (machine === undefined || !machine.spec.types.includes('pod-host')) return;
     // Record adversaries' writes too, because honest hosts may acknowledge them.
-    if (kind === kinds.STORE) this.noteWrites(machine, envelope.n, body as kinds.Store);
+    if (kind === kinds.STORE) this.noteWrites(machine, envelope.n, body);
     if (machine.adversary !== null) return;
     switch (kind) {
       case kinds.DESTROY_KEYS:
-        this.pending.of(machine).set(envelope.n, { pod: (body as { pod: string }).pod });
+        this.pending.of(machine).set(envelope.n, { pod: body.pod });
         return;
       case kinds.VERIFY_KEYS:
-        this.pending.of(machine).set(envelope.n, body as VerifyKeys);
+        this.pending.of(machine).set(envelope.n, body);
         return;
       case kinds.POD_OFFER:
-        this.noteOffer(machine, body as object, (body as PodOffer).pod);
+        this.noteOffer(machine, body, body.pod);
         return;
       case kinds.POD_COPY:
         // A host that lacks only receipts is sent just those, and acknowledges the whole replica.
-        this.noteOffer(
-          machine,
-          body as object,
-          world.podOwners.findPod((body as PodCopied).policy.terms)?.id ?? '',
-        );
+        this.noteOffer(machine, body, world.podOwners.findPod(body.policy.terms)?.id ?? '');
         return;
       case kinds.POD_KEPT:
         this.checkKept(world, machine, envelope);
@@ -212,8 +192,8 @@ export class PodAcknowledgementsCheck extends Guarantee {
     }
   }
 
-  private checkKept(world: World, machine: Machine, envelope: Envelope): void {
-    const { pod: id, keeping, keys } = envelope.body as PodKept;
+  private checkKept(world: World, machine: Machine, envelope: Envelope<typeof kinds.POD_KEPT>): void {
+    const { pod: id, keeping, keys } = envelope.body;
     const told = this.told.get(toldKeyOf(machine.peer, envelope));
     const pod = world.podOwners.podOf(id);
     if (pod === undefined) return;
@@ -233,8 +213,8 @@ export class PodAcknowledgementsCheck extends Guarantee {
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges a replica, but its disk lacks ${lacking}`);
   }
 
-  private checkPolicies(world: World, machine: Machine, envelope: Envelope): void {
-    const { pod: id, isDeleted, version } = envelope.body as PodMetadataAck;
+  private checkPolicies(world: World, machine: Machine, envelope: Envelope<typeof kinds.POD_LAW_KEPT>): void {
+    const { pod: id, isDeleted, version } = envelope.body;
     const told = this.told.get(toldKeyOf(machine.peer, envelope))?.policies ?? null;
     const pod = world.podOwners.podOf(id);
     if (pod === undefined) return;
@@ -252,12 +232,12 @@ export class PodAcknowledgementsCheck extends Guarantee {
       this.violate(world, `${nameOf(pod)}: ${name} confirms its deletion while data remains on its disk`);
   }
 
-  private checkWritten(world: World, machine: Machine, envelope: Envelope): void {
+  private checkWritten(world: World, machine: Machine, envelope: Envelope<typeof kinds.POD_WRITTEN>): void {
     const request = world.podOwners.requestOf(envelope);
     const versions = this.versions.get(keyOf(envelope));
     if (request === null || request.act !== 'write') return;
     const { pod } = request;
-    const { isFragile, primary, isSuperseded } = envelope.body as PodWritten;
+    const { isFragile, primary, isSuperseded } = envelope.body;
     if (primary !== machine.peer) return;
     this.checked++;
     const { name } = machine.spec;
@@ -291,7 +271,9 @@ export class PodAcknowledgementsCheck extends Guarantee {
       (host !== machine && (hadRecentDiskFault(world, [host]) || isGoneUnheard(host)));
     // An overwritten version no longer needs to be durable, even if its successor is still being written.
     const isOverwritten = ({ dot }: Version): boolean =>
-      pod.requests.some(({ act, body }) => act === 'write' && isSeenBy((body as PodWrite).context, dot));
+      pod.requests.some(
+        (one) => one.act === 'write' && isSeenBy(expectBody(one, kinds.POD_WRITE).context, dot),
+      );
     const isLast = copyOn(machine, pod.id)?.versions.some((own) =>
       versions.some(({ dot }) => isSameDot(own.dot, dot)),
     );
@@ -318,8 +300,12 @@ export class PodAcknowledgementsCheck extends Guarantee {
   }
 
   /** Checks that a policy or consent change is confirmed only once a majority of pod hosts know it. */
-  private checkInForce(world: World, machine: Machine, envelope: Envelope): void {
-    const { pod: id } = envelope.body as PodRuled;
+  private checkInForce(
+    world: World,
+    machine: Machine,
+    envelope: Envelope<typeof kinds.POD_RULED | typeof kinds.POD_CONSENTED>,
+  ): void {
+    const { pod: id } = envelope.body;
     const pod = world.podOwners.podOf(id);
     const hosts = podHostsOf(world, machine.cluster);
     const asked = this.told.get(toldKeyOf(machine.peer, envelope));
@@ -333,12 +319,12 @@ export class PodAcknowledgementsCheck extends Guarantee {
       const kept = policiesOn(host, id);
       if (kept === null || kept.deletion !== null) return kept !== null;
       if (envelope.kind === kinds.POD_RULED)
-        return (kept.policy?.terms.version ?? 0) >= (envelope.body as PodRuled).version;
+        return (kept.policy?.terms.version ?? 0) >= envelope.body.version;
       return told === null || findLostFromPolicies(world, told, kept, wallUs) === null;
     };
     const circle = circleOn(machine);
     if (envelope.kind === kinds.POD_RULED) {
-      const { missing } = envelope.body as PodRuled;
+      const { missing } = envelope.body;
       const untold = hosts.find(
         (host) =>
           circle.includes(host.peer) &&

@@ -1,10 +1,8 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type { PodDelete, PodDeleted, PodRead, PodWrite } from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf, POD_REPLIES } from '../support/envelopes.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
-import { Guarantee, OK } from '../../support/invariant.ts';
+import { Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { damagedUsOn } from '../support/stored-data.ts';
 import { nameOf } from '../support/policies.ts';
@@ -47,7 +45,7 @@ export class PodAvailabilityCheck extends Guarantee {
   /** Failures since the last tick. They are reported only if the cluster is still stable at the next tick. */
   private failed: { readonly operation: PodOperation; readonly what: string }[] = [];
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<PodAvailabilityCheck>): void {
     const { kind, from, to, origin, attempt, body } = envelope;
     if (this.stable.size === 0 || (from < world.machines.length && !isWithinNode(envelope))) return;
     const gateway = world.machines[to];
@@ -64,17 +62,16 @@ export class PodAvailabilityCheck extends Guarantee {
     }
     const named =
       kind === kinds.POD_DELETE
-        ? (body as PodDelete).deletion
+        ? body.deletion
         : kind === kinds.POD_WRITE || kind === kinds.POD_RULE
-          ? (body as PodWrite).policy.terms
-          : (body as PodRead);
+          ? body.policy.terms
+          : body;
     const pod = world.podOwners.findPod(named);
-    if (pod === undefined || (body as PodRead).timeLeftUs < ENOUGH_US || !canReachHosts(world, gateway))
-      return;
+    if (pod === undefined || body.timeLeftUs < ENOUGH_US || !canReachHosts(world, gateway)) return;
     this.operations.set(key, { gateway, pod, kind, origin, body, atUs: world.nowUs });
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<PodAvailabilityCheck>): void {
     const { kind, from, to, body } = envelope;
     if (this.operations.size === 0 || (to < world.machines.length && !isWithinNode(envelope))) return;
     const key = keyOf(envelope);
@@ -82,11 +79,10 @@ export class PodAvailabilityCheck extends Guarantee {
     if (operation?.gateway.peer !== from) return;
     // A later duplicate of the request is not checked.
     this.operations.set(key, null);
-    const isUncertified = kind === kinds.POD_DELETED && !(body as PodDeleted).isCertified;
-    const code =
-      kind === kinds.REFUSED ? causeOf(body as kinds.Refused) : isUncertified ? UNKNOWN_OUTCOME : OK;
+    const isUncertified = kind === kinds.POD_DELETED && !body.isCertified;
+    const code = kind === kinds.REFUSED ? causeOf(body) : isUncertified ? UNKNOWN_OUTCOME : OK;
     // A download cannot continue once its version has been overwritten.
-    if (kind !== kinds.REFUSED || codeOf((body as kinds.Refused).detail) !== 'version-overwritten')
+    if (kind !== kinds.REFUSED || codeOf(body.detail) !== 'version-overwritten')
       this.check(world, operation, code);
   }
 

@@ -1,6 +1,6 @@
 /** Decides which pod requests must succeed in a healthy cluster, from the true policies, consents and disks. */
 import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../../../core/schema/kinds.ts';
-import type { PodConsent, PodRead } from '../../../../core/schema/pod-records.ts';
+import { expectBody } from '../../../../core/kernel/payload.ts';
 import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
@@ -79,10 +79,11 @@ function mayCount(world: World, policy: OwnedPolicy, host: Machine): boolean {
 }
 
 /** Returns true if the host has the replica, its policy and the key of a requested version. */
-function canGive(host: Machine, { pod: { id }, body }: PodOperation): boolean {
+function canGive(host: Machine, operation: PodOperation): boolean {
+  const { id } = operation.pod;
   const copy = copyOn(host, id);
   if (copy === null || policiesOn(host, id) === null || host.platter.hasRotten) return false;
-  const chunk = (body as PodRead).options?.chunk;
+  const chunk = operation.kind === POD_READ ? expectBody(operation, POD_READ).options?.chunk : null;
   const wanted = chunk
     ? copy.versions.filter(({ dot }) => isSameDot(dot, chunk.dot))
     : latestOf(copy.versions);
@@ -122,8 +123,8 @@ function isReadDue(
   policy: OwnedPolicy,
   up: readonly Machine[],
 ): boolean {
-  const { gateway, pod, origin, body, atUs } = operation;
-  const { permission, use, isResultEncrypted, options } = body as PodRead;
+  const { gateway, pod, origin, atUs } = operation;
+  const { permission, use, isResultEncrypted, options } = expectBody(operation, POD_READ);
   const isExposed = use === AGENT_USE && isResultEncrypted !== true;
   if (!allows(policy, gateway.spec.region)) return false;
   if (origin === pod.owner) return true;
@@ -143,7 +144,9 @@ function isReadDue(
       isAfter &&
       pod.requests.some(
         (one) =>
-          one.isConsented && (one.body as PodRead).permission?.proposal.signature === proposal.signature,
+          one.isConsented &&
+          one.kind === POD_READ &&
+          expectBody(one, POD_READ).permission?.proposal.signature === proposal.signature,
       )
     );
   const endsWallUs = Math.min(
@@ -176,8 +179,9 @@ function isFirstUse(world: World, pod: OwnedPod, reader: number, up: readonly Ma
 }
 
 /** Only owners and proposers are guaranteed service. A host may not yet know another requester as a delegate. */
-function isConsentDue(world: World, { pod, origin, body }: PodOperation, up: readonly Machine[]): boolean {
-  const { matters } = (body as PodConsent).told;
+function isConsentDue(world: World, operation: PodOperation, up: readonly Machine[]): boolean {
+  const { pod, origin } = operation;
+  const { matters } = expectBody(operation, POD_CONSENT).told;
   const isProposing =
     matters.length > 0 && matters.every(({ proposal }) => proposal.terms.proposer === origin);
   if (origin !== pod.owner && !isProposing) return false;

@@ -1,13 +1,15 @@
 import type { DiskRecord } from '../../../../core/schema/disk-records.ts';
+import { expectBody } from '../../../../core/kernel/payload.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { POD_WRITE } from '../../../../core/schema/kinds.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type { PodCopied, PodCopy } from '../../../../core/schema/pod-records.ts';
+import type { PodCopy } from '../../../../core/schema/pod-records.ts';
 import type { PodPolicy } from '../../../../core/schema/pod-terms.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck, mayRegress } from '../../support/invariant.ts';
+import { InternalCheck, mayRegress, type Handled, type Sent } from '../../support/invariant.ts';
 import {
   copyOn,
   findLostFromCopy,
@@ -53,11 +55,11 @@ export class RecordMergeCheck extends InternalCheck {
   /** The highest sequence number in each series, by host and epoch. */
   private readonly counted = new Map<string, number>();
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<RecordMergeCheck>): void {
     const { from, to } = envelope;
     if (from >= world.machines.length || to >= world.machines.length) return;
     if (envelope.kind === kinds.POD_COPY) {
-      for (const { dot, content } of versionsIn(envelope.body as PodCopied))
+      for (const { dot, content } of versionsIn(envelope.body))
         if (dot.host === to) this.brought.add(`${to} ${dot.epoch} ${dot.n} ${content.hash}`);
       return;
     }
@@ -67,20 +69,20 @@ export class RecordMergeCheck extends InternalCheck {
     else if (envelope.kind === kinds.POD_WRITE) this.asked.set(key, 'open');
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<RecordMergeCheck>): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null || !machine.spec.types.includes('pod-host'))
       return;
     if (kind === kinds.REFUSED) {
       const key = askedKey(from, envelope);
-      const isDefinite = !INDEFINITE.includes((body as kinds.Refused).code);
+      const isDefinite = !INDEFINITE.includes(body.code);
       if (isDefinite && to !== from && to < world.machines.length && this.asked.get(key) === 'open')
         this.asked.set(key, 'refused');
       return;
     }
-    for (const { key, record } of (body as kinds.Store).writes) {
-      if (key.startsWith(COPY)) this.checkCopy(world, machine, key, record, body as kinds.Store);
+    for (const { key, record } of body.writes) {
+      if (key.startsWith(COPY)) this.checkCopy(world, machine, key, record, body);
       else if (key.startsWith(POLICIES)) this.checkPolicies(world, machine, key, record);
     }
   }
@@ -176,7 +178,7 @@ export class RecordMergeCheck extends InternalCheck {
       return;
     }
     const plain = world.sealedContents.sealed.get(content.hash)?.plain.hash ?? content.hash;
-    const seen = (asked.body as { readonly context: readonly Version['dot'][] }).context;
+    const seen = expectBody(asked, POD_WRITE).context;
     const isAsSaid =
       plain === asked.content?.hash &&
       seen.length === context.length &&

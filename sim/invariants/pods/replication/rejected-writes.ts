@@ -1,9 +1,9 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_WRITE, POD_WRITTEN, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
+import { POD_WRITE, POD_WRITTEN, REFUSED } from '../../../../core/schema/kinds.ts';
 import type { PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { keyOf } from '../support/envelopes.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { hasCopy } from '../support/stored-data.ts';
 import { nameOf } from '../support/policies.ts';
 import { UNKNOWN_OUTCOME } from '../../support/constants.ts';
@@ -23,14 +23,14 @@ export class RejectedWritesCheck extends Guarantee {
   private next = 0;
   private watched: PodRequest[] = [];
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<RejectedWritesCheck>): void {
     const { from, to, body } = envelope;
     // UNKNOWN_OUTCOME from a host is not a definite rejection.
-    if (to < world.machines.length && (body as Refused).code !== UNKNOWN_OUTCOME)
+    if (to < world.machines.length && body.code !== UNKNOWN_OUTCOME)
       this.doubtful.get(keyAt(world, to, envelope))?.delete(from);
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<RejectedWritesCheck>): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     if (
@@ -53,7 +53,7 @@ export class RejectedWritesCheck extends Guarantee {
     this.doubtful.delete(key);
     // A retry may cross the reply, and the gateway treats it as a new request.
     if (kind === POD_WRITTEN) return;
-    const { code } = body as Refused;
+    const { code } = body;
     const request = world.podOwners.requestOf(envelope);
     if (request === null || INDEFINITE.includes(code)) return;
     this.checked++;

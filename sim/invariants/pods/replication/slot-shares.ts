@@ -1,9 +1,8 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type { PodRead } from '../../../../core/schema/pod-records.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { isHonest, parameterRangesOf } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { isWithinNode, keyOf, POD_REPLIES } from '../support/envelopes.ts';
@@ -23,22 +22,22 @@ export class SlotSharesCheck extends Guarantee {
     host: new Map(),
   }));
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<SlotSharesCheck>): void {
     const { from, to, origin, body } = envelope;
     if (to >= world.machines.length || !isHonest(world.machines[to])) return;
     const slots = this.slotsFor(world, to, from, envelope);
     for (const [key, { untilUs }] of slots) if (untilUs < world.nowUs) slots.delete(key);
     if (slots.size >= parameterRangesOf(world)[0].maxPodRequests) this.checked++;
     const key = keyOf(envelope);
-    if (!slots.has(key)) slots.set(key, { origin, untilUs: world.nowUs + (body as PodRead).timeLeftUs });
+    if (!slots.has(key)) slots.set(key, { origin, untilUs: world.nowUs + body.timeLeftUs });
   }
 
-  override onSent(world: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Sent<SlotSharesCheck>): void {
     const { kind, from, to, origin, body } = envelope;
     if (from >= world.machines.length) return;
     const slots = this.slotsFor(world, from, to, envelope);
     if (slots.size === 0 || !slots.delete(keyOf(envelope)) || kind !== kinds.REFUSED) return;
-    const reason = codeOf((body as kinds.Refused).detail);
+    const reason = codeOf(body.detail);
     if (reason !== 'gateway-pod-request-limit' && reason !== 'host-request-limit') return;
     // If more requests are unanswered than fit, some hold no slot, and it is unknown which.
     if (slots.size < 2 || slots.size !== parameterRangesOf(world)[0].maxPodRequests) return;

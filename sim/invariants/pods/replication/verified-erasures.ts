@@ -1,16 +1,7 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import {
-  DESTROY_KEYS,
-  STORE,
-  VERIFY,
-  VERIFY_KEYS,
-  type Store,
-  VERIFY_RECORDS,
-} from '../../../../core/schema/kinds.ts';
-import type { Verify, VerifyKeys, VerifyRecords } from '../../../../core/schema/pod-chunks.ts';
+import { DESTROY_KEYS, STORE, VERIFY, VERIFY_KEYS, VERIFY_RECORDS } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { nameOf } from '../support/policies.ts';
 import { copyOn, hadRecentDiskFault, isSeenBy, podHostsOf } from '../support/record-order.ts';
@@ -27,16 +18,16 @@ export class VerifiedErasuresCheck extends Guarantee {
   /** When each host last read each chunk or key intact. Damage may strike between that read and the erasure. */
   private readonly readUs = new Map<string, number>();
 
-  override onSent(world: World, { kind, from, body }: Envelope): void {
+  override onSent(world: World, { kind, from, body }: Sent<VerifiedErasuresCheck>): void {
     const host = world.machines[from];
     if (host.spec.podStorage === null) return;
-    if (kind === VERIFY_RECORDS) this.readUs.set(`${from} pod/${(body as VerifyRecords).pod}`, world.nowUs);
+    if (kind === VERIFY_RECORDS) this.readUs.set(`${from} pod/${body.pod}`, world.nowUs);
     else if (kind === VERIFY || kind === VERIFY_KEYS) {
-      for (const part of kind === VERIFY ? [(body as Verify).chunk.hash] : (body as VerifyKeys).keys)
+      for (const part of kind === VERIFY ? [body.chunk.hash] : body.keys)
         if (storesIntact(host, part)) this.readUs.set(`${from} ${part}`, world.nowUs);
-    } else if (kind === DESTROY_KEYS) this.check(world, host, (body as { pod: string }).pod, 'number');
+    } else if (kind === DESTROY_KEYS) this.check(world, host, body.pod, 'number');
     else
-      for (const { key, record } of (body as Store).writes)
+      for (const { key, record } of body.writes)
         if (record === null && key.startsWith('pod/')) this.check(world, host, key.slice(4), 'string');
   }
 

@@ -1,11 +1,9 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Ref } from '../../../../core/kernel/shape.ts';
-import { POD_FOUND, STORE, type Store } from '../../../../core/schema/kinds.ts';
-import type { PodFound } from '../../../../core/schema/pod-records.ts';
+import { POD_FOUND, STORE } from '../../../../core/schema/kinds.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { Guarantee, type Sent, type Handled } from '../../support/invariant.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { versionsIn } from '../support/envelopes.ts';
 import { chunksOf } from '../support/chunks.ts';
@@ -20,11 +18,11 @@ export class WholeVersionsCheck extends Guarantee {
   /** When each record of staged chunks was first seen. */
   private readonly stagedUs = new WeakMap<object, number>();
 
-  override onSent(world: World, { from, body }: Envelope): void {
+  override onSent(world: World, { from, body }: Sent<WholeVersionsCheck>): void {
     const host = world.machines[from];
     if (host.spec.podStorage === null || host.adversary !== null) return;
     const { platter } = host;
-    for (const { record } of (body as Store).writes)
+    for (const { record } of body.writes)
       for (const version of record?.pod?.copy.versions ?? []) {
         this.checkVersion(world, host, 'stores', version);
         const absent = chunksOf(version).find(
@@ -35,12 +33,12 @@ export class WholeVersionsCheck extends Guarantee {
       }
   }
 
-  override onHandled(world: World, envelope: Envelope): void {
+  override onHandled(world: World, envelope: Handled<WholeVersionsCheck>): void {
     const { from, to, n, body } = envelope;
     const read = to < world.machines.length ? null : world.podOwners.requestOf(envelope);
     const gateway = world.machines[from];
     if (read === null || gateway.adversary !== null) return;
-    const versions = versionsIn(body as PodFound);
+    const versions = versionsIn(body);
     const call = read.transfer?.call;
     if (!world.podOwners.isChunkCall(envelope))
       for (const one of versions) this.checkVersion(world, gateway, 'returns', one);

@@ -1,6 +1,4 @@
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_DELETE, STORE, type Store } from '../../../../core/schema/kinds.ts';
-import type { PodDelete } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
@@ -8,7 +6,7 @@ import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { ceilingKnownTo } from '../../trust/attested-trust.ts';
 import { COMMUNITY } from '../../support/constants.ts';
 import { DiskLosses, REPAIR_US } from '../support/disk-losses.ts';
-import { losesSyncedWrites, Guarantee, OK } from '../../support/invariant.ts';
+import { losesSyncedWrites, Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
 import { copyOn, hadRecentDiskFault, podHostsOf, policiesOn } from '../support/record-order.ts';
 import { canRead, damagedUsOn } from '../support/stored-data.ts';
@@ -47,9 +45,12 @@ export class WriteDurabilityCheck extends Guarantee {
   /** Pods that a host was asked to delete while it knew of no legal hold. The deletion overrides holds known to other hosts. */
   private readonly unguarded = new Set<OwnedPod>();
 
-  override onHandled({ machines, podOwners }: World, { from, to, body }: Envelope): void {
+  override onHandled(
+    { machines, podOwners }: World,
+    { from, to, body }: Handled<WriteDurabilityCheck>,
+  ): void {
     const host = machines[to];
-    const pod = podOwners.findPod((body as PodDelete).deletion);
+    const pod = podOwners.findPod(body.deletion);
     if (from >= machines.length || host.spec.podStorage === null || pod === undefined) return;
     const { policy = null, deletion = null } = host.platter.isRotten(`pod-law/${pod.id}`)
       ? {}
@@ -59,10 +60,10 @@ export class WriteDurabilityCheck extends Guarantee {
     if (deletion === null && (policy === null || !known.every(isHold))) this.unguarded.add(pod);
   }
 
-  override onSent(world: World, { from, body }: Envelope): void {
+  override onSent(world: World, { from, body }: Sent<WriteDurabilityCheck>): void {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null || machine.spec.podStorage === null) return;
-    const { writes } = body as Store;
+    const { writes } = body;
     for (const { key, record } of writes)
       if (key.startsWith(COPY) && (record?.pod ?? null) === null && !machine.platter.isRotten(key))
         this.checkErasure(world, machine, key.slice(COPY.length), writes);

@@ -23,9 +23,6 @@ export function keyOf({ origin, originBoot, n }: Pick<Envelope, 'origin' | 'orig
 }
 
 /** Returns the versions that a replica or the reply to a read carries or lists. */
-export function versionsIn(body: PodCopied | PodFound): Version[] {
-  return [
-    ...body.copy.versions,
-    ...((body as PodCopied).listing?.versions ?? (body as PodFound).listed ?? []),
-  ];
+export function versionsIn(body: Pick<PodCopied, 'copy' | 'listing'> & Pick<PodFound, 'listed'>): Version[] {
+  return [...body.copy.versions, ...(body.listing?.versions ?? body.listed ?? [])];
 }

@@ -1,7 +1,7 @@
 /** What each node has been told about the pod hosts since its boot, according to its messages and notes. */
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type { Lease, Leased } from '../../../../core/schema/pod-records.ts';
+import type { Leased } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
@@ -63,8 +63,8 @@ export const hostViews = {
       view.isKnown = true;
       // A request after the longest suspicion shows that the host has refuted it.
       if (monoUs > (view.doubt?.untilUs ?? 0)) view.doubt = null;
-      if (!(body as Lease).wantsLaws) return;
-      view.isBehind = view.reply !== null && view.reply.seen !== (body as Lease).seen;
+      if (!body.wantsLaws) return;
+      view.isBehind = view.reply !== null && view.reply.seen !== body.seen;
       view.askedBoot = originBoot;
       view.askedN = n;
       view.askedUs = monoUs;
@@ -81,16 +81,17 @@ export const hostViews = {
       const own = viewsOf(machines[to]);
       if (own.order !== kinds.LEAVE) own.order = kind;
     }
-    const view = kind === kinds.LEASED && to < machines.length ? viewOf(machines[to], from) : undefined;
+    if (kind !== kinds.LEASED) return;
+    const view = to < machines.length ? viewOf(machines[to], from) : undefined;
     if (view?.askedN !== n || view.askedBoot !== originBoot) return;
     view.askedN = -1;
-    view.reply = body as Leased;
+    view.reply = body;
     view.heardUs = stepper.clockOf(machines[to]).monoUs;
     if (view.reply.isComplete && !view.isBehind) view.grantedUs = view.askedUs;
   },
 
-  onNoted(world: World, { from, body }: Envelope): void {
-    const { note, chosen } = body as kinds.Noted;
+  onNoted(world: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
+    const { note, chosen } = body;
     if (!DOUBTS.includes(note)) return;
     const machine = world.machines[from];
     if (chosen === from) viewsOf(machine).hosts.clear();

@@ -362,8 +362,7 @@ describe('settlement between clusters', () => {
       const { rig } = trade;
       const before = rig.sent.filter(({ kind }) => kind === ANSWER).length;
       rig.drops = (envelope) => {
-        if (envelope.kind === CROSS && priority !== null)
-          envelope.body = { ...(envelope.body as object), priority };
+        if (envelope.kind === CROSS && priority !== null) envelope.body = { ...envelope.body, priority };
         return false;
       };
       trade.serve('france', 'spain');

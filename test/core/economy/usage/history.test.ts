@@ -9,7 +9,7 @@ import { collectRecords, mergeUses } from '../../../../core/economy/ledger/recor
 import { findKeepers } from '../../../../core/economy/usage/account-status.ts';
 import { summariseBills } from '../../../../core/economy/usage/charges.ts';
 import { History } from '../../../../core/economy/usage/history.ts';
-import { USES_PUSH, type UsesPush } from '../../../../core/economy/usage/replication.ts';
+import { USES_PUSH } from '../../../../core/economy/usage/replication.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
 import { keyRangeBetween, END_US, UsageTables } from '../../../../core/economy/usage/tables.ts';
 import { Digest } from '../../../../core/kernel/digest.ts';
@@ -173,7 +173,7 @@ describe('a keeper with a long usage history', () => {
     restartWith(rig, second, all.slice(0, -3));
     rig.drops = () => false;
     rig.advance(130 * SECOND_US);
-    const resent = rig.sent.flatMap(({ kind, body }) => (kind === USES_PUSH ? (body as UsesPush).uses : []));
+    const resent = rig.sent.flatMap(({ kind, body }) => (kind === USES_PUSH ? body.uses : []));
     expect(countAt(rig, second)).to.equal(1_000);
     expect(resent.some(({ id }) => id === '0')).to.equal(false);
   });

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { hasKind } from '../../../../core/kernel/payload.ts';
 import { LEFT, SUSPECT } from '../../../../core/membership/member.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodWritten } from '../../../../core/schema/pod-records.ts';
@@ -131,7 +132,7 @@ describe('pod hosts with different trust levels or regions', () => {
     const rig = startHosts([VERIFIED, COMMUNITY, COMMUNITY, PEER, PEER]);
     const ann = new PodOwner(rig);
     rig.drops = ({ kind, to }) =>
-      to === rig.peer('host-3') && [kinds.POD_COPY, kinds.POD_OFFER, kinds.POD_KEY_COPY].includes(kind);
+      to === rig.peer('host-3') && hasKind({ kind }, [kinds.POD_COPY, kinds.POD_OFFER, kinds.POD_KEY_COPY]);
     ann.write(
       signPolicy(rig.cast, ann.peer, 1, 1, { encryptionRequired: true }),
       'first',

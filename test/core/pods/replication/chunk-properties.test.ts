@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { hasKind } from '../../../../core/kernel/payload.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import { vectorOf } from '../../../../core/schema/pod-version.ts';
 import {
@@ -52,7 +53,7 @@ describe('chunked pods under loss, restarts and damage', () => {
           else if ('seconds' in one) rig.advance(one.seconds * SECOND_US);
           else if ('every' in one) {
             let count = 0;
-            rig.drops = ({ kind }) => TRANSFERS.includes(kind) && mixed(++count) % one.every === 0;
+            rig.drops = ({ kind }) => hasKind({ kind }, TRANSFERS) && mixed(++count) % one.every === 0;
           } else if ('chunk' in one) {
             // The rig delivers damaged bytes as if they were intact, so only one host's disk is damaged.
             const stored = chunksOn(rig, 'host-1');

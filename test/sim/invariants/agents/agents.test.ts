@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { ACCELERATOR, DISK } from '../../../../core/kernel/peers.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   AGENT,
   AGENT_STATE,
@@ -21,6 +20,7 @@ import { AgentStepResultsCheck } from '../../../../sim/invariants/agents/step-re
 import { AgentConsentCheck } from '../../../../sim/invariants/agents/consent.ts';
 import { AgentStopCheck } from '../../../../sim/invariants/agents/stop.ts';
 import type { OwnedAgent } from '../../../../sim/people/agents/owned-agent.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, createStage, US_COMPUTE } from '../stage.ts';
 import { outOfSyncAgents } from '../../../../sim/checks/unmet-agents.ts';
 import { AgentAdmissionCheck } from '../../../../sim/invariants/agents/admission.ts';
@@ -53,13 +53,13 @@ function setAgents() {
   });
   const { world, lineage } = stage;
   const { agents } = world.owners;
-  const said = (agent: OwnedAgent, fields: Partial<Envelope>): Envelope =>
-    Object.assign(new Envelope(), { origin: agent.owner, originBoot: 0, n: agent.n }, fields);
+  const said = (agent: OwnedAgent, fields: Partial<TestEnvelope>): TestEnvelope =>
+    testEnvelope({ origin: agent.owner, originBoot: 0, n: agent.n }, fields);
   for (const agent of agents)
     lineage.onSent(world, said(agent, { kind: AGENT, from: agent.owner, body: agent.plan }));
   const unasked = agents.find(({ isConsented }) => !isConsented)!;
   const asked = agents.find(({ isConsented }) => isConsented)!;
-  const infer = (agent: OwnedAgent, from: number): Envelope =>
+  const infer = (agent: OwnedAgent, from: number): TestEnvelope =>
     said(agent, {
       kind: INFER,
       from,

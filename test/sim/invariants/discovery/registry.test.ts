@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
 import {
   EVIDENCE,
@@ -15,6 +14,7 @@ import { ManifestAuthenticityCheck } from '../../../../sim/invariants/discovery/
 import { EquivocationCheck } from '../../../../sim/invariants/discovery/equivocation.ts';
 import { DirectoryMergeCheck } from '../../../../sim/invariants/discovery/directory-merge.ts';
 import { FIND_UNMET } from '../../../../sim/checks/unmet.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, createStage, type Stage } from '../stage.ts';
 
@@ -25,8 +25,8 @@ function facesOf({ world }: Stage): [Announcement, Announcement] {
   return [first, { ...first, manifest: { ...first.manifest, claimedTrust: 1 } }];
 }
 
-const sent = (kind: number, from: number, to: number, body: unknown): Envelope =>
-  Object.assign(new Envelope(), { kind, from, to, body });
+const sent = (kind: number, from: number, to: number, body: unknown): TestEnvelope =>
+  testEnvelope({ kind, from, to, body });
 
 describe('registry invariants', () => {
   it('manifests-authentic detects a listed manifest that its node never announced', () => {

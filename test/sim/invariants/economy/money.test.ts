@@ -14,6 +14,7 @@ import {
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import { RECEIPT } from '../../../../core/economy/usage/metering.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
+import { hasKind } from '../../../../core/kernel/payload.ts';
 import { UsageTotalsCheck } from '../../../../sim/checks/usage-totals.ts';
 import { archiveOf } from '../../../../sim/devices/archive.ts';
 import { usesAt } from '../../../../sim/invariants/economy/support/accounts.ts';
@@ -32,6 +33,7 @@ import { LedgerPersistenceCheck } from '../../../../sim/invariants/economy/ledge
 import { PriorityAssignmentCheck } from '../../../../sim/invariants/economy/usage/priority-assignment.ts';
 import type { Machine } from '../../../../sim/world/machine.ts';
 import type { World } from '../../../../sim/world/world.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';
 import { said } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
@@ -46,11 +48,11 @@ parameters: { lifelineRequests: 2, billingDay: 5s, billingMonth: 10s, arrearsNot
 `;
 
 /** Receipts and ledger submissions recorded during the run. */
-const heard: Envelope[] = [];
+const heard: TestEnvelope[] = [];
 
 function run(): World {
   const onSent = (_: World, envelope: Envelope): void => {
-    if ([RECEIPT, LEDGER_SUBMIT, LEDGER_SUBMITTED].includes(envelope.kind))
+    if (hasKind(envelope, [RECEIPT, LEDGER_SUBMIT, LEDGER_SUBMITTED]))
       heard.push(copyEnvelope(envelope, new Envelope()));
   };
   const simulation = simulate(load(STORY), { watchers: [{ onSent }] });
@@ -79,8 +81,8 @@ describe('ledger invariants', () => {
     const bring = (document: Partial<LedgerDocument>, fault: string): Invariant => {
       const invariant = new LedgerDocumentValidationCheck(new Lineage());
       const fields = { origin: 99, n: ++n, from: 99, to: first.peer };
-      const say = (kind: number, body: object, way: object): Envelope =>
-        Object.assign(new Envelope(), fields, { kind, body }, way);
+      const say = (kind: number, body: object, way: object): TestEnvelope =>
+        testEnvelope(fields, { kind, body }, way);
       invariant.onHandled(world, say(LEDGER_SUBMIT, { documents: [{ ...nothing, ...document }] }, {}));
       invariant.onSent(world, say(LEDGER_SUBMITTED, { faults: [fault] }, { from: first.peer, to: 99 }));
       return invariant;

@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../../core/economy/settlement/messages.ts';
 import type { StatementItem, Remittance } from '../../../../core/economy/ledger/settlement-documents.ts';
 import type { Settlement } from '../../../../core/economy/settlement/state.ts';
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, NOTED, REFUSED } from '../../../../core/schema/kinds.ts';
 import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
 import { unsettledMonths, unsignedMonths } from '../../../../sim/checks/unmet-money.ts';
@@ -18,6 +17,7 @@ import { writtenBy } from '../../../../sim/invariants/support/written-records.ts
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import type { World } from '../../../../sim/world/world.ts';
+import { testEnvelope } from '../../../support/test-envelope.ts';
 import { pricedClusters } from '../../support/priced-clusters.ts';
 import { said } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
@@ -74,7 +74,7 @@ describe('settlement invariants', () => {
     const { remittances } = accountsAt(bridge)[0]!;
     const record = (micros: number, revision: number | null): number => {
       remittances.set(9, { micros, revision } as Remittance);
-      invariant.onNoted(world, Object.assign(new Envelope(), { from: bridge.peer }));
+      invariant.onNoted(world, testEnvelope({ from: bridge.peer }));
       remittances.delete(9);
       return invariant.violated;
     };
@@ -134,7 +134,7 @@ describe('settlement invariants', () => {
       const asked = { account, number: 0, untilWallUs: statement.wallUs, after: '' };
       const ask = { kind: SETTLEMENT_QUERY, from: signer, to: signer, body: asked };
       const later = { ...world, nowUs: world.nowUs + 1e6 } as World;
-      invariant.onSent(later, Object.assign(new Envelope(), ask));
+      invariant.onSent(later, testEnvelope(ask));
       held.statements.push({ ...statement, count: changed.flat().length });
       held.settled.set(statement.number, changed.flat());
       invariant.onTick(later);
@@ -163,7 +163,7 @@ describe('settlement invariants', () => {
     const tellOf = (untilWallUs: number): string[] => {
       const invariant = new SettlementCompletenessCheck(new Lineage());
       const say = (kind: number, from: number, body: object): void =>
-        invariant.onSent(world, Object.assign(new Envelope(), { kind, from, origin: asker, n: 1, body }));
+        invariant.onSent(world, testEnvelope({ kind, from, origin: asker, n: 1, body }));
       say(SETTLEMENT_QUERY, asker, { account, number: 0, untilWallUs, after: '' });
       say(SETTLEMENT_PAGE, teller, { account, number: 0, items });
       expect(invariant.checked).to.equal(1);

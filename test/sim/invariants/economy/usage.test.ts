@@ -16,6 +16,7 @@ import { AnswerMeteringCheck } from '../../../../sim/invariants/economy/usage/an
 import { UsageDurabilityCheck } from '../../../../sim/invariants/economy/usage/usage-durability.ts';
 import type { UserRequest } from '../../../../sim/people/users/user-request.ts';
 import type { World } from '../../../../sim/world/world.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';
 import { said } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
@@ -30,7 +31,7 @@ parameters: { lifelineRequests: 2, billingDay: 5s, billingMonth: 10s }
 `;
 
 /** Runs a scenario with metered requests, and returns the world and its first receipt. */
-function setStage(): { world: World; receipt: Envelope; request: UserRequest; gateway: number } {
+function setStage(): { world: World; receipt: TestEnvelope; request: UserRequest; gateway: number } {
   const receipts: Envelope[] = [];
   const onSent = (_: World, envelope: Envelope): void => {
     if (envelope.kind === RECEIPT) receipts.push(copyEnvelope(envelope, new Envelope()));
@@ -55,7 +56,7 @@ describe('usage invariants', () => {
     const answer = said(request, { kind: ANSWER, from: gateway, to: request.user, body: request.answer });
     const use = receipt.body as UsageRecord;
     const count = (changes: Partial<UsageRecord>): void =>
-      invariant.onSent(world, Object.assign(new Envelope(), receipt, { body: { ...use, ...changes } }));
+      invariant.onSent(world, testEnvelope(receipt, { body: { ...use, ...changes } }));
     const stepper = { clockOf: () => ({ wallUs: use.wallUs }) };
     invariant.onHandled({ ...world, stepper } as unknown as World, said(request, { kind: ASK, to: gateway }));
     invariant.onSent(world, answer);
@@ -73,7 +74,7 @@ describe('usage invariants', () => {
     expectToSee(careless, /answered without metering the request$/);
     const other = new AnswerMeteringCheck(new Lineage());
     other.onSent(world, answer);
-    other.onSent(world, Object.assign(new Envelope(), receipt, { body: { ...use, contextTokens: 1e6 } }));
+    other.onSent(world, testEnvelope(receipt, { body: { ...use, contextTokens: 1e6 } }));
     expect(other.breaches[0]!.what).to.match(/tokens for an answer of/);
   });
 
@@ -84,7 +85,7 @@ describe('usage invariants', () => {
       const stage = { ...world, users: { requestOf: () => repeated } } as unknown as World;
       invariant.onSent(stage, receipt);
       const body = { ...(receipt.body as UsageRecord), id: 'another' };
-      invariant.onSent(stage, Object.assign(new Envelope(), receipt, { from: gateway + 1, body }));
+      invariant.onSent(stage, testEnvelope(receipt, { from: gateway + 1, body }));
       return invariant.breaches.map(({ what }) => what).filter((what) => what.includes('second id'));
     };
     expect(complaintsAbout(null)).to.have.length(1);
@@ -135,7 +136,7 @@ describe('usage invariants', () => {
 
   it('lifelines-first detects a lifeline request that is served after paid ones or rejected before them', () => {
     const invariant = new PriorityOrderCheck(new Lineage());
-    const call = (kind: number, attempt: number, body: object): Envelope =>
+    const call = (kind: number, attempt: number, body: object): TestEnvelope =>
       said(request, { kind, from: gateway, to: gateway, attempt, body });
     const jobs = [PAID, PAID, LIFELINE].map((priority, i) => ({
       ...request.want,
@@ -165,7 +166,7 @@ describe('usage invariants', () => {
   });
 
   it('bills-true detects a wrong bill amount, and billed usage that differs from the receipts', () => {
-    const judge = (told: Envelope): Invariant => {
+    const judge = (told: TestEnvelope): Invariant => {
       const invariant = new BillAmountsCheck(new Lineage());
       invariant.onSent({ ...world, nowUs: 0 } as World, told);
       invariant.onTick(world);
@@ -177,7 +178,7 @@ describe('usage invariants', () => {
     )!;
     const { bill } = account;
     const unknown = { ...(receipt.body as UsageRecord), id: 'unknown', wallUs: bill!.wallUs };
-    expectToSee(judge(Object.assign(new Envelope(), receipt, { body: unknown })), /receipts for 1 answers/);
+    expectToSee(judge(testEnvelope(receipt, { body: unknown })), /receipts for 1 answers/);
     account.bill = { ...bill!, micros: bill!.micros + 1 };
     expectToSee(judge(receipt), /micros but owes \d+$/);
     account.bill = bill;
@@ -189,10 +190,7 @@ describe('usage invariants', () => {
       contextTokens: 0,
       generatedTokens: 1,
     };
-    expectToSee(
-      judge(Object.assign(new Envelope(), receipt, { body: small })),
-      /more tokens than a receipt shows$/,
-    );
+    expectToSee(judge(testEnvelope(receipt, { body: small })), /more tokens than a receipt shows$/);
   });
 
   it('books-balanced detects unbalanced transactions, payouts to owners and undeclared imports', () => {

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { LEAVE, LEFT } from '../../../../core/schema/kinds.ts';
 import { because, type Reason } from '../../../../core/wording/reason.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { HandoverCheck } from '../../../../sim/invariants/membership/handover.ts';
 import type { World } from '../../../../sim/world/world.ts';
+import type { TestEnvelope } from '../../../support/test-envelope.ts';
 
 /** Lets the first nodes leave together, given the keys on all disks and each leaver's report. */
 function violationsOf(disks: string[][], ...reports: (Reason[] | null)[]): string[] {
@@ -26,10 +26,10 @@ function violationsOf(disks: string[][], ...reports: (Reason[] | null)[]): strin
     faults: { disruptions: [] },
   } as unknown as World;
   const check = new HandoverCheck(new Lineage());
-  for (const to of reports.keys()) check.onHandled(world, { kind: LEAVE, to } as Envelope);
+  for (const to of reports.keys()) check.onHandled(world, { kind: LEAVE, to } as TestEnvelope);
   world.events++;
   reports.forEach((remaining, from) =>
-    check.onSent(world, { kind: LEFT, from, body: { remaining } } as Envelope),
+    check.onSent(world, { kind: LEFT, from, body: { remaining } } as TestEnvelope),
   );
   return check.breaches.map(({ what }) => what);
 }

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { ALIVE, SUSPECT, type Member } from '../../../../core/membership/member.ts';
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ACK, ANSWER, FIND, GOSSIP, NOTED, NOTE_DEAD, PING, RUN } from '../../../../core/schema/kinds.ts';
 import { MemberAdmissionCheck } from '../../../../sim/invariants/membership/admission.ts';
 import { IncarnationsCheck } from '../../../../sim/invariants/membership/incarnations.ts';
@@ -9,10 +8,11 @@ import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { FIND_UNMET } from '../../../../sim/checks/unmet.ts';
 import { Simulation } from '../../../../sim/run/simulate.ts';
 import { envelopeOf } from '../../../support/rig.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, createStage } from '../stage.ts';
 
-function gossip(from: number, peer: number, incarnation: number): Envelope {
+function gossip(from: number, peer: number, incarnation: number): TestEnvelope {
   const told: Member = {
     peer,
     incarnation,
@@ -22,11 +22,11 @@ function gossip(from: number, peer: number, incarnation: number): Envelope {
     from: null,
     certificate: null,
   };
-  return Object.assign(new Envelope(), { kind: GOSSIP, from, to: FRANCE_FRONT, body: { items: [told] } });
+  return testEnvelope({ kind: GOSSIP, from, to: FRANCE_FRONT, body: { items: [told] } });
 }
 
-function death(from: number, chosen: number): Envelope {
-  return Object.assign(new Envelope(), { kind: NOTED, from, body: { note: NOTE_DEAD, chosen } });
+function death(from: number, chosen: number): TestEnvelope {
+  return testEnvelope({ kind: NOTED, from, body: { note: NOTE_DEAD, chosen } });
 }
 
 describe('membership invariants', () => {

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { Kind } from '../../../../core/kernel/payload.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
 import { hostsIn } from '../../../../core/majority/host-set.ts';
 import { apiKeysIn } from '../../../../core/economy/api-keys/key-status.ts';
@@ -169,9 +170,10 @@ describe('conformance testers', function () {
     ];
     for (const by of [exam.node, exam.person])
       for (const [kind, body, origin = user] of refused)
-        expect(codeOf(await by.ask(kind, body, [], SECOND_US, { origin })), KINDS[kind]!.name).to.equal(
-          NOT_ADMITTED,
-        );
+        expect(
+          codeOf(await by.ask(kind as Kind, body, [], SECOND_US, { origin })),
+          KINDS[kind]!.name,
+        ).to.equal(NOT_ADMITTED);
     expect((await exam.node.ask(kinds.RUN, want, [kinds.ANSWER], 20 * SECOND_US))?.kind).to.equal(
       kinds.ANSWER,
     );

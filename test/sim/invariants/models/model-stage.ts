@@ -1,5 +1,5 @@
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { World } from '../../../../sim/world/world.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 
 /** Builds a world in which two French nodes hold version 1 of model `m`, which must be kept in France. */
@@ -34,4 +34,4 @@ export function createModelWorld(): World {
 
 export const FIRST = 4;
 export const SECOND = 5;
-export const said = (fields: Partial<Envelope>): Envelope => Object.assign(new Envelope(), fields);
+export const said = (fields: Partial<TestEnvelope>): TestEnvelope => testEnvelope(fields);

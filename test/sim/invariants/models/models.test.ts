@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { ACCELERATOR } from '../../../../core/kernel/peers.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   BEAT,
   CHUNK,
@@ -26,12 +25,13 @@ import { ModelIntegrityCheck } from '../../../../sim/invariants/models/integrity
 import { ModelRevocationCheck } from '../../../../sim/invariants/models/revocation.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import type { World } from '../../../../sim/world/world.ts';
+import type { TestEnvelope } from '../../../support/test-envelope.ts';
 import { FIRST, said, SECOND, createModelWorld } from './model-stage.ts';
 import { divergentCatalogs } from '../../../../sim/checks/unmet-catalogs.ts';
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
-function loadOf(world: World, version: number, from = FIRST): Envelope {
+function loadOf(world: World, version: number, from = FIRST): TestEnvelope {
   const { id, entry, pages } = world.library!.versionOf('m', version);
   const chunks = pages.flatMap(({ hashes }) =>
     hashes.map((hash, place) => refOfChunk(entry, 0, place, hash)),
@@ -44,7 +44,7 @@ function loadOf(world: World, version: number, from = FIRST): Envelope {
   });
 }
 
-function inferOf(world: World, version: number, from = FIRST): Envelope {
+function inferOf(world: World, version: number, from = FIRST): TestEnvelope {
   const { id } = world.library!.versionOf('m', version);
   return said({ kind: INFER, from, to: ACCELERATOR, body: { model: 'm', version: id } });
 }
@@ -209,7 +209,7 @@ describe('models-whole for served chunks', () => {
 });
 
 describe('copies-allowed', () => {
-  const chunkOf = (world: World, from: number, to: number): Envelope => {
+  const chunkOf = (world: World, from: number, to: number): TestEnvelope => {
     const { id, entry, pages } = world.library!.versionOf('m', 1);
     const chunk = refOfChunk(entry, 0, 0, pages[0].hashes[0]);
     return said({ kind: CHUNK, from, to, body: { id, page: 0, place: 0, chunk } });

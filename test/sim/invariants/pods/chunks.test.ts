@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
 import { POD_CHUNK, POD_FOUND, STORE, VERIFY, VERIFY_RECORDS } from '../../../../core/schema/kinds.ts';
@@ -13,6 +12,7 @@ import { WholeVersionsCheck } from '../../../../sim/invariants/pods/replication/
 import { copyOn } from '../../../../sim/invariants/pods/support/record-order.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
 
 const FRONT = 0;
@@ -24,8 +24,8 @@ function setUp() {
   const { world, checker } = simulate(podScenario({ chunkBytes: 300, abandonedPpm: 300_000 }));
   const [pod] = world.podOwners.pods;
   const copy = copyOn(world.machines[HOST], pod.id)!;
-  const say = (kind: number, from: number, to: number, body: object, more = {}): Envelope =>
-    Object.assign(new Envelope(), { kind, from, to, origin: from, body }, more);
+  const say = (kind: number, from: number, to: number, body: object, more = {}): TestEnvelope =>
+    testEnvelope({ kind, from, to, origin: from, body }, more);
   return { world, lineage: checker.lineage, pod, copy, version: copy.versions[0], say };
 }
 

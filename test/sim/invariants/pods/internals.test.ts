@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { DISK } from '../../../../core/kernel/peers.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   INFER,
   LEASE,
@@ -32,6 +31,7 @@ import { RejectedWritesCheck } from '../../../../sim/invariants/pods/replication
 import { RevocationDelayCheck } from '../../../../sim/invariants/pods/access/revocation-delay.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
 import { viewOf } from '../../../../sim/invariants/pods/support/host-views.ts';
 
@@ -49,9 +49,14 @@ function setPod() {
   const last = copy.versions[0];
   const put = (host: number, changed: Partial<PodCopy>): void =>
     recordsOf(host).set(key, recordOf({ pod: { pod: pod.id, copy: { ...copy, ...changed } as never } }));
-  const say = (kind: number, from: number, to: number, body: object, id: Partial<Envelope> = {}): Envelope =>
-    Object.assign(new Envelope(), { kind, from, to, body, origin: from, originBoot: 1, n: 900, ...id });
-  const store = (from: number, writes: object[]): Envelope => say(STORE, from, DISK, { writes });
+  const say = (
+    kind: number,
+    from: number,
+    to: number,
+    body: object,
+    id: Partial<TestEnvelope> = {},
+  ): TestEnvelope => testEnvelope({ kind, from, to, body, origin: from, originBoot: 1, n: 900, ...id });
+  const store = (from: number, writes: object[]): TestEnvelope => say(STORE, from, DISK, { writes });
   return { world, pod, key, copy, policies, last, put, recordsOf, say, store };
 }
 

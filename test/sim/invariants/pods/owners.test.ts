@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { NOTED, POD_CONSENTED, POD_COPY, POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../../core/schema/consent-documents.ts';
@@ -12,6 +11,7 @@ import { UsagePrivacyCheck } from '../../../../sim/invariants/pods/access/usage-
 import { WALL_EPOCH_US } from '../../../../sim/base/clocks.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { ALWAYS_CONSENTING, podScenario } from '../../support/pod-scenario.ts';
 import { viewOf } from '../../../../sim/invariants/pods/support/host-views.ts';
 
@@ -22,8 +22,8 @@ const HOST = 1;
 function setPods() {
   const { world, checker } = simulate(podScenario({ people: 3 }));
   const [pod, other, third] = world.podOwners.pods;
-  const say = (kind: number, origin: number, body: object, n = 1): Envelope =>
-    Object.assign(new Envelope(), { kind, from: HOST, to: FRONT, origin, originBoot: 0, n, body });
+  const say = (kind: number, origin: number, body: object, n = 1): TestEnvelope =>
+    testEnvelope({ kind, from: HOST, to: FRONT, origin, originBoot: 0, n, body });
   return { world, lineage: checker.lineage, pod, other, third, say };
 }
 

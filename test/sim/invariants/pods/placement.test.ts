@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   REFUSED,
   LEASED,
@@ -13,6 +12,7 @@ import {
 } from '../../../../core/schema/kinds.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
 import { DISK } from '../../../../core/kernel/peers.ts';
 import {
@@ -38,9 +38,9 @@ function setPod() {
   const { world, checker } = simulate(podScenario({ people: 1 }));
   const [pod] = world.podOwners.pods;
   const write = pod.requests.find(({ act }) => act === 'write')!;
-  const say = (kind: number, from: number, to: number, body: object, attempt = 0): Envelope => {
+  const say = (kind: number, from: number, to: number, body: object, attempt = 0): TestEnvelope => {
     const { person: origin, n } = write;
-    return Object.assign(new Envelope(), { kind, from, to, body, origin, originBoot: 0, n, attempt });
+    return testEnvelope({ kind, from, to, body, origin, originBoot: 0, n, attempt });
   };
   return { world, checker, pod, say };
 }

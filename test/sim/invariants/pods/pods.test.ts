@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { DISK, KEYS } from '../../../../core/kernel/peers.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   INFER,
   OPENED,
@@ -29,6 +28,7 @@ import { FIND_UNMET } from '../../../../sim/checks/unmet.ts';
 import type { PodRequest } from '../../../../sim/people/pods/owned-pod.ts';
 import type { ResolvedPods } from '../../../../sim/scenario/pods/resolved-pods.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { ALWAYS_CONSENTING, HOME, podScenario } from '../../support/pod-scenario.ts';
 import { viewOf } from '../../../../sim/invariants/pods/support/host-views.ts';
 
@@ -43,8 +43,8 @@ const US_FRONT = 5;
 function setPods(pods: Partial<ResolvedPods> = {}) {
   const { world } = simulate(podScenario(pods));
   const lineage = new Lineage();
-  const say = (request: PodRequest, fields: Partial<Envelope>): Envelope =>
-    Object.assign(new Envelope(), { origin: request.person, originBoot: 0, n: request.n }, fields);
+  const say = (request: PodRequest, fields: Partial<TestEnvelope>): TestEnvelope =>
+    testEnvelope({ origin: request.person, originBoot: 0, n: request.n }, fields);
   const { requests } = world.podOwners;
   const writes = requests.filter(({ act, code }) => act === 'write' && code === 0);
   for (const write of writes)
@@ -212,10 +212,7 @@ describe('pod invariants', () => {
     const deletion = { owner: pod.owner, number: pod.number };
     const isSeenAfterDeletion = (): boolean => {
       const { violated } = invariant;
-      invariant.onHandled(
-        world,
-        Object.assign(new Envelope(), { from: FRONT, to: HOST_1, body: { deletion } }),
-      );
+      invariant.onHandled(world, testEnvelope({ from: FRONT, to: HOST_1, body: { deletion } }));
       world.machines[HOST_1].platter.records.set(`pod-law/${pod.id}`, { podLaw: { deletion } } as never);
       invariant.onTick(world);
       return invariant.violated > violated;
@@ -333,7 +330,7 @@ describe('pod invariants', () => {
     Object.assign(world.owners.agents, [{ consentFlows: [], plan: { plan: {} } }]);
     const invariant = new PodConsentRequiredCheck(lineage);
     const body = { prompt: { hash: 'task' }, contexts: [last.content] };
-    invariant.onSent(world, Object.assign(new Envelope(), { kind: INFER, from: HOST_1, body }));
+    invariant.onSent(world, testEnvelope({ kind: INFER, from: HOST_1, body }));
     expect(invariant.breaches[0].what).to.match(/passed to a model without its owner’s consent/);
   });
 

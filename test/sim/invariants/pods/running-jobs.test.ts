@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import * as kinds from '../../../../core/schema/kinds.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { withPodUsers } from '../../support/pod-scenario.ts';
-import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ACCELERATOR } from '../../../../core/kernel/peers.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { unconfirmedWithdrawals } from '../../../../sim/checks/unmet-pods.ts';
@@ -15,8 +15,8 @@ import { hostViews } from '../../../../sim/invariants/pods/support/host-views.ts
 
 const HOST = 1;
 const WORKER = 6;
-const say = (kind: number, from: number, to: number, body: object = {}): Envelope =>
-  Object.assign(new Envelope(), { kind, from, to, body, originBoot: 1, n: 3 });
+const say = (kind: number, from: number, to: number, body: object = {}): TestEnvelope =>
+  testEnvelope({ kind, from, to, body, originBoot: 1, n: 3 });
 
 describe('invariants for jobs that use pods', () => {
   let world: World;

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { hasKind } from '../../../../core/kernel/payload.ts';
 import type { ResolvedFault } from '../../../../sim/scenario/faults/resolved-faults.ts';
 import type { Watcher } from '../../../../sim/world/watcher.ts';
 import { RESEND, ANSWER, CANCEL, PIECE, REFUSED, RUN, WORKING } from '../../../../core/schema/kinds.ts';
@@ -8,6 +9,7 @@ import { CANCELLED, NO_CAPABLE_NODE, UNKNOWN_OUTCOME } from '../../../../core/sc
 import { CancellationCheck } from '../../../../sim/invariants/requests/cancellation.ts';
 import { RECEIPT } from '../../../../sim/invariants/economy/support/accounts.ts';
 import { StreamOrderCheck } from '../../../../sim/invariants/requests/stream-order.ts';
+import type { TestEnvelope } from '../../../support/test-envelope.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, type Stage } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
@@ -125,10 +127,10 @@ describe('the invariant streams-relayed', () => {
     const links = { atUs: 0, untilUs: null, from: all, to: all, bothWays: true, only: ['RESPONSE/piece'] };
     const watchers = invariants.map((invariant, i): Watcher => ({
       onHandled(world, envelope) {
-        if (invariant.watches.handled.includes(envelope.kind)) invariant.onHandled(world, envelope);
+        if (hasKind(envelope, invariant.watches.handled)) invariant.onHandled(world, envelope);
       },
       onSent(world, envelope) {
-        if (!CASES[i][1](envelope)) invariant.onSent(world, envelope);
+        if (!CASES[i][1](envelope)) invariant.onSent(world, envelope as TestEnvelope);
       },
     }));
     simulation = simulate(

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { ACCELERATOR } from '../../../../core/kernel/peers.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   ANSWER,
   CROSS,
@@ -18,6 +17,7 @@ import { PromptResidencyCheck } from '../../../../sim/invariants/requests/prompt
 import { RequiredTrustCheck } from '../../../../sim/invariants/trust/required-trust.ts';
 import { RequestedTrustCheck } from '../../../../sim/invariants/trust/requested-trust.ts';
 import type { UserRequest } from '../../../../sim/people/users/user-request.ts';
+import type { TestEnvelope } from '../../../support/test-envelope.ts';
 import {
   FRANCE_COMPUTE,
   FRANCE_FRONT,
@@ -89,7 +89,7 @@ describe('content invariants', () => {
   it('trust-earned detects a replica host or primary whose trust level is too low', () => {
     const { world, lineage, worldly } = createStage();
     const invariant = new RequiredTrustCheck(lineage);
-    const copyTo = (encryptionRequired: boolean): Envelope => {
+    const copyTo = (encryptionRequired: boolean): TestEnvelope => {
       const body = { policy: { terms: { policy: { encryptionRequired } } } };
       return said(worldly, { kind: POD_COPY, from: US_FRONT, to: US_COMPUTE, body });
     };

@@ -24,6 +24,7 @@ import { SuspicionTimeoutCheck } from '../../../../sim/invariants/membership/sus
 import type { Machine } from '../../../../sim/world/machine.ts';
 import type { Watcher } from '../../../../sim/world/watcher.ts';
 import type { World } from '../../../../sim/world/world.ts';
+import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 
 const S = 1_000_000;
@@ -113,8 +114,7 @@ function watch(invariant: Invariant, { sent = (one) => one, handled = (one) => o
       if (shown !== null) looking(world, () => invariant.onSent!(world, shown));
     },
     onNoted(world, envelope) {
-      if (watches.notes?.includes((envelope.body as kinds.Noted).note) === true)
-        invariant.onNoted!(world, envelope);
+      if (watches.notes?.includes(envelope.body.note) === true) invariant.onNoted!(world, envelope);
     },
     onStep(world, machine, monoUs) {
       if (watches.steps === true) looking(world, () => invariant.onStep!(world, machine, monoUs));
@@ -124,7 +124,10 @@ function watch(invariant: Invariant, { sent = (one) => one, handled = (one) => o
 
 const unsaid = (...hidden: number[]): Lie => ({ sent: (one) => (hidden.includes(one.kind) ? null : one) });
 
-function saying<Body>(kind: number, change: (body: Body) => Partial<Body>): (envelope: Envelope) => Envelope {
+function saying<Body>(
+  kind: number,
+  change: (body: Body) => Partial<Body>,
+): (envelope: Envelope) => TestEnvelope {
   return (one) =>
     one.kind === kind ? { ...one, body: { ...(one.body as Body), ...change(one.body as Body) } } : one;
 }
@@ -149,14 +152,14 @@ function holding<Part extends object>(
 const later = ({ items }: { items: { incarnation: number }[] }) => ({
   items: items.map((one) => ({ ...one, incarnation: one.incarnation + 1 })),
 });
-const refusing = (one: Envelope): Envelope =>
+const refusing = (one: Envelope): TestEnvelope =>
   one.kind === kinds.WORKING ? { ...one, kind: kinds.REFUSED, body: { code: 2, struck: [] } } : one;
 
 /** Hides all but the first `most` goodbye messages of the newcomer. */
 function goodbyes(most: number): Lie {
   const isGoodbye = ({ kind, from, body }: Envelope) =>
     (kind === kinds.GOSSIP || kind === kinds.ACK) &&
-    updatesOf(kind, body).some(({ peer, state }) => peer === from && state === LEFT);
+    updatesOf(testEnvelope({ kind, body })).some(({ peer, state }) => peer === from && state === LEFT);
   let said = 0;
   return { sent: (one) => (isGoodbye(one) && ++said > most ? null : one) };
 }

@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { NETWORK } from '../../../../core/kernel/peers.ts';
 import { DEAD, LEFT } from '../../../../core/membership/member.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   DIALLED,
   FIND,
@@ -25,6 +24,7 @@ import { RejectionCodesCheck } from '../../../../sim/invariants/requests/error-c
 import { RestartRecoveryCheck } from '../../../../sim/invariants/runtime/restart-recovery.ts';
 import { RoundTripEstimateCheck } from '../../../../sim/invariants/membership/round-trip-estimate.ts';
 import { envelopeOf } from '../../../support/rig.ts';
+import type { TestEnvelope } from '../../../support/test-envelope.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, type Stage } from '../stage.ts';
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
@@ -58,7 +58,7 @@ describe('invariants for cached and persisted state', () => {
     const stage = createStage();
     const { world, lineage, worldly } = stage;
     const invariant = new LookupCacheCheck(lineage);
-    const say = (kind: number, from: number, to: number): Envelope =>
+    const say = (kind: number, from: number, to: number): TestEnvelope =>
       said(worldly, { kind, from, to, body: {} });
     const choose = (): string[] => {
       const before = told(invariant).length;
@@ -173,7 +173,7 @@ describe('invariants for cached and persisted state', () => {
     const invariant = new RoundTripEstimateCheck(lineage);
     const { sessions } = world.machines[FRANCE_FRONT].node.bridge!.sessions;
     const [session] = sessions;
-    const beat = (from: number, to: number, sentUs: number): Envelope =>
+    const beat = (from: number, to: number, sentUs: number): TestEnvelope =>
       envelopeOf(SESSION, from, to, { sentUs });
     const travel = (from: number, to: number, sentUs: number, tookUs: number): void => {
       invariant.onSent(world, beat(from, to, sentUs));
