@@ -52,10 +52,9 @@ export class KeyLimitsCheck extends InternalCheck {
     const holders = hosts.filter(
       (one) => one.diskLostUs >= 0 || world.orders.keyOwners.isRevokedOnDisk(one, key.id),
     );
-    if (
-      holders.length < stored ||
-      2 * stored <= hosts.filter(({ peer }) => isAlive(world, gateway, peer)).length
-    )
+    // A leaving host stops counting before its peers see it go.
+    const counted = hosts.filter((one) => isAlive(world, gateway, one.peer) && world.operators.isMember(one));
+    if (holders.length < stored || 2 * stored <= counted.length)
       this.violate(
         world,
         `${gateway.spec.name} confirms a revocation that is on only ${holders.length} disks`,

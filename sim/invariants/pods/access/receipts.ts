@@ -15,6 +15,7 @@ import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { OVERLOADED } from '../../support/constants.ts';
 import { isLeaving, knowsAlive, viewOf } from '../support/host-views.ts';
+import { wasDemoted } from '../../trust/attested-trust.ts';
 
 const EXPLICIT = 0;
 const EMERGENCY = 3;
@@ -201,6 +202,7 @@ export class PodReceiptsCheck extends Guarantee {
         !this.doubted.has(one.index) &&
         !joinsOrLeaves(one.spec) &&
         !isLeaving(one) &&
+        !wasDemoted(world, one) &&
         !world.writtenDecisions.wasRemoved(one, world.nowUs),
     );
     if (!isCalm || pod.policies.length > 1) return false;
