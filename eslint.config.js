@@ -120,7 +120,7 @@ const LAYERS = {
     'extensions',
     'devices',
     'faults',
-    'malice',
+    'adversaries',
     'people',
     'scenario',
     'world',

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { runSeed } from '../sim/fuzz/fuzz.ts';
-import { drawStorm, underStorm } from '../sim/generators/storm.ts';
+import { drawFaultSchedule, underSchedule } from '../sim/generators/fault-schedule.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { loadScenario } from '../sim/run/load.ts';
 import { World } from '../sim/world/world.ts';
@@ -12,10 +12,10 @@ const PILOT = fileURLToPath(new URL('../scenarios/pilot-three-clusters.yaml', im
 
 /** Runs the same faults and workload as `fuzz`, without watchers or invariant checks. */
 function runBare(scenario: ResolvedScenario, seed: number): void {
-  const stormy = underStorm({ ...scenario, seed }, drawStorm(scenario, seed));
-  const world = new World(stormy);
+  const faulty = underSchedule({ ...scenario, seed }, drawFaultSchedule(scenario, seed));
+  const world = new World(faulty);
   world.start();
-  world.run(stormy.durationUs);
+  world.run(faulty.durationUs);
 }
 
 /** Compares the seeds per CPU second of `fuzz` with the same runs without checks. The two alternate in one process. */

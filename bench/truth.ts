@@ -57,16 +57,16 @@ export async function measure(args: readonly string[]): Promise<BenchmarkResults
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
   const seconds = wholeNumber('--seconds', values.seconds, 15, 60);
   const seed = wholeNumber('--seed', values.seed, 0, 1_000_000);
-  const scenario = storyOf(loadScenario(FILE), seconds * S_US);
-  const calm = { ...scenario, seed };
+  const scenario = scenarioOf(loadScenario(FILE), seconds * S_US);
+  const faultless = { ...scenario, seed };
   const crash: ResolvedFault = { kind: 'crash', nodes: [VICTIM], atUs: KILLED_US, untilUs: null };
   const killed = { ...scenario, seed: seed + 1, faults: [crash] };
   const folder = mkdtempSync(join(tmpdir(), 'watershed-truth-'));
   const before = load();
-  const federation = await startFederation(calm, { folder, provider: 'cpu' });
+  const federation = await startFederation(faultless, { folder, provider: 'cpu' });
   try {
     await warmUp(federation, scenario);
-    const undisturbed = await play(federation, calm);
+    const undisturbed = await play(federation, faultless);
     const disturbed = await play(federation, killed, async () => {
       await sleep(KILLED_US / 1_000);
       const atMs = Date.now();
@@ -75,15 +75,15 @@ export async function measure(args: readonly string[]): Promise<BenchmarkResults
     });
     await federation.stop();
     const heard = readJournalTimings(federation.nodes);
-    const calmTwin = calibratedScenarioOf(calm, measureDuring(undisturbed, heard));
+    const faultlessTwin = calibratedScenarioOf(faultless, measureDuring(undisturbed, heard));
     const killedTwin = calibratedScenarioOf(killed, measureDuring(disturbed, heard));
     const notes = heard.notes.map(({ wallUs, ...note }) => ({ ...note, atUs: wallUs }));
     return {
       cores: availableParallelism(),
       'load before': before,
       ...describe('undisturbed', undisturbed, heard),
-      'calibration as scenario settings': writeCalibratedScenario(calmTwin),
-      ...compare('undisturbed', undisturbed.ended, outcomesOf(simulate(calmTwin))),
+      'calibration as scenario settings': writeCalibratedScenario(faultlessTwin),
+      ...compare('undisturbed', undisturbed.ended, outcomesOf(simulate(faultlessTwin))),
       ...describe('a compute node killed', disturbed, heard),
       ...compare('a compute node killed', disturbed.ended, outcomesOf(simulate(killedTwin))),
       ...compareNotices(
@@ -146,7 +146,7 @@ function describe(name: string, played: Played, heard: JournalTimings): Benchmar
 }
 
 /** Returns the scenario with converged membership, and with requests from time 0. */
-function storyOf(scenario: ResolvedScenario, untilUs: number): ResolvedScenario {
+function scenarioOf(scenario: ResolvedScenario, untilUs: number): ResolvedScenario {
   const workloads = scenario.workloads.map((workload) => ({
     ...workload,
     fromUs: 0,

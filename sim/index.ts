@@ -16,7 +16,7 @@ export { World, type Fate, type Watcher } from './world/world.ts';
 export { loadScenario, loadScenarioText } from './run/load.ts';
 export { ScenarioError } from './scenario/scenario-error.ts';
 export { formatProblems, type Problem } from '../formats/problem-report.ts';
-export { applyStorm, type Storm } from './fuzz/property/apply-storm.ts';
+export { applyStorm, type Storm } from './fuzz/property/apply-schedule.ts';
 export { arbitraries } from './fuzz/property/arbitraries.ts';
 export type { Property } from './fuzz/property/trial.ts';
 export { checkProperty, type CheckOptions } from './fuzz/property/property.ts';

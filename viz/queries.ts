@@ -95,9 +95,9 @@ export async function answerQuery(view: View, path: string, params: URLSearchPar
   const [, encoded] = /^requests\/([^/]+)$/.exec(name) ?? [];
   if (encoded === undefined) throw new NotFound(`there is no /api/${path}`);
   const id = decodeURIComponent(encoded);
-  const story = await view.story(id);
-  if (story === null) throw new NotFound(`there is no request ${id}`);
-  return story;
+  const trace = await view.trace(id);
+  if (trace === null) throw new NotFound(`there is no request ${id}`);
+  return trace;
 }
 
 export function isFrameStream(answer: unknown): answer is AsyncIterable<Frame> {

@@ -181,8 +181,8 @@ function broadcastUpdates(source: FrameSource, sockets: SocketServer, beforeEach
   }, BUNDLE_MS);
   const unsubscribe = source.subscribe(
     (frame) => emit('frame', frame),
-    (story) => {
-      if (bundle.length < MAX_BUNDLE) bundle.push(rowOf(story));
+    (trace) => {
+      if (bundle.length < MAX_BUNDLE) bundle.push(rowOf(trace));
     },
   );
   return () => {

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { isMap, isScalar } from 'yaml';
 import { withChecks } from '../../sim/checks/suspensions.ts';
-import { withSwarm } from '../../sim/generators/storm.ts';
+import { withSwarm } from '../../sim/generators/fault-schedule.ts';
 import { listDifferences } from '../../sim/scenario/differences.ts';
 import { FILES_ON_DISK, readScenarioFile, SHIPPED } from '../../sim/scenario/read-scenario.ts';
 import { readText } from '../../formats/read-text.ts';

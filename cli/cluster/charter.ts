@@ -68,7 +68,7 @@ export async function chooseCharter(
     validators.map(({ node }) => node),
     call,
   );
-  const tellers = operators.map((operator, i) => ({
+  const validatorList = operators.map((operator, i) => ({
     operator,
     teller: validators[i]!.node,
     boot: boots[i]!,
@@ -78,7 +78,7 @@ export async function chooseCharter(
     scope: CLUSTER,
     genesis: board.genesis,
     wallUs,
-    tellers,
+    tellers: validatorList,
     tracks,
     signatures: [],
     council: null,

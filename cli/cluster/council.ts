@@ -75,9 +75,9 @@ export async function draftCouncil(
     seats.map(({ teller }) => teller),
     call,
   );
-  const tellers = seats.map(({ operator, teller }, i) => ({ operator, teller, boot: boots[i]! }));
+  const validators = seats.map(({ operator, teller }, i) => ({ operator, teller, boot: boots[i]! }));
   const { wallUs } = view.log;
-  const charter = { ...rules, wallUs, tellers, signatures: [] };
+  const charter = { ...rules, wallUs, tellers: validators, signatures: [] };
   return (
     view.drafts.find(({ terms }) => isDeepStrictEqual({ ...terms.charter, wallUs }, charter)) ??
     view.draftItemOf({ terms: { draftedWallUs: wallUs, basis: '', charter, entry: null }, endorsements: [] })

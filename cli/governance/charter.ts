@@ -65,18 +65,18 @@ async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<Char
   checkTariffs(log, log.wallUs);
   const tracks = tracksWith(options.ballot, options.rule ?? []);
   const named = options.teller;
-  const tellers: NodeCard[] =
+  const validators: NodeCard[] =
     named === undefined ? await at.cards(cluster) : await Promise.all(named.map((one) => at.card(one)));
-  if (tellers.length < operators.length)
+  if (validators.length < operators.length)
     throw new UsageError(
-      `${operators.length} operators need one validator node each, but only ${tellers.length} in ${cluster} ${named === undefined ? 'answer' : 'are named'}`,
+      `${operators.length} operators need one validator node each, but only ${validators.length} in ${cluster} ${named === undefined ? 'answer' : 'are named'}`,
     );
-  const stranger = tellers.find(
-    (one, i) => one.cluster !== cluster || tellers.findIndex(({ id }) => id === one.id) < i,
+  const stranger = validators.find(
+    (one, i) => one.cluster !== cluster || validators.findIndex(({ id }) => id === one.id) < i,
   );
   if (stranger !== undefined)
     throw new UsageError(`--validator ${stranger.name}: each operator needs a separate node in ${cluster}`);
-  return CharterDraft.draft(told, log, tellers, tracks);
+  return CharterDraft.draft(told, log, validators, tracks);
 }
 
 function checkTariffs({ adoptedTariffs, wallUs }: DecisionLog, charterWallUs: number): void {

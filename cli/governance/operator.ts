@@ -353,7 +353,7 @@ export async function apply(
   if (!log.isCouncil) checkNewName(log, name);
   // A council application replaces the cluster's seat, and keeps its validator if that is running.
   const kept = log.archive?.chain.rules.seats.find(({ place }) => log.isCouncil && place === name)?.teller;
-  const taken = assignedValidators(log).map((teller) => log.ids.idOf(teller));
+  const taken = assignedValidators(log).map((validator) => log.ids.idOf(validator));
   const cards =
     options.teller === undefined ? await at.cards(log.genesis.cluster) : [await at.card(options.teller)];
   const card =

@@ -118,11 +118,11 @@ function describeDecided(log: DecisionLog, configured: Parameters, inForce: Para
 }
 
 /** Describes an operator's validator, and says so if the operator cannot vote. */
-export function describeValidator(teller: string, votesFromWallUs: number, nowUs: number): string {
+export function describeValidator(validator: string, votesFromWallUs: number, nowUs: number): string {
   if (votesFromWallUs === NEVER_US)
-    return `no vote, because validator ${teller} now belongs to another operator`;
+    return `no vote, because validator ${validator} now belongs to another operator`;
   const isNew = votesFromWallUs > nowUs;
-  return `validator ${teller}${isNew ? `; may vote from ${formatTime(votesFromWallUs, nowUs)}` : ''}`;
+  return `validator ${validator}${isNew ? `; may vote from ${formatTime(votesFromWallUs, nowUs)}` : ''}`;
 }
 
 /** Formats the value that a change replaced. */

@@ -37,10 +37,10 @@ export function printMoney({ money, fifths = [], monthlyBill }: Summary, say: (l
   say();
 }
 
-function printQuintiles(fifths: NonNullable<Summary['fifths']>, say: (line?: string) => void): void {
-  const countsOf = (of: (one: (typeof fifths)[number]) => number): string[] =>
+function printQuintiles(quintiles: NonNullable<Summary['fifths']>, say: (line?: string) => void): void {
+  const countsOf = (of: (one: (typeof quintiles)[number]) => number): string[] =>
     [1, 2, 3, 4, 5].map((which) =>
-      formatNumber(fifths.reduce((sum, one) => (one.fifth === which ? sum + of(one) : sum), 0)),
+      formatNumber(quintiles.reduce((sum, one) => (one.fifth === which ? sum + of(one) : sum), 0)),
     );
   const rows = [
     ['by income quintile', 'lowest', '', '', '', 'highest'],

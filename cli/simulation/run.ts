@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RunFolder } from '../../sim/record/files.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { applyMode, type ModeOptions } from '../terminal/fast-mode.ts';
-import { drawStorm, underStorm } from '../../sim/generators/storm.ts';
+import { drawFaultSchedule, underSchedule } from '../../sim/generators/fault-schedule.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import { parseDuration } from '../../formats/units.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
@@ -52,7 +52,7 @@ export function readRun(
     return null;
   }
   const scenario = applyMode(
-    storm === true ? underStorm(seeded, drawStorm(seeded, seeded.seed)) : seeded,
+    storm === true ? underSchedule(seeded, drawFaultSchedule(seeded, seeded.seed)) : seeded,
     mode,
   );
   if (scenario === null) return null;
@@ -101,8 +101,8 @@ async function record(
   const simulation = new Simulation(scenario, {
     reel: {
       frame: (frame) => folder.frame(frame),
-      story: (story) => folder.story(story),
-      podStory: (story) => folder.podStory(story),
+      story: (trace) => folder.story(trace),
+      podStory: (trace) => folder.podStory(trace),
       decisions: (decisions) => folder.decisions(decisions),
       fact: (fact) => {
         histories.take(fact);

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { DEFAULT_PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
 import { writeDurably } from '../../live/base/durable-file.ts';
-import { drawStorm, underStorm } from '../../sim/generators/storm.ts';
+import { drawFaultSchedule, underSchedule } from '../../sim/generators/fault-schedule.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Baseline } from '../../sim/fuzz/baseline.ts';
@@ -42,12 +42,12 @@ const SOME_SEEDS = [1, 2, 3];
 
 /** Hashes the workload, faults and non-default parameters. A baseline therefore still applies if a default changes. */
 export function campaignFingerprint(scenario: ResolvedScenario): string {
-  const stormy = SOME_SEEDS.map((seed) => {
-    const run = underStorm({ ...scenario, seed }, drawStorm(scenario, seed));
+  const faulty = SOME_SEEDS.map((seed) => {
+    const run = underSchedule({ ...scenario, seed }, drawFaultSchedule(scenario, seed));
     const chosen = Object.entries(run.parameters).filter(
       ([name, value]) => value !== DEFAULT_PARAMETERS[name as ParameterName],
     );
     return hashScenario({ ...run, parameters: Object.fromEntries(chosen) as never }).slice(0, 16);
   });
-  return stormy.join(' ');
+  return faulty.join(' ');
 }

@@ -9,13 +9,13 @@ import { noteUnchecked } from '../terminal/unchecked.ts';
 import { federationFileOf, writeFederation } from '../../sim/fuzz/federations.ts';
 import { findFailure } from '../../sim/fuzz/first-failure.ts';
 import { shrinkScenario, type SmallestScenario } from '../../sim/fuzz/shrinking/shrink-scenario.ts';
-import { writeFaultSections, writeUnderStorm } from '../../sim/fuzz/shrinking/write-storm.ts';
+import { writeFaultSections, writeUnderSchedule } from '../../sim/fuzz/shrinking/write-schedule.ts';
 import { extensionInvariantOf, writeFound, writeResolved } from '../../sim/fuzz/shrinking/write-found.ts';
-import { drawStorm, underStorm } from '../../sim/generators/storm.ts';
+import { drawFaultSchedule, underSchedule } from '../../sim/generators/fault-schedule.ts';
 import { runSeeds } from '../../sim/fuzz/pool.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { readRawScenario, type RawScenario } from '../../sim/scenario/raw-scenario.ts';
-import { shrinkStorm, shrinkWhile } from '../../sim/fuzz/shrinking/shrink-storm.ts';
+import { shrinkSchedule, shrinkWhile } from '../../sim/fuzz/shrinking/shrink-schedule.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
 import { counted, printError, printLine, quoteForShell } from '../terminal/lines.ts';
@@ -61,12 +61,12 @@ function flagsOf({ checks = 'all' }: ShrinkFindingOptions): string {
 export async function shrinkFinding(file: string, options: ShrinkFindingOptions): Promise<number> {
   const { seed, storm = true, keepFederation = false, checks = 'all' } = options;
   const flags = flagsOf(options);
-  const isStormy = seed !== undefined && storm;
-  const scenario = loadToRun(file, isStormy ? undefined : seed);
+  const isFaulty = seed !== undefined && storm;
+  const scenario = loadToRun(file, isFaulty ? undefined : seed);
   if (scenario === null || refusesAggregate('shrink', scenario)) return USAGE;
   const seeded = { ...withChecks(withFastMode(scenario, false), checks), seed: seed ?? scenario.seed };
-  const what = `${isStormy || seed !== undefined ? `seed ${seeded.seed} of ` : ''}${file}`;
-  if (isStormy && (await isStopped(scenario, seed))) {
+  const what = `${isFaulty || seed !== undefined ? `seed ${seeded.seed} of ` : ''}${file}`;
+  if (isFaulty && (await isStopped(scenario, seed))) {
     printLine(`${what} exceeds the time or memory limit, so it cannot be shrunk. To see how it starts:`);
     console.log(
       `  npx watershed run ${file} --seed ${seed} --random-faults --until 10s${extensionFlags()}${outsideDataFlag()}`,
@@ -76,10 +76,10 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
   const usual = join('runs', `found-${scenario.name}-${seeded.seed}`);
   const written = readRawScenario(file);
   if (written !== null) {
-    const story = isStormy
-      ? writeUnderStorm(written, seeded, drawStorm(scenario, seed))
+    const base = isFaulty
+      ? writeUnderSchedule(written, seeded, drawFaultSchedule(scenario, seed))
       : withOwnFaults(inlineData(written, seeded), seeded);
-    const smallest = shrinkScenario(story, file, {
+    const smallest = shrinkScenario(base, file, {
       onRun: showProgress,
       keepFederation,
       checks,
@@ -90,14 +90,14 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
       // Scripts written for the first release read the resolved JSON at the default path.
       if (options.out === undefined) writeResolved(smallest.scenario, `${usual}.json`);
       reportYaml(smallest, file, options.out ?? `${usual}.yaml`, flags);
-      if (!keepFederation) hintAtFederation(story, smallest);
+      if (!keepFederation) hintAtFederation(base, smallest);
       return EXIT_CODES.violated;
     }
   }
   // If the failure cannot be expressed in YAML, shrink the resolved scenario instead.
-  const found = isStormy ? shrinkRandomFaults(seeded) : shrinkOwnFaults(seeded);
+  const found = isFaulty ? shrinkRandomFaults(seeded) : shrinkOwnFaults(seeded);
   if (found === null) {
-    if (isStormy)
+    if (isFaulty)
       noteUnchecked(
         'under random faults',
         listUnchecked(seeded.expectations, {
@@ -106,9 +106,9 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
         }),
       );
     printLine(
-      `${what} does not fail${isStormy ? ' with the random faults from `fuzz`. To try its own faults:' : ''}`,
+      `${what} does not fail${isFaulty ? ' with the random faults from `fuzz`. To try its own faults:' : ''}`,
     );
-    if (isStormy)
+    if (isFaulty)
       console.log(
         `  npx watershed shrink ${file} --seed ${seed} --no-random-faults${flags}${outsideDataFlag()}`,
       );
@@ -130,10 +130,10 @@ interface Found {
 }
 
 function shrinkRandomFaults(scenario: ResolvedScenario): Found | null {
-  const shrunk = shrinkStorm(scenario, scenario.seed);
+  const shrunk = shrinkSchedule(scenario, scenario.seed);
   if (shrunk === null) return null;
   const { storm, result } = shrunk;
-  return { scenario: underStorm(scenario, storm), failure: result.failure!, reasons: result.reasons };
+  return { scenario: underSchedule(scenario, storm), failure: result.failure!, reasons: result.reasons };
 }
 
 /** Shrinks only the faults, adversaries and orders of a resolved scenario. Users and nodes stay unchanged. */
@@ -142,8 +142,13 @@ function shrinkOwnFaults(scenario: ResolvedScenario): Found | null {
   if (found === null) return null;
   let smallest = { scenario, ...found };
   const { faults, malice = [], orders = [] } = scenario;
-  shrinkWhile({ faults, malice, orders }, (harm) => {
-    const smaller = { ...scenario, faults: harm.faults, malice: harm.malice, orders: harm.orders ?? [] };
+  shrinkWhile({ faults, malice, orders }, (schedule) => {
+    const smaller = {
+      ...scenario,
+      faults: schedule.faults,
+      malice: schedule.malice,
+      orders: schedule.orders ?? [],
+    };
     const failure = findFailure(smaller);
     if (failure?.failure !== found.failure) return false;
     smallest = { scenario: smaller, ...failure };
@@ -196,7 +201,7 @@ function reportResolved({ scenario, failure, reasons }: Found, path: string, fla
     counted(orders.length, 'order'),
   ];
   printLine(`smallest fault schedule found: ${counts.join(', ')}`);
-  for (const harm of [...faults, ...malice, ...orders]) printLine(`  ${JSON.stringify(harm)}`);
+  for (const fault of [...faults, ...malice, ...orders]) printLine(`  ${JSON.stringify(fault)}`);
   printNextSteps(reasons, path, flags);
   return EXIT_CODES.violated;
 }

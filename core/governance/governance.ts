@@ -1,5 +1,5 @@
 /**
- * Governance (R8.2). Operators vote on proposals, and their validators (tellers) agree on the results in a replicated
+ * Governance (R8.2). Operators vote on proposals, and their validators agree on the results in a replicated
  * decision log (chain). A cluster, a region and a council each have their own log.
  *
  * - documents/ defines the signed documents, with their tracks and changes.

@@ -37,7 +37,7 @@ import type { Track } from './documents/tracks.ts';
 import { askForLogs } from './gossip.ts';
 import { awaitedMembersOf, isRecoveringAlone, lacksWitness } from './sole-validator.ts';
 
-/** The duties of a validator (teller): the node that counts ballots and runs consensus for one operator. */
+/** The duties of a validator: the node that counts ballots and runs consensus for one operator. */
 
 /** Step timeout in the first round. It grows by GROWTH_US each round. */
 const WAIT_US = 2_000_000;

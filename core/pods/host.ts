@@ -64,7 +64,7 @@ import { beginSetWrite, isSetStored, onSetStored, restoreMajority } from '../maj
  *
  * - client/ runs on gateways: it routes requests to hosts, and encrypts and decrypts contents.
  * - operations/ runs each request on a host until it is durable.
- * - metadata/ spreads policies, consent logs and tombstones (`law` in the code) to every host, under leases.
+ * - metadata/ spreads policies, consent logs and tombstones (the `law` field) to every host, under leases.
  * - replication/ transfers, verifies and repairs replicas (`copy` in the code).
  * - access/ authorises reads, writes and exports, and manages encryption keys.
  * - base/ has the host's state, and the rules that place and merge replicas and receipts.
@@ -86,9 +86,9 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
     pods.unconfirmedUs = record.podAbsence.unconfirmedUs;
   }
   if (record.podLaw !== null) {
-    const law = record.podLaw as PodEntry['law'];
-    const entry = pods.entries.get(law.pod) ?? createEntry(pods, law);
-    entry.law = law;
+    const metadata = record.podLaw as PodEntry['law'];
+    const entry = pods.entries.get(metadata.pod) ?? createEntry(pods, metadata);
+    entry.law = metadata;
     entry.storedLawSeq = entry.lawSeq;
   }
   if (record.podStaged !== null) restoreStaged(entryOf(pods, record.podStaged.pod), record.podStaged.damaged);
@@ -175,7 +175,11 @@ function restartLostCounters(step: Step, pods: PodHost): void {
 }
 
 /** Handles metadata from another host, and confirms it only once it is on disk. */
-export function onPodMetadata(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.POD_LAW>): void {
+export function onPodMetadata(
+  step: Step,
+  pods: PodHost,
+  envelope: Envelope<typeof kinds.POD_METADATA>,
+): void {
   const { law, seq } = envelope.body;
   const entry = learnMetadata(step, pods, law);
   if (entry === null) return;
@@ -248,7 +252,13 @@ function runTask(step: Step, pods: PodHost, entry: PodEntry, task: Task, conditi
   } else if (entry.law.deletion !== null && !isClean(pods, entry)) {
     // Confirm a deletion only after the keys and the replica are gone.
     queueTask(entry, task);
-  } else sendTaskReply(step, task, kinds.POD_LAW_KEPT, confirmationOf(pods, entry, task.revision, step.now));
+  } else
+    sendTaskReply(
+      step,
+      task,
+      kinds.POD_METADATA_STORED,
+      confirmationOf(pods, entry, task.revision, step.now),
+    );
 }
 
 function sendTaskReply<K extends Kind>(

@@ -265,7 +265,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     on: atHost(fromPeerHost(onPodKeyCopy)),
   },
   {
-    kind: kinds.POD_LAW,
+    kind: kinds.POD_METADATA,
     operation: 'pod-law',
     direction: 'pod host → pod host',
     section: 'R6.1-3',
@@ -276,7 +276,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     on: atHost(fromPeerHost(onPodMetadata)),
   },
   {
-    kind: kinds.POD_LAW_KEPT,
+    kind: kinds.POD_METADATA_STORED,
     operation: 'pod-law-kept',
     direction: 'pod host → pod host',
     section: 'R6.1-3',
@@ -325,7 +325,11 @@ function onReplicaStored(step: Step, pods: PodHost, envelope: Envelope<typeof ki
   onReplicaAck(step, pods, entry);
 }
 
-function onMetadataStored(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.POD_LAW_KEPT>): void {
+function onMetadataStored(
+  step: Step,
+  pods: PodHost,
+  envelope: Envelope<typeof kinds.POD_METADATA_STORED>,
+): void {
   const { pod, circle, majority = null } = envelope.body;
   const entry = pods.entries.get(pod);
   if (entry === undefined) return;

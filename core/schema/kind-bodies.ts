@@ -189,8 +189,8 @@ declare module '../kernel/payload.ts' {
     [kinds.POD_COPY]: PodCopied;
     [kinds.POD_OFFER]: PodOffer;
     [kinds.POD_KEPT]: PodKept;
-    [kinds.POD_LAW]: PodMetadataUpdate;
-    [kinds.POD_LAW_KEPT]: PodMetadataAck;
+    [kinds.POD_METADATA]: PodMetadataUpdate;
+    [kinds.POD_METADATA_STORED]: PodMetadataAck;
     [kinds.POD_KEY_COPY]: PodKeyCopied;
     [kinds.MODEL_PAGE]: PageReply;
     [kinds.CHUNK]: ChunkReply;

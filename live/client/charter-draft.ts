@@ -36,7 +36,7 @@ export class CharterDraft {
   static draft(
     told: Record<string, unknown>,
     { ids, genesis: founding, wallUs }: DecisionLog,
-    tellers: readonly NodeCard[],
+    validators: readonly NodeCard[],
     tracks: readonly Track[],
   ): CharterDraft {
     const { node, wallMs, genesis, names } = told;
@@ -48,11 +48,11 @@ export class CharterDraft {
       signatures: [],
       council: null,
       tellers: founding.operators.map((operator, i) => {
-        const { id, bootNumber: boot } = tellers[i]!;
+        const { id, bootNumber: boot } = validators[i]!;
         return { operator, teller: ids.peerOf(id), boot };
       }),
     };
-    const called = Object.fromEntries(tellers.map(({ id, name }) => [id, name]));
+    const called = Object.fromEntries(validators.map(({ id, name }) => [id, name]));
     const more = { names: { ...fieldsOf(names, 'names'), ...called }, documents: [] };
     return new CharterDraft({ format: 1, node, wallMs, genesis, ...more }, ids, 'answer', charter);
   }

@@ -120,7 +120,7 @@ export class Operator {
     return latest?.teller === this.caller.ids.peerOf(id) && latest.boot === bootNumber;
   }
 
-  /** Appoints this operator's validator (teller), effective from the next entry. */
+  /** Appoints this operator's validator, effective from the next entry. */
   async appoint({ id, bootNumber }: NodeCard): Promise<void> {
     const { appointed } = this.chain;
     const known = [...this.all('appointment'), ...appointed.values()].map(({ version }) => version);

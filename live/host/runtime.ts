@@ -218,8 +218,9 @@ export class NodeRuntime {
       this.recovery.start();
       this.onBooted();
     }
-    const liar = live.liarIn(envelope);
-    if (liar !== null) log.warn({ liar }, 'a peer sent invalid model data and will not be asked again');
+    const adversary = live.adversaryIn(envelope);
+    if (adversary !== null)
+      log.warn({ liar: adversary }, 'a peer sent invalid model data and will not be asked again');
     if (noted.note === NOTE_EXPIRED && noted.chosen === envelope.from)
       log.error('the admission has expired; the node is outside its cluster until the operators renew it');
     if (noted.note === NOTE_POD_ABSENCE)

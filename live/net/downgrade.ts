@@ -6,7 +6,15 @@ import { hasKind, type Kind, type BodyFor } from '../../core/kernel/payload.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import { RULINGS_GOSSIP, type Gossip } from '../../core/rulings/replication.ts';
-import { CROSS, LEASE, LEASED, POD_LAW_KEPT, POD_WRITTEN, RUN, WORKING } from '../../core/schema/kinds.ts';
+import {
+  CROSS,
+  LEASE,
+  LEASED,
+  POD_METADATA_STORED,
+  POD_WRITTEN,
+  RUN,
+  WORKING,
+} from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { knowsChunks, knowsHostSets, type Greeting } from './greeting.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
@@ -53,7 +61,7 @@ export function downgrade(envelope: Envelope, ids: Ids): Uint8Array | null {
   return body === null ? null : encodeWith(envelope, body, ids);
 }
 
-const HOST_SET_KINDS = [LEASE, LEASED, POD_LAW_KEPT, KEYS_PULL, KEYS_PAGE];
+const HOST_SET_KINDS = [LEASE, LEASED, POD_METADATA_STORED, KEYS_PULL, KEYS_PAGE];
 
 /** Returns the envelope's encoding for a node of release 0.4.0 or earlier, or null if it needs no change. */
 export function omitNewFields(envelope: Envelope, ids: Ids): Uint8Array | null {

@@ -21,7 +21,7 @@ import {
   type Fault,
 } from './content-transfer.ts';
 import { Lanes } from './lanes.ts';
-import { budgetOf, isBulk, placeOf, podOf, type PodDataEnvelope } from './pod-cargo.ts';
+import { budgetOf, isBulk, placeOf, podOf, type PodDataEnvelope } from './pod-data.ts';
 
 const DOWNLOADS_PER_LANE = 6;
 /** A frame with data from the disk waits until less than this is queued on its connection. */

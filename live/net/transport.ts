@@ -23,7 +23,7 @@ import { knowsChunks, OWN_GREETING, readGreeting, type PeerGreeting } from './gr
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
 import { peerIdOf } from './peer-tls.ts';
-import { carriesPodData } from './pod-cargo.ts';
+import { carriesPodData } from './pod-data.ts';
 import { PodTransfer } from './pod-transfer.ts';
 import { isWelcome, maySend, type KnownPeers, type PeerClass } from './standing.ts';
 import { Tunnel } from './tunnel.ts';

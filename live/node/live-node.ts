@@ -249,8 +249,8 @@ export class LiveNode {
       deviceOf: (envelope) => this.deviceOf(envelope),
       send: (envelope, bytes) => this.send(envelope, bytes),
       onNoted: (envelope, wallUs) => {
-        const liar = this.liarIn(envelope);
-        if (liar !== null) this.lies.set(liar, (this.lies.get(liar) ?? 0) + 1);
+        const adversary = this.adversaryIn(envelope);
+        if (adversary !== null) this.lies.set(adversary, (this.lies.get(adversary) ?? 0) + 1);
         if (envelope.body.note === NOTE_POD_DAMAGED) this.damageFound++;
         this.events.onNoted(envelope, wallUs);
       },
@@ -343,7 +343,7 @@ export class LiveNode {
   }
 
   /** If the note reports invalid model data, returns the sender's name. Otherwise returns null. */
-  liarIn({ body }: Envelope<typeof NOTED>): string | null {
+  adversaryIn({ body }: Envelope<typeof NOTED>): string | null {
     const { note, chosen } = body;
     if (note !== NOTE_LIED) return null;
     const id = this.ids.idOf(chosen);

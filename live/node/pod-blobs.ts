@@ -10,7 +10,7 @@ import type { Contents } from '../devices/contents.ts';
 import type { Release } from '../devices/pod-buffer.ts';
 import { refsOf } from '../net/content-transfer.ts';
 import { Lanes } from '../net/lanes.ts';
-import { carriesPodData, placeOf, podOf } from '../net/pod-cargo.ts';
+import { carriesPodData, placeOf, podOf } from '../net/pod-data.ts';
 
 const MAX_LOCAL_READS = 8;
 

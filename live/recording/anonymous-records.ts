@@ -24,8 +24,8 @@ export class AnonymousTraces {
     this.models = new Set([...models, ...nodes.flatMap((node) => node.models)]);
   }
 
-  of(story: RequestStory): RequestStory {
-    const { askedUs, endedUs, cluster, gateway, model, outcome, servedBy, server, steps } = story;
+  of(trace: RequestStory): RequestStory {
+    const { askedUs, endedUs, cluster, gateway, model, outcome, servedBy, server, steps } = trace;
     const named = (node: string): string => (this.nodes.has(node) ? node : OTHER_NODE);
     // A user can type any text as the model. A name is stored only if a node has that model.
     if (outcome === 'OK') this.models.add(model);
@@ -36,8 +36,8 @@ export class AnonymousTraces {
       gateway,
       outcome,
       servedBy,
-      ...(story.firstTokenUs !== undefined && { firstTokenUs: story.firstTokenUs }),
-      ...(story.waitedUs !== undefined && { waitedUs: story.waitedUs }),
+      ...(trace.firstTokenUs !== undefined && { firstTokenUs: trace.firstTokenUs }),
+      ...(trace.waitedUs !== undefined && { waitedUs: trace.waitedUs }),
       id: `r${++this.count}`,
       model: this.models.has(model) ? model : 'unknown model',
       server: server === null ? null : named(server),

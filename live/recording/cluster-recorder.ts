@@ -15,7 +15,7 @@ import { LiveMoney, type MoneySource } from './live-money.ts';
 import { moneyReportSchema } from './money-report.ts';
 
 /** The notes about a request can come one poll later than its outcome. */
-const STORY_DELAY_MS = 1.5 * FRAME_PERIOD_MS;
+const TRACE_DELAY_MS = 1.5 * FRAME_PERIOD_MS;
 /** The first page waits this long for members that do not respond. */
 const FIRST_POLL_MS = 1_500;
 
@@ -106,7 +106,7 @@ export class ClusterRecorder {
         topology.members[i]?.source !== 'index');
     if (recording !== null && ids.every((_, i) => isSettled(i))) return recording;
     recording?.recorder.close();
-    const recorder = new LiveRecorder(header, ids, STORY_DELAY_MS);
+    const recorder = new LiveRecorder(header, ids, TRACE_DELAY_MS);
     const decisions = new DecisionReports(this.live, recorder.startedWallUs);
     const { parameters } = this.live.driver.node.config;
     const money = new LiveMoney(parameters, recorder.startedWallUs, () => this.listMoneySources());

@@ -17,9 +17,9 @@ import { isCodedReason } from '../../core/wording/reason.ts';
 import { upgradeTrace } from '../../viz/data/released-runs.ts';
 
 export const FRAME_PERIOD_MS = 1_000;
-const STORY_DELAY_MS = 500;
+const TRACE_DELAY_MS = 500;
 /** Limit on traces of unfinished requests. The oldest are dropped. */
-const MAX_OPEN_STORIES = 10_000;
+const MAX_OPEN_TRACES = 10_000;
 
 export class LiveRecorder {
   readonly source: MemoryFrameSource;
@@ -43,15 +43,15 @@ export class LiveRecorder {
   private readonly steps = new Map<string, TraceStep[]>();
   /** The requests that have ended and still wait for notes, with the index of their gateway. */
   private readonly ended = new Map<EndedTrace, number>();
-  private readonly storyDelayMs: number;
+  private readonly traceDelayMs: number;
   private readonly timer: NodeJS.Timeout;
   private traffic = new Map<string, [number, number, number, number]>();
   private outcomes: Record<string, number> = {};
   private served = { local: 0, cluster: 0, federation: 0 };
 
   /** `ids` follows the order of `header.nodes`. `storyDelayMs` is how long to wait for notes after a request ends. */
-  constructor(header: FrameHeader, ids: readonly string[], storyDelayMs = STORY_DELAY_MS) {
-    this.storyDelayMs = storyDelayMs;
+  constructor(header: FrameHeader, ids: readonly string[], traceDelayMs = TRACE_DELAY_MS) {
+    this.traceDelayMs = traceDelayMs;
     this.source = new MemoryFrameSource(header);
     this.decisions = new LiveDecisions(header);
     this.standings = new LiveStandings(header, ids);
@@ -77,7 +77,7 @@ export class LiveRecorder {
         const steps = this.steps.get(message.request) ?? [];
         if (steps.length === 0) this.steps.set(message.request, steps);
         steps.push(message.step);
-        if (this.steps.size > MAX_OPEN_STORIES) this.steps.delete(this.steps.keys().next().value!);
+        if (this.steps.size > MAX_OPEN_TRACES) this.steps.delete(this.steps.keys().next().value!);
         return;
       }
       case 'ended':
@@ -104,7 +104,7 @@ export class LiveRecorder {
   /** Records the last requests at once. Playback ends at the last frame, so that frame must follow them. */
   close(): void {
     clearInterval(this.timer);
-    for (const [story, node] of this.ended) this.finishStory(node, story);
+    for (const [trace, node] of this.ended) this.finishTrace(node, trace);
     if (Object.keys(this.outcomes).length > 0) this.takeFrame();
   }
 
@@ -139,21 +139,21 @@ export class LiveRecorder {
     }
   }
 
-  private takeEnd(node: number, story: EndedTrace): void {
-    this.outcomes[story.outcome] = (this.outcomes[story.outcome] ?? 0) + 1;
-    if (story.servedBy !== null) this.served[story.servedBy]++;
+  private takeEnd(node: number, trace: EndedTrace): void {
+    this.outcomes[trace.outcome] = (this.outcomes[trace.outcome] ?? 0) + 1;
+    if (trace.servedBy !== null) this.served[trace.servedBy]++;
     // The last report may still count this request as open.
     this.opens[node] = Math.max(0, this.opens[node]! - 1);
-    this.ended.set(story, node);
-    setTimeout(() => this.finishStory(node, story), this.storyDelayMs).unref();
+    this.ended.set(trace, node);
+    setTimeout(() => this.finishTrace(node, trace), this.traceDelayMs).unref();
   }
 
-  private finishStory(node: number, story: EndedTrace): void {
-    if (!this.ended.delete(story)) return;
+  private finishTrace(node: number, trace: EndedTrace): void {
+    if (!this.ended.delete(trace)) return;
     const { name, cluster } = this.source.header.nodes[node]!;
-    const steps = this.steps.get(story.request) ?? [];
-    this.steps.delete(story.request);
-    const { request, askedWallUs, endedWallUs, reason, ...told } = story;
+    const steps = this.steps.get(trace.request) ?? [];
+    this.steps.delete(trace.request);
+    const { request, askedWallUs, endedWallUs, reason, ...told } = trace;
     const finished: RequestStory = {
       ...told,
       ...(isCodedReason(reason) && { reason }),
@@ -166,7 +166,7 @@ export class LiveRecorder {
         .toSorted((left, right) => left.wallUs - right.wallUs)
         .map(({ wallUs, ...step }) => ({ timeUs: this.timeOf(wallUs), ...step })),
     };
-    this.source.pushStory(upgradeTrace(finished));
+    this.source.pushTrace(upgradeTrace(finished));
   }
 
   private takeFrame(): void {

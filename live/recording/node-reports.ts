@@ -53,7 +53,7 @@ export class NodeReports {
     const { live } = this;
     const { person, boot, n, question, askedWallUs, endedWallUs, answer, refused, priority } = ending;
     const reason = upgradeReason(refused?.detail ?? '');
-    const story = {
+    const trace = {
       request: `${live.ids.idOf(person)}/${boot}/${n}`,
       askedWallUs,
       endedWallUs,
@@ -66,7 +66,7 @@ export class NodeReports {
       detail: explain(reason),
       ...reasonField(reason),
     };
-    return { type: 'ended', story, priority, computedUs: answer?.computedUs ?? null };
+    return { type: 'ended', story: trace, priority, computedUs: answer?.computedUs ?? null };
   }
 
   /** Returns the node's view of models and trust levels if it has changed since the last call, and otherwise null. */

@@ -52,7 +52,7 @@ export class SessionWriter {
   private readonly unsubscribe: () => void;
   private readonly timers: readonly NodeJS.Timeout[];
   private frames: Frame[] = [];
-  private stories: RequestStory[] = [];
+  private traces: RequestStory[] = [];
   private money: Money | null = null;
   private writtenDecisions: Decisions | null = null;
   private isFailing = false;
@@ -72,7 +72,7 @@ export class SessionWriter {
     const anonymous = new AnonymousTraces(source.header);
     this.unsubscribe = source.subscribe(
       (frame) => this.frames.push(frame),
-      (story) => this.stories.push(anonymous.of(story)),
+      (trace) => this.traces.push(anonymous.of(trace)),
     );
     this.timers = [
       setInterval(() => this.flush(), FLUSH_MS).unref(),
@@ -90,12 +90,12 @@ export class SessionWriter {
 
   /** Writes the pending data. It never throws. */
   flush(): void {
-    const { frames, stories } = this;
+    const { frames, traces } = this;
     if (frames.length === 0 && !existsSync(this.session)) return;
     this.frames = [];
-    this.stories = [];
+    this.traces = [];
     try {
-      this.write(frames, stories);
+      this.write(frames, traces);
       this.isFailing = false;
     } catch (error) {
       if (!this.isFailing) this.onError(error);
@@ -118,7 +118,7 @@ export class SessionWriter {
     }
   }
 
-  private write(frames: readonly Frame[], stories: readonly RequestStory[]): void {
+  private write(frames: readonly Frame[], traces: readonly RequestStory[]): void {
     const { bavail, bsize } = statfsSync(this.folder);
     if (bavail * bsize < this.limits.minFreeBytes)
       throw new Error(
@@ -126,7 +126,7 @@ export class SessionWriter {
       );
     if (!existsSync(join(this.session, SESSION_FILES.header))) this.begin();
     this.append(SESSION_FILES.frames, frames, (all) => (all.length < 4 ? [] : thinFrames(all)));
-    this.append(SESSION_FILES.requests, stories, withoutOldest);
+    this.append(SESSION_FILES.requests, traces, withoutOldest);
     const { decisions } = this.source;
     if (decisions !== this.writtenDecisions)
       this.replace(

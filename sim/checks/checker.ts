@@ -1,6 +1,6 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import { NOISE_BOOT } from '../malice/malice.ts';
+import { NOISE_BOOT } from '../adversaries/behaviour.ts';
 import { Testers } from '../people/operators/testers.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
@@ -105,10 +105,10 @@ export class Checker implements Watcher {
   readonly accuracy = new DetectorAccuracy();
   readonly coverage = new Coverage();
   private readonly disks = new DiskTraffic();
-  private readonly calm: RecoveryWatch;
+  private readonly faultless: RecoveryWatch;
   private readonly audit: FinalAuditCheck | undefined;
   private readonly goals: GoalWatch;
-  private readonly judges: ActiveInvariants;
+  private readonly checks: ActiveInvariants;
   private readonly dispatch: Dispatch;
   private readonly asserted = new Map<string, AssertedInvariant>();
   private readonly noteCounts = new Float64Array(kinds.NOTES.length);
@@ -121,10 +121,10 @@ export class Checker implements Watcher {
     invariants.push(...createExtensionInvariants(scenario, this.lineage));
     this.invariants = invariants.filter((one) => !isSuspended(scenario, one));
     for (const one of this.invariants) if (one instanceof AssertedInvariant) this.asserted.set(one.name, one);
-    this.calm = new RecoveryWatch(scenario);
+    this.faultless = new RecoveryWatch(scenario);
     this.audit = this.invariants.find((one) => one instanceof FinalAuditCheck);
     this.goals = new GoalWatch(scenario.expectations.eventually ?? []);
-    this.judges = selectInvariants(invariants, scenario, isChecking);
+    this.checks = selectInvariants(invariants, scenario, isChecking);
     this.dispatch = dispatchOf(invariants);
   }
 
@@ -142,7 +142,7 @@ export class Checker implements Watcher {
       this.disks.note(world.machines[envelope.to], envelope.body.entries);
     if (kind === kinds.REFUSED) this.coverage.onRefused(envelope.body);
     if (world.scenario.pods !== undefined) hostViews.onHandled(world, envelope);
-    this.dispatch.handled[kind](this.judges, world, envelope, cause);
+    this.dispatch.handled[kind](this.checks, world, envelope, cause);
   }
 
   onSent(world: World, envelope: Envelope): void {
@@ -152,11 +152,11 @@ export class Checker implements Watcher {
     if (kind === kinds.STORE && envelope.to < 0)
       this.disks.note(world.machines[envelope.from], envelope.body.writes);
     if (world.scenario.pods !== undefined) hostViews.onSent(world, envelope);
-    this.dispatch.sent[kind](this.judges, world, envelope);
+    this.dispatch.sent[kind](this.checks, world, envelope);
   }
 
   onStep(world: World, machine: Machine, monoUs: number): void {
-    this.dispatch.step(this.judges, world, machine, monoUs);
+    this.dispatch.step(this.checks, world, machine, monoUs);
   }
 
   onAsserted(world: World, machine: Machine, name: string, failure: string | null): void {
@@ -174,7 +174,7 @@ export class Checker implements Watcher {
     this.coverage.onNoted(envelope.body);
     this.accuracy.onNoted(world, envelope);
     if (world.scenario.pods !== undefined) hostViews.onNoted(world, envelope);
-    this.dispatch.noted[note](this.judges, world, envelope);
+    this.dispatch.noted[note](this.checks, world, envelope);
   }
 
   onAnnounced(world: World, event: WorldEvent, subject: string): void {
@@ -186,9 +186,9 @@ export class Checker implements Watcher {
     sampleHealth(world);
     sampleAttestations(world);
     world.orders.keyOwners.tryRevoked();
-    this.dispatch.tick(this.judges, world);
+    this.dispatch.tick(this.checks, world);
     this.goals.onTick(world);
-    this.calm.onTick(world);
+    this.faultless.onTick(world);
   }
 
   /** Discards the state of the requests that the world has released. */
@@ -199,8 +199,8 @@ export class Checker implements Watcher {
 
   /** True if the run should continue because the final audit or a recovery condition is pending, and nothing has failed. */
   get isWaiting(): boolean {
-    if (this.calm.late().length > 0) return false;
-    return this.calm.isWaiting || (this.audit?.isWaiting === true && !this.isBreached);
+    if (this.faultless.late().length > 0) return false;
+    return this.faultless.isWaiting || (this.audit?.isWaiting === true && !this.isBreached);
   }
 
   /** True once any invariant is violated. The verdict and its first reason can no longer change. */
@@ -280,10 +280,10 @@ export class Checker implements Watcher {
 
   /** Returns the first 20 violations in time order. A verdict's reasons start with these. */
   breaches(): NamedViolation[] {
-    const breaches = this.invariants.flatMap(({ name, tier, breaches }) =>
-      breaches.map((breach) => ({ invariant: name, tier, ...breach })),
+    const violations = this.invariants.flatMap(({ name, tier, breaches }) =>
+      breaches.map((violation) => ({ invariant: name, tier, ...violation })),
     );
-    return breaches.sort((left, right) => left.event - right.event).slice(0, MAX_REASONS);
+    return violations.sort((left, right) => left.event - right.event).slice(0, MAX_REASONS);
   }
 
   private describeViolations(): string[] {
@@ -298,11 +298,11 @@ export class Checker implements Watcher {
   private stalls(world: World): string[] {
     const open = world.users
       .openRequests()
-      .filter(({ cluster }) => this.calm.isWatched(world.scenario.clusters[cluster].name));
-    const isCalm = world.scenario.calm !== undefined;
-    const late = this.calm.late().map((what) => `did not recover: ${what}`);
+      .filter(({ cluster }) => this.faultless.isWatched(world.scenario.clusters[cluster].name));
+    const isUndisturbed = world.scenario.calm !== undefined;
+    const late = this.faultless.late().map((what) => `did not recover: ${what}`);
     // In a recovery phase, clients send requests until the end, so only overdue requests count.
-    const waiting = isCalm
+    const waiting = isUndisturbed
       ? []
       : open
           .filter((request) => world.users.isStalled(request))

@@ -145,7 +145,7 @@ export class DetectorAccuracy implements Watcher {
 function isCutFrom({ network }: World, from: Machine, to: Machine, kind: number): boolean {
   return network
     .link(from.cluster, to.cluster)
-    .harms.some((harm) => harm.act === CUTS && harm.concerns(kind, from.peer, to.peer));
+    .harms.some((fault) => fault.act === CUTS && fault.concerns(kind, from.peer, to.peer));
 }
 
 /** Computes percentiles by the nearest-rank method. */

@@ -31,7 +31,7 @@ export function selectInvariants(
   });
 }
 
-type Call<Arguments extends unknown[]> = (judges: ActiveInvariants, world: World, ...rest: Arguments) => void;
+type Call<Arguments extends unknown[]> = (checks: ActiveInvariants, world: World, ...rest: Arguments) => void;
 
 /** Functions that call the subscribed invariants in order. The arrays are indexed by message kind or note type. */
 export interface Dispatch {
@@ -67,12 +67,12 @@ function compileDispatch(invariants: readonly Invariant[]): Dispatch {
   const compiled = new Map<string, Call<unknown[]>>();
   const compile = (hook: keyof typeof ARGUMENTS, isWatching: (watches: Watches) => boolean | undefined) => {
     const calls = invariants.flatMap((one, i) =>
-      one[hook] !== undefined && isWatching(one.watches) ? `judges[${i}]?.${hook}(${ARGUMENTS[hook]});` : [],
+      one[hook] !== undefined && isWatching(one.watches) ? `checks[${i}]?.${hook}(${ARGUMENTS[hook]});` : [],
     );
     const body = calls.join('\n');
     if (!compiled.has(body))
       // eslint-disable-next-line no-restricted-globals
-      compiled.set(body, new Function('judges', ARGUMENTS[hook], body) as Call<unknown[]>);
+      compiled.set(body, new Function('checks', ARGUMENTS[hook], body) as Call<unknown[]>);
     return compiled.get(body)!;
   };
   return {

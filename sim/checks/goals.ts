@@ -8,7 +8,7 @@ export class GoalWatch {
   /** The time since which each goal has held continuously, or null if it does not hold. */
   private readonly reachedUs: (number | null)[];
   private quietUs = 0;
-  private harm = '';
+  private fault = '';
 
   constructor(goals: readonly ResolvedGoal[]) {
     this.goals = goals;
@@ -17,9 +17,9 @@ export class GoalWatch {
 
   onTick(world: World): void {
     if (this.goals.length === 0) return;
-    const harm = world.faults.disruptions.map(({ fired, isOn }) => `${fired} ${isOn}`).join();
-    if (harm !== this.harm) {
-      this.harm = harm;
+    const fault = world.faults.disruptions.map(({ fired, isOn }) => `${fired} ${isOn}`).join();
+    if (fault !== this.fault) {
+      this.fault = fault;
       this.quietUs = world.nowUs;
       this.reachedUs.fill(null);
     }

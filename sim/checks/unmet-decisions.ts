@@ -41,7 +41,7 @@ export function missingDecisions(world: World, members: readonly Machine[]): str
   });
 }
 
-/** Time allowed for validators (tellers) to agree after a ballot closes, within a cluster and across clusters. */
+/** Time allowed for validators to agree after a ballot closes, within a cluster and across clusters. */
 const AGREED_US = 10_000_000;
 const AGREED_REMOTE_US = 30_000_000;
 

@@ -4,7 +4,7 @@ import { hexWord } from '../../core/kernel/digest.ts';
 import { mixWord } from '../../core/kernel/rng.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
-import type { NetworkFilter } from '../malice/malice.ts';
+import type { NetworkFilter } from '../adversaries/behaviour.ts';
 import type { ResolvedNode, ResolvedScenario } from '../scenario/resolved.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import { World } from '../world/world.ts';

@@ -40,6 +40,6 @@ function isCut(world: World, from: Machine, to: Machine, kind: number): boolean 
   const cuts = (one: Machine, other: Machine): boolean =>
     network
       .link(one.cluster, other.cluster)
-      .harms.some((harm) => harm.act === CUTS && harm.concerns(kind, one.peer, other.peer));
+      .harms.some((fault) => fault.act === CUTS && fault.concerns(kind, one.peer, other.peer));
   return from !== to && (cuts(from, to) || cuts(to, from));
 }

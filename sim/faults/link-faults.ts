@@ -11,17 +11,17 @@ const onLinks: FaultHandler<LinkFault> = {
   begin(world, armed) {
     const laid = linkStatesOf(world, armed);
     world.network.laid.set(armed, laid);
-    for (const [{ harms }, harm] of laid) {
-      const place = harms.findIndex(({ act }) => act > harm.act);
-      harms.splice(place < 0 ? harms.length : place, 0, harm);
+    for (const [{ harms }, fault] of laid) {
+      const place = harms.findIndex(({ act }) => act > fault.act);
+      harms.splice(place < 0 ? harms.length : place, 0, fault);
     }
   },
   end(world, armed) {
     const laid = world.network.laid.get(armed) ?? [];
     world.network.laid.delete(armed);
-    for (const [{ harms }, harm] of laid) harms.splice(harms.indexOf(harm), 1);
-    for (const [, harm] of laid) {
-      for (const { slot, word } of harm.held) world.transport.sendOn(slot, word);
+    for (const [{ harms }, fault] of laid) harms.splice(harms.indexOf(fault), 1);
+    for (const [, fault] of laid) {
+      for (const { slot, word } of fault.held) world.transport.sendOn(slot, word);
     }
   },
 };

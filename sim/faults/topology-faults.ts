@@ -55,14 +55,14 @@ function reroute(world: World, cuts: readonly ArmedFault<CutLink>[]): number[][]
     removePartition(world, armed);
     // Several cuts can cause one partition together, so each of them counts the dropped envelopes.
     const laid = [...blocked].map(([link, ends]) => [link, new LinkFaultState(armed, null, ends)] as const);
-    for (const [{ harms }, harm] of laid) harms.unshift(harm);
+    for (const [{ harms }, fault] of laid) harms.unshift(fault);
     network.laid.set(armed, laid);
   }
   return routes;
 }
 
 function removePartition({ network }: World, armed: ArmedFault<LinkFault | CutLink>): void {
-  for (const [{ harms }, harm] of network.laid.get(armed) ?? []) harms.splice(harms.indexOf(harm), 1);
+  for (const [{ harms }, fault] of network.laid.get(armed) ?? []) harms.splice(harms.indexOf(fault), 1);
   network.laid.delete(armed);
 }
 

@@ -6,12 +6,12 @@ import type { Verdict } from '../checks/checker.ts';
 import { unseenBranches } from '../checks/coverage.ts';
 import { collectRunMetrics, type RunMetrics } from '../record/figures.ts';
 import {
-  drawStorm,
-  underStorm,
+  drawFaultSchedule,
+  underSchedule,
   type FaultKind,
   type MaliciousRole,
   type Storm,
-} from '../generators/storm.ts';
+} from '../generators/fault-schedule.ts';
 import { BudgetExceeded, eventBudgetOf } from '../base/run-limits.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Tier } from '../invariants/support/invariant.ts';
@@ -55,18 +55,18 @@ export function runSeed(
   seed: number,
   watchers: readonly Watcher[] = [],
 ): SeedResult {
-  return runUnder({ ...scenario, seed }, drawStorm(scenario, seed), watchers);
+  return runUnder({ ...scenario, seed }, drawFaultSchedule(scenario, seed), watchers);
 }
 
 export function runUnder(
   scenario: ResolvedScenario,
-  storm: Storm,
+  schedule: Storm,
   watchers: readonly Watcher[] = [],
 ): SeedResult {
   const { seed } = scenario;
   let simulation;
   try {
-    const faulty = underStorm(scenario, storm);
+    const faulty = underSchedule(scenario, schedule);
     simulation = simulate(faulty, { mostEvents: eventBudgetOf(faulty), watchers });
   } catch (error) {
     return abortedResult(seed, failureOfError(error as Error), (error as Error).message);

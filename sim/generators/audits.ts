@@ -2,7 +2,7 @@ import { MS_US, SECOND_US } from '../../core/kernel/time.ts';
 import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../scenario/resolved.ts';
 import { randomStream } from './base/random-streams.ts';
 import { withProposals, type TimedChange } from './governance/authority.ts';
-import type { Storm } from './storm.ts';
+import type { Storm } from './fault-schedule.ts';
 
 const ORDERS = 8;
 const COMMUNITY = 3;
@@ -14,17 +14,17 @@ const COMMUNITY = 3;
 export function withAudits(
   { clusters, nodes, seed }: ResolvedScenario,
   window: ResolvedSwarm,
-  storm: Storm,
+  schedule: Storm,
 ): Storm {
   const draw = randomStream(seed, 'audits');
-  const voting = clusters.filter(({ name }) => storm.deciding?.[name] !== undefined);
-  if (voting.length === 0 || draw(1) > 0) return storm;
+  const voting = clusters.filter(({ name }) => schedule.deciding?.[name] !== undefined);
+  if (voting.length === 0 || draw(1) > 0) return schedule;
   const pick = <T>(items: readonly T[]): T => items[draw(items.length - 1)];
   const { name, operators } = pick(voting);
-  const governance = storm.deciding![name];
+  const governance = schedule.deciding![name];
   const fromUs = Math.max(window.fromUs, governance.fromUs + SECOND_US);
   const spanMs = Math.floor((window.untilUs - fromUs) / MS_US);
-  if (spanMs <= 0) return storm;
+  if (spanMs <= 0) return schedule;
   const drawTime = (share: number): number => fromUs + draw(Math.floor((spanMs - 1) * share)) * MS_US;
   const own = nodes.filter(({ cluster }) => cluster === name);
   const auditor = pick(own).name;
@@ -51,11 +51,11 @@ export function withAudits(
     forUs: pick([0, 10, 3_600, 3_600]) * SECOND_US,
   }));
   return {
-    ...storm,
+    ...schedule,
     deciding: {
-      ...storm.deciding,
+      ...schedule.deciding,
       [name]: withProposals(governance, changes.slice(0, 1 + draw(2)), window.untilUs),
     },
-    orders: [...(storm.orders ?? []), ...orders].sort((left, right) => left.atUs - right.atUs),
+    orders: [...(schedule.orders ?? []), ...orders].sort((left, right) => left.atUs - right.atUs),
   };
 }

@@ -3,9 +3,9 @@ import type { ResolvedCluster, ResolvedScenario, ResolvedSwarm } from '../scenar
 import { randomStream } from './base/random-streams.ts';
 import { drawMoment, drawOne, drawUs, type Sampler } from './base/sampling.ts';
 import { withOperatorRemoved } from './governance/authority.ts';
-import { mergePlots, type ClusterChange, type Plot } from './membership/variants.ts';
+import { mergeScripts, type ClusterChange, type EventScript } from './membership/variants.ts';
 import { uses, type Profile } from './profiles.ts';
-import type { Storm } from './storm.ts';
+import type { Storm } from './fault-schedule.ts';
 
 /** Every node verifies every admission, so boards would dominate the CPU time of larger scenarios. */
 const MAX_NODES = 64;
@@ -20,31 +20,31 @@ export function withBoards(
   scenario: ResolvedScenario,
   { fromUs, untilUs }: ResolvedSwarm,
   profile: Profile,
-  storm: Storm,
+  schedule: Storm,
 ): Storm {
   const { clusters, nodes, hasBoards, seed } = scenario;
   const chance = { fromUs, untilUs, draw: randomStream(seed, 'boards') };
   const fits = nodes.length <= MAX_NODES && clusters.every(({ detector = 'swim' }) => detector === 'swim');
-  if (hasBoards !== true && (!fits || chance.draw(2) === 0)) return storm;
+  if (hasBoards !== true && (!fits || chance.draw(2) === 0)) return schedule;
   const isBusy = uses(profile, 'membership', 'governance') && (hasBoards === true || chance.draw(2) === 0);
-  if (!isBusy) return { ...storm, hasBoards: true };
-  const deciding = { ...storm.deciding };
-  let plot: Plot = storm;
+  if (!isBusy) return { ...schedule, hasBoards: true };
+  const deciding = { ...schedule.deciding };
+  let script: EventScript = schedule;
   for (const cluster of clusters) {
     const { name, operators } = cluster;
-    plot = mergePlots(plot, { variant: { clusters: { [name]: drawRenewals(cluster, chance) } } });
+    script = mergeScripts(script, { variant: { clusters: { [name]: drawRenewals(cluster, chance) } } });
     if (!(name in deciding) || (operators?.count ?? 1) < 2 || chance.draw(1) === 0) continue;
     const atUs = Math.max(deciding[name].fromUs + SECOND_US, drawMoment(chance));
     deciding[name] = withOperatorRemoved(deciding[name], operators!.count, atUs, untilUs, chance.draw);
-    if (atUs < untilUs) plot = mergePlots(plot, drawMissedPeering(scenario, name, atUs, chance));
+    if (atUs < untilUs) script = mergeScripts(script, drawMissedPeering(scenario, name, atUs, chance));
   }
   return {
-    ...storm,
-    ...(storm.deciding === undefined ? {} : { deciding }),
+    ...schedule,
+    ...(schedule.deciding === undefined ? {} : { deciding }),
     hasBoards: true,
-    variant: plot.variant!,
-    faults: plot.faults!.toSorted((left, right) => left.atUs - right.atUs),
-    orders: plot.orders!.toSorted((left, right) => left.atUs - right.atUs),
+    variant: script.variant!,
+    faults: script.faults!.toSorted((left, right) => left.atUs - right.atUs),
+    orders: script.orders!.toSorted((left, right) => left.atUs - right.atUs),
   };
 }
 
@@ -62,7 +62,7 @@ function drawMissedPeering(
   cluster: string,
   atUs: number,
   chance: Sampler,
-): Plot {
+): EventScript {
   const free = peerings.filter(({ between, price }) => between.includes(cluster) && price === undefined);
   if (free.length === 0) return {};
   const { between, exports } = drawOne(chance, free);

@@ -32,7 +32,7 @@ import { drawTesters } from './membership/testers.ts';
 import { drawDemotions, drawMissedRuling } from './membership/demotions.ts';
 import type { BoundedSchedule } from './base/bounds.ts';
 import { drawUntil, uses, type Profile } from './profiles.ts';
-import type { Storm } from './storm.ts';
+import type { Storm } from './fault-schedule.ts';
 import { drawLongJobs, drawFewSlots } from './pods/long-operations.ts';
 import { drawJointDeparture } from './membership/joint-departures.ts';
 import { randomStream } from './base/random-streams.ts';

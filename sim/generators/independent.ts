@@ -12,11 +12,11 @@ import {
   MALICIOUS_ROLES,
   type MaliciousRole,
   type ResolvedMalice,
-} from '../scenario/malice/resolved-malice.ts';
-import { defaultSwarm } from '../scenario/malice/resolve-swarm.ts';
+} from '../scenario/adversaries/resolved-adversaries.ts';
+import { defaultSwarm } from '../scenario/adversaries/resolve-swarm.ts';
 import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../scenario/resolved.ts';
 import { createRoots, drawKeyed, keyOfName } from '../engine/seeds.ts';
-import type { Storm } from './storm.ts';
+import type { Storm } from './fault-schedule.ts';
 
 const FAULT_GENERATORS: Readonly<Record<FaultKind, FaultGenerator>> = {
   ...LINK_FAULT_GENERATORS,
@@ -39,23 +39,23 @@ export function swarmOf({ swarm, durationUs, start, topology }: ResolvedScenario
 }
 
 /** Returns an arbitrary of fault schedules that use only the given kinds of fault and adversary roles. */
-export function stormsOver(
+export function schedulesOver(
   scenario: ResolvedScenario,
   kinds: readonly FaultKind[] = swarmOf(scenario).kinds,
   roles: readonly MaliciousRole[] = DRAWN_ROLES,
 ): fc.Arbitrary<Storm> {
   const swarm = swarmOf(scenario);
-  return stormsOn(faultTargetsOf(scenario, swarm), swarm, kinds, roles);
+  return schedulesOn(faultTargetsOf(scenario, swarm), swarm, kinds, roles);
 }
 
-function stormsOn(
+function schedulesOn(
   ground: FaultTargets,
   { most, malice }: ResolvedSwarm,
   kinds: readonly FaultKind[],
   roles: readonly MaliciousRole[],
 ): fc.Arbitrary<Storm> {
   return fc
-    .record({ faults: faultsOver(ground, kinds, most), malice: maliceOver(ground, roles, malice) })
+    .record({ faults: faultsOver(ground, kinds, most), malice: adversariesOver(ground, roles, malice) })
     .map(({ faults, malice }) => ({ faults, malice }));
 }
 
@@ -73,7 +73,7 @@ function faultsOver(
     );
 }
 
-function maliceOver(
+function adversariesOver(
   ground: FaultTargets,
   roles: readonly MaliciousRole[],
   most: number,
@@ -139,12 +139,12 @@ export function drawIndependent(
   const everywhere = faultTargetsOf(scenario, swarm);
   const focus = drawFocus(everywhere, drawKeyed(nemesis, FOCUS, 0));
   const targets = focus === undefined ? everywhere : { ...everywhere, focus };
-  const storms = stormsOn(targets, swarm, drawKinds(seed, swarm.kinds), drawRoles(seed));
+  const schedules = schedulesOn(targets, swarm, drawKinds(seed, swarm.kinds), drawRoles(seed));
   // fast-check takes a 32-bit seed.
   const [orders] = fc.sample(ordersOver(scenario, targets, swarm, omitted), {
     seed: drawKeyed(nemesis, ORDERS, 0),
     numRuns: 1,
   });
   const parameters = drawParameters(drawKeyed(nemesis, PARAMETERS, 0));
-  return { ...fc.sample(storms, { seed: nemesis, numRuns: 1 })[0], orders, parameters };
+  return { ...fc.sample(schedules, { seed: nemesis, numRuns: 1 })[0], orders, parameters };
 }

@@ -1,6 +1,6 @@
 import { createRoots, drawKeyed } from '../engine/seeds.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { hasOnlyRequests } from './membership/plots.ts';
+import { hasOnlyRequests } from './membership/event-scripts.ts';
 
 /** The groups of generators that a seed can concentrate on. `pods` includes agents. */
 export type FuzzFeature = 'requests' | 'membership' | 'governance' | 'billing' | 'pods' | 'models';

@@ -9,7 +9,7 @@ import type { Frame } from './frame.ts';
 /** Polls the nodes' decision logs once per frame. */
 export class DecisionWatch {
   /** Keyed by scope name. */
-  private readonly stories = new Map<string, ProposalHistories>();
+  private readonly histories = new Map<string, ProposalHistories>();
 
   /** Returns the nodes that lag behind their cluster's log, or undefined if no cluster has a log yet. */
   look(world: World): Frame['behind'] {
@@ -21,7 +21,7 @@ export class DecisionWatch {
   }
 
   get told(): Decisions {
-    const all = [...this.stories.values()].map(({ told }) => told);
+    const all = [...this.histories.values()].map(({ told }) => told);
     return {
       proposals: all.flatMap(({ proposals }) => proposals),
       rules: all.flatMap(({ rules }) => rules),
@@ -37,17 +37,17 @@ export class DecisionWatch {
       archive: decisionsOf(machine, scope)?.archive ?? null,
     }));
     const archives = held.flatMap(({ archive }) => archive ?? []);
-    if (archives.length === 0) return this.stories.has(scope.name) ? [] : undefined;
-    let stories = this.stories.get(scope.name);
-    if (stories === undefined) this.stories.set(scope.name, (stories = createStories(world, scope)));
-    const tellers = new Set(archives[0].chain.rules.seats.map(({ teller }) => teller));
-    const ofTellers = held.flatMap(({ machine, archive }) =>
-      tellers.has(machine.peer) && machine.adversary === null ? (archive ?? []) : [],
+    if (archives.length === 0) return this.histories.has(scope.name) ? [] : undefined;
+    let histories = this.histories.get(scope.name);
+    if (histories === undefined) this.histories.set(scope.name, (histories = createHistories(world, scope)));
+    const validators = new Set(archives[0].chain.rules.seats.map(({ teller }) => teller));
+    const ofValidators = held.flatMap(({ machine, archive }) =>
+      validators.has(machine.peer) && machine.adversary === null ? (archive ?? []) : [],
     );
-    stories.look(world.nowUs, WALL_EPOCH_US + world.nowUs, ofTellers);
-    stories.findPrices(members.map(({ node }) => node));
+    histories.look(world.nowUs, WALL_EPOCH_US + world.nowUs, ofValidators);
+    histories.findPrices(members.map(({ node }) => node));
     // A node that sees a fork rolls its log back to before the fork, so lag is not meaningful.
-    if (stories.isContested) return [];
+    if (histories.isContested) return [];
     const most = Math.max(...archives.map(({ chain }) => chain.height));
     return held.flatMap(({ machine, archive }) => {
       const lacks = archive === null ? most + 1 : most - archive.chain.height;
@@ -56,7 +56,7 @@ export class DecisionWatch {
   }
 }
 
-function createStories({ identities, scenario }: World, { name }: Scope): ProposalHistories {
+function createHistories({ identities, scenario }: World, { name }: Scope): ProposalHistories {
   return new ProposalHistories({
     cluster: name,
     pure: identities,

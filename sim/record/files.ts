@@ -15,7 +15,7 @@ import { dirname, join, resolve } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import { FULL_TRACES } from '../base/fast-mode.ts';
 import type { Decisions } from './decisions.ts';
-import type { Fact, Frame, FrameHeader, PodStory, RequestStory, StoryStep } from './frame.ts';
+import type { Fact, Frame, FrameHeader, PodTrace, RequestStory, StoryStep } from './frame.ts';
 import type { Reel } from './recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { wrapResolved } from '../scenario/resolved-file.ts';
@@ -101,10 +101,10 @@ export class RunFolder implements Reel {
   readonly path: string;
   readonly trace: TraceFile | null;
   private readonly frames: LineFile;
-  private readonly stories: LineFile;
+  private readonly traces: LineFile;
   private readonly facts: LineFile;
   /** Null if the scenario has no pods. */
-  private readonly podStories: LineFile | null;
+  private readonly podTraces: LineFile | null;
   private readonly metrics: LineFile;
   private readonly fullTraces: number;
 
@@ -123,11 +123,11 @@ export class RunFolder implements Reel {
     this.frames.write(header);
     // The dashboard can open a run as soon as its header is on disk.
     this.frames.flush();
-    this.stories = new LineFile(join(path, 'requests.jsonl'));
+    this.traces = new LineFile(join(path, 'requests.jsonl'));
     this.facts = new LineFile(join(path, 'facts.jsonl'));
     this.metrics = new LineFile(join(path, 'metrics.csv'));
     this.metrics.writeLine(lineOf(METRICS.map(({ name }) => name)));
-    this.podStories = scenario.pods === undefined ? null : new LineFile(join(path, 'pod-requests.jsonl'));
+    this.podTraces = scenario.pods === undefined ? null : new LineFile(join(path, 'pod-requests.jsonl'));
     this.trace = withTrace ? new TraceFile(join(path, 'trace.jsonl')) : null;
   }
 
@@ -136,17 +136,17 @@ export class RunFolder implements Reel {
     this.metrics.writeLine(lineOf(METRICS.map(({ of }) => of(frame))));
   }
 
-  story(story: RequestStory): void {
-    const isBrief = this.stories.lines >= this.fullTraces && isFirstAttemptSuccess(story);
-    this.stories.write(isBrief ? { ...story, steps: [], isBrief } : story);
+  story(trace: RequestStory): void {
+    const isBrief = this.traces.lines >= this.fullTraces && isFirstAttemptSuccess(trace);
+    this.traces.write(isBrief ? { ...trace, steps: [], isBrief } : trace);
   }
 
   fact(fact: Fact): void {
     this.facts.write(fact);
   }
 
-  podStory(story: PodStory): void {
-    this.podStories?.write(story);
+  podStory(trace: PodTrace): void {
+    this.podTraces?.write(trace);
   }
 
   decisions(decisions: Decisions): void {
@@ -159,14 +159,14 @@ export class RunFolder implements Reel {
 
   /** The number of request and fact lines written so far. */
   get written(): LineCounts {
-    return { requests: this.stories.lines, facts: this.facts.lines };
+    return { requests: this.traces.lines, facts: this.facts.lines };
   }
 
   close(summary: Summary): void {
     this.facts.close();
     this.frames.close();
-    this.stories.close();
-    this.podStories?.close();
+    this.traces.close();
+    this.podTraces?.close();
     this.trace?.close();
     this.metrics.close();
     const partial = join(this.path, 'summary.json.partial');

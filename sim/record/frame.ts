@@ -260,7 +260,7 @@ export interface RequestStory {
 }
 
 /** The trace of a pod request. */
-export interface PodStory {
+export interface PodTrace {
   /** Request id, e.g. `p12`, unique within the run. */
   readonly id: string;
   /** Pod name. */

@@ -2,7 +2,7 @@ import { VERSION } from '../../core/node/version.ts';
 import { wrapResolved } from '../scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Decisions } from './decisions.ts';
-import type { Fact, Frame, PodStory, RequestStory } from './frame.ts';
+import type { Fact, Frame, PodTrace, RequestStory } from './frame.ts';
 import { headerOf, type Reel } from './recorder.ts';
 import type { Summary } from './summary.ts';
 
@@ -21,16 +21,16 @@ export class MemoryFiles implements Reel {
     this.add('frames.jsonl', frame);
   }
 
-  story(story: RequestStory): void {
-    this.add('requests.jsonl', story);
+  story(trace: RequestStory): void {
+    this.add('requests.jsonl', trace);
   }
 
   fact(fact: Fact): void {
     this.add('facts.jsonl', fact);
   }
 
-  podStory(story: PodStory): void {
-    this.add('pod-requests.jsonl', story);
+  podStory(trace: PodTrace): void {
+    this.add('pod-requests.jsonl', trace);
   }
 
   decisions(decisions: Decisions): void {

@@ -101,7 +101,7 @@ function podTopics({ podOwners }: World, { kind, body }: Envelope): string[] {
   };
   const pod = 'pod' in body ? body.pod : null;
 
-  const isConfirmed = kind === kinds.POD_LAW_KEPT && body.isDeleted;
+  const isConfirmed = kind === kinds.POD_METADATA_STORED && body.isDeleted;
   return [
     ...(typeof pod === 'string' ? topicsOf(pod, isConfirmed) : []),
     ...metadataIn(body).flatMap((one) => topicsOf(one.pod, one.deletion !== null)),
@@ -118,6 +118,6 @@ function contentsOf({ identities }: World, { kind, body }: Envelope): string[] {
     const hosts = missing.map((peer) => identities.names[peer]).join(', ');
     return [isCertified ? 'certified' : `pending${hosts === '' ? '' : `, waiting for ${hosts}`}`];
   }
-  if (kind === kinds.POD_LAW_KEPT) return body.isDeleted ? ['confirms the deletion'] : [];
+  if (kind === kinds.POD_METADATA_STORED) return body.isDeleted ? ['confirms the deletion'] : [];
   return metadataIn(body).some(({ deletion }) => deletion !== null) ? ['deletion order'] : [];
 }

@@ -3,7 +3,7 @@ import { hasKind } from '../../core/kernel/payload.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { POD_REQUESTS, POD_KEY, REFUSED } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import type { PodStory, StoryStep } from './frame.ts';
+import type { PodTrace, StoryStep } from './frame.ts';
 import { namePodRequest } from '../base/names.ts';
 import { endOf, type PodRequest } from '../people/pods/owned-pod.ts';
 import { CHUNK_BOOT } from '../people/pods/pod-calls.ts';
@@ -23,10 +23,10 @@ interface PartialTrace {
 
 /** Reconstructs the trace of each pod request from the envelopes between client, gateways and hosts. */
 export class PodTraces {
-  private readonly tell: (story: PodStory) => void;
+  private readonly tell: (trace: PodTrace) => void;
   private readonly open = new Map<PodRequest, PartialTrace>();
 
-  constructor(tell: (story: PodStory) => void) {
+  constructor(tell: (trace: PodTrace) => void) {
     this.tell = tell;
   }
 

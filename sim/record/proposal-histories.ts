@@ -51,7 +51,7 @@ interface TrackedProposal {
   readonly name: string;
   readonly proposal: Proposal;
   readonly ballots: Ballot[];
-  readonly story: Draft<ProposalHistory> & {
+  readonly history: Draft<ProposalHistory> & {
     said: BallotRecord[];
     tallies: TallyRecord[];
     polls: PollRecord[];
@@ -68,7 +68,7 @@ interface TrackedEntry {
   settledUs: number | null;
 }
 
-/** Builds the history of one cluster's proposals by polling its validators (tellers). */
+/** Builds the history of one cluster's proposals by polling its validators. */
 export class ProposalHistories {
   private readonly naming: DisplayNames;
   /** Hashes of all documents processed so far. */
@@ -100,15 +100,15 @@ export class ProposalHistories {
     for (const one of this.known.values()) {
       if (isCounted(chain, one.name) || one.entries.some(isContested)) continue;
       const isOpen = archives.some(({ open }) => open.has(one.name));
-      one.story.droppedUs = isOpen ? null : (one.story.droppedUs ?? atUs);
+      one.history.droppedUs = isOpen ? null : (one.history.droppedUs ?? atUs);
       if (isOpen && (this.seen.size > seenBefore || chain !== before)) this.update(atUs, chain, one);
     }
   }
 
   /** Looks up proposed tariffs in the nodes' ledgers. A proposal has only the hash, and the tariff may arrive later. */
   findPrices(nodes: readonly Pick<Node, 'features'>[]): void {
-    for (const { story } of this.known.values())
-      for (const { what, name } of story.changes) {
+    for (const { history } of this.known.values())
+      for (const { what, name } of history.changes) {
         if (what !== 'tariff' || this.prices.has(name)) continue;
         const [tariff] = nodes.flatMap(
           ({ features }) => (features['ledger'] as Ledger | null)?.documents.get(name)?.tariff ?? [],
@@ -126,19 +126,19 @@ export class ProposalHistories {
 
   /** A value that changes whenever the history does. */
   get revision(): string {
-    const open = [...this.known.values()].filter(({ story }) => story.droppedUs === null).length;
+    const open = [...this.known.values()].filter(({ history }) => history.droppedUs === null).length;
     return `${this.chain?.head} ${this.seen.size} ${open} ${this.rules.length} ${this.prices.size}`;
   }
 
   get told(): Decisions {
     const { chain } = this;
-    const proposals = [...this.known.values()].map(({ story, entries }): ProposalHistory => ({
-      ...story,
-      changes: story.changes.map((change) => {
+    const proposals = [...this.known.values()].map(({ history, entries }): ProposalHistory => ({
+      ...history,
+      changes: history.changes.map((change) => {
         const prices = change.what === 'tariff' ? this.prices.get(change.name) : undefined;
         return prices === undefined ? change : { ...change, prices };
       }),
-      said: [...story.said, ...this.delegationsFor(story, entries)],
+      said: [...history.said, ...this.delegationsFor(history, entries)],
       entries: entries.map(({ name, told, contestedUs, settledUs }) => ({
         ...told!,
         contestedUs,
@@ -201,7 +201,7 @@ export class ProposalHistories {
       if (poll !== null && !poll.isEarly)
         this.known
           .get(poll.proposal)
-          ?.story.polls.push({ atUs, operator: this.naming.operatorOf(poll.operator) });
+          ?.history.polls.push({ atUs, operator: this.naming.operatorOf(poll.operator) });
     }
   }
 
@@ -216,7 +216,7 @@ export class ProposalHistories {
       proposal,
       ballots: [],
       entries: [],
-      story: {
+      history: {
         id: shortNameOf(name),
         cluster: naming.cluster,
         title,
@@ -245,14 +245,14 @@ export class ProposalHistories {
   }
 
   /** Computes the voting period from the track, which can change while the proposal is open. */
-  private setTimes(chain: Chain, { name, proposal, story }: TrackedProposal): void {
+  private setTimes(chain: Chain, { name, proposal, history }: TrackedProposal): void {
     const track = trackOf(chain, proposal);
     if (track === undefined) return;
     const { opensWallUs, closesWallUs } = scheduleOf(chain, name, proposal, track);
     const closesUs = this.naming.timeOf(closesWallUs);
-    story.opensUs = this.naming.timeOf(opensWallUs);
-    if (chain.outcomes.get(name) === EXTENDED) story.extendedUs = closesUs;
-    else story.closesUs = closesUs;
+    history.opensUs = this.naming.timeOf(opensWallUs);
+    if (chain.outcomes.get(name) === EXTENDED) history.extendedUs = closesUs;
+    else history.closesUs = closesUs;
   }
 
   private takeBallot(atUs: number, ballot: Ballot): void {
@@ -261,15 +261,15 @@ export class ProposalHistories {
     one.ballots.push(ballot);
     const [first] = ballot.choice;
     const choice = first === YES ? 'yes' : first === NO ? 'no' : 'abstains';
-    one.story.said.push({ atUs, operator: this.naming.operatorOf(ballot.operator), choice, to: null });
+    one.history.said.push({ atUs, operator: this.naming.operatorOf(ballot.operator), choice, to: null });
   }
 
   private takeComment(atUs: number, { proposal, operator, wallUs, text }: Comment): void {
-    const story = this.known.get(proposal)?.story;
-    if (story === undefined) return;
+    const history = this.known.get(proposal)?.history;
+    if (history === undefined) return;
     const saidUs = Math.min(atUs, Math.max(0, this.naming.timeOf(wallUs)));
     const comment = { atUs: saidUs, operator: this.naming.operatorOf(operator), text };
-    story.comments = [...(story.comments ?? []), comment].sort((left, right) => left.atUs - right.atUs);
+    history.comments = [...(history.comments ?? []), comment].sort((left, right) => left.atUs - right.atUs);
   }
 
   private takeEntry(atUs: number, before: Chain, entry: Entry): void {
@@ -292,7 +292,7 @@ export class ProposalHistories {
         if (other.entry.height >= height) other.contestedUs ??= atUs;
     this.entries.push(one);
     if (known === null || told === null) return;
-    this.decided.set(name, { proposal: known.story.id, atUs });
+    this.decided.set(name, { proposal: known.history.id, atUs });
     known.entries.push(one);
     for (const ballot of entry.ballots) {
       const id = nameOf(pure, 'ballot', ballot);
@@ -340,11 +340,11 @@ export class ProposalHistories {
         : votersOn(this.naming.pure, chain, one.proposal);
     const delegations = this.delegations.map(({ delegation }) => delegation);
     const count = countBallots(track, electorate, one.ballots, delegations);
-    const last = one.story.tallies.at(-1);
+    const last = one.history.tallies.at(-1);
     const hasVotes = count.yes + count.no + count.abstained > 0;
-    const told = tally(last === undefined && !hasVotes ? one.story.proposedUs : atUs, track, count);
+    const told = tally(last === undefined && !hasVotes ? one.history.proposedUs : atUs, track, count);
     if (last === undefined || JSON.stringify({ ...told, atUs: last.atUs }) !== JSON.stringify(last))
-      one.story.tallies.push(told);
+      one.history.tallies.push(told);
   }
 }
 

@@ -13,7 +13,7 @@ import type { Decisions } from './decisions.ts';
 import { DiskReplicas } from './disk-replicas.ts';
 import { labelOfFault } from '../faults/faults.ts';
 import { Facts } from './facts.ts';
-import type { Fact, Frame, FrameHeader, NodeState, PodStory, RequestStory, StoryStep } from './frame.ts';
+import type { Fact, Frame, FrameHeader, NodeState, PodTrace, RequestStory, StoryStep } from './frame.ts';
 import { describeByzantine, describeGuarantees, describeSides } from './causes.ts';
 import { readGauges } from './gauges.ts';
 import { isServing, listServingInputs } from './serving.ts';
@@ -37,13 +37,13 @@ export const FRAME_PERIOD_US = 1_000_000;
 
 const OPEN = 'OPEN';
 
-/** Receives the recording of a run: one frame per second, one trace (story) per request, and notable events (facts). */
+/** Receives the recording of a run: one frame per second, one trace per request, and notable events (facts). */
 export interface Reel {
   frame(frame: Frame): void;
-  story(story: RequestStory): void;
+  story(trace: RequestStory): void;
   fact(fact: Fact): void;
   /** Receives the trace of a pod request. */
-  podStory?(story: PodStory): void;
+  podStory?(trace: PodTrace): void;
   /** Receives the governance history at the end of the run, if any cluster has governance. */
   decisions?(decisions: Decisions): void;
 }
@@ -62,7 +62,7 @@ export class Recorder implements Watcher {
   private readonly agents: AgentFacts;
   private readonly podUses: PodAccesses;
   private readonly diskCopies: DiskReplicas | null;
-  private readonly podStories: PodTraces | null;
+  private readonly podTraces: PodTraces | null;
   private readonly decisions: DecisionWatch | null;
   /** Defined only if the scenario has pods, so that other runs avoid the cost. */
   readonly onHandled?: NonNullable<Watcher['onHandled']>;
@@ -77,9 +77,9 @@ export class Recorder implements Watcher {
     this.facts = new Facts(tell);
     this.agents = new AgentFacts(tell);
     this.podUses = new PodAccesses(tell);
-    const stories = scenario.pods === undefined ? null : new PodTraces((story) => reel.podStory?.(story));
-    this.podStories = stories;
-    if (stories !== null) this.onHandled = (world, envelope) => stories.onHandled(world, envelope);
+    const traces = scenario.pods === undefined ? null : new PodTraces((trace) => reel.podStory?.(trace));
+    this.podTraces = traces;
+    if (traces !== null) this.onHandled = (world, envelope) => traces.onHandled(world, envelope);
     const isDeciding = scenario.clusters.some(({ governance }) => governance !== undefined);
     this.decisions = isDeciding ? new DecisionWatch() : null;
     const links = scenario.clusters.length * scenario.clusters.length;
@@ -116,7 +116,7 @@ export class Recorder implements Watcher {
 
   onSent(world: World, envelope: Envelope): void {
     this.podUses.onSent(world, envelope);
-    this.podStories?.onSent(world, envelope);
+    this.podTraces?.onSent(world, envelope);
   }
 
   onAnnounced(world: World, event: WorldEvent, subject: string): void {
@@ -130,20 +130,20 @@ export class Recorder implements Watcher {
     if (request.code === OK) this.served[STAGES[request.answer!.stage]]++;
     const steps = this.steps.get(request.index) ?? [];
     this.steps.delete(request.index);
-    this.reel.story(storyOf(world, request, steps));
+    this.reel.story(traceOf(world, request, steps));
   }
 
   /** Must be called at the end of the run. Emits the requests that are still open. */
   close(world: World): void {
     for (const request of world.users.openRequests())
-      this.reel.story(storyOf(world, request, this.steps.get(request.index) ?? []));
-    this.podStories?.close(world);
+      this.reel.story(traceOf(world, request, this.steps.get(request.index) ?? []));
+    this.podTraces?.close(world);
     this.decisions?.look(world);
     if (this.decisions !== null) this.reel.decisions?.(this.decisions.told);
   }
 
   onPodEnded(world: World, request: PodRequest): void {
-    this.podStories?.onEnded(world, request);
+    this.podTraces?.onEnded(world, request);
     const how = endOf(request);
     this.podsEnded[how] = (this.podsEnded[how] ?? 0) + 1;
   }
@@ -234,7 +234,7 @@ export function headerOf(scenario: ResolvedScenario): FrameHeader {
   };
 }
 
-function storyOf(world: World, request: UserRequest, steps: readonly StoryStep[]): RequestStory {
+function traceOf(world: World, request: UserRequest, steps: readonly StoryStep[]): RequestStory {
   const { answer, refused } = request;
   return {
     id: nameRequest(request),

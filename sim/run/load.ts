@@ -1,5 +1,5 @@
 /** Loads scenarios for running: `sim/scenario/` resolves the file, and the generators expand its `swarm` section. */
-import { withSwarm } from '../generators/storm.ts';
+import { withSwarm } from '../generators/fault-schedule.ts';
 import { FILES_ON_DISK, readScenarioFile } from '../scenario/read-scenario.ts';
 import { checkIfLibrary, resolveScenarioText, type LoadOptions } from '../scenario/resolve-text.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';

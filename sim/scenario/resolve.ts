@@ -15,17 +15,17 @@ import { resolveGovernance } from './governance/resolve-governance.ts';
 import { economySchema } from './economy/economy-schema.ts';
 import { resolveEconomy, defaultBilling } from './economy/resolve-economy.ts';
 import { resolveFaults } from './faults/resolve-faults.ts';
-import { maliceSchema } from './malice/malice-schema.ts';
+import { adversarySchema } from './adversaries/adversary-schema.ts';
 import { auditSchema } from './trust/audit-schema.ts';
 import { resolveAudits } from './trust/resolve-audits.ts';
 import { computerSchema } from './places/computer-schema.ts';
 import { resolveComputers } from './places/resolve-computers.ts';
 import { resolveVouches } from './trust/resolve-vouches.ts';
 import { vouchSchema } from './trust/vouch-schema.ts';
-import { resolveMalice } from './malice/resolve-malice.ts';
+import { resolveAdversaries } from './adversaries/resolve-adversaries.ts';
 import { orderSchema } from './orders/order-schema.ts';
 import { resolveOrders } from './orders/resolve-orders.ts';
-import { resolveSwarm } from './malice/resolve-swarm.ts';
+import { resolveSwarm } from './adversaries/resolve-swarm.ts';
 import { seriesSchema } from './data/data-schema.ts';
 import { resolveLogs, resolveMeasuredNetwork } from './data/resolve-data.ts';
 import { INTRA_REGION_US, resolveNetwork, resolveRegions } from './places/resolve-network.ts';
@@ -73,7 +73,7 @@ import {
 } from './schema.ts';
 import { usersSchema } from './users-schema.ts';
 import { SectionReader, type SectionEntries } from './sections.ts';
-import { swarmSchema } from './malice/swarm-schema.ts';
+import { swarmSchema } from './adversaries/swarm-schema.ts';
 import { SourcePath, problemOfFile, type Source } from '../../formats/source.ts';
 import { resolveClusterPolicies } from './places/cluster-policies.ts';
 import { resolveObservers } from './resolve-observers.ts';
@@ -168,7 +168,7 @@ export function resolveSections(
   workloads.push(...logged.workloads);
   faults.push(...logged.faults);
   faults.sort((left, right) => left.atUs - right.atUs);
-  const malice = resolveMalice(reader.listed('malice', maliceSchema), town);
+  const adversaries = resolveAdversaries(reader.listed('malice', adversarySchema), town);
   const audits = resolveAudits(reader.listed('audits', auditSchema), town);
   const vouches = resolveVouches(reader.listed('vouches', vouchSchema), town);
   const swarm = resolveSwarm(reader.single('swarm', swarmSchema), {
@@ -185,7 +185,7 @@ export function resolveSections(
     ['clusters', 'faults', 'swarm'],
     (item) => resolveExpect(item, prospect),
   );
-  const calm = resolveRecoveryPhase(reader.single('calm', recoveryPhaseSchema), prospect);
+  const recovery = resolveRecoveryPhase(reader.single('calm', recoveryPhaseSchema), prospect);
   const observers = resolveObservers(reader, problems);
   const policies = resolveClusterPolicies(town);
   if (problems.isAggregate) checkAggregateLevel(reader.main, problems);
@@ -228,13 +228,13 @@ export function resolveSections(
     ...(pods.length > 0 ? { pods } : {}),
     ...(orders.length > 0 ? { orders } : {}),
     faults,
-    ...(malice.length > 0 ? { malice } : {}),
+    ...(adversaries.length > 0 ? { malice: adversaries } : {}),
     ...(swarm === null ? {} : { swarm }),
     ...objective,
     ...warmUp,
     ...bills,
     expectations,
-    ...(calm === null ? {} : { calm }),
+    ...(recovery === null ? {} : { calm: recovery }),
     ...observers,
   };
   const aggregate = problems.isAggregate ? { aggregate: resolveAggregate(reader, scenario, problems) } : {};

@@ -13,14 +13,14 @@ import type { ResolvedCalm, ResolvedExpectations } from './expect/resolved-expec
 import type { ResolvedBills, ResolvedEconomy } from './economy/resolved-economy.ts';
 import type { ResolvedFault } from './faults/resolved-faults.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from './governance/resolved-governance.ts';
-import type { ResolvedMalice } from './malice/resolved-malice.ts';
+import type { ResolvedMalice } from './adversaries/resolved-adversaries.ts';
 import type { ResolvedOrder } from './orders/resolved-orders.ts';
-import type { ResolvedSwarm } from './malice/resolved-swarm.ts';
+import type { ResolvedSwarm } from './adversaries/resolved-swarm.ts';
 
 export type { FaultKind, ResolvedFault } from './faults/resolved-faults.ts';
-export type { MaliciousRole, ResolvedMalice } from './malice/resolved-malice.ts';
+export type { MaliciousRole, ResolvedMalice } from './adversaries/resolved-adversaries.ts';
 export type { OrderKind, ResolvedOrder } from './orders/resolved-orders.ts';
-export type { ResolvedSwarm } from './malice/resolved-swarm.ts';
+export type { ResolvedSwarm } from './adversaries/resolved-swarm.ts';
 export type {
   ResolvedCalm,
   ResolvedExpectations,

@@ -37,7 +37,7 @@ import {
 } from '../../formats/fields.ts';
 import { faultSchema } from './faults/fault-schema.ts';
 import { federationGovernanceSchema, governanceSchema } from './governance/governance-schema.ts';
-import { maliceSchema } from './malice/malice-schema.ts';
+import { adversarySchema } from './adversaries/adversary-schema.ts';
 import { orderSchema } from './orders/order-schema.ts';
 import { exportsField, peeringsSchema } from './places/peering-schema.ts';
 import { usersSchema } from './users-schema.ts';
@@ -45,7 +45,7 @@ import { auditSchema } from './trust/audit-schema.ts';
 import { vouchSchema } from './trust/vouch-schema.ts';
 import { START_KINDS } from './resolved.ts';
 import { rolloutSchema } from './models/rollout-schema.ts';
-import { swarmSchema } from './malice/swarm-schema.ts';
+import { swarmSchema } from './adversaries/swarm-schema.ts';
 import { modelName, TRUST_LEVELS, trustLevel, MAX_VOTERS } from './base/domain-fields.ts';
 import { parametersSchema } from './base/parameters-schema.ts';
 import { extensionUseField } from './base/extension-use.ts';
@@ -354,7 +354,7 @@ export const scenarioSchema = mapField(
     orders: listField('Timed commands from operators, publishers and owners.', orderSchema).optional(),
     ...dataSections,
     faults: listField('Scripted faults.', faultSchema).optional(),
-    malice: listField('Byzantine nodes.', maliceSchema).optional(),
+    malice: listField('Byzantine nodes.', adversarySchema).optional(),
     swarm: swarmSchema.optional(),
     objective: objectiveSchema.optional(),
     bills: billsSchema.optional(),

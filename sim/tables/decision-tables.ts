@@ -13,11 +13,11 @@ interface Decided extends DecisionReport {
 function listDecided({ world, decided }: RunRecord): Decided[] {
   return reportDecisions(world).map((told) => {
     const isTold = ({ height }: EntryRecord): boolean => height === told.height;
-    const story = decided.proposals.find(
+    const history = decided.proposals.find(
       ({ cluster, title, entries }) =>
         cluster === told.cluster && title === told.proposal && entries.some(isTold),
     );
-    return { ...told, story: story ?? null, entry: story?.entries.find(isTold) ?? null };
+    return { ...told, story: history ?? null, entry: history?.entries.find(isTold) ?? null };
   });
 }
 

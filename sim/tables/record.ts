@@ -104,7 +104,7 @@ export class RunRecord implements Reel, Watcher {
   readonly hash: string;
   readonly world: World;
   readonly summary: Summary;
-  readonly stories = new Map<string, RequestStory>();
+  readonly traces = new Map<string, RequestStory>();
   readonly facts: Fact[] = [];
   /** Set at the end of the run. */
   decided: Decisions = { proposals: [], rules: [] };
@@ -139,7 +139,7 @@ export class RunRecord implements Reel, Watcher {
       this.spans = this.openSpans.splice(0, this.openSpans.length - OPEN_SPANS);
       this.closedSpans += this.spans.length;
       listener.onBatch!(this);
-      for (const request of requests) this.stories.delete(nameRequest(request));
+      for (const request of requests) this.traces.delete(nameRequest(request));
     };
     while (!simulation.isDone) {
       simulation.advance();
@@ -175,9 +175,9 @@ export class RunRecord implements Reel, Watcher {
     });
   }
 
-  story(story: RequestStory): void {
-    const { id, endedUs, cluster, outcome, servedBy } = story;
-    this.stories.set(id, story);
+  story(trace: RequestStory): void {
+    const { id, endedUs, cluster, outcome, servedBy } = trace;
+    this.traces.set(id, trace);
     const code = (ERROR_CODES as readonly string[]).indexOf(outcome);
     if (code < 0) return;
     const { fromUs, outcomes } = this.spanAt(endedUs);

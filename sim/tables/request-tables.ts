@@ -80,8 +80,8 @@ export const REQUESTS: Table<Asked> = {
       ({ request }) => request.answer?.region ?? null,
       'it was not answered',
     ),
-    count('tries', 'Number of times that the request was forwarded to a node', ({ request }, { stories }) =>
-      triesOf(stories.get(idOf(request))),
+    count('tries', 'Number of times that the request was forwarded to a node', ({ request }, { traces }) =>
+      triesOf(traces.get(idOf(request))),
     ),
     count('context_tokens', 'Prompt length', ({ request }) => request.want.contextTokens),
     count(
@@ -140,8 +140,8 @@ export const REQUESTS: Table<Asked> = {
   ],
 };
 
-function triesOf(story: RequestStory | undefined): number {
-  return story?.steps.filter(({ what }) => what === 'asked').length ?? 0;
+function triesOf(trace: RequestStory | undefined): number {
+  return trace?.steps.filter(({ what }) => what === 'asked').length ?? 0;
 }
 
 interface Step {
@@ -150,10 +150,10 @@ interface Step {
   readonly number: number;
 }
 
-function* stepsOf({ stories, requests }: RunRecord): Iterable<Step> {
+function* stepsOf({ traces, requests }: RunRecord): Iterable<Step> {
   for (const request of requests) {
-    const story = stories.get(idOf(request));
-    for (const [i, step] of (story?.steps ?? []).entries()) yield { story: story!, step, number: i + 1 };
+    const trace = traces.get(idOf(request));
+    for (const [i, step] of (trace?.steps ?? []).entries()) yield { story: trace!, step, number: i + 1 };
   }
 }
 

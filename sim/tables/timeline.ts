@@ -21,8 +21,8 @@ interface TraceEvent {
 /** A timeline file has this start, the lines of each batch, and an end. One event per line lets text editors open it. */
 export const TIMELINE_START = '{"displayTimeUnit":"ms","traceEvents":[\n';
 
-export function timelineOfBatch({ requests, stories }: RunRecord): string {
-  const events = requests.flatMap((one) => eventsOf(stories.get(nameRequest(one))!, one.cluster + 2));
+export function timelineOfBatch({ requests, traces }: RunRecord): string {
+  const events = requests.flatMap((one) => eventsOf(traces.get(nameRequest(one))!, one.cluster + 2));
   return events.map((one) => `${JSON.stringify(one)},\n`).join('');
 }
 
@@ -42,9 +42,9 @@ export function timelineEnd({ world, summary }: RunRecord): string {
   return `${events.map((one) => JSON.stringify(one)).join(',\n')}\n]}\n`;
 }
 
-function eventsOf({ steps, ...story }: RequestStory, pid: number): TraceEvent[] {
-  const { id, askedUs, endedUs, model, outcome } = story;
-  const [begin, end] = span(`${model} ${outcome}`, 'request', id, pid, askedUs, endedUs, story);
+function eventsOf({ steps, ...trace }: RequestStory, pid: number): TraceEvent[] {
+  const { id, askedUs, endedUs, model, outcome } = trace;
+  const [begin, end] = span(`${model} ${outcome}`, 'request', id, pid, askedUs, endedUs, trace);
   const asked = steps.flatMap(({ what, about, timeUs, stage }, i) => {
     if (what !== 'asked') return [];
     // Clip each span to the time at which the user received the outcome.

@@ -1,7 +1,7 @@
 /** Earlier names of members of `World`, for programs written against version 0.1.0. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { SimulatedEncryption } from '../base/sealed-contents.ts';
-import type { Adversary } from '../malice/adversary.ts';
+import type { Adversary } from '../adversaries/adversary.ts';
 import type { ConsentFlows } from '../people/consent/consent-flows.ts';
 import type { Actor } from '../people/population.ts';
 

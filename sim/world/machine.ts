@@ -8,7 +8,7 @@ import type { Clock } from '../base/clocks.ts';
 import type { Computer } from './computer.ts';
 import { SimulatedDisk, type Backup } from '../devices/disk.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
-import type { NetworkFilter } from '../malice/malice.ts';
+import type { NetworkFilter } from '../adversaries/behaviour.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { Wire } from '../base/wire.ts';
 import type { ResolvedCosts, ResolvedNode } from '../scenario/resolved.ts';

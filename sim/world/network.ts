@@ -141,30 +141,30 @@ export class Network {
     let wayUs = usualUs;
     let secondWayUs = secondUsualUs;
     let isDoubled = hits(word, DUPLICATE, this.duplicatePpm);
-    for (const harm of link.harms) {
-      if (harm.act < LIMITS || !harm.concerns(kind, from, to)) continue;
-      const { armed } = harm;
-      switch (harm.act) {
+    for (const fault of link.harms) {
+      if (fault.act < LIMITS || !fault.concerns(kind, from, to)) continue;
+      const { armed } = fault;
+      switch (fault.act) {
         case LIMITS: {
           armed.affected++;
-          const queuedUs = queue(harm, enterUs + addedUs, sizeBytes);
+          const queuedUs = queue(fault, enterUs + addedUs, sizeBytes);
           if (queuedUs < 0) return OVERFLOWED;
           addedUs += queuedUs;
           continue;
         }
         case DELAYS:
         case REORDERS:
-          if (!hits(word, armed.key, harm.ppm)) continue;
+          if (!hits(word, armed.key, fault.ppm)) continue;
           armed.affected++;
-          addedUs += valueAtQuantile(harm.addUs, mixWord(mixWord(word, armed.key), EXTRA) >>> 0);
+          addedUs += valueAtQuantile(fault.addUs, mixWord(mixWord(word, armed.key), EXTRA) >>> 0);
           continue;
         case SLOWS:
           armed.affected++;
-          wayUs = Math.floor((wayUs * harm.ppm) / 1_000_000);
-          secondWayUs = Math.floor((secondWayUs * harm.ppm) / 1_000_000);
+          wayUs = Math.floor((wayUs * fault.ppm) / 1_000_000);
+          secondWayUs = Math.floor((secondWayUs * fault.ppm) / 1_000_000);
           continue;
         case DUPLICATES:
-          if (!hits(word, armed.key, harm.ppm)) continue;
+          if (!hits(word, armed.key, fault.ppm)) continue;
           armed.affected++;
           isDoubled = true;
       }
@@ -188,32 +188,32 @@ export class Network {
   /** Returns a negative drop code, or 0 if the envelope passes. Every fault that would drop the envelope counts it as affected. */
   private fateOn(link: Link, { kind, from, to }: Envelope, word: number): number {
     let fate = 0;
-    for (const harm of link.harms) {
-      if (harm.act > LOSES || !harm.concerns(kind, from, to)) continue;
-      if (harm.act === CUTS) fate = CUT;
-      else if (fate === CUT || !hits(word, harm.armed.key, harm.ppm)) continue;
+    for (const fault of link.harms) {
+      if (fault.act > LOSES || !fault.concerns(kind, from, to)) continue;
+      if (fault.act === CUTS) fate = CUT;
+      else if (fate === CUT || !hits(word, fault.armed.key, fault.ppm)) continue;
       else fate = LOST;
-      harm.armed.affected++;
+      fault.armed.affected++;
     }
     if (fate < 0) return fate;
     if (hits(word, LOSS, this.lossPpm)) return LOST;
-    for (const harm of link.harms) {
-      if (harm.act !== HOLDS || !harm.concerns(kind, from, to)) continue;
-      harm.armed.affected++;
-      this.holder = harm;
-      return harm.held.length < MAX_HELD ? HELD : OVERFLOWED;
+    for (const fault of link.harms) {
+      if (fault.act !== HOLDS || !fault.concerns(kind, from, to)) continue;
+      fault.armed.affected++;
+      this.holder = fault;
+      return fault.held.length < MAX_HELD ? HELD : OVERFLOWED;
     }
     return 0;
   }
 }
 
 /** Queues an envelope on a bandwidth-limited link. Returns its delay, or −1 if the queue is full. */
-function queue(harm: LinkFaultState, enterUs: number, sizeBytes: number): number {
-  const waitUs = Math.max(0, harm.busyUntilUs - enterUs);
-  const queuedBytes = Math.ceil((waitUs * harm.bytesPerSecond) / 1_000_000);
-  if (waitUs > 0 && queuedBytes + sizeBytes > harm.queueBytes) return -1;
-  harm.busyUntilUs = enterUs + waitUs + Math.ceil((sizeBytes * 1_000_000) / harm.bytesPerSecond);
-  return harm.busyUntilUs - enterUs;
+function queue(fault: LinkFaultState, enterUs: number, sizeBytes: number): number {
+  const waitUs = Math.max(0, fault.busyUntilUs - enterUs);
+  const queuedBytes = Math.ceil((waitUs * fault.bytesPerSecond) / 1_000_000);
+  if (waitUs > 0 && queuedBytes + sizeBytes > fault.queueBytes) return -1;
+  fault.busyUntilUs = enterUs + waitUs + Math.ceil((sizeBytes * 1_000_000) / fault.bytesPerSecond);
+  return fault.busyUntilUs - enterUs;
 }
 
 function hits(word: number, salt: number, ppm: number): boolean {

@@ -15,7 +15,7 @@ import { ConsentFlows } from '../people/consent/consent-flows.ts';
 import { Faults } from '../faults/faults.ts';
 import { Identities } from '../base/identities.ts';
 import { sumChains, type Machine } from './machine.ts';
-import { Adversary } from '../malice/adversary.ts';
+import { Adversary } from '../adversaries/adversary.ts';
 import { ModelCatalogue, PUBLISHER } from '../base/model-catalogue.ts';
 import { Network } from './network.ts';
 import type { Part } from './partition.ts';

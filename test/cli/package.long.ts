@@ -31,8 +31,10 @@ describe('the package', function () {
   after(() => rmSync(project, { recursive: true, force: true }));
 
   it('includes a command that runs the bundled scenarios', () => {
-    const story = 'node_modules/watershed/scenarios/pilot-three-clusters.yaml';
-    const said = execFileSync('npx', ['--no-install', 'watershed', 'run', story, '--json'], { cwd: project });
+    const scenario = 'node_modules/watershed/scenarios/pilot-three-clusters.yaml';
+    const said = execFileSync('npx', ['--no-install', 'watershed', 'run', scenario, '--json'], {
+      cwd: project,
+    });
     expect(JSON.parse(said.toString())).to.include({ scenario: 'pilot-three-clusters', verdict: 'pass' });
   });
 

@@ -23,7 +23,7 @@ import type { PodWrite } from '../../core/schema/pod-records.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { EMPTY_REGION } from '../../core/membership/testers.ts';
 import type { ConformanceReport } from '../../sim/conform/report.ts';
-import type { NetworkFilter } from '../../sim/malice/malice.ts';
+import type { NetworkFilter } from '../../sim/adversaries/behaviour.ts';
 
 /** An adversary's region, and a function that corrupts content. */
 export interface AdversaryContext {

@@ -135,8 +135,8 @@ describe('R9-1: conformance suites against simulated nodes', function () {
   });
 
   it('R9-1: the suites detect a malicious role that a scenario assigns', async () => {
-    const malice = `malice:\n  - { node: ${TARGET}, as: lying-holder, share: 100% }\n`;
-    const { report } = await testNode(undefined, TOWN + malice);
+    const adversary = `malice:\n  - { node: ${TARGET}, as: lying-holder, share: 100% }\n`;
+    const { report } = await testNode(undefined, TOWN + adversary);
     expect(suitesWithOutcome(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([
       'pull-update-roll-back',
     ]);

@@ -74,8 +74,11 @@ describe('a checkpoint', function () {
   itLong('preserves pending event-triggered faults and their event counts', () => {
     const after = { event: 'node.down', of: [], nth: 3, delayUs: 400_000, forUs: 2 * SECOND_US };
     const late = { kind: 'crash', nodes: ['germany/front-2'], atUs: 0, untilUs: null, after } as const;
-    const storm = faultyScenario();
-    const { world, checkpoints } = runWithCheckpoints({ ...storm, faults: [...storm.faults, late] }, 20);
+    const schedule = faultyScenario();
+    const { world, checkpoints } = runWithCheckpoints(
+      { ...schedule, faults: [...schedule.faults, late] },
+      20,
+    );
     expect(world.faults.counts.at(-1)).to.include({ fired: 1, affected: 1 });
     for (const checkpoint of checkpoints) {
       const restored = finish(World.restore(checkpoint));
@@ -119,13 +122,13 @@ describe('a checkpoint', function () {
     world.run(19 * SECOND_US);
     const checkpoint = world.checkpoint();
     const before = [fingerprintOf(world), fingerprintOf(checkpoint)];
-    const harmed = World.restore(checkpoint);
-    harmed.stepper.crash(harmed.machines[0]);
-    finish(harmed);
+    const affected = World.restore(checkpoint);
+    affected.stepper.crash(affected.machines[0]);
+    finish(affected);
     expect([fingerprintOf(world), fingerprintOf(checkpoint)]).to.deep.equal(before);
     const unharmed = finish(World.restore(checkpoint));
     expect(unharmed.digest()).to.equal(finish(world).digest());
-    expect(harmed.digest()).not.to.equal(world.digest());
+    expect(affected.digest()).not.to.equal(world.digest());
     expect(fingerprintOf(checkpoint)).to.equal(before[1]);
   });
 

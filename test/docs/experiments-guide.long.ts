@@ -37,8 +37,8 @@ describe('the guide to experiments', () => {
   before(function () {
     this.timeout(60_000);
     folder = mkdtempSync(join(tmpdir(), 'watershed-experiments-'));
-    const stories = ['pods-at-home', 'untrusted-newcomer'].map((name) => `scenarios/${name}.yaml`);
-    const words = ['cli/watershed.js', 'tables', ...stories, '--out', folder];
+    const scenarios = ['pods-at-home', 'untrusted-newcomer'].map((name) => `scenarios/${name}.yaml`);
+    const words = ['cli/watershed.js', 'tables', ...scenarios, '--out', folder];
     const { status, stderr } = spawnSync(process.execPath, words, { cwd: ROOT, encoding: 'utf8' });
     expect(status, stderr).to.equal(0);
   });

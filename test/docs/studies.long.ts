@@ -80,7 +80,7 @@ describe('the numbers of the shipped studies', function () {
 
   it('outage: the paired comparison', () => {
     const page = 'outage-and-vote.md';
-    const [calm, hit] = sweep(page, [0, 1], [0]);
+    const [faultless, hit] = sweep(page, [0, 1], [0]);
     const rows = {
       'Rise passes in month 21, %': 'second-rise, %',
       'Demand met, %': 'demand met, %',
@@ -90,7 +90,7 @@ describe('the numbers of the shipped studies', function () {
       'Consumer surplus, EUR a month': 'consumer surplus, EUR',
     };
     for (const [row, metric] of Object.entries(rows)) {
-      expectCell(calm.measures[metric].mean, cellOf(page, [row], 'No outage'));
+      expectCell(faultless.measures[metric].mean, cellOf(page, [row], 'No outage'));
       expectCell(hit.differences[metric].mean, cellOf(page, [row], 'Difference'));
     }
   });

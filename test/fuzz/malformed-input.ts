@@ -37,15 +37,15 @@ export interface MalformedInputReport {
  * rejected without a reason, changes a node that refused it, or grows a table beyond its bound.
  */
 export function fuzzMalformedInput(seed: number, inputs: number): MalformedInputReport {
-  const storm = new BorderStorm(seed);
+  const schedule = new BorderSchedule(seed);
   const start = process.cpuUsage();
-  for (let i = 0; i < inputs; i++) storm.bring(i);
+  for (let i = 0; i < inputs; i++) schedule.bring(i);
   const meanUs = process.cpuUsage(start).user / inputs;
-  const { refused, receivedOfKind, taken, counted } = storm;
+  const { refused, receivedOfKind, taken, counted } = schedule;
   return { inputs, refused, receivedOfKind, taken, counted, meanUs };
 }
 
-class BorderStorm {
+class BorderSchedule {
   readonly refused = new Map<string, number>();
   readonly receivedOfKind = new Map<string, number>();
   readonly taken = new Map<string, number>();

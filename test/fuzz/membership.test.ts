@@ -5,17 +5,17 @@ describe('membership under random faults', function () {
   this.timeout(60_000);
 
   it('R5.2-2: members converge in bounded time after any fault schedule, and incarnations never decrease', () => {
-    const { runs, harmed, deaths, restarts } = fuzzMembership(1, 25);
+    const { runs, affected, deaths, restarts } = fuzzMembership(1, 25);
     expect(runs).to.equal(25);
     expect(
-      [harmed, deaths, restarts].every((count) => count > 5),
-      `${harmed} ${deaths} ${restarts}`,
+      [affected, deaths, restarts].every((count) => count > 5),
+      `${affected} ${deaths} ${restarts}`,
     ).to.equal(true);
   });
 
   it('R5.2-2: a flapping link causes no false death while other members reach both ends', () => {
-    const { runs, harmed } = fuzzFlappingLinks(2, 10);
-    expect([runs, harmed]).to.deep.equal([10, 10]);
+    const { runs, affected } = fuzzFlappingLinks(2, 10);
+    expect([runs, affected]).to.deep.equal([10, 10]);
   });
 
   it('R5.2-2: a member whose links all flap is alive again afterwards', () => {

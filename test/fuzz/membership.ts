@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { NOTE_DEAD, type Noted } from '../../core/schema/kinds.ts';
-import { stormsOver } from '../../sim/generators/independent.ts';
-import { underStorm, type FaultKind, type Storm } from '../../sim/generators/storm.ts';
+import { schedulesOver } from '../../sim/generators/independent.ts';
+import { underSchedule, type FaultKind, type Storm } from '../../sim/generators/fault-schedule.ts';
 import { FIND_UNMET } from '../../sim/checks/unmet.ts';
 import { Simulation } from '../../sim/run/simulate.ts';
 import type { ResolvedFault } from '../../sim/scenario/faults/resolved-faults.ts';
@@ -19,8 +19,8 @@ const UNTIL_US = 75 * SECOND_US;
  */
 const AGREES_WITHIN_US = 2 * DEFAULT_PARAMETERS.syncUs + 30 * SECOND_US;
 
-const LINK_HARM: readonly FaultKind[] = ['cut', 'hold', 'loss', 'duplicate', 'delay', 'slow', 'reorder'];
-const NODE_HARM: readonly FaultKind[] = [
+const LINK_FAULTS: readonly FaultKind[] = ['cut', 'hold', 'loss', 'duplicate', 'delay', 'slow', 'reorder'];
+const NODE_FAULTS: readonly FaultKind[] = [
   'crash',
   'restart',
   'pause',
@@ -49,7 +49,7 @@ function roomOf(members: number): ResolvedScenario {
     workloads: [],
     faults: [],
     swarm: {
-      kinds: [...LINK_HARM, ...NODE_HARM, ...AMNESIA],
+      kinds: [...LINK_FAULTS, ...NODE_FAULTS, ...AMNESIA],
       most: 6,
       fromUs: FROM_US,
       untilUs: UNTIL_US,
@@ -62,13 +62,13 @@ function roomOf(members: number): ResolvedScenario {
 /** Totals with which tests check that the faults had an effect. */
 export interface MembershipReport {
   runs: number;
-  harmed: number;
+  affected: number;
   deaths: number;
   restarts: number;
 }
 
 function createReport(): MembershipReport {
-  return { runs: 0, harmed: 0, deaths: 0, restarts: 0 };
+  return { runs: 0, affected: 0, deaths: 0, restarts: 0 };
 }
 
 /** Checks that each member's own incarnation never decreases, even across restarts. */
@@ -102,10 +102,10 @@ function nodesOf(fault: ResolvedFault): readonly string[] {
 }
 
 /** Runs one fault schedule. Throws if the members do not converge in time or an incarnation decreases. */
-function weather(members: number, seed: number, storm: Storm, report: MembershipReport): number {
-  const rising = new Rising(storm);
+function weather(members: number, seed: number, schedule: Storm, report: MembershipReport): number {
+  const rising = new Rising(schedule);
   const onNoted = rising.onNoted.bind(rising);
-  const scenario = underStorm({ ...roomOf(members), seed }, storm);
+  const scenario = underSchedule({ ...roomOf(members), seed }, schedule);
   const simulation = new Simulation(scenario, { watchers: [{ onNoted }] });
   const { world } = simulation;
   while (!simulation.isDone) {
@@ -120,7 +120,7 @@ function weather(members: number, seed: number, storm: Storm, report: Membership
   report.runs++;
   report.deaths += rising.deaths;
   report.restarts += world.machines.reduce((sum, { lives }) => sum + lives - 1, 0);
-  if (world.faults.counts.some(({ affected }) => affected > 0)) report.harmed++;
+  if (world.faults.counts.some(({ affected }) => affected > 0)) report.affected++;
   return rising.deaths;
 }
 
@@ -129,9 +129,11 @@ export function fuzzMembership(seed: number, runs: number): MembershipReport {
   const report = createReport();
   const cases = fc
     .integer({ min: 3, max: 9 })
-    .chain((members) => fc.tuple(fc.constant(members), fc.nat(), stormsOver(roomOf(members), undefined, [])));
-  const property = fc.property(cases, ([members, run, storm]) => {
-    weather(members, run, storm, report);
+    .chain((members) =>
+      fc.tuple(fc.constant(members), fc.nat(), schedulesOver(roomOf(members), undefined, [])),
+    );
+  const property = fc.property(cases, ([members, run, schedule]) => {
+    weather(members, run, schedule, report);
   });
   fc.assert(property, { seed, numRuns: runs });
   return report;

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { runUnder } from '../../sim/fuzz/fuzz.ts';
-import type { Storm } from '../../sim/generators/storm.ts';
+import type { Storm } from '../../sim/generators/fault-schedule.ts';
 import { loadScenario } from '../../sim/run/load.ts';
 import { usersStopUs } from '../../sim/scenario/places/workload-context.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';

@@ -1,20 +1,20 @@
 import { expect } from 'chai';
 import { DRAWN_KINDS } from '../../sim/generators/independent.ts';
 import { INVARIANTS } from '../../sim/invariants/all.ts';
-import { MALICIOUS_ROLES } from '../../sim/scenario/malice/resolved-malice.ts';
+import { MALICIOUS_ROLES } from '../../sim/scenario/adversaries/resolved-adversaries.ts';
 import { ScenarioFuzzReport, FUZZED_SCENARIOS, fuzzScenario } from './scenarios.ts';
 
 /** Events per scenario: enough for about twenty fault schedules, so that every fault kind occurs somewhere. */
-const EVENTS_OF_A_STORY = 2_000_000;
+const EVENTS_OF_A_SCENARIO = 2_000_000;
 
 describe('shipped scenarios under random faults (long)', function () {
   this.timeout(900_000);
   const report = new ScenarioFuzzReport();
 
-  for (const story of FUZZED_SCENARIOS) {
-    it(`${story} violates no invariant in ${EVENTS_OF_A_STORY} events`, () => {
-      fuzzScenario(story, EVENTS_OF_A_STORY, report);
-      expect(report.events.get(story)).to.be.at.least(EVENTS_OF_A_STORY);
+  for (const scenario of FUZZED_SCENARIOS) {
+    it(`${scenario} violates no invariant in ${EVENTS_OF_A_SCENARIO} events`, () => {
+      fuzzScenario(scenario, EVENTS_OF_A_SCENARIO, report);
+      expect(report.events.get(scenario)).to.be.at.least(EVENTS_OF_A_SCENARIO);
     });
   }
 

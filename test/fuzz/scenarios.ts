@@ -1,6 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import type { InvariantName } from '../../sim/invariants/all.ts';
-import { drawStorm, underStorm, type FaultKind, type MaliciousRole } from '../../sim/generators/storm.ts';
+import {
+  drawFaultSchedule,
+  underSchedule,
+  type FaultKind,
+  type MaliciousRole,
+} from '../../sim/generators/fault-schedule.ts';
 import { loadScenario } from '../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/run/simulate.ts';
@@ -44,20 +49,20 @@ export class ScenarioFuzzReport {
  * Runs a scenario under the fault schedules of seeds 1, 2, … until `leastEvents` events have been handled, and throws
  * at the first failure. The slower self-checks are on until `contents-declared`, which needs them, has been checked.
  */
-export function fuzzScenario(story: FuzzedScenario, leastEvents: number, report: ScenarioFuzzReport): void {
-  const scenario = loadScenario(fileURLToPath(new URL(`../../scenarios/${story}.yaml`, import.meta.url)));
+export function fuzzScenario(fuzzed: FuzzedScenario, leastEvents: number, report: ScenarioFuzzReport): void {
+  const scenario = loadScenario(fileURLToPath(new URL(`../../scenarios/${fuzzed}.yaml`, import.meta.url)));
   const countScans = (): number => report.checked.get('contents-declared') ?? 0;
   const earlierScans = countScans();
   for (let seed = 1, events = 0; events < leastEvents; seed++) {
     events += weather({ ...scenario, seed }, countScans() === earlierScans, report);
-    report.events.set(story, events);
+    report.events.set(fuzzed, events);
   }
 }
 
 /** Runs one seed. A fault that never fires is not a failure, because coverage is checked over all runs. */
 function weather(scenario: ResolvedScenario, isChecking: boolean, report: ScenarioFuzzReport): number {
-  const storm = drawStorm(scenario, scenario.seed);
-  const simulation = simulate(underStorm(scenario, storm), { isChecking });
+  const schedule = drawFaultSchedule(scenario, scenario.seed);
+  const simulation = simulate(underSchedule(scenario, schedule), { isChecking });
   const { verdict, reasons } = simulation.verdict();
   if (verdict !== 'pass' && verdict !== 'vacuous')
     throw new Error(`${scenario.name}, seed ${scenario.seed}: ${verdict}\n${reasons.join('\n')}`);

@@ -4,7 +4,7 @@ import { DEMOTED_BRIDGES } from '../../core/rulings/bridge-reports.ts';
 import { REJECTED_TRUST } from '../../core/schema/outcomes.ts';
 import { loadScenario } from '../../sim/run/load.ts';
 import { Simulation } from '../../sim/run/simulate.ts';
-import { NOISE_BOOT } from '../../sim/malice/malice.ts';
+import { NOISE_BOOT } from '../../sim/adversaries/behaviour.ts';
 
 // Seed 288 of pilot-three-clusters in 0.2.0. The forger's random message is scripted, because it changes with the protocol.
 describe('crossings-tried', () => {

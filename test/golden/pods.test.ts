@@ -19,8 +19,8 @@ const OF_PODS = [
   kinds.POD_CHUNK,
   kinds.POD_VERSIONS_WANTED,
   kinds.POD_VERSIONS,
-  kinds.POD_LAW,
-  kinds.POD_LAW_KEPT,
+  kinds.POD_METADATA,
+  kinds.POD_METADATA_STORED,
   kinds.REFUSED,
 ];
 

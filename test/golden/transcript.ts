@@ -222,9 +222,9 @@ export class Transcript {
         return (body as PodWritten).isFragile ? 'fragile' : 'safe';
       case kinds.POD_KEPT:
         return REPLICA_REPLIES[(body as PodKept).keeping];
-      case kinds.POD_LAW:
+      case kinds.POD_METADATA:
         return (body as PodMetadataUpdate).law.deletion === null ? 'a policy' : 'a deletion';
-      case kinds.POD_LAW_KEPT:
+      case kinds.POD_METADATA_STORED:
         return (body as PodMetadataAck).isDeleted ? 'gone' : 'known';
       case kinds.POD_DELETED: {
         const { isCertified, missing } = body as PodDeleted;

@@ -109,8 +109,8 @@ describe('the prompt box @browser', function () {
       expect(await status).to.match(/^germany\/all in eu\/de generated .* Nobody is billed\.$/);
       expect(await page.textContent(field('answer'))).to.equal(`${MARKUP} and the rest`);
       expect(await page.locator(`img, ${field('answer')} *`).count()).to.equal(0);
-      await page.waitForSelector('[data-test="story-outcome"][data-outcome="OK"]');
-      expect(await page.textContent('[data-test="story"]')).to.contain('germany');
+      await page.waitForSelector('[data-test="request-trace-outcome"][data-outcome="OK"]');
+      expect(await page.textContent('[data-test="request-trace"]')).to.contain('germany');
       expect(await page.getAttribute(':focus', 'data-test'), 'the focus').to.equal('ask-prompt');
       await expectAccessible(page);
       await expectNotStored(page, folder, 'firstTokenUs', ['diagnosis', 'onerror']);
@@ -136,7 +136,7 @@ describe('the prompt box @browser', function () {
     it('shows the gateway’s refusals', async () => {
       const before = model.requests.length;
       expect(await send(page, { regions: 'asia' })).to.contain('Refused with NO_ELIGIBLE_NODE');
-      await page.waitForSelector('[data-test="story-outcome"][data-outcome="NO_ELIGIBLE_NODE"]');
+      await page.waitForSelector('[data-test="request-trace-outcome"][data-outcome="NO_ELIGIBLE_NODE"]');
       expect(await send(page, { regions: '<eu>' })).to.match(/BAD_REQUEST.*<eu>/);
       expect(await send(page, { regions: 'eu', key: 'wsk_wrong' })).to.contain('INVALID_API_KEY');
       expect(await send(page, { key: '', prompt: 'x'.repeat(100_001) })).to.contain('1 to 100000 characters');
@@ -205,7 +205,7 @@ describe('the prompt box @browser', function () {
     it('answers with an API key, says who is billed, and shows the route', async () => {
       const account = readIdentity(hosts.key('user')).id.slice(0, 8);
       expect(await send(page, { key: token })).to.contain(`Account ${account} is billed`);
-      await page.waitForSelector('[data-test="story-outcome"][data-outcome="OK"]');
+      await page.waitForSelector('[data-test="request-trace-outcome"][data-outcome="OK"]');
       await expectNotStored(page, gate.folder, '"OK"', ['diagnosis', token]);
     });
 

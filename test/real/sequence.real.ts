@@ -82,13 +82,13 @@ describe('sequence charts', function () {
     expect(rerun).to.deep.equal(await chart('traced', 'request:r1'));
     // The second rerun stops early.
     expect(await chart('small', 'request:r2')).to.deep.equal(await chart('traced', 'request:r2'));
-    const story = await get('small', 'requests/r1');
+    const trace = await get('small', 'requests/r1');
     const first = causal(rerun)[0];
     const last = causal(rerun).at(-1)!;
-    expect(first).to.include({ label: 'REQUEST/ask', timeUs: story.askedUs, to: story.gateway });
+    expect(first).to.include({ label: 'REQUEST/ask', timeUs: trace.askedUs, to: trace.gateway });
     expect(last).to.include({ label: 'RESPONSE/answer', to: first.from });
-    expect(last.timeUs + last.spanUs!).to.equal(story.endedUs);
-    expect(causal(rerun).map(({ from }) => from)).to.include(story.server);
+    expect(last.timeUs + last.spanUs!).to.equal(trace.endedUs);
+    expect(causal(rerun).map(({ from }) => from)).to.include(trace.server);
     expect(rerun.rows.filter(({ label }) => label.startsWith('HEARTBEAT'))).to.deep.equal([]);
     expect(existsSync(join(folder, 'small', 'trace.jsonl'))).to.equal(false);
   });

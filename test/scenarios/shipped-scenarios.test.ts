@@ -10,8 +10,8 @@ const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));
 
 describe('the shipped scenarios', () => {
   it('are all pinned, except for include files', () => {
-    const stories = readdirSync(FOLDER).filter((name) => name.endsWith('.yaml') && isStory(name));
-    expect(stories.sort()).to.deep.equal(Object.keys(PINNED).sort());
+    const scenarios = readdirSync(FOLDER).filter((name) => name.endsWith('.yaml') && isScenario(name));
+    expect(scenarios.sort()).to.deep.equal(Object.keys(PINNED).sort());
   });
 
   for (const [file, { digest, verdict }] of Object.entries(PINNED)) {
@@ -26,7 +26,7 @@ describe('the shipped scenarios', () => {
   }
 });
 
-function isStory(name: string): boolean {
+function isScenario(name: string): boolean {
   try {
     loadScenario(`${FOLDER}${name}`);
     return true;

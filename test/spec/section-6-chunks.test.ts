@@ -110,7 +110,7 @@ describe('§6.1 Versions of several chunks', () => {
     expect((ann.delete(1, 11 * SECOND_US)!.body as PodDeleted).isCertified).to.equal(false);
     rig.boot(primary);
     rig.drops = ({ kind, body }) => {
-      const isConfirmed = kind === kinds.POD_LAW_KEPT && body.isDeleted;
+      const isConfirmed = kind === kinds.POD_METADATA_STORED && body.isDeleted;
       return isConfirmed && !expect(chunksOn(rig, primary)).to.deep.equal([]);
     };
     rig.pump();

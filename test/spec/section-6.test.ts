@@ -180,15 +180,15 @@ describe('§6 Data sovereignty', () => {
     };
     const tell = (version: number): void => {
       const policy = signPolicy(rig.cast, ann.peer, 1, version);
-      const law = { pod: ann.podId(), policy, deletion: null, book: EMPTY_CONSENT_LOG };
+      const metadata = { pod: ann.podId(), policy, deletion: null, book: EMPTY_CONSENT_LOG };
       const id = { origin: other, n: version };
-      rig.deliver(envelopeOf(kinds.POD_LAW, other, host, { law, seq: version }, id));
+      rig.deliver(envelopeOf(kinds.POD_METADATA, other, host, { law: metadata, seq: version }, id));
       rig.pump();
     };
     const confirmed = (): number[] =>
       rig.sent
         .slice(from)
-        .filter(({ kind, from: by }) => kind === kinds.POD_LAW_KEPT && by === host)
+        .filter(({ kind, from: by }) => kind === kinds.POD_METADATA_STORED && by === host)
         .map(({ body }) => (body as PodMetadataAck).version);
     tell(2);
     next();

@@ -82,7 +82,7 @@ export const STAGES: readonly Stage[] = [
       '{fuzz,scenarios}/*.test.ts',
       'sim/{aggregate,checks,conform,extensions,faults,fuzz,generators,invariants}/**/*.test.ts',
       'sim/{devices/queueing,record/council-figures}.test.ts',
-      'sim/{malice,people,protocols,run,study}/**/*.test.ts',
+      'sim/{adversaries,people,protocols,run,study}/**/*.test.ts',
       'sim/{scenario/data/*,scenario/fit-profile,world/fast-mode,world/irrelevant-changes}.test.ts',
       'viz/{brief-traces,explorer/*,figures/*,pair/*,why/*}.test.ts',
     ],

@@ -14,23 +14,23 @@ import { tinyScenario } from '../sim/support/tiny-scenario.ts';
 /** Records many requests, then a success, a success after a timeout and a failure, and reads those three back. */
 async function recordLast(isFast: boolean): Promise<RequestStory[]> {
   const scenario = withFastMode(tinyScenario(), isFast);
-  const stories: RequestStory[] = [];
+  const traces: RequestStory[] = [];
   const ignore = (): void => undefined;
   const run = simulate(scenario, {
-    reel: { frame: ignore, fact: ignore, story: (one) => stories.push(one) },
+    reel: { frame: ignore, fact: ignore, story: (one) => traces.push(one) },
   });
-  const plain = stories.find(({ servedBy }) => servedBy === 'cluster')!;
+  const plain = traces.find(({ servedBy }) => servedBy === 'cluster')!;
   const timeout = { ...plain.steps[1], what: 'struck', about: 'france/compute', refusal: null } as const;
   const last = [plain, { ...plain, steps: [timeout, ...plain.steps] }, { ...plain, outcome: 'OVERLOADED' }];
   const path = mkdtempSync(join(tmpdir(), 'watershed-brief-'));
   try {
     const folder = new RunFolder(path, scenario, headerOf(scenario), false);
     for (let i = 0; i < FULL_TRACES; i++) folder.story(plain);
-    for (const story of last) folder.story(story);
+    for (const trace of last) folder.story(trace);
     folder.close(run.summary());
     const view = await openRun(path);
     const read: RequestStory[] = [];
-    for await (const story of view.stories()) read.push(story);
+    for await (const trace of view.traces()) read.push(trace);
     await view.close();
     expect(read[FULL_TRACES - 1]).to.deep.equal(plain);
     return read.slice(FULL_TRACES);
@@ -43,13 +43,13 @@ describe('the request traces of a long run', function () {
   this.timeout(60_000);
 
   it('omit only the steps of first-attempt successes in fast mode, and say so', async () => {
-    const stories = await recordLast(true);
-    expect(stories.map(({ steps }) => steps.length > 0)).to.deep.equal([false, true, true]);
-    expect(explainRequest(stories[0]).at(-1)).to.include('fast mode did not record the steps');
+    const traces = await recordLast(true);
+    expect(traces.map(({ steps }) => steps.length > 0)).to.deep.equal([false, true, true]);
+    expect(explainRequest(traces[0]).at(-1)).to.include('fast mode did not record the steps');
   });
 
   it('have all steps in the full simulation', async () => {
-    const stories = await recordLast(false);
-    expect(stories.map(({ steps }) => steps.length > 0)).to.deep.equal([true, true, true]);
+    const traces = await recordLast(false);
+    expect(traces.map(({ steps }) => steps.length > 0)).to.deep.equal([true, true, true]);
   });
 });

@@ -24,14 +24,14 @@ describe('the dashboard server', () => {
   const run = join(folder, 'run');
   let summary: Summary;
   let served: ServedView;
-  let stories: RequestStory[];
+  let traces: RequestStory[];
 
   before(async () => {
     mkdirSync(pageFolder);
     writeFileSync(join(pageFolder, 'main.js'), '');
     writeFileSync(join(pageFolder, 'index.html'), '<title>page</title>');
     summary = recordRun(run, tinyScenario());
-    stories = linesOf<RequestStory>(join(run, 'requests.jsonl'));
+    traces = linesOf<RequestStory>(join(run, 'requests.jsonl'));
     served = await serveView({ source: run, port: 0, pageFolder });
   });
 
@@ -94,7 +94,7 @@ describe('the dashboard server', () => {
     const { p50Us, p95Us } = (await get<Record<string, number>>('api/latencies')).body;
     const { p50, p95 } = summary.latencyMs;
     expect([p50Us, p95Us].map((us) => Math.round(us / 100) / 10)).to.deep.equal([p50, p95]);
-    const first = stories.find(({ outcome }) => outcome === 'OK')!;
+    const first = traces.find(({ outcome }) => outcome === 'OK')!;
     const spanUs = first.endedUs - first.askedUs;
     expect((await get(`api/latencies?until=${first.endedUs}`)).body).to.deep.equal({
       p50Us: spanUs,
@@ -103,16 +103,16 @@ describe('the dashboard server', () => {
   });
 
   it('filters requests by time range, outcome, cluster and limit, newest first', async () => {
-    const newestFirst = [...stories].reverse();
+    const newestFirst = [...traces].reverse();
     const rows = async (query: string): Promise<string[]> =>
       (await get<RequestRow[]>(`api/requests?${query}`)).body.map(({ id }) => id);
-    const idsWhere = (test: (story: RequestStory) => boolean): string[] =>
+    const idsWhere = (test: (trace: RequestStory) => boolean): string[] =>
       newestFirst.filter(test).map(({ id }) => id);
     expect(await rows('limit=1000')).to.deep.equal(idsWhere(() => true));
     const from = 20 * SECOND_US;
     const until = 26 * SECOND_US;
     const within = idsWhere(({ endedUs }) => endedUs >= from && endedUs <= until);
-    expect(within.length).to.be.within(2, stories.length - 1);
+    expect(within.length).to.be.within(2, traces.length - 1);
     expect(await rows(`from=${from}&until=${until}`)).to.deep.equal(within);
     const unreachable = idsWhere(({ outcome }) => outcome === 'CLUSTER_UNREACHABLE');
     expect(unreachable).not.to.be.empty;
@@ -128,11 +128,11 @@ describe('the dashboard server', () => {
     const spanOf = ({ askedUs, endedUs }: Pick<RequestStory, 'askedUs' | 'endedUs'>): number =>
       endedUs - askedUs;
     const slowest = (await get<RequestRow[]>('api/requests?order=slowest&limit=5')).body;
-    const spans = stories.map(spanOf).sort((left, right) => right - left);
+    const spans = traces.map(spanOf).sort((left, right) => right - left);
     expect(slowest.map(spanOf)).to.deep.equal(spans.slice(0, 5));
-    const { model } = stories[0];
+    const { model } = traces[0];
     const ofModel = (await get<RequestRow[]>(`api/requests?model=${model}&limit=1000`)).body;
-    expect(ofModel).to.have.length(stories.filter((story) => story.model === model).length);
+    expect(ofModel).to.have.length(traces.filter((trace) => trace.model === model).length);
     expect((await get('api/requests?model=none')).body).to.deep.equal([]);
   });
 
@@ -143,7 +143,7 @@ describe('the dashboard server', () => {
     const told = (
       await get<LatencyBucket[]>(`api/latencies/parts?from=${from}&until=${until}&parts=${parts}`)
     ).body;
-    const answered = stories.filter(({ outcome }) => outcome === 'OK');
+    const answered = traces.filter(({ outcome }) => outcome === 'OK');
     told.forEach(({ count, p50Us, slowest }, i) => {
       const [fromUs, untilUs] = [i, i + 1].map((part) => from + (part * (until - from)) / parts);
       const those = answered.filter(
@@ -166,8 +166,8 @@ describe('the dashboard server', () => {
   it('omits steps from request lists and includes them for a single request', async () => {
     const { body } = await get<object[]>('api/requests?limit=1');
     expect(body[0]).not.to.have.property('steps');
-    const story = stories[3];
-    expect((await get(`api/requests/${story.id}`)).body).to.deep.equal(story);
+    const trace = traces[3];
+    expect((await get(`api/requests/${trace.id}`)).body).to.deep.equal(trace);
   });
 
   it('rejects an invalid query with an explanation', async () => {
@@ -219,7 +219,7 @@ describe('the dashboard server', () => {
       expect((await get('api/summary', torn)).status).to.equal(404);
       expect((await get('api/frames', torn)).body).to.deep.equal((await get('api/frames')).body);
       const ids = (await get<RequestRow[]>('api/requests?limit=1000', torn)).body;
-      expect(ids.length).to.equal(stories.length);
+      expect(ids.length).to.equal(traces.length);
     } finally {
       await torn.close();
     }
@@ -272,11 +272,11 @@ describe('the dashboard server', () => {
       const pushed = new Promise((resolve) => socket.on('frame', resolve));
       const ended = new Promise<RequestRow[]>((resolve) => socket.on('requests', resolve));
       source.pushFrame(frames[1]);
-      source.pushStory(stories[0]);
+      source.pushTrace(traces[0]);
       expect(await pushed).to.deep.equal(frames[1]);
-      expect((await ended).map(({ id }) => id)).to.deep.equal([stories[0].id]);
+      expect((await ended).map(({ id }) => id)).to.deep.equal([traces[0].id]);
       expect((await get('api/frames', live)).body).to.deep.equal(frames.slice(0, 2));
-      expect((await get(`api/requests/${stories[0].id}`, live)).body).to.deep.equal(stories[0]);
+      expect((await get(`api/requests/${traces[0].id}`, live)).body).to.deep.equal(traces[0]);
       expect((await get('api/summary', live)).status).to.equal(404);
     } finally {
       socket.close();
@@ -300,7 +300,7 @@ describe('a live source in memory', () => {
   });
 
   it('stays within its frame limit by merging old frames, and preserves all counts', () => {
-    const source = new MemoryFrameSource(header, { maxFrames: 16, maxStories: 32 });
+    const source = new MemoryFrameSource(header, { maxFrames: 16, maxTraces: 32 });
     for (let i = 1; i <= 500; i++) source.pushFrame(frameAt(i));
     expect(source.frames.length).to.be.at.most(16);
     const { outcomes, podsEnded, servedBy, traffic } = mergeFrames(source.frames);

@@ -1,4 +1,4 @@
-import type { PodStory, RequestStory } from '../../sim/record/frame.ts';
+import type { PodTrace, RequestStory } from '../../sim/record/frame.ts';
 import { codeOf, codeField, type ReasonCode } from '../../core/wording/reason.ts';
 import { labelOf, OPEN } from '../words/outcomes.ts';
 import type { RunView } from './run-view.ts';
@@ -32,14 +32,14 @@ export interface Failures {
 export async function groupFailures(view: RunView): Promise<Failures> {
   const requests = new Map<string, FailureGroup>();
   const pods = new Map<string, FailureGroup>();
-  for await (const story of view.stories(({ outcome }) => outcome !== 'OK' && outcome !== OPEN)) {
-    const { clusters, models } = count(requests, story, lastRejection(story));
-    if (!clusters.includes(story.cluster)) clusters.push(story.cluster);
-    if (!models.includes(story.model)) models.push(story.model);
+  for await (const trace of view.traces(({ outcome }) => outcome !== 'OK' && outcome !== OPEN)) {
+    const { clusters, models } = count(requests, trace, lastRejection(trace));
+    if (!clusters.includes(trace.cluster)) clusters.push(trace.cluster);
+    if (!models.includes(trace.model)) models.push(trace.model);
   }
-  for (const story of await view.podStories())
-    if (story.outcome !== OPEN && /^[A-Z_]+$/.test(story.outcome))
-      count(pods, story, { reason: story.detail, ...codeField(story.reason ?? '') });
+  for (const trace of await view.podTraces())
+    if (trace.outcome !== OPEN && /^[A-Z_]+$/.test(trace.outcome))
+      count(pods, trace, { reason: trace.detail, ...codeField(trace.reason ?? '') });
   const sorted = (groups: Map<string, FailureGroup>): FailureGroup[] =>
     [...groups.values()].sort((left, right) => right.count - left.count);
   return { requests: sorted(requests), pods: sorted(pods) };
@@ -77,7 +77,7 @@ function lastRejection({ outcome, steps }: RequestStory): Cause {
 
 function count(
   groups: Map<string, FailureGroup>,
-  { id, outcome, endedUs }: RequestStory | PodStory,
+  { id, outcome, endedUs }: RequestStory | PodTrace,
   { reason, code }: Cause,
 ): FailureGroup {
   const key = `${outcome} ${reason}`;

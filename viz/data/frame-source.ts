@@ -4,7 +4,7 @@ import type { Money } from './money.ts';
 import { thinFrames } from './frame-merge.ts';
 
 export type OnFrame = (frame: Frame) => void;
-export type OnTrace = (story: RequestStory) => void;
+export type OnTrace = (trace: RequestStory) => void;
 
 /** The dashboard's data source for a live federation: recent history, plus a subscription for updates. */
 export interface FrameSource {
@@ -12,21 +12,21 @@ export interface FrameSource {
   /** In time order. Old frames are merged to bound the list, which preserves totals (see `mergeFrames`). */
   readonly frames: readonly Frame[];
   /** Traces of the most recently completed requests, sorted by end time. Bounded. */
-  readonly stories: readonly RequestStory[];
+  readonly traces: readonly RequestStory[];
   readonly decisions: Decisions;
   readMoney(): Promise<Money>;
   /** Subscribes to new frames and request traces. Returns a function that unsubscribes. */
-  subscribe(onFrame: OnFrame, onStory: OnTrace): () => void;
+  subscribe(onFrame: OnFrame, onTrace: OnTrace): () => void;
 }
 
 export interface MemoryBounds {
   /** At least 4. Above this limit, the older half of the frames is merged in pairs. */
   readonly maxFrames: number;
   /** Above this limit, the oldest request traces are dropped. */
-  readonly maxStories: number;
+  readonly maxTraces: number;
 }
 
-const DEFAULT_BOUNDS: MemoryBounds = { maxFrames: 7_200, maxStories: 20_000 };
+const DEFAULT_BOUNDS: MemoryBounds = { maxFrames: 7_200, maxTraces: 20_000 };
 
 export class MemoryFrameSource implements FrameSource {
   readonly header: FrameHeader;
@@ -34,7 +34,7 @@ export class MemoryFrameSource implements FrameSource {
   readMoney = (): Promise<Money> => Promise.resolve({ money: [], lifelines: [] });
   private readonly bounds: MemoryBounds;
   private heldFrames: Frame[] = [];
-  private readonly heldStories: RequestStory[] = [];
+  private readonly heldTraces: RequestStory[] = [];
   private readonly subscribers = new Set<readonly [OnFrame, OnTrace]>();
 
   constructor(header: FrameHeader, bounds: MemoryBounds = DEFAULT_BOUNDS) {
@@ -46,8 +46,8 @@ export class MemoryFrameSource implements FrameSource {
     return this.heldFrames;
   }
 
-  get stories(): readonly RequestStory[] {
-    return this.heldStories;
+  get traces(): readonly RequestStory[] {
+    return this.heldTraces;
   }
 
   /** @throws RangeError if the frame is not later than the previous one, or its node count differs from the header's */
@@ -63,16 +63,16 @@ export class MemoryFrameSource implements FrameSource {
     for (const [onFrame] of this.subscribers) onFrame(frame);
   }
 
-  pushStory(story: RequestStory): void {
-    this.heldStories.push(story);
-    const excess = this.heldStories.length - this.bounds.maxStories;
+  pushTrace(trace: RequestStory): void {
+    this.heldTraces.push(trace);
+    const excess = this.heldTraces.length - this.bounds.maxTraces;
     // Trim in batches, because each splice moves the whole array.
-    if (excess > this.bounds.maxStories >> 4) this.heldStories.splice(0, excess);
-    for (const [, onStory] of this.subscribers) onStory(story);
+    if (excess > this.bounds.maxTraces >> 4) this.heldTraces.splice(0, excess);
+    for (const [, onTrace] of this.subscribers) onTrace(trace);
   }
 
-  subscribe(onFrame: OnFrame, onStory: OnTrace): () => void {
-    const subscriber = [onFrame, onStory] as const;
+  subscribe(onFrame: OnFrame, onTrace: OnTrace): () => void {
+    const subscriber = [onFrame, onTrace] as const;
     this.subscribers.add(subscriber);
     return () => {
       this.subscribers.delete(subscriber);

@@ -40,7 +40,7 @@ export class LiveView implements View {
   }
 
   async requests(query: RequestQuery): Promise<readonly RequestRow[]> {
-    const wanted = this.source.stories.filter((story) => matchesQuery(story, query)).reverse();
+    const wanted = this.source.traces.filter((trace) => matchesQuery(trace, query)).reverse();
     const spanOf = ({ askedUs, endedUs }: RequestStory): number => endedUs - askedUs;
     if (query.isSlowestFirst) wanted.sort((left, right) => spanOf(right) - spanOf(left));
     return wanted.slice(0, query.limit).map(rowOf);
@@ -48,16 +48,16 @@ export class LiveView implements View {
 
   latencies(query: LatencyQuery): readonly LatencyBucket[] {
     const parts = new LatencyBuckets(query);
-    for (const story of this.source.stories) parts.take(story.id, story);
+    for (const trace of this.source.traces) parts.take(trace.id, trace);
     return parts.all();
   }
 
-  async story(id: string): Promise<RequestStory | null> {
-    return this.source.stories.find((story) => story.id === id) ?? null;
+  async trace(id: string): Promise<RequestStory | null> {
+    return this.source.traces.find((trace) => trace.id === id) ?? null;
   }
 
   get heads(): readonly RequestStory[] {
-    return this.source.stories;
+    return this.source.traces;
   }
 
   async decisions(): Promise<Decisions> {

@@ -69,16 +69,16 @@ export async function readSession(session: string): Promise<RunFiles> {
   const header = { ...parse<FrameHeader>(SESSION_FILES.header), isRecording: true };
   const { proposals, rules } = parse<Decisions>(SESSION_FILES.decisions) ?? { proposals: [], rules: [] };
   const stored = filesInMemory({ [SESSION_FILES.requests]: read(SESSION_FILES.requests) ?? '' }, session);
-  const stories: RequestStory[] = [];
+  const traces: RequestStory[] = [];
   for await (const line of readLines(stored, SESSION_FILES.requests)) {
-    const story = parseLine(pathOf(stored, SESSION_FILES.requests), line);
-    if (story !== null) stories.push(story as unknown as RequestStory);
+    const trace = parseLine(pathOf(stored, SESSION_FILES.requests), line);
+    if (trace !== null) traces.push(trace as unknown as RequestStory);
   }
   return filesInMemory(
     {
       'frames.jsonl': linesOf([header]) + (read(SESSION_FILES.frames) ?? ''),
       // The reports of different gateways arrive slightly out of order.
-      'requests.jsonl': linesOf(stories.sort((left, right) => left.endedUs - right.endedUs)),
+      'requests.jsonl': linesOf(traces.sort((left, right) => left.endedUs - right.endedUs)),
       'proposals.jsonl': linesOf(proposals),
       'rules.jsonl': linesOf(rules),
       'money.json': JSON.stringify(parse(SESSION_FILES.money) ?? { money: [], lifelines: [] }),

@@ -11,17 +11,17 @@ import {
 } from '../../core/wording/reason.ts';
 import { upgradeReason, reasonOfJson } from '../../core/wording/released.ts';
 
-interface Story {
+interface Trace {
   readonly detail: string;
   readonly reason?: CodedReason;
   readonly steps: readonly StoryStep[];
 }
 
-export function upgradeTrace<S extends Story>(story: S): S {
-  const steps = story.steps.map((step) => ({ ...step, struck: step.struck.map(upgradeCandidate) }));
-  if (story.reason !== undefined) return { ...story, steps };
-  const reason = reasonOfJson(story.detail);
-  return { ...story, steps, detail: explain(reason), ...reasonField(reason) };
+export function upgradeTrace<S extends Trace>(trace: S): S {
+  const steps = trace.steps.map((step) => ({ ...step, struck: step.struck.map(upgradeCandidate) }));
+  if (trace.reason !== undefined) return { ...trace, steps };
+  const reason = reasonOfJson(trace.detail);
+  return { ...trace, steps, detail: explain(reason), ...reasonField(reason) };
 }
 
 function upgradeCandidate<C extends { reason: string; code?: string }>(candidate: C): C {

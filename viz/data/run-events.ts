@@ -39,12 +39,12 @@ export interface RunEvent {
 /** Returns a run's invariant violations and notable state changes, in time order. */
 export function findEvents(
   facts: readonly Fact[],
-  breaches: readonly NamedViolation[],
+  found: readonly NamedViolation[],
   header: FrameHeader,
 ): RunEvent[] {
-  const teller = new EventFinder(header);
-  const told = facts.flatMap((fact) => teller.take(fact) ?? []);
-  const violations = breaches.map(({ atUs, invariant, tier, what, request }, i): RunEvent => {
+  const validator = new EventFinder(header);
+  const told = facts.flatMap((fact) => validator.take(fact) ?? []);
+  const violations = found.map(({ atUs, invariant, tier, what, request }, i): RunEvent => {
     const subject =
       request === undefined
         ? { kind: 'violation' as const, name: String(i + 1) }

@@ -1,5 +1,5 @@
 import type { Decisions, ProposalHistory, RulesSnapshot } from '../../sim/record/decisions.ts';
-import type { Fact, Frame, FrameHeader, PodStory, RequestStory } from '../../sim/record/frame.ts';
+import type { Fact, Frame, FrameHeader, PodTrace, RequestStory } from '../../sim/record/frame.ts';
 import type { LineCounts } from '../../sim/record/files.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { Histories } from './histories.ts';
@@ -27,17 +27,17 @@ export class RunView implements View {
   readonly summary: unknown;
   /** The run's digest, or a name derived from its header if the run did not finish. */
   readonly id: string;
-  private readonly storyFile: TraceFile;
+  private readonly traceFile: TraceFile;
   private readonly frameTimesUs: readonly number[];
   private readonly frameOffsets: readonly number[];
   private facts: Promise<Recorded<Fact>> | null = null;
-  private ofPods: Promise<readonly PodStory[]> | null = null;
+  private ofPods: Promise<readonly PodTrace[]> | null = null;
   private decided: Promise<Decisions> | null = null;
 
   private constructor(
     files: RunFiles,
     frames: FrameIndex,
-    storyFile: TraceFile,
+    traceFile: TraceFile,
     summary: unknown,
     id: string,
   ) {
@@ -45,7 +45,7 @@ export class RunView implements View {
     this.header = frames.header;
     this.summary = summary;
     this.id = id;
-    this.storyFile = storyFile;
+    this.traceFile = traceFile;
     this.frameTimesUs = frames.timesUs;
     this.frameOffsets = frames.offsets;
   }
@@ -95,20 +95,20 @@ export class RunView implements View {
   }
 
   async requests(query: RequestQuery): Promise<readonly RequestRow[]> {
-    return await this.storyFile.requests(query);
+    return await this.traceFile.requests(query);
   }
 
   latencies(query: LatencyQuery): readonly LatencyBucket[] {
-    return this.storyFile.latencies(query);
+    return this.traceFile.latencies(query);
   }
 
-  async story(id: string): Promise<RequestStory | null> {
-    return await this.storyFile.story(id);
+  async trace(id: string): Promise<RequestStory | null> {
+    return await this.traceFile.trace(id);
   }
 
   /** Returns pod request traces, sorted by end time. Older runs have none. */
-  podStories(): Promise<readonly PodStory[]> {
-    this.ofPods ??= this.readIfThere<PodStory>('pod-requests.jsonl').then((all) => all.map(upgradeTrace));
+  podTraces(): Promise<readonly PodTrace[]> {
+    this.ofPods ??= this.readIfThere<PodTrace>('pod-requests.jsonl').then((all) => all.map(upgradeTrace));
     return this.ofPods;
   }
 
@@ -118,7 +118,7 @@ export class RunView implements View {
   }
 
   get heads(): readonly RequestHead[] {
-    return this.storyFile.heads;
+    return this.traceFile.heads;
   }
 
   get hasFacts(): boolean {
@@ -138,7 +138,7 @@ export class RunView implements View {
   }
 
   /** True if requests.jsonl has fewer lines than the run wrote. */
-  get lacksStories(): boolean {
+  get lacksTraces(): boolean {
     return this.heads.length < (this.written?.requests ?? 0);
   }
 
@@ -195,8 +195,8 @@ export class RunView implements View {
   }
 
   /** Yields the wanted request traces, sorted by end time. */
-  stories(isWanted: (head: RequestHead) => boolean = () => true): AsyncGenerator<RequestStory> {
-    return this.storyFile.stories(isWanted);
+  traces(isWanted: (head: RequestHead) => boolean = () => true): AsyncGenerator<RequestStory> {
+    return this.traceFile.traces(isWanted);
   }
 
   async close(): Promise<void> {

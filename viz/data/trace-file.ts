@@ -72,12 +72,12 @@ export class TraceFile {
     return parts.all();
   }
 
-  async story(id: string): Promise<RequestStory | null> {
+  async trace(id: string): Promise<RequestStory | null> {
     const head = this.heads.findLast((one) => one.id === id);
     return head === undefined ? null : await this.read(head);
   }
 
-  async *stories(isWanted: (head: RequestHead) => boolean): AsyncGenerator<RequestStory> {
+  async *traces(isWanted: (head: RequestHead) => boolean): AsyncGenerator<RequestStory> {
     let chunk: Uint8Array = new Uint8Array();
     let start = 0;
     for (const { offset, bytes } of this.heads.filter(isWanted)) {
@@ -121,11 +121,11 @@ async function indexTraces(files: RunFiles): Promise<Entry[]> {
   for await (const line of readLines(files, NAME)) {
     const value = parseLine(path, line);
     if (value === null) continue;
-    const story = value as unknown as RequestStory;
-    const { id, askedUs, endedUs, outcome, cluster, model, servedBy } = story;
+    const trace = value as unknown as RequestStory;
+    const { id, askedUs, endedUs, outcome, cluster, model, servedBy } = trace;
     if (typeof id !== 'string' || typeof endedUs !== 'number' || endedUs < (index.at(-1)?.endedUs ?? 0))
       throw new ViewError(`${path}, line ${line.number}: not a request, or not sorted by end time`);
-    const { firstTokenUs = null, waitedUs = null, perTokenUs = null } = story;
+    const { firstTokenUs = null, waitedUs = null, perTokenUs = null } = trace;
     const { offset, bytes } = line;
     index.push({
       id,

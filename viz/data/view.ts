@@ -72,7 +72,7 @@ export interface View {
   frames(query: FrameQuery): AsyncIterable<Frame>;
   requests(query: RequestQuery): Promise<readonly RequestRow[]>;
   latencies(query: LatencyQuery): readonly LatencyBucket[];
-  story(id: string): Promise<RequestStory | null>;
+  trace(id: string): Promise<RequestStory | null>;
   /** All requests, sorted by end time. */
   readonly heads: readonly RequestHead[];
   decisions(): Promise<Decisions>;

@@ -71,7 +71,7 @@ export interface Subject {
 
 /**
  * The part of the store that changed. `position` fires on every seek, but `moment` only if the visible state changes.
- * `story` fires when the selected request's trace is loaded or cleared.
+ * `request-trace` fires when the selected request's trace is loaded or cleared.
  */
 export type StoreChange =
   | 'frames'
@@ -80,7 +80,7 @@ export type StoreChange =
   | 'window'
   | 'playback'
   | 'selection'
-  | 'story'
+  | 'request-trace'
   | 'requests'
   | 'view'
   | 'options';
@@ -126,7 +126,7 @@ export class Store {
   options: Readonly<Record<string, string>> = {};
   selection: Subject | null = null;
   /** The selected request's trace, once loaded. */
-  story: RequestStory | null = null;
+  trace: RequestStory | null = null;
   /** The stack of earlier selections, for the Back button. */
   private readonly openBefore: Subject[] = [];
   private readonly listeners = new Set<(changed: ReadonlySet<StoreChange>) => void>();
@@ -304,29 +304,29 @@ export class Store {
   }
 
   /** Opens a subject in the inspector, or closes it if null. A request's trace is fetched unless it is passed in. */
-  select(subject: Subject | null, story: RequestStory | null = null): void {
+  select(subject: Subject | null, trace: RequestStory | null = null): void {
     const { selection, openBefore } = this;
     if (isSame(selection, subject)) return;
     if (isSame(openBefore.at(-1) ?? null, subject)) openBefore.pop();
     // Consecutive selections of the same kind are not stacked, so that Back returns to the list that they came from.
     else if (selection !== null && selection.kind !== subject?.kind) openBefore.push(selection);
-    this.open(subject, story);
+    this.open(subject, trace);
   }
 
   goBack(): void {
     this.open(this.openBefore.pop() ?? null, null);
   }
 
-  private open(subject: Subject | null, story: RequestStory | null): void {
+  private open(subject: Subject | null, trace: RequestStory | null): void {
     this.selection = subject;
-    this.story = story;
+    this.trace = trace;
     if (subject === null) this.openBefore.length = 0;
-    this.tell('selection', 'story');
+    this.tell('selection', 'request-trace');
   }
 
-  setStory(story: RequestStory): void {
-    this.story = story;
-    this.tell('story');
+  setTrace(trace: RequestStory): void {
+    this.trace = trace;
+    this.tell('request-trace');
   }
 
   showView(id: string): void {

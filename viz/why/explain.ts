@@ -39,12 +39,12 @@ export async function explainIn(view: RunView, { subject, name, atUs, setting }:
   if (subject === 'request') {
     // A request is always explained in full, regardless of `atUs`.
     const title = `request ${name} of ${header.name}, seed ${header.seed}`;
-    const story = await view.story(name);
+    const trace = await view.trace(name);
     const violations = ((view.summary as Partial<Summary> | null)?.breaches ?? [])
       .filter(({ request }) => request === name)
       .map(({ invariant, what }) => `It violated ${invariant}: ${describeViolation(what)}.`);
-    if (story !== null) return { lines: [title, ...violations, ...explainRequest(story)] };
-    const ofPods = await view.podStories();
+    if (trace !== null) return { lines: [title, ...violations, ...explainRequest(trace)] };
+    const ofPods = await view.podTraces();
     const ofPod = ofPods.find(({ id }) => id === name);
     if (ofPod !== undefined) return { lines: [title, ...explainPodRequest(ofPod)] };
     return { names: [...view.heads, ...ofPods].map(({ id }) => id) };
@@ -67,22 +67,20 @@ export async function explainIn(view: RunView, { subject, name, atUs, setting }:
   ];
   if (subject === 'pod') {
     const { copiesOfPods = 3 } = header;
-    const stories = (await view.podStories()).filter(
-      ({ pod, endedUs }) => pod === name && endedUs <= untilUs,
-    );
+    const traces = (await view.podTraces()).filter(({ pod, endedUs }) => pod === name && endedUs <= untilUs);
     return {
       lines: [...title, ...explainPod(histories.pods.get(name), histories, copiesOfPods)],
-      asked: stories.slice(-MOST_ASKED).map((story) => ({ id: story.id, text: summarisePodRequest(story) })),
+      asked: traces.slice(-MOST_ASKED).map((trace) => ({ id: trace.id, text: summarisePodRequest(trace) })),
     };
   }
   if (subject === 'agent') return { lines: [...title, ...explainAgent(histories.agents.get(name)!)] };
   if (subject === 'model') return { lines: [...title, ...explainModel(name, histories, header)] };
   const settings = histories.settings.get(name) ?? [];
   if (setting !== undefined) return { lines: [...title, ...explainSetting(name, setting, settings)] };
-  if (view.lacksStories)
+  if (view.lacksTraces)
     title.push('requests.jsonl is incomplete, so the request counts below may be too low.');
   const rejections = new Rejections();
-  for await (const story of view.stories(({ endedUs }) => endedUs <= untilUs)) rejections.take(name, story);
+  for await (const trace of view.traces(({ endedUs }) => endedUs <= untilUs)) rejections.take(name, trace);
   return {
     lines: [...title, ...explainNode(name, histories, header, rejections), ...describeSettings(settings)],
   };

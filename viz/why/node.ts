@@ -115,17 +115,17 @@ export class Rejections {
   /** The number of requests that have no recorded steps. */
   brief = 0;
 
-  take(name: string, story: RequestStory): void {
-    if (story.isBrief) this.brief++;
-    if (story.isBrief && story.server === name && story.gateway !== name) this.asked++;
+  take(name: string, trace: RequestStory): void {
+    if (trace.isBrief) this.brief++;
+    if (trace.isBrief && trace.server === name && trace.gateway !== name) this.asked++;
     const told = new Set<string>();
-    for (const { what, about, struck } of story.steps) {
+    for (const { what, about, struck } of trace.steps) {
       if (what === 'asked' && about === name) this.asked++;
       for (const { node, reason } of struck) if (node === name) told.add(reason);
     }
     for (const reason of told) {
       const known = this.counts.get(reason);
-      if (known === undefined) this.counts.set(reason, { count: 1, example: story.id });
+      if (known === undefined) this.counts.set(reason, { count: 1, example: trace.id });
       else known.count++;
     }
   }

@@ -1,10 +1,10 @@
-import type { PodStory } from '../../sim/record/frame.ts';
+import type { PodTrace } from '../../sim/record/frame.ts';
 import { formatSpan } from '../words/clock.ts';
 import { labelOf, labelOfPodFailure, OPEN, reasonOf } from '../words/outcomes.ts';
 import { describeSteps } from './request.ts';
 import { at } from './format.ts';
 
-const WHAT: Readonly<Record<PodStory['what'], string>> = {
+const WHAT: Readonly<Record<PodTrace['what'], string>> = {
   write: 'to write',
   read: 'to read',
   rule: 'to change the policy of',
@@ -12,7 +12,7 @@ const WHAT: Readonly<Record<PodStory['what'], string>> = {
   log: 'to collect the access log of',
 };
 
-const NOUNS: Readonly<Record<PodStory['what'], string>> = {
+const NOUNS: Readonly<Record<PodTrace['what'], string>> = {
   write: 'write',
   read: 'read',
   rule: 'policy change',
@@ -20,8 +20,8 @@ const NOUNS: Readonly<Record<PodStory['what'], string>> = {
   log: 'access log request',
 };
 
-export function explainPodRequest(story: PodStory): string[] {
-  const { pod, what, isOwner, gateway, askedUs, outcome, detail, steps } = story;
+export function explainPodRequest(trace: PodTrace): string[] {
+  const { pod, what, isOwner, gateway, askedUs, outcome, detail, steps } = trace;
   const who = isOwner ? 'The owner' : 'A user other than the owner';
   // Omit the last host's error for an unknown outcome, because an earlier host may have applied the request.
   const isDoubtful = outcome === 'UNKNOWN_OUTCOME';
@@ -29,27 +29,27 @@ export function explainPodRequest(story: PodStory): string[] {
   return [
     `${who} asked ${gateway} ${WHAT[what]} pod ${pod} at ${at(askedUs)}.`,
     outcome === OPEN
-      ? `It was still open when the run ended, ${spanOf(story)} later.`
-      : isDone(story)
-        ? `It succeeded after ${spanOf(story)}: ${labelOf(outcome)}.`
-        : `It failed after ${spanOf(story)} with ${outcome}: ${why}.`,
-    ...describeSteps(steps, isDone(story), 'host '),
+      ? `It was still open when the run ended, ${spanOf(trace)} later.`
+      : isDone(trace)
+        ? `It succeeded after ${spanOf(trace)}: ${labelOf(outcome)}.`
+        : `It failed after ${spanOf(trace)} with ${outcome}: ${why}.`,
+    ...describeSteps(steps, isDone(trace), 'host '),
   ];
 }
 
-export function summarisePodRequest(story: PodStory): string {
-  const { askedUs, isOwner, outcome, reason } = story;
-  const what = NOUNS[story.what];
+export function summarisePodRequest(trace: PodTrace): string {
+  const { askedUs, isOwner, outcome, reason } = trace;
+  const what = NOUNS[trace.what];
   const failure = `${what} failed (${labelOfPodFailure(outcome, reason?.code)})`;
-  const end = outcome === OPEN ? `${what}, still open` : isDone(story) ? labelOf(outcome) : failure;
-  return `${at(askedUs)}  ${end}${isOwner ? '' : ', by another user'}, after ${spanOf(story)}`;
+  const end = outcome === OPEN ? `${what}, still open` : isDone(trace) ? labelOf(outcome) : failure;
+  return `${at(askedUs)}  ${end}${isOwner ? '' : ', by another user'}, after ${spanOf(trace)}`;
 }
 
 /** Failures have upper-case error codes, and successes have lower-case descriptions. */
-function isDone({ outcome }: PodStory): boolean {
+function isDone({ outcome }: PodTrace): boolean {
   return !/^[A-Z_]+$/.test(outcome);
 }
 
-function spanOf({ askedUs, endedUs }: PodStory): string {
+function spanOf({ askedUs, endedUs }: PodTrace): string {
   return formatSpan(endedUs - askedUs);
 }

@@ -10,8 +10,8 @@ const STAGES = {
   federation: 'searching other clusters',
 };
 
-export function explainRequest(story: RequestStory): string[] {
-  const { cluster, gateway, model, askedUs, endedUs, outcome, server, servedBy, detail } = story;
+export function explainRequest(trace: RequestStory): string[] {
+  const { cluster, gateway, model, askedUs, endedUs, outcome, server, servedBy, detail } = trace;
   const seconds = ((endedUs - askedUs) / 1_000_000).toFixed(1);
   return [
     `A user of ${cluster} asked ${gateway} for ${model} at ${at(askedUs)}.`,
@@ -20,7 +20,7 @@ export function explainRequest(story: RequestStory): string[] {
       : outcome === 'OK'
         ? `It was answered after ${seconds} s by ${server ?? 'nobody'}${servedBy === null ? '' : `, ${PLACES[servedBy]}`}.`
         : `It failed after ${seconds} s with ${outcome}: ${reasonOf(outcome)}${detail === '' ? '' : ` (${detail})`}.`,
-    ...(story.isBrief ? [BRIEF_TRACE] : describeSteps(story.steps, outcome === 'OK')),
+    ...(trace.isBrief ? [BRIEF_TRACE] : describeSteps(trace.steps, outcome === 'OK')),
   ];
 }
 

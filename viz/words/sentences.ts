@@ -23,21 +23,21 @@ export interface DisplayNames {
   membershipOf?(node: string, timeUs: number): string | null;
 }
 
-export function describeOutcome(story: RequestStory, naming: DisplayNames): string {
-  const span = formatSpan(story.endedUs - story.askedUs);
-  if (story.outcome === OPEN) return `Still open when the run ended, ${span} after it was submitted.`;
-  if (story.outcome !== 'OK') return `Failed after ${span}: ${reasonOf(story.outcome)}.`;
-  return `Answered after ${span} by ${whereOf(story.server ?? '', story.cluster, naming)}.`;
+export function describeOutcome(trace: RequestStory, naming: DisplayNames): string {
+  const span = formatSpan(trace.endedUs - trace.askedUs);
+  if (trace.outcome === OPEN) return `Still open when the run ended, ${span} after it was submitted.`;
+  if (trace.outcome !== 'OK') return `Failed after ${span}: ${reasonOf(trace.outcome)}.`;
+  return `Answered after ${span} by ${whereOf(trace.server ?? '', trace.cluster, naming)}.`;
 }
 
-export function describeRequest(story: RequestStory, naming: DisplayNames): string {
-  return `A user of ${naming.labelOf(story.cluster)} asked ${shortNodeName(story.gateway)} for ${story.model}.`;
+export function describeRequest(trace: RequestStory, naming: DisplayNames): string {
+  return `A user of ${naming.labelOf(trace.cluster)} asked ${shortNodeName(trace.gateway)} for ${trace.model}.`;
 }
 
 /** Describes each step of a trace. A skipped candidate is listed only the first time for each reason. */
-export function describeSteps(story: RequestStory, naming: DisplayNames): Sentence[] {
+export function describeSteps(trace: RequestStory, naming: DisplayNames): Sentence[] {
   const told = new Set<string>();
-  return story.steps.map((step) => {
+  return trace.steps.map((step) => {
     const rejected = step.struck.filter(({ node, cluster, reason }) => {
       const key = `${node}|${cluster}|${reason}`;
       return !told.has(key) && told.add(key) !== undefined;
@@ -47,7 +47,7 @@ export function describeSteps(story: RequestStory, naming: DisplayNames): Senten
       stage: step.stage,
       struck: gatherRejected(rejected, naming),
       aside: describeMembership(step, naming),
-      ...describeStep(step, story, naming),
+      ...describeStep(step, trace, naming),
     };
   });
 }
@@ -76,22 +76,22 @@ function gatherRejected(rejected: StoryStep['struck'], naming: DisplayNames): Se
 
 function describeStep(
   step: StoryStep,
-  story: RequestStory,
+  trace: RequestStory,
   naming: DisplayNames,
 ): { text: string; tone: Sentence['tone'] } {
-  const who = whereOf(step.node, story.cluster, naming);
-  const about = step.about === null ? null : whereOf(step.about, story.cluster, naming);
+  const who = whereOf(step.node, trace.cluster, naming);
+  const about = step.about === null ? null : whereOf(step.about, trace.cluster, naming);
   switch (step.what) {
     case 'opened':
       return { text: `${who} accepts the request.`, tone: 'plain' };
     case 'asked':
-      return { text: describeAttempt(step, who, about, story, naming), tone: 'plain' };
+      return { text: describeAttempt(step, who, about, trace, naming), tone: 'plain' };
     case 'struck':
       return { text: describeFailure(step, who, about ?? 'itself'), tone: 'bad' };
     case 'outcome':
-      return story.outcome === 'OK'
+      return trace.outcome === 'OK'
         ? { text: `${who} returns the answer from ${about ?? 'its own model'}.`, tone: 'good' }
-        : { text: `${who} gives up: ${reasonOf(story.outcome)}.`, tone: 'bad' };
+        : { text: `${who} gives up: ${reasonOf(trace.outcome)}.`, tone: 'bad' };
   }
 }
 
@@ -106,7 +106,7 @@ function describeAttempt(
   step: StoryStep,
   who: string,
   about: string | null,
-  story: RequestStory,
+  trace: RequestStory,
   naming: DisplayNames,
 ): string {
   if (about === null && step.stage !== 'federation') return `${who} tries to serve it locally.`;
@@ -116,17 +116,17 @@ function describeAttempt(
   if (step.stage === 'federation') {
     // The candidate bridges come from an index lookup. If no candidate was skipped, the lookup found no local compute
     // node.
-    const home = naming.labelOf(story.cluster);
+    const home = naming.labelOf(trace.cluster);
     const nobody =
       step.struck.length === 0 ? `No node in ${home} offers the model` : `No candidate is left in ${home}`;
     const isFirst =
-      story.steps.find(({ what, stage }) => what === 'asked' && stage === 'federation') === step;
+      trace.steps.find(({ what, stage }) => what === 'asked' && stage === 'federation') === step;
     const bridge = about === null ? 'as its own bridge' : `through ${about}`;
     return isFirst
       ? `${nobody}: ${who} tries the federation, ${bridge}.`
       : `${who} tries the federation again, ${bridge}.`;
   }
-  return `${who} asks ${about}${here === story.cluster ? ', in the same cluster' : ''}.`;
+  return `${who} asks ${about}${here === trace.cluster ? ', in the same cluster' : ''}.`;
 }
 
 /** Returns `compute-1` for a node in the home cluster, and `compute-1 in Korea` for any other. */
@@ -165,29 +165,29 @@ export interface Hop {
   readonly fate: 'answered' | 'vain';
 }
 
-export function hopsOf(story: RequestStory): Hop[] {
-  if (story.isBrief && story.server !== story.gateway)
-    return [{ from: story.gateway, to: story.server!, fate: 'answered' }];
-  const asked = story.steps.filter(
+export function hopsOf(trace: RequestStory): Hop[] {
+  if (trace.isBrief && trace.server !== trace.gateway)
+    return [{ from: trace.gateway, to: trace.server!, fate: 'answered' }];
+  const asked = trace.steps.filter(
     (step): step is StoryStep & { about: string } => step.what === 'asked' && step.about !== null,
   );
   const hops: Hop[] = [];
   for (const { node, about } of asked) {
-    const wasStruck = story.steps.some(
+    const wasStruck = trace.steps.some(
       (step) => step.what === 'struck' && step.node === node && step.about === about,
     );
     const isLast = asked.findLast((step) => step.node === node)?.about === about;
-    const fate = story.outcome === 'OK' && !wasStruck && isLast ? 'answered' : 'vain';
+    const fate = trace.outcome === 'OK' && !wasStruck && isLast ? 'answered' : 'vain';
     hops.push({ from: node, to: about, fate });
   }
-  return markFailedHops(story, hops);
+  return markFailedHops(trace, hops);
 }
 
 /** Marks as `vain` every hop that is not on the path from the gateway to the serving node. */
-function markFailedHops(story: RequestStory, hops: readonly Hop[]): Hop[] {
+function markFailedHops(trace: RequestStory, hops: readonly Hop[]): Hop[] {
   const way = new Set<Hop>();
-  let at = story.gateway;
-  while (at !== story.server) {
+  let at = trace.gateway;
+  while (at !== trace.server) {
     const next = hops.find((hop) => hop.fate === 'answered' && hop.from === at && !way.has(hop));
     if (next === undefined) break;
     way.add(next);

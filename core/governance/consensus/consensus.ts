@@ -8,7 +8,7 @@ import { NONE, VoteGroups, type OfferTerms } from './vote-groups.ts';
 
 /**
  * Tendermint consensus on one height of the decision log (R8.2-5). See Buchman, Kwon and Milosevic, "The latest gossip
- * on BFT consensus", arXiv 1807.04938, algorithm 1. The code calls a validator a teller, and a Tendermint proposal an
+ * on BFT consensus", arXiv 1807.04938, algorithm 1. Documents call a validator a teller, and a Tendermint proposal an
  * offer.
  *
  * Safety: suppose that a quorum precommits entry A in round r, and take the first later round in which a quorum

@@ -57,6 +57,6 @@ export function isElectionProven(state: Scopes, chain: Chain, proposal: Proposal
 }
 
 function isSame(one: Change, other: Change): boolean {
-  const isSameTeller = one.subject === other.subject && one.teller === other.teller;
-  return isSameTeller && one.what === other.what && one.name === other.name && one.value === other.value;
+  const isSameValidator = one.subject === other.subject && one.teller === other.teller;
+  return isSameValidator && one.what === other.what && one.name === other.name && one.value === other.value;
 }

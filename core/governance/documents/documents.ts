@@ -15,7 +15,7 @@ import { MAX_OPERATORS, operatorSignatureShape } from '../../schema/admission-do
 import { changeShape } from './changes.ts';
 import { trackShape } from './tracks.ts';
 
-/** Documents signed by operators and their validators (tellers). They are merged by set union, in any order. */
+/** Documents signed by operators and their validators. They are merged by set union, in any order. */
 
 /** The hash of a document's terms. The code calls it the document's name. */
 export const documentId = text(128);

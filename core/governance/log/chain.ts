@@ -70,7 +70,8 @@ export function findCharterFault(pure: Pure, genesis: Genesis, charter: Charter)
     if (fault !== null) return fault;
   }
   if (charter.genesis !== (isOwn ? genesisHash(pure, genesis) : '')) return because('charter-other-cluster');
-  const isComplete = tellers.length === operators.length && operators.every((one) => hasTeller(charter, one));
+  const isComplete =
+    tellers.length === operators.length && operators.every((one) => hasValidator(charter, one));
   const isShared = new Set(tellers.map(({ teller }) => teller)).size < tellers.length;
   if (operators.length === 0 || !isComplete || isShared) return because('validator-shared');
   if (tracks.length === 0) return because('no-tracks');
@@ -83,7 +84,7 @@ export function findCharterFault(pure: Pure, genesis: Genesis, charter: Charter)
   return signers === operators.length ? null : because('charter-signatures', signers, operators.length);
 }
 
-function hasTeller({ tellers }: Charter, one: Peer): boolean {
+function hasValidator({ tellers }: Charter, one: Peer): boolean {
   return tellers.some(({ operator }) => operator === one);
 }
 

@@ -19,7 +19,7 @@ export interface Effect {
   readonly votesFromWallUs: number;
 }
 
-/** An operator and its validator (teller). */
+/** An operator and its validator. */
 export interface Seat {
   readonly operator: Peer;
   readonly teller: Peer;

@@ -354,8 +354,8 @@ function acknowledgeKeys(
   keeping: number,
 ): void {
   const keys = [...(entry?.keys ?? [])];
-  const law = keeping === KEPT ? null : (entry?.law ?? null);
-  replyTo(step, address, POD_KEPT, { pod, revision: 0, keeping, keys, law });
+  const metadata = keeping === KEPT ? null : (entry?.law ?? null);
+  replyTo(step, address, POD_KEPT, { pod, revision: 0, keeping, keys, law: metadata });
 }
 
 /** Handles the result of creating or importing a key. A key id of 0 means that the key could not be stored. */

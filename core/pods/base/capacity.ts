@@ -44,8 +44,8 @@ export function classOfOperation({ entries }: PodHost, { what, pod, origin, read
   if (what === DELETING) return DELETION;
   if (what === SETTING_POLICY) return RESTRICTION;
   if (what === WRITING || what === UPLOADING || read?.owner === origin) return OWNER_DATA;
-  const law = what === CONSENTING ? entries.get(pod)?.law : undefined;
-  return law?.policy?.terms.owner === origin && hasWithdrawal(law.book) ? RESTRICTION : OTHER;
+  const metadata = what === CONSENTING ? entries.get(pod)?.law : undefined;
+  return metadata?.policy?.terms.owner === origin && hasWithdrawal(metadata.book) ? RESTRICTION : OTHER;
 }
 
 /**

@@ -305,10 +305,10 @@ export function noteMajorityReached(entry: PodEntry, { said, majorityUs: sinceUs
   entry.spread = [...entry.spread.filter((one) => one.said !== said), { said, sinceUs }].slice(-MAX_SPREAD);
 }
 
-export function createEntry(pods: PodHost, law: PodEntry['law']): PodEntry {
+export function createEntry(pods: PodHost, metadata: PodEntry['law']): PodEntry {
   const entry: PodEntry = {
-    pod: law.pod,
-    law,
+    pod: metadata.pod,
+    law: metadata,
     lawSeq: ++pods.lawSeq,
     storedLawSeq: 0,
     flyingLawSeq: 0,
@@ -345,7 +345,7 @@ export function createEntry(pods: PodHost, law: PodEntry['law']): PodEntry {
     verifyFromN: 0,
     verifyUntilUs: 0,
   };
-  pods.entries.set(law.pod, entry);
+  pods.entries.set(metadata.pod, entry);
   return entry;
 }
 

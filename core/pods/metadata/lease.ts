@@ -140,24 +140,24 @@ export function leaseGraceUs(node: Node): number {
 }
 
 /** Asks every live pod host for its status and, with `wantsLaws`, for its metadata and a lease. */
-export function renewLeases(step: Step, peerHosts: PeerHosts, wantsLaws: boolean): void {
+export function renewLeases(step: Step, peerHosts: PeerHosts, wantsMetadata: boolean): void {
   for (const peer of liveMembersOf(step.node, 'pod-host')) {
     if (peer !== step.node.self && (peerHosts.has(peer) || peerHosts.size < MAX_KNOWN_HOSTS))
-      askLease(step, peerHosts, peer, wantsLaws);
+      askLease(step, peerHosts, peer, wantsMetadata);
   }
-  if (wantsLaws) step.node.pods!.majority.hasNews = false;
+  if (wantsMetadata) step.node.pods!.majority.hasNews = false;
 }
 
-function askLease(step: Step, peerHosts: PeerHosts, peer: Peer, wantsLaws: boolean): void {
+function askLease(step: Step, peerHosts: PeerHosts, peer: Peer, wantsMetadata: boolean): void {
   const { node, now } = step;
   const peerHost = peerHostOf(peerHosts, peer);
   peerHost.askedUs = now.monoUs;
   const { boot, seen } = peerHost;
-  const wantsClock = wantsLaws && hasUnconfirmedClock(node.pods!) ? true : null;
-  const own = wantsLaws ? node.pods!.majority : null;
+  const wantsClock = wantsMetadata && hasUnconfirmedClock(node.pods!) ? true : null;
+  const own = wantsMetadata ? node.pods!.majority : null;
   const majority = own && { known: own.heard.get(peer)?.checksum ?? '', hasNews: own.hasNews };
   const { region } = node.config.manifest;
-  const body: Lease = { boot, seen, wantsLaws, region, wantsClock, removed: null, majority };
+  const body: Lease = { boot, seen, wantsLaws: wantsMetadata, region, wantsClock, removed: null, majority };
   peerHost.askedN = send(step, LEASE, peer, body);
 }
 
@@ -319,7 +319,7 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
   // After a restart, hundreds of pages follow each other without a pause, so only the last one counts.
   if (isComplete || laws.length === 0) countOffers(pods, envelope.from, -OFFERS_PER_LEASE);
   let isAllTaken = true;
-  for (const law of laws) if (learnMetadata(step, pods, law) === null) isAllTaken = false;
+  for (const metadata of laws) if (learnMetadata(step, pods, metadata) === null) isAllTaken = false;
   // Invalid metadata, or metadata that does not fit, means that this reply grants no lease.
   if (!isAllTaken) return;
   peerHost.boot = boot;

@@ -80,9 +80,9 @@ function isNews(node: Node, update: PodMetadata, known: PodMetadata): boolean {
 }
 
 /** Removes expired and void consent entries. Incoming metadata is pruned too, or hosts would exchange them forever. */
-function pruneMetadata({ config }: Node, law: PodMetadata, now: Now): PodMetadata {
-  const book = pruneLog(withoutVoidPatterns(law.book, config), now.wallUs) as PodMetadata['book'];
-  return book === law.book ? law : { ...law, book };
+function pruneMetadata({ config }: Node, metadata: PodMetadata, now: Now): PodMetadata {
+  const book = pruneLog(withoutVoidPatterns(metadata.book, config), now.wallUs) as PodMetadata['book'];
+  return book === metadata.book ? metadata : { ...metadata, book };
 }
 
 function isLater(left: PodPolicy, right: PodPolicy): boolean {

@@ -9,9 +9,9 @@ import {
   NOTE_POD_DELETED,
   POD_CONSENTED,
   POD_DELETED,
-  POD_LAW,
+  POD_METADATA,
   POD_RULED,
-  type POD_LAW_KEPT,
+  type POD_METADATA_STORED,
 } from '../../schema/kinds.ts';
 import type { Step } from '../node.ts';
 import { noteDecision, send } from '../../base/send.ts';
@@ -39,7 +39,7 @@ export function spreadMetadata(step: Step, pods: PodHost, operation: Operation, 
   const body: PodMetadataUpdate = { law: entry.law, seq: entry.lawSeq };
   const confirmers = operation.what === DELETING ? entry.confirmed : operation.heard;
   for (const peer of awaitedFor(pods, entry)) {
-    if (peer !== step.node.self && !confirmers.includes(peer)) send(step, POD_LAW, peer, body);
+    if (peer !== step.node.self && !confirmers.includes(peer)) send(step, POD_METADATA, peer, body);
   }
 }
 
@@ -121,7 +121,7 @@ export function onConfirmation(
   step: Step,
   pods: PodHost,
   entry: PodEntry,
-  { from: peer, originBoot, body }: Envelope<typeof POD_LAW_KEPT>,
+  { from: peer, originBoot, body }: Envelope<typeof POD_METADATA_STORED>,
 ): void {
   const { version, isDeleted, seq, inUseUs } = body;
   const inUseUntilUs = step.now.monoUs + Math.ceil((inUseUs * 1_001) / 1_000);

@@ -89,13 +89,13 @@ export function onPodOffer(step: Step, pods: PodHost, envelope: Envelope<typeof 
 function knowsAll(
   { pure }: Node,
   { versions }: PodCopy,
-  law: PodEntry['law'],
+  metadata: PodEntry['law'],
   writes: readonly Dot[] | null,
 ): boolean {
   const isKnown = (write: Dot): boolean =>
     versions.some(
       ({ dot, context }) =>
-        compareDots(pure, dot, write) === 0 || (!hasLegalHold(law) && isSeen(context, write)),
+        compareDots(pure, dot, write) === 0 || (!hasLegalHold(metadata) && isSeen(context, write)),
     );
   return writes !== null && writes.every(isKnown);
 }

@@ -25,7 +25,7 @@ export function answerOffer(
     keeping !== KEPT || allowsStorage(placementRuleOf(entry!.law)!, step.node.config.manifest.region),
     'a replica in a forbidden region is acknowledged',
   );
-  const law = keeping === NOT_KEPT ? (entry?.law ?? null) : null;
-  const body: PodKept = { pod, revision, keeping, keys: [...(entry?.keys ?? [])], law, isVerified };
+  const metadata = keeping === NOT_KEPT ? (entry?.law ?? null) : null;
+  const body: PodKept = { pod, revision, keeping, keys: [...(entry?.keys ?? [])], law: metadata, isVerified };
   replyTo(step, source, POD_KEPT, body);
 }

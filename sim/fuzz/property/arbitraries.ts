@@ -1,12 +1,12 @@
 /** The fuzzer's generators as fast-check arbitraries. */
 import fc from 'fast-check';
 import { namedBounds, withoutSwarm } from '../../generators/base/bounds.ts';
-import { DRAWN_KINDS, stormsOver, swarmOf } from '../../generators/independent.ts';
-import { drawStorm, type FaultKind } from '../../generators/storm.ts';
+import { DRAWN_KINDS, schedulesOver, swarmOf } from '../../generators/independent.ts';
+import { drawFaultSchedule, type FaultKind } from '../../generators/fault-schedule.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';
 import { upgradeScenario } from '../../scenario/upgrade.ts';
-import { smallerStorms } from '../shrinking/smaller-storms.ts';
-import type { Storm } from './apply-storm.ts';
+import { smallerSchedules } from '../shrinking/smaller-schedules.ts';
+import type { Storm } from './apply-schedule.ts';
 
 /** fast-check arbitraries for your own property tests. All of them shrink. `kinds` and `adversaries` work as in `CheckOptions`. */
 export const arbitraries = {
@@ -19,7 +19,7 @@ export const arbitraries = {
   ): fc.Arbitrary<Storm> => {
     // Random adversaries on top of scripted ones could exceed the number that the protocol tolerates.
     const hasOwn = (withoutSwarm(scenario).malice ?? []).length > 0;
-    return stormsOver(
+    return schedulesOver(
       withBounds(scenario, kinds ?? (hasOwn ? swarmOf(scenario).kinds : undefined), adversaries),
     );
   },
@@ -70,7 +70,10 @@ class FuzzStorms extends fc.Arbitrary<Storm> {
 
   generate(random: fc.Random): fc.Value<Storm> {
     const seed = random.nextInt(0, 0x7fffffff);
-    return new fc.Value({ ...drawStorm(this.scenario, seed), seed, replacesScripted: true }, undefined);
+    return new fc.Value(
+      { ...drawFaultSchedule(this.scenario, seed), seed, replacesScripted: true },
+      undefined,
+    );
   }
 
   canShrinkWithoutContext(value: unknown): value is Storm {
@@ -81,11 +84,12 @@ class FuzzStorms extends fc.Arbitrary<Storm> {
    * fast-check takes any exception for the same failure, so every candidate must be able to run. Faults and orders may
    * refer to the schedule's additional nodes, pods and models, which therefore stay.
    */
-  shrink(storm: Storm): fc.Stream<fc.Value<Storm>> {
+  shrink(schedule: Storm): fc.Stream<fc.Value<Storm>> {
     return fc
-      .stream(smallerStorms(storm))
+      .stream(smallerSchedules(schedule))
       .filter(
-        (smaller) => hasSameDuration(smaller, storm) && Object.keys(storm).every((key) => key in smaller),
+        (smaller) =>
+          hasSameDuration(smaller, schedule) && Object.keys(schedule).every((key) => key in smaller),
       )
       .map((smaller) => new fc.Value(smaller, undefined));
   }

@@ -1,11 +1,11 @@
 /** Property tests: search for a fault schedule that breaks a property, shrink it, and report or replay it. */
 import fc from 'fast-check';
 import type { Checks } from '../../checks/suspensions.ts';
-import type { FaultKind } from '../../generators/storm.ts';
+import type { FaultKind } from '../../generators/fault-schedule.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { upgradeScenario } from '../../scenario/upgrade.ts';
-import { shrinkWhile } from '../shrinking/shrink-storm.ts';
-import { applyStorm, withScripted, type Storm } from './apply-storm.ts';
+import { shrinkWhile } from '../shrinking/shrink-schedule.ts';
+import { applyStorm, withScripted, type Storm } from './apply-schedule.ts';
 import { arbitraries, hasSameDuration } from './arbitraries.ts';
 import { decodeReplay, describeSchedule, encodeReplay } from './report.ts';
 import { saveCounterexample } from './save-counterexample.ts';
@@ -56,7 +56,7 @@ interface Found {
   readonly steps: number;
 }
 
-type Trial = (storm: Storm) => Outcome;
+type Trial = (schedule: Storm) => Outcome;
 
 /**
  * Runs a scenario under many seeds and fault schedules, and checks a property after each run. If the property fails,
@@ -73,9 +73,9 @@ export function checkProperty(
   checkOptions(scenario, options);
   const replay = options.replay === undefined ? null : decodeReplay(options.replay, scenario);
   const failOn = options.failOn ?? replay?.failOn;
-  const trial: Trial = (storm) => runTrial(applyStorm(scenario, storm), property, failOn);
+  const trial: Trial = (schedule) => runTrial(applyStorm(scenario, schedule), property, failOn);
   const found =
-    replay === null ? search(stormsFor(scenario, options), trial, options) : repeat(replay.storm, trial);
+    replay === null ? search(schedulesFor(scenario, options), trial, options) : repeat(replay.storm, trial);
   if (found === null) return;
 
   const { storm, failure, steps } = found;
@@ -122,15 +122,15 @@ function checkOptions({ isFast, calm }: ResolvedScenario, options: CheckOptions)
     process.emitWarning(`checkProperty ignores the unknown option ${key}; use one of ${OPTIONS.join(', ')}`);
 }
 
-function stormsFor(scenario: ResolvedScenario, options: CheckOptions): fc.Arbitrary<Storm> {
+function schedulesFor(scenario: ResolvedScenario, options: CheckOptions): fc.Arbitrary<Storm> {
   const { generators, kinds, adversaries, scripted = true, recovery = true } = options;
-  const storms =
+  const schedules =
     generators === 'fuzz'
       ? arbitraries.fuzzStorms(scenario, kinds, adversaries)
       : arbitraries.storms(scripted ? scenario : { ...scenario, malice: [] }, kinds, adversaries);
-  return fc.tuple(arbitraries.seeds(), storms).map(([seed, storm]) => ({
+  return fc.tuple(arbitraries.seeds(), schedules).map(([seed, schedule]) => ({
     seed,
-    ...storm,
+    ...schedule,
     ...(scripted ? {} : { replacesScripted: true }),
     ...(recovery ? {} : { skipsRecovery: true }),
   }));
@@ -138,18 +138,18 @@ function stormsFor(scenario: ResolvedScenario, options: CheckOptions): fc.Arbitr
 
 /** Returns the first failure after shrinking it, or null if all runs pass. */
 function search(
-  storms: fc.Arbitrary<Storm>,
+  schedules: fc.Arbitrary<Storm>,
   trial: Trial,
   { runs = 100, seed = 1 }: CheckOptions,
 ): Found | null {
   let failure: Failure | undefined;
-  const passes = (storm: Storm): boolean => {
-    const outcome = trial(storm);
+  const passes = (schedule: Storm): boolean => {
+    const outcome = trial(schedule);
     fc.pre(outcome !== 'skipped');
     if (outcome !== 'passed') failure = outcome;
     return outcome === 'passed';
   };
-  const details = fc.check(fc.property(storms, passes), { numRuns: runs, seed, endOnFailure: true });
+  const details = fc.check(fc.property(schedules, passes), { numRuns: runs, seed, endOnFailure: true });
   if (!details.failed) return null;
   if (details.counterexample === null)
     throw new Error(
@@ -176,11 +176,11 @@ function shrink(first: Storm, failure: Failure, trial: Trial): Found {
   return { storm, failure, steps };
 }
 
-function repeat(storm: Storm, trial: Trial): Found | null {
-  const outcome = trial(storm);
+function repeat(schedule: Storm, trial: Trial): Found | null {
+  const outcome = trial(schedule);
   if (outcome === 'skipped')
     throw new Error('fc.pre skipped the replayed run, so nothing was checked; remove the option replay');
-  return outcome === 'passed' ? null : { storm, failure: outcome, steps: 0 };
+  return outcome === 'passed' ? null : { storm: schedule, failure: outcome, steps: 0 };
 }
 
 function failsAlike(outcome: Outcome, { signature }: Failure): outcome is Failure {

@@ -3,14 +3,14 @@ import { deflateSync, inflateSync } from 'node:zlib';
 import { formatDuration } from '../../../formats/units.ts';
 import type { Checks } from '../../checks/suspensions.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { applyStorm, type Storm } from './apply-storm.ts';
+import { applyStorm, type Storm } from './apply-schedule.ts';
 
-/** The fields of a storm that the message reports in another form. */
+/** The fields of a fault schedule that the message reports in another form. */
 const REPORTED = ['faults', 'malice', 'orders', 'seed', 'replacesScripted', 'skipsRecovery'];
 
 /** Lists the faults as they ran, which is after the recovery phase has ended some and made others permanent. */
-export function describeSchedule(scenario: ResolvedScenario, storm: Storm): string[] {
-  const { faults, malice = [], orders = [], calm } = applyStorm(scenario, storm);
+export function describeSchedule(scenario: ResolvedScenario, schedule: Storm): string[] {
+  const { faults, malice = [], orders = [], calm } = applyStorm(scenario, schedule);
   const list = (items: readonly object[]): string[] => items.map((item) => `  ${JSON.stringify(item)}`);
   const lines = faults.length + malice.length === 0 ? ['  none'] : list([...faults, ...malice]);
   if (faults.some((fault) => 'untilUs' in fault && fault.untilUs === null))
@@ -20,7 +20,7 @@ export function describeSchedule(scenario: ResolvedScenario, storm: Storm): stri
       `recovery starts at ${formatDuration(calm.fromUs!)}: active faults end or become permanent, and extra users send probe requests`,
     );
   if (orders.length > 0) lines.push('orders:', ...list(orders));
-  const changes = Object.entries(storm).filter(
+  const changes = Object.entries(schedule).filter(
     ([key, value]) => !REPORTED.includes(key) && JSON.stringify(value) !== '{}',
   );
   if (changes.length > 0)
@@ -38,10 +38,14 @@ export interface Replay {
   readonly failOn: Checks | undefined;
 }
 
-export function encodeReplay(scenario: ResolvedScenario, storm: Storm, failOn: Checks | undefined): string {
-  const json = JSON.stringify(storm);
+export function encodeReplay(
+  scenario: ResolvedScenario,
+  schedule: Storm,
+  failOn: Checks | undefined,
+): string {
+  const json = JSON.stringify(schedule);
   const targets = namesOf(scenario).filter((name) => json.includes(JSON.stringify(name)));
-  const replay: Replay = { name: scenario.name, targets, storm, failOn };
+  const replay: Replay = { name: scenario.name, targets, storm: schedule, failOn };
   return deflateSync(JSON.stringify(replay)).toString('base64url');
 }
 

@@ -3,7 +3,7 @@ import { readResolved } from '../../scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { parseSource } from '../../../formats/source.ts';
 import { extensionsOf } from '../../extensions/registry.ts';
-import { underStorm, type Storm } from '../../generators/storm.ts';
+import { underSchedule, type Storm } from '../../generators/fault-schedule.ts';
 import { originOf, resolveWritten } from '../../run/load.ts';
 import { shrinkScenario } from '../shrinking/shrink-scenario.ts';
 import {
@@ -13,7 +13,7 @@ import {
   writeResolved,
   type FoundScenario,
 } from '../shrinking/write-found.ts';
-import { writeUnderStorm } from '../shrinking/write-storm.ts';
+import { writeUnderSchedule } from '../shrinking/write-schedule.ts';
 
 export interface Counterexample {
   /** The scenario as the caller passed it, without the seed and the faults. */
@@ -36,7 +36,7 @@ export function saveCounterexample(example: Counterexample, out: string): string
   const advice = example.isOfProperty ? 'inspect the run (its verdict ignores your property)' : 'run it';
   const runIt = (path: string): string => `${advice}: npx watershed run ${path}${flags}`;
   const writeJson = (path: string): string => {
-    writeResolved(underStorm({ ...scenario, seed }, storm), path);
+    writeResolved(underSchedule({ ...scenario, seed }, storm), path);
     return runIt(path);
   };
   if (!/\.ya?ml$/i.test(out)) return [writeJson(out)];
@@ -56,7 +56,7 @@ function asYaml({ scenario, seed, storm, reason, fails }: Counterexample): Found
   if (readResolved(text, file) !== null) return `${file} is a resolved scenario`;
   if ((options.settings ?? []).length > 0) return 'the scenario was loaded with settings';
   const load = { extensions: options.extensions ?? [] };
-  const written = writeUnderStorm(parseSource(file, text).source!.data, { ...scenario, seed }, storm);
+  const written = writeUnderSchedule(parseSource(file, text).source!.data, { ...scenario, seed }, storm);
   const resolved = resolveWritten(written, file, load);
   if (resolved === null || !fails(resolved)) return 'the YAML form does not reproduce the failure';
   const whole = { written, scenario: resolved, reason: reason.split('\n')[0], file };

@@ -5,7 +5,7 @@ import { resolveWritten, type LoadOptions } from '../../run/load.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { findFailure, type Failure } from '../first-failure.ts';
 import { SCENARIO_REDUCERS, withoutPath, keyPathsOf } from './smaller-scenarios.ts';
-import { shorten, writeFaultSections } from './write-storm.ts';
+import { shorten, writeFaultSections } from './write-schedule.ts';
 
 /** The smallest scenario found that fails in the same way as the original. */
 export interface SmallestScenario {

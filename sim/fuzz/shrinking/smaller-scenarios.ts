@@ -1,8 +1,8 @@
-import { fewerOf } from './smaller-storms.ts';
+import { fewerOf } from './smaller-schedules.ts';
 import { parseDuration, parseGap } from '../../../formats/units.ts';
 import { writeDuration } from '../../../formats/write-quantities.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
-import { shorten } from './write-storm.ts';
+import { shorten } from './write-schedule.ts';
 import { asDecimal } from '../../scenario/decimal-points.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

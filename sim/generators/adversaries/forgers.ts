@@ -1,4 +1,4 @@
-import type { MaliciousRole, ResolvedMalice } from '../../scenario/malice/resolved-malice.ts';
+import type { MaliciousRole, ResolvedMalice } from '../../scenario/adversaries/resolved-adversaries.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
 
@@ -15,23 +15,27 @@ export function withForgers(
   drawn: readonly ResolvedMalice[],
 ): ResolvedMalice[] {
   const draw = randomStream(seed, 'forgers');
-  const malice = [...drawn];
+  const adversaries = [...drawn];
   // A forger can act as a Byzantine validator, and a cluster may tolerate only one such validator.
-  if (drawn.some(({ as }) => as === 'double-teller')) return malice;
+  if (drawn.some(({ as }) => as === 'double-teller')) return adversaries;
   const ruled = clusters.filter(({ governance, economy }) => (governance ?? economy) !== undefined);
   for (const as of DOCUMENT_ROLES) {
     const eligible = nodes.filter(
       ({ name, cluster }) =>
-        malice.every(({ node }) => node !== name) &&
+        adversaries.every(({ node }) => node !== name) &&
         (as !== 'key-thief' || ruled.some((one) => one.name === cluster)),
     );
-    if (draw(1) === 1 || eligible.length === 0 || (malice.length + 1) * NODES_PER_ADVERSARY > nodes.length)
+    if (
+      draw(1) === 1 ||
+      eligible.length === 0 ||
+      (adversaries.length + 1) * NODES_PER_ADVERSARY > nodes.length
+    )
       continue;
     // Gateways and bridges see the most kinds of document.
     const central = eligible.filter(({ types }) => types.includes('gateway') || types.includes('bridge'));
     const candidates = central.length > 0 && draw(1) === 0 ? central : eligible;
     const { name: node } = candidates[draw(candidates.length - 1)];
-    malice.push({
+    adversaries.push({
       node,
       as,
       fromUs: 0,
@@ -40,14 +44,14 @@ export function withForgers(
       region: '',
     });
   }
-  const isRoom = malice.length > 0 && (malice.length + 1) * NODES_PER_ADVERSARY <= nodes.length;
+  const isRoom = adversaries.length > 0 && (adversaries.length + 1) * NODES_PER_ADVERSARY <= nodes.length;
   // Another forger could act as a second Byzantine validator.
   const isVoting = clusters.some(({ governance }) => governance !== undefined);
   const standIn =
-    isRoom && !isVoting ? drawSecondAdversary(nodes, malice, randomStream(seed, 'standIns')) : null;
+    isRoom && !isVoting ? drawSecondAdversary(nodes, adversaries, randomStream(seed, 'standIns')) : null;
   return standIn === null
-    ? malice
-    : [...malice, { ...standIn, fromUs: 0, untilUs, sharePpm: 500_000, region: '' }];
+    ? adversaries
+    : [...adversaries, { ...standIn, fromUs: 0, untilUs, sharePpm: 500_000, region: '' }];
 }
 
 /**
@@ -56,10 +60,10 @@ export function withForgers(
  */
 function drawSecondAdversary(
   nodes: ResolvedScenario['nodes'],
-  malice: readonly ResolvedMalice[],
+  adversaries: readonly ResolvedMalice[],
   draw: (most: number) => number,
 ): Pick<ResolvedMalice, 'node' | 'as'> | null {
-  const free = nodes.filter(({ name }) => malice.every(({ node }) => node !== name));
+  const free = nodes.filter(({ name }) => adversaries.every(({ node }) => node !== name));
   const holders = free.filter(({ wantedModels = [] }) => wantedModels.length > 0);
   if (holders.length > 0 && draw(1) === 0)
     return { node: holders[draw(holders.length - 1)].name, as: 'lying-holder' };

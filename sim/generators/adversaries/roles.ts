@@ -4,11 +4,11 @@ import {
   TYPE_OF_ROLE,
   type MaliciousRole,
   type ResolvedMalice,
-} from '../../scenario/malice/resolved-malice.ts';
+} from '../../scenario/adversaries/resolved-adversaries.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
 import { momentOf, ppmOf, type FaultTargets } from '../base/fault-targets.ts';
-import { hasOnlyRequests } from '../membership/plots.ts';
+import { hasOnlyRequests } from '../membership/event-scripts.ts';
 
 /** Samples an adversary with the given role. Returns null if no node can play it. */
 export function adversariesOf(
@@ -21,7 +21,7 @@ export function adversariesOf(
   const elsewhere = (own: string): string[] => regions.filter((region) => region !== own);
   const candidates = fit.filter(({ name, region, joinsUs, wantedModels = [] }) => {
     if (REGION_LIAR_ROLES.includes(role)) return elsewhere(region).length > 0;
-    if (role === 'double-teller' || role === 'key-thief') return targets.tellers.includes(name);
+    if (role === 'double-teller' || role === 'key-thief') return targets.validators.includes(name);
     if (role === 'address-borrower') return joinsUs !== undefined;
     if (role === 'consent-forger' && !targets.hasPodUsers) return false;
     return role !== 'lying-holder' || wantedModels.length > 0;
@@ -68,25 +68,25 @@ export function withAccomplices(
   const { nodes, vouches = [] } = scenario;
   // Never make a node with planned vouches an adversary. It could sign two vouches with the same version, and the
   // checks could not predict which one wins.
-  const malice = drawn.filter(
+  const adversaries = drawn.filter(
     ({ as, node }) => as !== 'captured-voucher' || vouches.every(({ by }) => by !== node),
   );
-  if (malice.length === 0 || !hasOnlyRequests(scenario)) return malice;
+  if (adversaries.length === 0 || !hasOnlyRequests(scenario)) return adversaries;
   const draw = randomStream(seed, 'accomplices');
   const most = Math.min(1 + draw(1), Math.floor(nodes.length / NODES_PER_ACCOMPLICE));
   for (let i = 0; i < most; i++) {
-    const cast = FORGERS.filter((role) => malice.every(({ as }) => as !== role)).flatMap((role) => {
+    const cast = FORGERS.filter((role) => adversaries.every(({ as }) => as !== role)).flatMap((role) => {
       const type = TYPE_OF_ROLE[role];
       const fit = nodes.filter(
         ({ name, types, joinsUs }) =>
           (type === null || types.includes(type)) &&
           (role !== 'address-borrower' || joinsUs !== undefined) &&
-          malice.every(({ node }) => node !== name),
+          adversaries.every(({ node }) => node !== name),
       );
       return fit.length === 0 ? [] : [{ as: role, node: fit[draw(fit.length - 1)].name }];
     });
     if (cast.length === 0) break;
-    malice.push({
+    adversaries.push({
       ...cast[draw(cast.length - 1)],
       fromUs: 0,
       untilUs: null,
@@ -94,5 +94,5 @@ export function withAccomplices(
       region: '',
     });
   }
-  return malice;
+  return adversaries;
 }

@@ -7,7 +7,7 @@ export interface FaultTargets {
   readonly nodes: readonly ResolvedNode[];
   /** True if agents read other people's pods. Otherwise there are no consents to forge. */
   readonly hasPodUsers: boolean;
-  readonly tellers: readonly string[];
+  readonly validators: readonly string[];
   readonly topology?: ResolvedScenario['topology'];
   /** Every fault starts and ends within this window. */
   readonly fromUs: number;
@@ -27,8 +27,8 @@ export function faultTargetsOf(
   { fromUs, untilUs }: Pick<FaultTargets, 'fromUs' | 'untilUs'>,
 ): FaultTargets {
   const hasPodUsers = agents.some(({ pods = 0 }) => pods > 0);
-  const tellers = clusters.flatMap(({ governance }) => governance?.tellers ?? []);
-  return { clusters, nodes, hasPodUsers, tellers, topology, fromUs, untilUs };
+  const validators = clusters.flatMap(({ governance }) => governance?.tellers ?? []);
+  return { clusters, nodes, hasPodUsers, validators, topology, fromUs, untilUs };
 }
 
 /** One fault, or a fault together with another that exposes its effect. */

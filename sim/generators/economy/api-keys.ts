@@ -1,6 +1,6 @@
 import { SECOND_US, MS_US } from '../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
-import type { ResolvedSwarm } from '../../scenario/malice/resolved-swarm.ts';
+import type { ResolvedSwarm } from '../../scenario/adversaries/resolved-swarm.ts';
 import type { ResolvedOrder } from '../../scenario/orders/resolved-orders.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';

@@ -1,6 +1,6 @@
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
-import type { Storm } from '../storm.ts';
+import type { Storm } from '../fault-schedule.ts';
 import { without } from '../base/sampling.ts';
 
 const ALL_PPM = 1_000_000;
@@ -13,7 +13,7 @@ export function drawPlannedFaults(
   { faults: planned, malice = [] }: ResolvedScenario,
   seed: number,
 ): Pick<Storm, 'faults' | 'malice'> {
-  const draw = randomStream(seed, 'ownHarm');
+  const draw = randomStream(seed, 'ownFaults');
   if (draw(1) === 0) return { faults: [], malice: [] };
   // A planned fault need not fire here, because the run may be shortened, or other faults may leave it nothing to affect.
   const faults = planned.map((fault) => without(fault, 'mustFire'));

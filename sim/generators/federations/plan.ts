@@ -67,7 +67,7 @@ const SIZES = [
 ];
 
 export function drawPlan(dice: Dice): Plan {
-  // Federations without features matter, because only they get the membership plots.
+  // Federations without features matter, because only they get the membership event scripts.
   const features = new Set(drawSome(dice, FEATURES, drawOne(dice, [0, 0, 1, 1, 1, 2, 2, 2, 3, 5])));
   const sizes = drawOne(dice, SIZES);
   const councils = [null, 'appointed', 'elected'] as const;

@@ -8,7 +8,7 @@ import { allLinksOf } from '../base/all-links.ts';
 import { randomStream } from '../base/random-streams.ts';
 
 const MAX_DISRUPTED_BALLOTS = 3;
-/** Crash points while a validator (teller) writes its vote to disk. */
+/** Crash points while a validator writes its vote to disk. */
 const AT_WORK = ['before-sync', 'before-ack'] as const;
 /** Slightly less than the delay before a node retries a failed write. */
 const BEFORE_RETRY_US = 4_900 * MS_US;
@@ -17,7 +17,7 @@ const BEFORE_RETRY_US = 4_900 * MS_US;
 interface BallotEnd {
   readonly endUs: number;
   readonly ballotUs: number;
-  readonly tellers: readonly string[];
+  readonly validators: readonly string[];
   readonly clusters: readonly string[];
 }
 
@@ -40,7 +40,7 @@ export function drawConsensusFaults(
       const { discussionUs, ballotUs } = tracks.find((track) => track.name === proposal.track)!;
       const endUs = proposal.atUs + discussionUs + ballotUs;
       const isInTime = endUs - ballotUs > fromUs && endUs < untilUs - SECOND_US;
-      return isInTime ? [{ endUs, ballotUs, tellers, clusters: [...new Set(members)] }] : [];
+      return isInTime ? [{ endUs, ballotUs, validators: tellers, clusters: [...new Set(members)] }] : [];
     });
   });
   if (endings.length === 0) return [];
@@ -64,9 +64,9 @@ type TimedFault = ResolvedFault & { readonly untilUs: number };
 
 /** In a third of the seeds, a validator's disk is full during the count. */
 function drawFullValidatorDisk(endings: readonly BallotEnd[], seed: number): TimedFault[] {
-  const draw = randomStream(seed, 'fullTellers');
-  const { endUs, tellers } = endings[draw(endings.length - 1)];
-  const nodes = [tellers[draw(tellers.length - 1)]];
+  const draw = randomStream(seed, 'fullValidators');
+  const { endUs, validators } = endings[draw(endings.length - 1)];
+  const nodes = [validators[draw(validators.length - 1)]];
   const untilUs = endUs + (1 + draw(9)) * SECOND_US;
   return draw(2) === 0 ? [{ kind: 'fullDisk', atUs: endUs - SECOND_US, untilUs, nodes }] : [];
 }
@@ -79,13 +79,13 @@ function drawLogGap(endings: readonly BallotEnd[], seed: number): TimedFault[] {
   const draw = randomStream(seed, 'logGaps');
   if (draw(1) === 0) return [];
   const inOrder = endings.toSorted((left, right) => left.endUs - right.endUs);
-  for (const { endUs, tellers } of inOrder) {
+  for (const { endUs, validators } of inOrder) {
     const close = inOrder.filter(
-      (one) => one.tellers === tellers && one.endUs >= endUs && one.endUs < endUs + 3 * SECOND_US,
+      (one) => one.validators === validators && one.endUs >= endUs && one.endUs < endUs + 3 * SECOND_US,
     );
     if (close.length < 3) continue;
     const crashUs = endUs + BEFORE_RETRY_US;
-    const nodes = [tellers[draw(tellers.length - 1)]];
+    const nodes = [validators[draw(validators.length - 1)]];
     return [
       { kind: 'fullDisk', atUs: endUs, untilUs: endUs + 2 * SECOND_US, nodes },
       { kind: 'crash', atUs: crashUs, untilUs: crashUs + 100 * MS_US, nodes },
@@ -121,18 +121,18 @@ function drawRoughConsensus(endings: readonly BallotEnd[], seed: number): TimedF
 }
 
 function drawFault(
-  { endUs, ballotUs, tellers, clusters }: BallotEnd,
+  { endUs, ballotUs, validators, clusters }: BallotEnd,
   all: ResolvedScenario['nodes'],
   draw: (most: number) => number,
 ): TimedFault[] {
   const nodes = all.filter(({ cluster }) => clusters.includes(cluster));
-  const teller = [tellers[draw(tellers.length - 1)]];
+  const validator = [validators[draw(validators.length - 1)]];
   const what = draw(8);
   if (what <= 1) {
     // Sometimes isolate a whole cluster, so that the other clusters miss the ballots cast there.
     const alone = clusters.length > 1 && draw(2) > 0 ? clusters[draw(clusters.length - 1)] : null;
     const isCutOff = ({ name, cluster }: (typeof nodes)[number]): boolean =>
-      alone === null ? teller.includes(name) || draw(2) === 0 : cluster === alone;
+      alone === null ? validator.includes(name) || draw(2) === 0 : cluster === alone;
     const from = nodes.filter(isCutOff).map(({ name }) => name);
     const to = nodes.map(({ name }) => name).filter((name) => !from.includes(name));
     const beforeUs = draw(ballotUs);
@@ -155,10 +155,10 @@ function drawFault(
     return [{ kind: 'crash', ...times, nodes: missing }];
   }
   const downUs = endUs + draw(3 * SECOND_US);
-  const down = { atUs: downUs, untilUs: downUs + 50 * MS_US + draw(4 * SECOND_US), nodes: teller };
+  const down = { atUs: downUs, untilUs: downUs + 50 * MS_US + draw(4 * SECOND_US), nodes: validator };
   if (what === 5) return [{ kind: 'crash', ...down }];
   if (what === 6) return [{ kind: 'wipe', ...down }];
   const times = { atUs: endUs, untilUs: endUs + 5 * SECOND_US };
-  if (what === 7) return [{ kind: 'crash', point: AT_WORK[draw(1)], ...times, nodes: teller }];
-  return [{ kind: 'restore', ...down, atUs: endUs - ballotUs, nodes: teller }];
+  if (what === 7) return [{ kind: 'crash', point: AT_WORK[draw(1)], ...times, nodes: validator }];
+  return [{ kind: 'restore', ...down, atUs: endUs - ballotUs, nodes: validator }];
 }

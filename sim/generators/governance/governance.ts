@@ -91,7 +91,7 @@ export function defaultGovernance(
   nodes: readonly ResolvedNode[],
 ): ResolvedGovernance | null {
   const count = operators?.count ?? 1;
-  const tellers = nodes
+  const validators = nodes
     .filter(
       ({ cluster, joinsUs, isAdmitted }) => cluster === name && joinsUs === undefined && isAdmitted !== false,
     )
@@ -105,7 +105,7 @@ export function defaultGovernance(
     people: [],
     proposals: [],
   };
-  return tellers.length < count ? null : { ...rest, tellers, tracks: CLUSTER_TRACKS };
+  return validators.length < count ? null : { ...rest, tellers: validators, tracks: CLUSTER_TRACKS };
 }
 
 function drawGovernance(

@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts';
 import { drawMoment, drawOne, drawUs, type Sampler } from '../base/sampling.ts';
-import { groupOf, mergePlots, type GroupChange, type Plot } from './variants.ts';
+import { groupOf, mergeScripts, type GroupChange, type EventScript } from './variants.ts';
 
 /** The largest wall clock error that the node faults produce (`MOST_OFF_US`). */
 const AHEAD_US = 15 * SECOND_US;
@@ -10,12 +10,12 @@ const AHEAD_US = 15 * SECOND_US;
  * In three quarters of the seeds, makes new nodes join during the fault window, which usually ends before their planned
  * time. More of them then wait for operator approval, and meanwhile a fault hits them or their sponsor.
  */
-export function drawArrivals({ nodes }: ResolvedScenario, chance: Sampler): Plot {
+export function drawArrivals({ nodes }: ResolvedScenario, chance: Sampler): EventScript {
   const { draw } = chance;
   const newcomers = nodes.filter(({ joinsUs }) => joinsUs !== undefined);
   if (newcomers.length === 0 || draw(3) === 0) return {};
   const groups: Record<string, GroupChange> = {};
-  let plot: Plot = {};
+  let script: EventScript = {};
   for (const node of newcomers) {
     if (groupOf(node) in groups) continue;
     const joinsUs = drawMoment(chance);
@@ -27,7 +27,7 @@ export function drawArrivals({ nodes }: ResolvedScenario, chance: Sampler): Plot
       ...(node.leavesUs === undefined ? {} : { leavesUs: joinsUs + drawUs(chance, 1, 15) }),
     };
     if (waits || draw(3) === 0)
-      plot = mergePlots(plot, drawJoinFault(nodes, node, joinsUs, waits ? waitsUs : 0, chance));
+      script = mergeScripts(script, drawJoinFault(nodes, node, joinsUs, waits ? waitsUs : 0, chance));
   }
   const parameters = {
     pollTicketUs: drawUs(chance, 1, 3),
@@ -35,7 +35,7 @@ export function drawArrivals({ nodes }: ResolvedScenario, chance: Sampler): Plot
     ...(draw(3) === 0 ? { ticketUs: drawUs(chance, 4, 10) } : {}),
     ...(draw(3) === 0 ? { maxTickets: 1 } : {}),
   };
-  return mergePlots(plot, { variant: { groups }, parameters });
+  return mergeScripts(script, { variant: { groups }, parameters });
 }
 
 function drawJoinFault(
@@ -44,7 +44,7 @@ function drawJoinFault(
   joinsUs: number,
   waitsUs: number,
   chance: Sampler,
-): Plot {
+): EventScript {
   // The sponsor is the node that a newcomer contacts first.
   const first = nodes.find(
     (one) => one.cluster === cluster && one.types.some((type) => type === 'index' || type === 'gateway'),
@@ -53,13 +53,13 @@ function drawJoinFault(
   const sponsor = { nodes: [first?.name ?? name] };
   const atUs = waitsUs === 0 ? joinsUs - SECOND_US / 2 : joinsUs + chance.draw(waitsUs / 1_000) * 1_000;
   const untilUs = atUs + drawUs(chance, 2, 20);
-  const away = (who: typeof own): Plot => ({
+  const away = (who: typeof own): EventScript => ({
     orders: [
       { kind: 'leave', atUs, ...who },
       { kind: 'join', atUs: untilUs, ...who },
     ],
   });
-  return drawOne<Plot>(chance, [
+  return drawOne<EventScript>(chance, [
     { faults: [{ kind: 'crash', atUs, untilUs, ...sponsor }] },
     { faults: [{ kind: 'pause', atUs, untilUs, ...sponsor }] },
     { faults: [{ kind: 'restart', atUs, ...sponsor }] },
@@ -74,7 +74,7 @@ function drawJoinFault(
  * If admissions expire, shortens their term in half of the seeds so that they expire during the faults. In half of
  * those, a member's clock briefly jumps past the end of its own admission before the renewal.
  */
-export function drawShortTerms({ clusters, nodes }: ResolvedScenario, chance: Sampler): Plot {
+export function drawShortTerms({ clusters, nodes }: ResolvedScenario, chance: Sampler): EventScript {
   const cluster = clusters.find(({ operators }) => operators?.renewBeforeUs !== undefined);
   if (cluster === undefined || chance.draw(1) === 0) return {};
   const termUs = drawUs(chance, 20, 32);

@@ -5,7 +5,7 @@ import type { ResolvedOrder } from '../../scenario/orders/resolved-orders.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { drawMoment, drawOne, drawSome, drawUs, type Sampler } from '../base/sampling.ts';
 import { drawSettings } from '../base/parameters.ts';
-import type { Plot } from './variants.ts';
+import type { EventScript } from './variants.ts';
 
 /** Ranges for timeouts (in seconds) and table sizes. The defaults are too large for a short run to reach. */
 const SHORT: Readonly<Partial<Record<ParameterName, readonly [number, number]>>> = {
@@ -25,7 +25,7 @@ const SHORT: Readonly<Partial<Record<ParameterName, readonly [number, number]>>>
 };
 
 /** In a third of the seeds, shrinks about half of these timeouts and table sizes. */
-export function drawSmallTables(_: ResolvedScenario, chance: Sampler): Plot {
+export function drawSmallTables(_: ResolvedScenario, chance: Sampler): EventScript {
   if (chance.draw(2) > 0) return {};
   const drawn = Object.entries(SHORT).filter(() => chance.draw(1) === 0);
   const valueOf = (name: string, [least, most]: readonly [number, number]): number =>
@@ -34,7 +34,7 @@ export function drawSmallTables(_: ResolvedScenario, chance: Sampler): Plot {
 }
 
 /** In an eighth of the seeds, one of several clusters uses the heartbeat failure detector, as very large clusters do. */
-export function drawHeartbeats({ clusters, nodes }: ResolvedScenario, chance: Sampler): Plot {
+export function drawHeartbeats({ clusters, nodes }: ResolvedScenario, chance: Sampler): EventScript {
   const eligible = clusters.filter(
     ({ name, operators }) =>
       operators === undefined && nodes.every((node) => node.cluster !== name || node.joinsUs === undefined),
@@ -47,7 +47,7 @@ export function drawHeartbeats({ clusters, nodes }: ResolvedScenario, chance: Sa
  * In a third of the seeds, a cluster loses all its nodes of one or two types: index, bridge or compute. They crash,
  * pause or boot slowly. General faults rarely hit every node of a type.
  */
-export function drawOutage({ clusters, nodes }: ResolvedScenario, chance: Sampler): Plot {
+export function drawOutage({ clusters, nodes }: ResolvedScenario, chance: Sampler): EventScript {
   if (chance.draw(2) > 0) return {};
   const cluster = drawOne(chance, clusters).name;
   const firstUs = drawMoment(chance);
@@ -73,7 +73,7 @@ export function drawOutage({ clusters, nodes }: ResolvedScenario, chance: Sample
 }
 
 /** In a quarter of the seeds, a node gets an order that it must persist while its disk is full, and restarts later. */
-export function drawFullDiskOrder({ nodes }: ResolvedScenario, chance: Sampler): Plot {
+export function drawFullDiskOrder({ nodes }: ResolvedScenario, chance: Sampler): EventScript {
   const founders = nodes.filter(({ joinsUs, isAdmitted }) => joinsUs === undefined && isAdmitted !== false);
   if (founders.length === 0 || chance.draw(3) > 0) return {};
   const one = { nodes: [drawOne(chance, founders).name] };
@@ -96,7 +96,10 @@ export function drawFullDiskOrder({ nodes }: ResolvedScenario, chance: Sampler):
 }
 
 /** In a quarter of the seeds, two clusters change their peering several times, and a bridge may miss the changes. */
-export function drawPeeringChanges({ peerings, nodes, models }: ResolvedScenario, chance: Sampler): Plot {
+export function drawPeeringChanges(
+  { peerings, nodes, models }: ResolvedScenario,
+  chance: Sampler,
+): EventScript {
   const { draw } = chance;
   const free = peerings.filter(({ price }) => price === undefined);
   if (free.length === 0 || draw(3) > 0) return {};

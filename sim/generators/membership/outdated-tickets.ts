@@ -3,8 +3,8 @@ import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts
 import { randomStream } from '../base/random-streams.ts';
 import { drawOne } from '../base/sampling.ts';
 import { withOperatorRemoved } from '../governance/authority.ts';
-import type { Storm } from '../storm.ts';
-import { groupOf, mergePlots } from './variants.ts';
+import type { Storm } from '../fault-schedule.ts';
+import { groupOf, mergeScripts } from './variants.ts';
 
 /**
  * In half of the seeds without boards, a cluster removes an operator while a newcomer waits for approval. The sponsor
@@ -13,11 +13,11 @@ import { groupOf, mergePlots } from './variants.ts';
 export function withOutdatedTicket(
   { clusters, nodes, seed }: ResolvedScenario,
   { fromUs, untilUs }: ResolvedSwarm,
-  storm: Storm,
+  schedule: Storm,
 ): Storm {
   const draw = randomStream(seed, 'outdatedTickets');
   const voting = clusters.filter(
-    ({ name, operators }) => storm.deciding?.[name] && (operators?.count ?? 1) > 1,
+    ({ name, operators }) => schedule.deciding?.[name] && (operators?.count ?? 1) > 1,
   );
   const newcomers = nodes.filter(
     ({ cluster, joinsUs, leavesUs, isUnreachable }) =>
@@ -26,18 +26,18 @@ export function withOutdatedTicket(
       isUnreachable !== true &&
       voting.some(({ name }) => name === cluster),
   );
-  if (storm.hasBoards === true || newcomers.length === 0 || draw(1) === 0) return storm;
+  if (schedule.hasBoards === true || newcomers.length === 0 || draw(1) === 0) return schedule;
   const newcomer = drawOne({ draw }, newcomers);
   const { name, operators } = voting.find((one) => one.name === newcomer.cluster)!;
-  const governance = storm.deciding![name];
+  const governance = schedule.deciding![name];
   const atUs = Math.max(fromUs, governance.fromUs + SECOND_US);
-  if (atUs >= untilUs) return storm;
+  if (atUs >= untilUs) return schedule;
   const groups = { [groupOf(newcomer)]: { joinsUs: atUs, approvedAfterUs: Math.ceil((untilUs - atUs) / 2) } };
   return {
-    ...storm,
-    variant: mergePlots(storm, { variant: { groups } }).variant!,
+    ...schedule,
+    variant: mergeScripts(schedule, { variant: { groups } }).variant!,
     deciding: {
-      ...storm.deciding,
+      ...schedule.deciding,
       [name]: withOperatorRemoved(governance, operators!.count, atUs, untilUs, draw),
     },
   };

@@ -1,5 +1,5 @@
 import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts';
-import type { Storm } from '../storm.ts';
+import type { Storm } from '../fault-schedule.ts';
 
 export type GroupChange = Partial<
   Pick<ResolvedNode, 'joinsUs' | 'leavesUs' | 'approvedAfterUs' | 'claimedTrust' | 'attestedTrust'>
@@ -14,7 +14,7 @@ export interface MembershipChanges extends Pick<ResolvedScenario, 'vouches' | 'a
 }
 
 /** A part of a fault schedule: one sequence of events, with the settings that it needs. */
-export type Plot = Partial<Pick<Storm, 'variant' | 'faults' | 'orders' | 'malice' | 'parameters'>>;
+export type EventScript = Partial<Pick<Storm, 'variant' | 'faults' | 'orders' | 'malice' | 'parameters'>>;
 
 export function groupOf({ name }: ResolvedNode): string {
   return name.slice(0, name.lastIndexOf('-'));
@@ -38,8 +38,8 @@ export function withMembershipChanges(
   };
 }
 
-/** Merges two plots. If both change the same setting, the second wins. */
-export function mergePlots(one: Plot, other: Plot): Plot {
+/** Merges two event scripts. If both change the same setting, the second wins. */
+export function mergeScripts(one: EventScript, other: EventScript): EventScript {
   const isVaried = one.variant !== undefined || other.variant !== undefined;
   const joined = <T>(left: Readonly<Record<string, T>> = {}, right: Readonly<Record<string, T>> = {}) => ({
     ...left,

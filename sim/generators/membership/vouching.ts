@@ -4,7 +4,7 @@ import type { ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts'
 import type { ResolvedAudit } from '../../scenario/trust/resolved-audits.ts';
 import type { ResolvedVouch } from '../../scenario/trust/resolved-vouches.ts';
 import { drawMoment, drawOne, drawSome, drawUs, type Sampler } from '../base/sampling.ts';
-import { groupOf, type Plot } from './variants.ts';
+import { groupOf, type EventScript } from './variants.ts';
 
 const EXPERIMENTAL = 1;
 const PEER = 2;
@@ -16,7 +16,7 @@ const MAX_VOUCHERS = 4;
 const MAX_SUBJECTS = 5;
 
 /** In a fifth of the seeds, a group of gateways, bridges or compute nodes claims more or less trust than is attested. */
-export function drawTrustMismatch({ nodes }: ResolvedScenario, chance: Sampler): Plot {
+export function drawTrustMismatch({ nodes }: ResolvedScenario, chance: Sampler): EventScript {
   const eligible = nodes.filter(({ types }) =>
     types.some((type) => ['gateway', 'bridge', 'compute'].includes(type)),
   );
@@ -32,7 +32,7 @@ export function drawTrustMismatch({ nodes }: ResolvedScenario, chance: Sampler):
  * most if the scenario has vouches. Waiting periods shrink to seconds, so nodes gain trust and lose it again when a
  * vouch expires, is withdrawn or exceeds the voucher's limit.
  */
-export function drawVouching(scenario: ResolvedScenario, chance: Sampler): Plot {
+export function drawVouching(scenario: ResolvedScenario, chance: Sampler): EventScript {
   const { nodes, clusters, vouches: planned = [], audits = [], malice = [] } = scenario;
   const { draw } = chance;
   const hopeful = nodes.filter(({ claimedTrust, attestedTrust }) => claimedTrust > attestedTrust);
@@ -124,7 +124,7 @@ function drawVouchFaults(
  * removed, and returns honest while other nodes restart. This applies to an eighth of the seeds. If the scenario has
  * vouches, it applies to half, and the node is one that gives or receives a vouch.
  */
-export function drawEquivocation({ nodes, vouches = [] }: ResolvedScenario, chance: Sampler): Plot {
+export function drawEquivocation({ nodes, vouches = [] }: ResolvedScenario, chance: Sampler): EventScript {
   const involved = nodes.filter(({ name }) =>
     vouches.some(({ by, subject }) => name === by || name === subject),
   );

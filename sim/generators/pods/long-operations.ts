@@ -1,6 +1,6 @@
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { podReadersOf } from '../../base/pod-sizes.ts';
-import type { ResolvedSwarm } from '../../scenario/malice/resolved-swarm.ts';
+import type { ResolvedSwarm } from '../../scenario/adversaries/resolved-swarm.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
 import { podsOf } from '../workload/orders.ts';

@@ -4,7 +4,7 @@ import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts
 import type { BoundedSchedule, Episode } from '../base/bounds.ts';
 import { randomStream } from '../base/random-streams.ts';
 import { drawMoment, drawOne, drawUs } from '../base/sampling.ts';
-import type { Storm } from '../storm.ts';
+import type { Storm } from '../fault-schedule.ts';
 
 const DEADLINE_US = 8 * SECOND_US;
 const LASTS_US = 15 * SECOND_US;

@@ -229,9 +229,9 @@ export class LookupCacheCheck extends InternalCheck {
     if (before === undefined || before.untilUs < silentUs + LATE_US) return;
     const isSilent = nowUs > silentUs + LATE_US && nowUs < silentUs + indexRestUs - LATE_US / 10;
     const toldUs = memory.toldUs.get(search.want.model) ?? -Infinity;
-    const isHarmed = nowUs - (this.faultUs[machine.index] ?? -Infinity) < AFTERMATH_US;
+    const isAffected = nowUs - (this.faultUs[machine.index] ?? -Infinity) < AFTERMATH_US;
     const isHeard = (memory.answeredUs.get(index) ?? -Infinity) >= before.atUs;
-    if (!isSilent || isHeard || isHarmed || nowUs - toldUs > recallUs / 2 || maxRecalled < MANY) return;
+    if (!isSilent || isHeard || isAffected || nowUs - toldUs > recallUs / 2 || maxRecalled < MANY) return;
     this.checked++;
     this.violate(
       world,

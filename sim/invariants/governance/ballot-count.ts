@@ -131,9 +131,9 @@ function findEarlyCount(
   wasExtended: boolean,
 ): string | null {
   const last = polls.filter(({ isEarly }) => !isEarly);
-  const tellers = operators.filter((one) => last.some(({ operator }) => operator === one));
-  if (!isQuorum(tellers.length, operators.length))
-    return `only ${tellers.length} of ${operators.length} validators have listed their ballots`;
+  const validators = operators.filter((one) => last.some(({ operator }) => operator === one));
+  if (!isQuorum(validators.length, operators.length))
+    return `only ${validators.length} of ${operators.length} validators have listed their ballots`;
   const { discussionUs, ballotUs, extensionUs } = track;
   const overUs = proposal!.wallUs + discussionUs + ballotUs + (wasExtended ? extensionUs : 0);
   if (last.every(({ wallUs }) => wallUs >= overUs)) return null;

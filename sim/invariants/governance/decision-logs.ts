@@ -127,27 +127,27 @@ export function exceedsFaultBound(
   world: World,
   scope: Scope,
   sinceUs: number,
-  tellers: readonly string[] = scope.governance.tellers,
+  validators: readonly string[] = scope.governance.tellers,
 ): boolean {
   // Removing operators lowers the number of faults that the others tolerate.
   const size = Math.min(
-    tellers.length,
+    validators.length,
     ...world.own.map((one) => {
       const next = writtenLogOf(one, scope)?.chain.names.length;
       return next === undefined ? Infinity : world.writtenDecisions.votersOn(one, scope, next).length;
     }),
   );
-  const machines = world.machines.filter(({ spec }) => tellers.includes(spec.name));
-  const liars = machines.filter(({ adversary }) => adversary !== null).length;
+  const machines = world.machines.filter(({ spec }) => validators.includes(spec.name));
+  const adversaries = machines.filter(({ adversary }) => adversary !== null).length;
   const forgetful = machines.filter((one) => one.adversary === null && one.diskLostUs >= sinceUs).length;
   // A single validator loses its state with any disk fault.
-  if (size === 1) return liars + forgetful > 0 || tellers.some((name) => mayLoseData(world, name));
+  if (size === 1) return adversaries + forgetful > 0 || validators.some((name) => mayLoseData(world, name));
   // In a set of up to three, validators trust their disks, so a validator whose disk lost synced writes may sign twice.
   const isMisled = machines.some(
     ({ spec, diskLostUs }) => diskLostUs >= sinceUs && losesSyncedWrites(world, spec.name),
   );
-  if (size <= 3) return liars > 0 || isMisled || forgetful > 1;
-  return 3 * (liars + forgetful) >= size;
+  if (size <= 3) return adversaries > 0 || isMisled || forgetful > 1;
+  return 3 * (adversaries + forgetful) >= size;
 }
 
 /**

@@ -37,14 +37,14 @@ export const delegationKeyOf = (one: {
 /** Returns the ballots and delegations that over a third of the validators list. With up to three validators, one is enough. */
 function heardIn(polls: readonly Poll[], voters: readonly Peer[]): Heard {
   const find = (listOf: (poll: Poll) => readonly string[]): Set<string> => {
-    const tellers = new Map<string, Set<Peer>>();
+    const validators = new Map<string, Set<Peer>>();
     for (const poll of polls)
       for (const said of listOf(poll)) {
-        const own = tellers.get(said) ?? new Set();
-        tellers.set(said, own.add(poll.operator));
+        const own = validators.get(said) ?? new Set();
+        validators.set(said, own.add(poll.operator));
       }
     const isEnough = ({ size }: Set<Peer>): boolean => voters.length <= 3 || 3 * size > voters.length;
-    return new Set([...tellers].flatMap(([said, by]) => (isEnough(by) ? [said] : [])));
+    return new Set([...validators].flatMap(([said, by]) => (isEnough(by) ? [said] : [])));
   };
   return {
     ballots: find(({ ballots }) => ballots.map(ballotKeyOf)),

@@ -8,7 +8,7 @@ import { isQuorum } from './recount.ts';
 import { flatMap } from '../support/lists.ts';
 import { MILLION } from '../support/constants.ts';
 
-/** The next action that a validator (teller) must take, and how long it may wait first. */
+/** The next action that a validator must take, and how long it may wait first. */
 export interface Duty {
   readonly what: string;
   readonly waitUs: number;

@@ -27,7 +27,7 @@ const LOOK_US = 1_500_000;
 /** In a long vote, validators are assumed to learn of the proposal within this time. */
 const NEWS_US = 30_000_000;
 
-/** What a validator (teller) has been observed to sign and receive for one decision log. */
+/** What a validator has been observed to sign and receive for one decision log. */
 interface ValidatorState {
   boot: number;
   /** The time and boot of the last observation. */
@@ -59,7 +59,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
   readonly promise =
     'a validator lists all its ballots after voting closes, with the current date, and votes for one entry per step, respecting locks and writing each vote to disk first';
   readonly watches = { sent: [SIGN, STORE], handled: [GOVERNANCE_GOSSIP], ticks: true } as const;
-  private readonly tellers = new Map<string, ValidatorState>();
+  private readonly validators = new Map<string, ValidatorState>();
   /** Consensus states that validators have written, keyed by their serialised form. */
   private readonly written = new Map<string, NonNullable<Governance['closing']>>();
   /** The boot in which each vote was first written. A validator may always sign that vote again in later boots. */
@@ -80,12 +80,12 @@ export class ValidatorSafetyCheck extends InternalCheck {
   override onTick(world: World): void {
     for (const { machine, held } of decidingNodes(world)) {
       // Track every node, because any may become a validator. Proposals present at boot were received before it.
-      const teller = this.look(world, machine, held);
-      const heardUs = teller.seenBoot === machine.bootCount ? world.nowUs : teller.seenUs;
-      Object.assign(teller, { seenUs: world.nowUs, seenBoot: machine.bootCount });
+      const validator = this.look(world, machine, held);
+      const heardUs = validator.seenBoot === machine.bootCount ? world.nowUs : validator.seenUs;
+      Object.assign(validator, { seenUs: world.nowUs, seenBoot: machine.bootCount });
       for (const [name, { proposal }] of held.archive.open)
-        if (proposal !== null && !teller.heard.has(ballotOf(held, name)))
-          teller.heard.set(ballotOf(held, name), heardUs);
+        if (proposal !== null && !validator.heard.has(ballotOf(held, name)))
+          validator.heard.set(ballotOf(held, name), heardUs);
     }
   }
 
@@ -96,8 +96,8 @@ export class ValidatorSafetyCheck extends InternalCheck {
   ): ValidatorState {
     const { id, electorate, height, head } = held.archive.chain;
     const key = `${peer} ${id}`;
-    let teller = this.tellers.get(key);
-    if (teller === undefined) {
+    let validator = this.validators.get(key);
+    if (validator === undefined) {
       const nothing = {
         isUnsure: false,
         answers: new Set<Peer>(),
@@ -105,7 +105,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
         forgotten: [],
         heard: new Map(),
       };
-      teller = {
+      validator = {
         boot: 0,
         // The node may have received proposals in a boot that ended before it was observed.
         seenUs: lives > 1 ? 0 : nowUs,
@@ -118,26 +118,28 @@ export class ValidatorSafetyCheck extends InternalCheck {
         sinceUs: 0,
         ...nothing,
       };
-      this.tellers.set(key, teller);
+      this.validators.set(key, validator);
     }
-    if (teller.height !== height + 1 || teller.head !== head)
-      Object.assign(teller, { height: height + 1, head, sinceUs: nowUs, votes: [], forgotten: [] });
-    if (teller.boot !== bootCount) {
-      const isUnsure = electorate.length > 3 || diskLosses > teller.losses || teller.isUnsure;
-      Object.assign(teller, { boot: bootCount, losses: diskLosses, isUnsure });
-      teller.answers.clear();
+    if (validator.height !== height + 1 || validator.head !== head)
+      Object.assign(validator, { height: height + 1, head, sinceUs: nowUs, votes: [], forgotten: [] });
+    if (validator.boot !== bootCount) {
+      const isUnsure = electorate.length > 3 || diskLosses > validator.losses || validator.isUnsure;
+      Object.assign(validator, { boot: bootCount, losses: diskLosses, isUnsure });
+      validator.answers.clear();
     }
-    if (teller.lostUs !== diskLostUs) {
-      teller.lostUs = diskLostUs;
+    if (validator.lostUs !== diskLostUs) {
+      validator.lostUs = diskLostUs;
       // A disk can also be lost during a boot.
-      teller.soundBoot = diskLostUs <= anchorUs ? bootCount : bootCount + 1;
-      teller.forgotten.push(...teller.votes.splice(0));
+      validator.soundBoot = diskLostUs <= anchorUs ? bootCount : bootCount + 1;
+      validator.forgotten.push(...validator.votes.splice(0));
     }
-    const { size } = teller.answers;
+    const { size } = validator.answers;
     // A validator has no earlier votes in the boot in which it was appointed. With up to three validators, it may also
     // rely on a disk that has been intact since that boot.
     const sinceBoot =
-      electorate.length <= 3 && teller.soundBoot > 0 ? Math.min(teller.soundBoot, bootCount) : bootCount;
+      electorate.length <= 3 && validator.soundBoot > 0
+        ? Math.min(validator.soundBoot, bootCount)
+        : bootCount;
     const isNew = electorate.some(
       ({ teller: one, boot }) => one === peer && boot >= sinceBoot && boot <= bootCount,
     );
@@ -145,8 +147,8 @@ export class ValidatorSafetyCheck extends InternalCheck {
       electorate.length <= 3 ? size >= electorate.length - 1 : isQuorum(size + 1, electorate.length);
     // The validator set may have shrunk since the node started.
     const isTrusted = electorate.length <= 3 && diskLosses === 0;
-    teller.isUnsure &&= !isAnswered && !isNew && !isTrusted;
-    return teller;
+    validator.isUnsure &&= !isAnswered && !isNew && !isTrusted;
+    return validator;
   }
 
   override onSent(world: World, { kind, from, n, body }: Sent<ValidatorSafetyCheck>): void {
@@ -209,12 +211,12 @@ export class ValidatorSafetyCheck extends InternalCheck {
     vote: Vote,
   ): string | null {
     if (!this.isOnDisk(machine, scope, vote)) return 'signs a vote that is not on its disk';
-    const teller = this.look(world, machine, held);
+    const validator = this.look(world, machine, held);
     // An entry has just been decided.
-    if (vote.entry === NONE || vote.height !== teller.height) return null;
+    if (vote.entry === NONE || vote.height !== validator.height) return null;
     if (this.writtenIn.get(nameOfVote(machine.peer, vote))! < machine.bootCount) return null;
-    if (teller.isUnsure) return 'votes for an entry while it may have forgotten its earlier votes';
-    const { votes, forgotten, sinceUs } = teller;
+    if (validator.isUnsure) return 'votes for an entry while it may have forgotten its earlier votes';
+    const { votes, forgotten, sinceUs } = validator;
     const isSmall = held.archive.chain.electorate.length <= 3;
     const known = isSmall || exceedsFaultBound(world, scope, sinceUs) ? votes : [...forgotten, ...votes];
     const isOther = (one: Vote): boolean => isOfStep(one, vote) && one.entry !== vote.entry;

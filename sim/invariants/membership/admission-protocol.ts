@@ -186,8 +186,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
     const about = world.machines[chosen];
     const term = this.terms[chosen];
     if (chosen === from || about === undefined || term === undefined) return;
-    const isHarmed = [by, about].some((one) => this.hadRecentFault(world, one));
-    if (isHarmed || world.nowUs - term.sinceUs < NEWS_US) return;
+    const isAffected = [by, about].some((one) => this.hadRecentFault(world, one));
+    if (isAffected || world.nowUs - term.sinceUs < NEWS_US) return;
     // Operators voted to remove the node. Allow for fast clocks.
     if ([0, SKEW_US].some((us) => world.settlements.isRemoved(about, world.nowUs + us))) return;
     if (missedRenewal(world, by, about)) return;

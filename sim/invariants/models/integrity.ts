@@ -41,7 +41,7 @@ export class ModelIntegrityCheck extends Guarantee {
   /** Versions that were complete when loaded, keyed by node, boot and id. */
   private readonly loaded = new Set<string>();
   /** Senders of invalid chunks, keyed by receiver, boot and sender. */
-  private readonly liars = new Set<string>();
+  private readonly adversaries = new Set<string>();
   /** Model orders, keyed by node, boot and request. */
   private readonly orders = new Map<string, number>();
 
@@ -59,11 +59,11 @@ export class ModelIntegrityCheck extends Guarantee {
     if (world.nowUs - askedUs > parameterRangesOf(world)[0].chunkUs / 2) return;
     // A node that has just cancelled its download ignores the chunk, so without a report it gets a second chance.
     if (!this.liedUs.has(key)) this.liedUs.set(key, world.nowUs);
-    else if (askedUs > this.liedUs.get(key)!) this.liars.add(key);
+    else if (askedUs > this.liedUs.get(key)!) this.adversaries.add(key);
   }
 
   override onNoted({ machines }: World, { from, body }: Envelope<typeof NOTED>): void {
-    this.liars.add(keyOf(machines[from], `${body.chosen}`));
+    this.adversaries.add(keyOf(machines[from], `${body.chosen}`));
   }
 
   /** Checks a write that an invalid chunk has caused. Another holder may already have delivered the valid chunk. */
@@ -96,7 +96,7 @@ export class ModelIntegrityCheck extends Guarantee {
     } else if (kind === CHUNK) {
       this.checked++;
       if (isFalse(world, body)) this.violate(world, `${name} sends the wrong chunk`);
-    } else if (this.liars.has(keyOf(machine, `${to}`)))
+    } else if (this.adversaries.has(keyOf(machine, `${to}`)))
       this.violate(
         world,
         `${name} requests a model from ${world.machines[to].spec.name}, which has sent an invalid chunk`,

@@ -60,10 +60,10 @@ export class LastCopyCheck extends Guarantee {
     const isWithdrawn = [...world.rollouts.withdrawn.keys()].some((id) => library.find(id)?.model === model);
     const isRotten = removed.some(([index]) => mayLoseData(world, world.machines[index].spec.name));
     // A node that claims to be in another region keeps no copy for its true region.
-    const isLiar = removed.some(
+    const isAdversary = removed.some(
       ([index]) => world.machines[index].node.given.manifest.region !== world.machines[index].spec.region,
     );
-    if (isWithdrawn || isRotten || isLiar) return;
+    if (isWithdrawn || isRotten || isAdversary) return;
     const names = removed.map(([index]) => world.machines[index].spec.name).join(', ');
     this.violate(world, `${region} is promised a copy of ${model}, but the last one is gone from ${names}`);
   }

@@ -4,7 +4,7 @@
  */
 import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { FaultKind } from '../../scenario/faults/resolved-faults.ts';
-import type { MaliciousRole, ResolvedMalice } from '../../scenario/malice/resolved-malice.ts';
+import type { MaliciousRole, ResolvedMalice } from '../../scenario/adversaries/resolved-adversaries.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import type { RoutingPure } from '../../../core/requests/router.ts';

@@ -20,7 +20,7 @@ export interface Effect {
   readonly height: number;
   readonly fromWallUs: number;
   untilWallUs: number;
-  /** For an admitted operator: the validator (teller), and the end of probation. */
+  /** For an admitted operator: the validator, and the end of probation. */
   readonly teller: string;
   readonly votesFromWallUs: number;
 }
@@ -374,8 +374,8 @@ function votersAmong(
   wallUs: number,
 ): Voter[] {
   const choices = new Map(seats.map(({ whom, teller }) => [whom, teller]));
-  for (const [whom, teller] of appointed) if (choices.delete(whom)) choices.set(whom, teller);
-  const last = new Map([...choices].map(([whom, teller]) => [teller, whom]));
+  for (const [whom, validator] of appointed) if (choices.delete(whom)) choices.set(whom, validator);
+  const last = new Map([...choices].map(([whom, validator]) => [validator, whom]));
   const entitled = seats.filter(
     ({ whom, votesFromWallUs }) => wallUs >= votesFromWallUs && last.get(choices.get(whom)!) === whom,
   );

@@ -56,7 +56,7 @@ export class Voter {
   /** The proposals already considered, by hash. */
   private readonly considered = new Map<string, { readonly atUs: number; readonly takesPart: boolean }>();
   private wakeUs = Infinity;
-  /** The time at which the operator first saw its validator (teller) down. */
+  /** The time at which the operator first saw its validator down. */
   private downSinceUs = Infinity;
   /** The number of consecutive polls in which the validator was waiting for other members' logs. */
   private waitingPolls = 0;

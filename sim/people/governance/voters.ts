@@ -140,7 +140,7 @@ export class Voters implements Population {
     voter.plan();
   }
 
-  /** Sends a message to the operator's validator (teller) or, after failover, to a gateway of its cluster. */
+  /** Sends a message to the operator's validator or, after failover, to a gateway of its cluster. */
   say(voter: Voter, { kind, n, place, body }: OutgoingMessage): void {
     const { client } = this.world;
     const { peer, cluster } = voter;
@@ -172,7 +172,7 @@ export class Voters implements Population {
   private signCharter(cluster: number, deciding: VotingBody): SignedDocument {
     const { machines, identities, operators, nowUs } = this.world;
     const { tellers: names, tracks } = deciding.scope.governance;
-    const tellers = names.map((name, i) => {
+    const validators = names.map((name, i) => {
       const { peer, bootCount } = machines.find(({ spec }) => spec.name === name)!;
       return { operator: this.operatorOf(deciding, i + 1), teller: peer, boot: bootCount };
     });
@@ -182,7 +182,7 @@ export class Voters implements Population {
       council: null,
       genesis: genesisHash(identities, genesis),
       wallUs: WALL_EPOCH_US + nowUs,
-      tellers,
+      tellers: validators,
       tracks: tracks.map((track) => ({ ...track, decides: [...track.decides] })),
     });
   }

@@ -10,7 +10,7 @@ import type {
   ResolvedLevel,
 } from './resolved-expectations.ts';
 import type { ResolvedFault } from '../faults/resolved-faults.ts';
-import type { ResolvedSwarm } from '../malice/resolved-swarm.ts';
+import type { ResolvedSwarm } from '../adversaries/resolved-swarm.ts';
 import type { Cluster } from '../schema.ts';
 import type { Item, SectionEntries } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';

@@ -14,7 +14,7 @@ import {
 import { FAULTABLE_MESSAGES } from './faultable-messages.ts';
 import { placesField } from '../places/place-fields.ts';
 
-const harmedMessage = z
+const affectedMessage = z
   .enum(FAULTABLE_MESSAGES, {
     error: ({ input }) =>
       typeof input === 'string' && input.startsWith('HEARTBEAT')
@@ -52,7 +52,7 @@ const onLinks = {
   bridge: placesField('Clusters that belong to no side and stay connected to all sides.').optional(),
   only: listField(
     'Limits the fault to these message types or operations, e.g. [REQUEST, ANNOUNCE/manifest].',
-    harmedMessage,
+    affectedMessage,
     1,
   ).optional(),
 };

@@ -10,10 +10,10 @@ const ALWAYS_PPM = 1_000_000;
 
 /** Builds a resolver that applies the same effect to each selected set of links. */
 function on<W extends WrittenLinkFault, F extends LinkFault>(
-  harm: (written: W) => Omit<EffectOf<F>, keyof Links>,
+  fault: (written: W) => Omit<EffectOf<F>, keyof Links>,
 ) {
   return (written: W, place: SourcePath, stage: FaultContext): EffectOf<F>[] =>
-    resolveLinks(written, place, stage).map((links) => ({ ...harm(written), ...links }) as EffectOf<F>);
+    resolveLinks(written, place, stage).map((links) => ({ ...fault(written), ...links }) as EffectOf<F>);
 }
 
 export const LINK_EFFECTS: ResolveEffects<ResolvedLinkFault> = {

@@ -1,6 +1,6 @@
 import type { LinkFaultBase, Sides } from './resolved-link-faults.ts';
 import type { FaultWithDuration, InstantFault, ResolvedFault, ResolvedFlap } from './resolved-faults.ts';
-import type { ResolvedMalice } from '../malice/resolved-malice.ts';
+import type { ResolvedMalice } from '../adversaries/resolved-adversaries.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { writeNodes, writeNames } from '../places/write-places.ts';
 import { writeBandwidth, writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
@@ -12,20 +12,20 @@ export type FaultTargets = Pick<ResolvedScenario, 'nodes'>;
 type Written = Record<string, unknown>;
 type OfKind<K extends ResolvedFault['kind']> = Extract<ResolvedFault, { readonly kind: K }>;
 type Effects = {
-  readonly [K in ResolvedFault['kind']]: (fault: OfKind<K>, harmed: FaultTargets) => unknown[];
+  readonly [K in ResolvedFault['kind']]: (fault: OfKind<K>, targets: FaultTargets) => unknown[];
 };
 
 const DEFAULT_SHARE_PPM = 500_000;
 const DEFAULT_QUEUE_BYTES = 1_000_000;
 
 /** Returns one entry of `faults` for each pair of sides, or a single entry for other faults. */
-export function writeFault(fault: ResolvedFault, harmed: FaultTargets): Written[] {
+export function writeFault(fault: ResolvedFault, targets: FaultTargets): Written[] {
   // TypeScript cannot correlate the kind with the type of the fault.
-  const write = EFFECTS[fault.kind] as (fault: ResolvedFault, harmed: FaultTargets) => unknown[];
-  return write(fault, harmed).map((effect) => ({ ...writeTimes(fault), [fault.kind]: effect }));
+  const write = EFFECTS[fault.kind] as (fault: ResolvedFault, targets: FaultTargets) => unknown[];
+  return write(fault, targets).map((effect) => ({ ...writeTimes(fault), [fault.kind]: effect }));
 }
 
-export function writeMalice({
+export function writeAdversaries({
   node,
   as,
   fromUs,
@@ -78,12 +78,14 @@ function writeFlap({ onUs, offUs }: ResolvedFlap): Written {
   return { down: turn(onUs), up: turn(offUs) };
 }
 
-const nodes = (fault: { readonly nodes: readonly string[] }, harmed: FaultTargets): unknown[] => [
-  writeNodes(fault.nodes, harmed),
+const nodes = (fault: { readonly nodes: readonly string[] }, targets: FaultTargets): unknown[] => [
+  writeNodes(fault.nodes, targets),
 ];
 const nodesAnd =
   <F extends { readonly nodes: readonly string[] }>(how: (fault: F) => Written) =>
-  (fault: F, harmed: FaultTargets): unknown[] => [{ nodes: writeNodes(fault.nodes, harmed), ...how(fault) }];
+  (fault: F, targets: FaultTargets): unknown[] => [
+    { nodes: writeNodes(fault.nodes, targets), ...how(fault) },
+  ];
 const links =
   <F extends LinkFaultBase>(how: (fault: F) => Written) =>
   (fault: F): unknown[] =>
@@ -118,13 +120,13 @@ const EFFECTS: Effects = {
   })),
   cutLink: ({ links }) => [links.length === 1 ? links[0] : links],
   heal: () => ['all'],
-  crash: (fault, harmed) =>
+  crash: (fault, targets) =>
     fault.point === undefined
-      ? nodes(fault, harmed)
-      : [{ nodes: writeNodes(fault.nodes, harmed), point: fault.point }],
+      ? nodes(fault, targets)
+      : [{ nodes: writeNodes(fault.nodes, targets), point: fault.point }],
   wipe: nodes,
-  restore: (fault, harmed) =>
-    fault.isSalvage ? [{ nodes: writeNodes(fault.nodes, harmed), salvage: true }] : nodes(fault, harmed),
+  restore: (fault, targets) =>
+    fault.isSalvage ? [{ nodes: writeNodes(fault.nodes, targets), salvage: true }] : nodes(fault, targets),
   restart: nodes,
   pause: nodes,
   slowNode: nodesAnd(({ toPpm }) => ({ to: writeShare(toPpm) })),
@@ -143,10 +145,10 @@ const EFFECTS: Effects = {
     ...(endsAtRestart && { untilRestart: true }),
   })),
   fullDisk: nodes,
-  stalledDisk: (fault, harmed) =>
+  stalledDisk: (fault, targets) =>
     fault.byUs === null
-      ? nodes(fault, harmed)
-      : [{ nodes: writeNodes(fault.nodes, harmed), by: writeDuration(fault.byUs) }],
+      ? nodes(fault, targets)
+      : [{ nodes: writeNodes(fault.nodes, targets), by: writeDuration(fault.byUs) }],
   outOfMemory: nodes,
   slowAccelerator: nodesAnd(({ toPpm }) => ({ to: writeShare(toPpm) })),
   failingAccelerator: nodesAnd(({ ppm }) => ({ chance: writeShare(ppm) })),

@@ -19,7 +19,7 @@ import { explain } from '../../../core/wording/reason.ts';
 
 const COUNCIL = 'council';
 const LEAST_REGIONS = 3;
-/** Time allowed for validators (tellers) to agree on a result and for all nodes to learn it. */
+/** Time allowed for validators to agree on a result and for all nodes to learn it. */
 const AGREED_US = 10 * SECOND_US;
 
 type Clusters = ReadonlyMap<string, ResolvedGovernance>;
@@ -64,7 +64,7 @@ export function resolveAssemblies(
     const body: VotingBody = {
       ...common,
       homes: members.map(({ cluster }) => cluster),
-      tellers: members
+      validators: members
         .slice(0, founders)
         .map(({ cluster, number }) => clusters.get(cluster)!.tellers[number - 1]),
       own: own.flatMap((cluster) => common.nodes.get(cluster) ?? []),

@@ -38,7 +38,9 @@ export function changesOf(written: WrittenProposal, meaning: ProposalContext): R
   const given = <T>(value: T | undefined, make: (value: T) => ResolvedChange): ResolvedChange[] =>
     value === undefined ? [] : [make(value)];
   return [
-    ...given(admit, (teller) => change('admit-operator', '', null, { operator: meaning.newcomer, teller })),
+    ...given(admit, (validator) =>
+      change('admit-operator', '', null, { operator: meaning.newcomer, teller: validator }),
+    ),
     ...given(remove, (operator) => change('remove-operator', '', null, { operator })),
     ...given(threshold, (value) => change('threshold', '', value)),
     ...each('parameter', readParameters(written.parameters ?? {})),

@@ -54,7 +54,7 @@ export function resolveGovernance(
       isCouncil: false,
       region: '',
       speakers: new Map(),
-      tellers: resolveTellers(all, operators, nodes, ground),
+      validators: resolveValidators(all, operators, nodes, ground),
       tariffs: economies.get(name)?.tariffs.slice(1) ?? [],
     };
     found.set(name, resolveCluster(all, body, followed));
@@ -83,7 +83,7 @@ function resolveCluster(
   return { ...governance, hasSafeguards: true };
 }
 
-function resolveTellers(
+function resolveValidators(
   all: readonly WrittenGovernance[],
   operators: number,
   nodes: readonly ResolvedNode[],

@@ -10,8 +10,8 @@ import type { SourcePath } from '../../../formats/source.ts';
 export interface VotingBody extends ResolveContext {
   /** The home cluster of each operator, in order. Operators admitted later get the following numbers. */
   readonly homes: readonly string[];
-  /** The validator (teller) node of each founding operator. */
-  readonly tellers: readonly string[];
+  /** The validator node of each founding operator. */
+  readonly validators: readonly string[];
   readonly own: readonly ResolvedNode[];
   readonly isCouncil: boolean;
   /** True if the scenario's council has one appointed seat per cluster. */

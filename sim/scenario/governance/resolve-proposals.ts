@@ -106,7 +106,7 @@ function checkChanges(
   place: SourcePath,
   stage: ProposalScope,
 ): void {
-  const { problems, operators, tellers, own, scopes, tariffs, countVersions } = stage;
+  const { problems, operators, validators, own, scopes, tariffs, countVersions } = stage;
   if (seat !== undefined && !stage.hasAppointedSeats)
     problems.addOfKey(place.at('seat'), 'there is no appointed council', '"seats" in governance.council');
   const unknown = [by, remove ?? 1, seat ?? 1].find((number) => number > operators);
@@ -159,7 +159,7 @@ function checkChanges(
         problems.addUnknown(place.at(field, name), 'cluster node', name, names, true);
   if (admit !== undefined && !names.includes(admit))
     problems.addUnknown(place.at('admit'), 'cluster node', admit, names, false);
-  if (admit !== undefined && tellers.includes(admit) && !problems.isAggregate)
+  if (admit !== undefined && validators.includes(admit) && !problems.isAggregate)
     problems.add(
       place.at('admit'),
       `${admit} is already another operator's validator`,

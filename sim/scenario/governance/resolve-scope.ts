@@ -80,7 +80,7 @@ export function resolveScope(
     replaceUs: merged.replaces ?? polling.replaceUs,
     ...(merged.delegateLimit === undefined ? {} : { delegateLimit: merged.delegateLimit }),
     tiresPpm,
-    tellers: body.tellers,
+    tellers: body.validators,
     people: resolvePeople(entries, operators, body),
     tracks,
     proposals: resolveProposals(written, { ...body, fromUs, tracks, operators }),

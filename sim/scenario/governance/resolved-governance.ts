@@ -18,7 +18,7 @@ export interface ResolvedGovernance {
   readonly replaceUs: number;
   /** Voter fatigue: the share by which turnout drops for each other recent ballot. */
   readonly tiresPpm: number;
-  /** The name of each operator's validator (teller) node. */
+  /** The name of each operator's validator node. */
   readonly tellers: readonly string[];
   /** Operators whose behaviour differs from always voting honestly. */
   readonly people: readonly ResolvedPeople[];

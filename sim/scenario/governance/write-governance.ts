@@ -24,7 +24,7 @@ export function withGovernance(
   deciding: Readonly<Record<string, ResolvedGovernance>>,
 ): Written {
   const of = (name: string): Written => (name in deciding ? writeGovernance(deciding[name]) : {});
-  const tellersOf = (section: unknown): Written => {
+  const validatorsOf = (section: unknown): Written => {
     const { tellers } = (section ?? {}) as Written;
     return tellers === undefined ? {} : { tellers };
   };
@@ -36,7 +36,7 @@ export function withGovernance(
     name in deciding
       ? {
           ...cluster,
-          governance: { ...tellersOf(governance), ...tellersOf(cluster['governance']), ...of(name) },
+          governance: { ...validatorsOf(governance), ...validatorsOf(cluster['governance']), ...of(name) },
         }
       : cluster;
   return {

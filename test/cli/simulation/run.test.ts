@@ -23,7 +23,7 @@ import { itLong } from '../../support/long.ts';
 const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
 const SCENARIOS = fileURLToPath(new URL('../../../scenarios', import.meta.url));
 /** The first minute of the pilot scenario, relative to the temporary folder. */
-const PILOT = 'stories/pilot.yaml';
+const PILOT = 'scenarios/pilot.yaml';
 const QUICKSTART = fileURLToPath(new URL('../../../scenarios/quickstart.yaml', import.meta.url));
 
 describe('the command line', function () {
@@ -32,8 +32,8 @@ describe('the command line', function () {
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'watershed-cli-'));
-    cpSync(SCENARIOS, join(folder, 'stories'), { recursive: true });
-    const text = readFileSync(join(folder, 'stories/pilot-three-clusters.yaml'), 'utf8');
+    cpSync(SCENARIOS, join(folder, 'scenarios'), { recursive: true });
+    const text = readFileSync(join(folder, 'scenarios/pilot-three-clusters.yaml'), 'utf8');
     writeFileSync(join(folder, PILOT), text.replace('duration: 2min', 'duration: 1min'));
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
@@ -96,7 +96,7 @@ describe('the command line', function () {
   });
 
   itLong('`shrink` writes the smallest scenario as YAML and as resolved JSON, and both fail', () => {
-    expect(watershed('shrink', 'stories/canary.yaml').status).to.equal(1);
+    expect(watershed('shrink', 'scenarios/canary.yaml').status).to.equal(1);
     for (const ending of ['yaml', 'json']) {
       const { stdout } = watershed(
         'run',
@@ -126,8 +126,8 @@ describe('the command line', function () {
     const summary = JSON.parse(readFileSync(join(folder, 'here/summary.json'), 'utf8'));
     const resolved = JSON.parse(readFileSync(join(folder, 'here/scenario.json'), 'utf8'));
     expect([summary.version, resolved.version]).to.deep.equal([VERSION, VERSION]);
-    const stories = readFileSync(join(folder, 'here/requests.jsonl'), 'utf8').trim().split('\n');
-    expect(stories).to.have.length(summary.requests.total);
+    const scenarios = readFileSync(join(folder, 'here/requests.jsonl'), 'utf8').trim().split('\n');
+    expect(scenarios).to.have.length(summary.requests.total);
     const metrics = readFileSync(join(folder, 'here/metrics.csv'), 'utf8').trim().split('\n');
     expect(metrics).to.have.length(1 + summary.simulatedUs / 1e6);
     const trace = readFileSync(join(folder, 'here/trace.jsonl'), 'utf8')
@@ -193,11 +193,11 @@ describe('the command line', function () {
   });
 
   itLong('maps verdicts to exit codes: 1 violated, 3 stalled, 4 vacuous', () => {
-    const text = readFileSync(join(folder, 'stories/pilot-three-clusters.yaml'), 'utf8');
+    const text = readFileSync(join(folder, 'scenarios/pilot-three-clusters.yaml'), 'utf8');
     const exitOf = (ending: string, change = (from: string) => from): number | null => {
-      const story = change(text).replace(/\nexpect:[^]*$/, '\n');
-      writeFileSync(join(folder, 'stories/story.yaml'), `${story}\n${ending}\n`);
-      const { status, stderr } = watershed('run', 'stories/story.yaml', '--quiet');
+      const scenario = change(text).replace(/\nexpect:[^]*$/, '\n');
+      writeFileSync(join(folder, 'scenarios/edited.yaml'), `${scenario}\n${ending}\n`);
+      const { status, stderr } = watershed('run', 'scenarios/edited.yaml', '--quiet');
       expect(stderr).to.equal('');
       return status;
     };

@@ -16,10 +16,13 @@ describe('simulator commands after user mistakes', function () {
 
   before(() => {
     cpSync(new URL('../../../scenarios', import.meta.url), folder, { recursive: true });
-    const [story] = read('pilot-three-clusters.yaml').split(/^(?:faults|expect):/m);
-    write('calm.yaml', story!);
-    write('drawn.yaml', `${story}swarm: { kinds: [crash], most: 5, malice: 0 }\n`);
-    write('broken.yaml', `${story}faults: [{ at: 1s, crash: france/gateway }]\nexpect: { okAtLeast: 99% }\n`);
+    const [scenario] = read('pilot-three-clusters.yaml').split(/^(?:faults|expect):/m);
+    write('calm.yaml', scenario!);
+    write('drawn.yaml', `${scenario}swarm: { kinds: [crash], most: 5, malice: 0 }\n`);
+    write(
+      'broken.yaml',
+      `${scenario}faults: [{ at: 1s, crash: france/gateway }]\nexpect: { okAtLeast: 99% }\n`,
+    );
   });
   after(() => removeFolder(folder));
 

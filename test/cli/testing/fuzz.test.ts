@@ -35,7 +35,7 @@ class Copy {
 
 describe('watershed fuzz', function () {
   this.timeout(120_000);
-  const story = 'scenarios/story.yaml';
+  const scenario = 'scenarios/story.yaml';
   let healthy: Copy;
 
   before(() => {
@@ -47,14 +47,14 @@ describe('watershed fuzz', function () {
       'compute: { models: [watershed/hashed-ngrams-v1], trust: experimental } }\n  us-east',
     );
     expect(untrusted).not.to.equal(pilot);
-    writeFileSync(join(healthy.folder, story), untrusted);
+    writeFileSync(join(healthy.folder, scenario), untrusted);
   });
   after(() => rmSync(healthy.folder, { recursive: true, force: true }));
 
   it('finds no failures in a correct build, and reports coverage', () => {
     const { status, stdout, stderr } = healthy.watershed(
       'fuzz',
-      story,
+      scenario,
       '--seeds',
       '1..8',
       '--jobs',
@@ -63,7 +63,7 @@ describe('watershed fuzz', function () {
     );
     expect(status, stderr).to.equal(0);
     const [campaign] = JSON.parse(stdout).campaigns;
-    expect(campaign).to.include({ file: story, seeds: 8, completed: '1..8' });
+    expect(campaign).to.include({ file: scenario, seeds: 8, completed: '1..8' });
     expect(campaign.findings).to.deep.equal([]);
     expect(Object.keys(campaign.faultPairs).length).to.be.greaterThan(15);
     expect(campaign.witnesses).to.include.keys('OK', 'noted-suspected', 'noted-dead');
@@ -72,14 +72,14 @@ describe('watershed fuzz', function () {
 
   itLong('runs if Node has flags that worker threads reject', () => {
     const node = ['--max-old-space-size=3000', '--no-warnings', '--stack-size=900', 'cli/watershed.js'];
-    const args = [...node, 'fuzz', story, '--seeds', '1..1'];
+    const args = [...node, 'fuzz', scenario, '--seeds', '1..1'];
     const { status, stderr } = spawnSync(process.execPath, args, { cwd: healthy.folder, encoding: 'utf8' });
     expect(status, stderr).to.equal(0);
   });
 
   itLong('has the same findings whatever the number of jobs', () => {
     const found = ['1', '3'].map((jobs) => {
-      const { stdout } = healthy.watershed('fuzz', story, '--seeds', '5..6', '--jobs', jobs, '--json');
+      const { stdout } = healthy.watershed('fuzz', scenario, '--seeds', '5..6', '--jobs', jobs, '--json');
       return stdout;
     });
     expect(new Set(found).size).to.equal(1);
@@ -87,13 +87,13 @@ describe('watershed fuzz', function () {
 
   itLong('finds a planted routing bug, and shrinks it to a scenario that reproduces it', async () => {
     const sick = new Copy();
-    cpSync(join(healthy.folder, story), join(sick.folder, story));
+    cpSync(join(healthy.folder, scenario), join(sick.folder, scenario));
     await sick.plant(
       'dist/core/requests/decide.js',
       'candidate.trust < spec.minTrust',
       'candidate.trust > 4',
     );
-    const fuzzed = sick.watershed('fuzz', story, '--seeds', '1..3', '--jobs', '1');
+    const fuzzed = sick.watershed('fuzz', scenario, '--seeds', '1..3', '--jobs', '1');
     expect(fuzzed.status, fuzzed.stderr).to.equal(1);
     expect(fuzzed.stdout).to.match(/\d distinct failures?$/m);
     expect(fuzzed.stdout.indexOf('npx watershed shrink')).to.be.lessThan(
@@ -118,16 +118,16 @@ describe('watershed fuzz', function () {
   });
 
   itLong('rejects an edited resolved scenario and a reversed seed range', () => {
-    const { stdout } = healthy.watershed('resolve', story);
+    const { stdout } = healthy.watershed('resolve', scenario);
     writeFileSync(join(healthy.folder, 'changed.json'), stdout.replace('"seed": 1,', '"seed": 2,'));
     const changed = healthy.watershed('run', 'changed.json');
     expect(changed.status).to.equal(64);
     expect(changed.stderr).to.match(/changed\.json: this file was edited/);
-    expect(healthy.watershed('fuzz', story, '--seeds', '9..1').status).to.equal(64);
+    expect(healthy.watershed('fuzz', scenario, '--seeds', '9..1').status).to.equal(64);
   });
 
   itLong('stops at Ctrl-C and reports the completed seeds', async () => {
-    const args = ['cli/watershed.js', 'fuzz', story, '--seeds', '1..100000', '--json'];
+    const args = ['cli/watershed.js', 'fuzz', scenario, '--seeds', '1..100000', '--json'];
     let stdout = '';
     let signal: unknown;
     // On a busy machine, the campaign may need more than five seconds to start.

@@ -68,7 +68,7 @@ export class Assembly {
   found(): this {
     const { rig } = this;
     const { genesis } = rig.node('n1').given;
-    const tellers = this.nodes.map((name, i) => ({
+    const validators = this.nodes.map((name, i) => ({
       operator: this.operator(i + 1),
       teller: rig.peer(name),
       boot: rig.station(name).bootCount,
@@ -78,7 +78,7 @@ export class Assembly {
       council: null,
       genesis: genesisHash(rig.cast, genesis),
       wallUs: this.wallUs,
-      tellers,
+      tellers: validators,
       tracks: [...this.tracks],
     };
     const name = nameOf(rig.cast, 'charter', terms);

@@ -95,14 +95,14 @@ export class Federation {
     council: Charter['council'] = null,
   ): Charter {
     const { rig, wallUs } = this;
-    const tellers = operators.map((name, i) => ({
+    const validators = operators.map((name, i) => ({
       operator: this.operator(name),
       teller: rig.peer(nodes[i]!),
       boot: rig.station(nodes[i]!).bootCount,
     }));
-    const terms = { scope, genesis, wallUs, tellers, tracks: [...tracks], council };
+    const terms = { scope, genesis, wallUs, tellers: validators, tracks: [...tracks], council };
     const name = nameOf(rig.cast, 'charter', terms);
-    const signatures = tellers.map(({ operator }) => ({
+    const signatures = validators.map(({ operator }) => ({
       operator,
       signature: rig.cast.sign(operator, name),
     }));

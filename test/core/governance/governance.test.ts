@@ -100,9 +100,9 @@ describe('governance of a cluster', () => {
     ]).found();
     const { rig } = assembly;
     const fourth = rig.peer('operator 4 of home');
-    const teller = { teller: rig.peer('n4'), value: rig.station('n4').bootCount };
+    const validator = { teller: rig.peer('n4'), value: rig.station('n4').bootCount };
     const admission = assembly.propose(1, 'membership', [
-      change('admit-operator', { subject: fourth, ...teller }),
+      change('admit-operator', { subject: fourth, ...validator }),
     ]);
     for (const by of [1, 2]) assembly.vote(by, admission, true);
     assembly.advance(80);

@@ -7,12 +7,12 @@ import type { Watcher } from '../../../sim/world/world.ts';
 import { itLong } from '../../support/long.ts';
 
 describe('the caller of each pending device request', () => {
-  const stories: [string, DeviceCaller[]][] = [
+  const scenarios: [string, DeviceCaller[]][] = [
     ['small-world', ['affiliation', 'agents', 'directory', 'known-hosts', 'membership', 'models', 'pods']],
     ['split-decision', ['features']],
   ];
-  for (const [story, askers] of stories) {
-    itLong(`can be derived from the node’s state throughout ${story}`, () => {
+  for (const [scenario, askers] of scenarios) {
+    itLong(`can be derived from the node’s state throughout ${scenario}`, () => {
       const seen = new Set<DeviceCaller>();
       const onHandled: Watcher['onHandled'] = ({ machines }, { to }) => {
         const node = machines[to]?.node;
@@ -22,7 +22,7 @@ describe('the caller of each pending device request', () => {
           if (node.askers?.get(n) !== asker) expect.fail(`device request ${n} should belong to ${asker}`);
         }
       };
-      simulate(loadScenario(`scenarios/${story}.yaml`), { watchers: [{ onHandled }] });
+      simulate(loadScenario(`scenarios/${scenario}.yaml`), { watchers: [{ onHandled }] });
       expect([...seen]).to.include.members(askers);
     });
   }

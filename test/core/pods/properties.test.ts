@@ -153,7 +153,7 @@ describe('properties of pods', () => {
   );
 
   const owner = rig.peer('ann');
-  const laws: fc.Arbitrary<PodMetadata> = fc
+  const metadata: fc.Arbitrary<PodMetadata> = fc
     .record({
       version: fc.integer({ min: 1, max: 4 }),
       isDeletion: fc.boolean(),
@@ -168,7 +168,7 @@ describe('properties of pods', () => {
 
   itProperty(
     'merging metadata is commutative, associative and idempotent, and a deletion always wins',
-    fc.tuple(laws, laws, laws),
+    fc.tuple(metadata, metadata, metadata),
     ([a, b, c]) => {
       expect(mergeMetadata(rig.cast, a, b)).to.deep.equal(mergeMetadata(rig.cast, b, a));
       expect(mergeMetadata(rig.cast, mergeMetadata(rig.cast, a, b), c)).to.deep.equal(

@@ -15,7 +15,7 @@ import { layOut, PUBLISHER_FOLDER } from '../../../live/pilot/layout.ts';
 import type { LiveNode } from '../../../live/node/live-node.ts';
 import { testConformance } from '../../../sim/conform/conform.ts';
 import { formatReport, type ConformanceReport } from '../../../sim/conform/report.ts';
-import type { NetworkFilter } from '../../../sim/malice/malice.ts';
+import type { NetworkFilter } from '../../../sim/adversaries/behaviour.ts';
 import { suitesWithOutcome, ADVERSARIES, type AdversaryContext } from '../../conformance/adversaries.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from '../support/pilot.ts';
 import { freePort } from '../../support/free-port.ts';

@@ -178,8 +178,8 @@ describe("pods on a live node's disk", () => {
       number: 1,
       signature: '',
     };
-    const podLaw = { pod: POD, policy: null, deletion, book: EMPTY_CONSENT_LOG };
-    await disk.store([], { key: metadataKey(POD), record: recordOf({ podLaw }) });
+    const podMetadata = { pod: POD, policy: null, deletion, book: EMPTY_CONSENT_LOG };
+    await disk.store([], { key: metadataKey(POD), record: recordOf({ podLaw: podMetadata }) });
     expect([POD, OTHER].map((pod) => existsSync(pathOf(pod, diary)))).to.deep.equal([false, true]);
   });
 });

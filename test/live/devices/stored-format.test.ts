@@ -187,8 +187,8 @@ describe('the stored format of a live node', () => {
         log.append(write('b'));
         writeFileSync(path, garble(2)(garble(1)(read())), 'latin1');
         const deletion = { owner, number: 1, signature: '' };
-        const podLaw = { pod: deleted, policy: null, deletion, book: EMPTY_CONSENT_LOG };
-        const writes = [{ key: metadataKey(deleted), record: recordOf({ podLaw }) }];
+        const podMetadata = { pod: deleted, policy: null, deletion, book: EMPTY_CONSENT_LOG };
+        const writes = [{ key: metadataKey(deleted), record: recordOf({ podLaw: podMetadata }) }];
         if (when === 'while it runs') await openDisk(STORE, { writes });
         else {
           new RecordLog(path, ids).append(writes);

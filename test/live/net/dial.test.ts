@@ -102,14 +102,14 @@ describe('dialling', function () {
     });
     expect((await dial(relay, there.id, ids, here)).detail).to.match(/is not its address/);
 
-    const liars: [string, (challenge: Uint8Array, own: string) => unknown[]][] = [
+    const adversaries: [string, (challenge: Uint8Array, own: string) => unknown[]][] = [
       ['with another key', (challenge, own) => [there.publicKey, own, signHello(here, challenge, own)]],
       ['for another challenge', (_, own) => [there.publicKey, own, signHello(there, Buffer.alloc(32), own)]],
       ['for another address', (challenge, own) => [there.publicKey, own, signHello(there, challenge, 'x')]],
       ['empty proof', () => []],
       ['wrong field types', () => [1, {}, 'text']],
     ];
-    for (const [what, answer] of liars) {
+    for (const [what, answer] of adversaries) {
       let own = '';
       own = await impostor((challenge) => Promise.resolve(answer(challenge, own)));
       const result = await dial(own, there.id, ids, here);

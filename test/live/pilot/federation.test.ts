@@ -199,11 +199,11 @@ describe('a live pilot of three clusters in nine processes', function () {
     body['answer'].embedding.forEach((value: number, i: number) =>
       expect(value).to.be.closeTo(expected[i]!, 1e-6),
     );
-    expect(await until(() => findStory(federation, body['requestId']) !== undefined)).to.equal(true);
-    const story = findStory(federation, body['requestId'])!;
-    expect(story.server).to.equal(body['servedBy']);
-    expect(story.gateway).to.equal('france/gateway-1');
-    const notedBy = story.steps.map(({ node, what }) => `${node} ${what}`);
+    expect(await until(() => findTrace(federation, body['requestId']) !== undefined)).to.equal(true);
+    const trace = findTrace(federation, body['requestId'])!;
+    expect(trace.server).to.equal(body['servedBy']);
+    expect(trace.gateway).to.equal('france/gateway-1');
+    const notedBy = trace.steps.map(({ node, what }) => `${node} ${what}`);
     expect(notedBy).to.include('france/gateway-1 opened');
     expect(notedBy).to.include('france/coordinator-1 asked');
     expect(notedBy).to.include('france/gateway-1 outcome');
@@ -450,6 +450,6 @@ function pairOfNodes() {
   ]);
 }
 
-function findStory(federation: Federation, id: string): RequestStory | undefined {
-  return federation.source.stories.find((story) => story.id === id);
+function findTrace(federation: Federation, id: string): RequestStory | undefined {
+  return federation.source.traces.find((trace) => trace.id === id);
 }

@@ -43,7 +43,7 @@ describe('the live recorder', function () {
 
   it('records a request that ends just before it closes, once', () => {
     const recorder = new LiveRecorder(HEADER, NAMES);
-    const story = {
+    const trace = {
       request: 'ann/1/1',
       askedWallUs: recorder.startedWallUs,
       endedWallUs: recorder.startedWallUs,
@@ -53,10 +53,10 @@ describe('the live recorder', function () {
       server: 'france/a',
       detail: '',
     } as const;
-    recorder.onMessage(0, { type: 'ended', story, priority: 0, computedUs: 0 });
+    recorder.onMessage(0, { type: 'ended', story: trace, priority: 0, computedUs: 0 });
     recorder.close();
     recorder.close();
-    expect(recorder.source.stories.map(({ id }) => id)).to.deep.equal(['france/a/1/1']);
+    expect(recorder.source.traces.map(({ id }) => id)).to.deep.equal(['france/a/1/1']);
     expect(recorder.source.frames.map(({ outcomes }) => outcomes)).to.deep.equal([{ OK: 1 }]);
   });
 

@@ -27,7 +27,7 @@ const frameAt = (second: number): Frame => ({
 });
 
 /** Has an identifier in every field that could carry one. Every other request ends before its predecessor. */
-const storyAt = (second: number): RequestStory => ({
+const traceAt = (second: number): RequestStory => ({
   id: SECRET,
   model: SECRET,
   server: SECRET,
@@ -67,7 +67,7 @@ describe('the recording of a live dashboard', () => {
       for (let i = 0; i < seconds; i++) {
         const second = source.frames.length + 1;
         source.pushFrame(frameAt(second));
-        source.pushStory(storyAt(second));
+        source.pushTrace(traceAt(second));
         if (second % 10 === 0) writer.flush();
       }
     };

@@ -151,8 +151,8 @@ export class ModelCluster {
       const { name } = member.spec;
       const host = await startInProcess(member, failed, {
         onNoted: (envelope: TestEnvelope) => {
-          const liar = nodes.find((one) => one.name === name)?.live.liarIn(envelope);
-          if (liar) lies.push(liar);
+          const adversary = nodes.find((one) => one.name === name)?.live.adversaryIn(envelope);
+          if (adversary) lies.push(adversary);
         },
       });
       const { live, console } = host.runtime!;

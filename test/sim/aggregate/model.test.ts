@@ -50,11 +50,11 @@ describe('aggregate mode', function () {
   });
 
   it('loses subscribers in an outage, which then changes a vote and the tariff', () => {
-    const calm = town(RAISE);
+    const faultless = town(RAISE);
     const hit = town(RAISE, OUTAGE);
     expect(hit.months[12].answered / hit.months[12].sent).to.be.closeTo(1 - 480 / 730, 0.01);
-    expect(hit.months[12].left).to.be.above(calm.months[12].left + 20);
-    expect([calm.votes[0].outcome, hit.votes[0].outcome]).to.deep.equal(['rejected', 'passed']);
+    expect(hit.months[12].left).to.be.above(faultless.months[12].left + 20);
+    expect([faultless.votes[0].outcome, hit.votes[0].outcome]).to.deep.equal(['rejected', 'passed']);
     expect(hit.months.slice(14, 16).map(({ tariff }) => tariff)).to.deep.equal(['first', 'raise']);
     expect(town(RAISE, OUTAGE, 'aggregate.opinion=none').votes[0].outcome).to.equal('rejected');
   });

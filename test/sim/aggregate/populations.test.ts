@@ -72,7 +72,7 @@ describe('the populations of aggregate metrics', () => {
   it('omits a warm-up from the metrics, but not from the months', () => {
     const set = ['aggregate.churn=none', 'faults=[{ at: 1mo, for: 10mo, crash: town/gpu }]'];
     const warm = town(...set, 'warmUp=1y');
-    const calm = town(set[0]);
+    const faultless = town(set[0]);
     expect(warm.months).to.deep.equal(town(...set).months);
     for (const name of [
       'demand met, %',
@@ -80,7 +80,7 @@ describe('the populations of aggregate metrics', () => {
       'consumer surplus, EUR',
       'monthly bill, EUR',
     ])
-      expect(warm.metric(name), name).to.be.closeTo(calm.metric(name), 0.01);
+      expect(warm.metric(name), name).to.be.closeTo(faultless.metric(name), 0.01);
     expect(town('warmUp=40d').warnings.join()).to.include('rounded to 1 of');
   });
 

@@ -4,7 +4,7 @@ import { OK } from '../../../core/schema/outcomes.ts';
 import { planRecoveryPhase } from '../../../sim/generators/base/recovery-phase.ts';
 import { EXIT_CODES, type Verdict } from '../../../sim/checks/checker.ts';
 import { runSeed } from '../../../sim/fuzz/fuzz.ts';
-import { underStorm } from '../../../sim/generators/storm.ts';
+import { underSchedule } from '../../../sim/generators/fault-schedule.ts';
 import type { ResolvedExpectations } from '../../../sim/scenario/expect/resolved-expectations.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { Simulation, simulate } from '../../../sim/run/simulate.ts';
@@ -350,9 +350,9 @@ describe('the recovery phase', () => {
     untilUs: 50 * SECOND_US,
     nodes,
   });
-  const calm = { fromUs: 30 * SECOND_US, withinUs: 25 * SECOND_US, clusters: ['france'], settled: null };
-  const stormy = (faults: ResolvedFault[], changes: Partial<ResolvedScenario> = {}): ResolvedScenario =>
-    tinyScenario({ faults, expectations: PLAIN, calm, ...changes });
+  const recovery = { fromUs: 30 * SECOND_US, withinUs: 25 * SECOND_US, clusters: ['france'], settled: null };
+  const faulty = (faults: ResolvedFault[], changes: Partial<ResolvedScenario> = {}): ResolvedScenario =>
+    tinyScenario({ faults, expectations: PLAIN, calm: recovery, ...changes });
 
   it('ends faults in the core, makes other active faults permanent and drops later ones', () => {
     const late = { ...CUT, atUs: 31 * SECOND_US, untilUs: 40 * SECOND_US } as ResolvedFault;
@@ -362,7 +362,7 @@ describe('the recovery phase', () => {
       to: ['france', 'us-east'],
       untilUs: 55 * SECOND_US,
     } as ResolvedFault;
-    const scenario = stormy([crash(['france/compute', 'us-east/compute']), CUT, cut, late]);
+    const scenario = faulty([crash(['france/compute', 'us-east/compute']), CUT, cut, late]);
     const settled = planRecoveryPhase(scenario);
     const outside = { from: ['france'], to: ['us-east'] };
     expect(settled.faults).to.deep.equal([
@@ -379,17 +379,17 @@ describe('the recovery phase', () => {
 
   it('starts after the last fault has begun, unless the scenario sets its time', () => {
     const late = { ...crash(['france/compute']), atUs: 40 * SECOND_US, untilUs: 44 * SECOND_US };
-    const planned = planRecoveryPhase(stormy([late], { calm: { ...calm, fromUs: null } }));
+    const planned = planRecoveryPhase(faulty([late], { calm: { ...recovery, fromUs: null } }));
     expect([planned.calm!.fromUs, planned.faults]).to.deep.equal([44 * SECOND_US, [late]]);
   });
 
   it('samples a majority of clusters and of each node type from the seed', () => {
     const extra = ['c2', 'c3'].map((name) => node(`france/${name}`, 'france', 'eu/fr'));
     const far = { ...base.clusters[1], name: 'japan' };
-    const scenario = stormy([], {
+    const scenario = faulty([], {
       nodes: [...base.nodes, ...extra],
       clusters: [...base.clusters, far],
-      calm: { ...calm, clusters: null, fromUs: null },
+      calm: { ...recovery, clusters: null, fromUs: null },
     });
     const drawn = Array.from({ length: 40 }, (_, seed) => planRecoveryPhase({ ...scenario, seed }).calm!);
     for (const { clusters, settled, fromUs } of drawn) {
@@ -409,21 +409,21 @@ describe('the recovery phase', () => {
     const far = { ...base.clusters[1], name: 'japan' };
     const front = { ...base.nodes[2], name: 'japan/front', cluster: 'japan' };
     const adversary = { node: 'us-east/front', as: 'forger', fromUs: 0, untilUs: null } as const;
-    const scenario = stormy([], {
+    const scenario = faulty([], {
       nodes: [...base.nodes, front],
       clusters: [...base.clusters, far],
       malice: [{ ...adversary, sharePpm: 1_000_000, region: '' }],
-      calm: { ...calm, clusters: null },
+      calm: { ...recovery, clusters: null },
     });
     for (let seed = 0; seed < 10; seed++)
       expect(planRecoveryPhase({ ...scenario, seed }).calm!.clusters).to.deep.equal(['france', 'japan']);
-    const named = planRecoveryPhase({ ...scenario, calm: { ...calm, clusters: ['us-east'] } }).calm!;
+    const named = planRecoveryPhase({ ...scenario, calm: { ...recovery, clusters: ['us-east'] } }).calm!;
     expect(named.settled!.core).to.deep.equal(['us-east/compute']);
     // No probe is planned for a model that is reachable only through an adversary.
     const nodes = base.nodes.filter(({ name }) => name !== 'france/compute');
     const probesOf = (changes: Partial<ResolvedScenario>) =>
       planRecoveryPhase(
-        stormy([], { nodes, calm: { ...calm, clusters: ['france', 'us-east'] }, ...changes }),
+        faulty([], { nodes, calm: { ...recovery, clusters: ['france', 'us-east'] }, ...changes }),
       );
     const asked = (changes: Partial<ResolvedScenario>): string[] =>
       probesOf(changes)
@@ -435,7 +435,7 @@ describe('the recovery phase', () => {
 
   it('passes if the core recovers while all other nodes stay down', () => {
     const { world, ...simulation } = Object.assign(
-      simulate(stormy([crash(['france/front', 'france/compute', 'us-east/front', 'us-east/compute'])])),
+      simulate(faulty([crash(['france/front', 'france/compute', 'us-east/front', 'us-east/compute'])])),
     );
     expect(simulation.checker.verdict(world, true)).to.deep.equal({ verdict: 'pass', reasons: [] });
     expect(world.machines.map(({ isUp }: { isUp: boolean }) => isUp)).to.deep.equal([
@@ -454,7 +454,7 @@ describe('the recovery phase', () => {
 
   it('stalls and lists the unmet conditions if the core does not recover', () => {
     const reasonsWith = (changes: Partial<ResolvedScenario>): readonly string[] => {
-      const simulation = new Simulation(stormy([], changes));
+      const simulation = new Simulation(faulty([], changes));
       while (!simulation.isDone) {
         simulation.advance();
         const { world } = simulation;
@@ -475,8 +475,8 @@ describe('the recovery phase', () => {
   it('requires no answers for users of a malicious gateway', () => {
     const nodes = [...base.nodes, tinyNode('france/back', 'france', 'eu/fr', ['gateway'])];
     const adversary = { node: 'france/back', as: 'selective-gateway', fromUs: 0, untilUs: null } as const;
-    const malice = [{ ...adversary, sharePpm: 1_000_000, region: '' }];
-    const simulation = simulate(stormy([], { seed: 12, nodes, malice, workloads: [] }));
+    const adversaries = [{ ...adversary, sharePpm: 1_000_000, region: '' }];
+    const simulation = simulate(faulty([], { seed: 12, nodes, malice: adversaries, workloads: [] }));
     const { users } = simulation.world;
     expect(new Set(users.requests.map((request) => users.gatewayOf(request).spec.name))).to.deep.equal(
       new Set(['france/back']),
@@ -486,7 +486,7 @@ describe('the recovery phase', () => {
   });
 
   it('is added to fuzz runs by default, and keeps them deterministic', () => {
-    const { calm: settled } = underStorm(base, { faults: [crash(['france/compute'])], malice: [] });
+    const { calm: settled } = underSchedule(base, { faults: [crash(['france/compute'])], malice: [] });
     expect(settled?.settled?.core.length).to.be.greaterThan(1);
     expect(runSeed(base, 3)).to.deep.equal(runSeed(base, 3));
     expect(runSeed(base, 3).witnesses).to.include('noted-ready');
@@ -541,10 +541,15 @@ describe('expectations in a scenario', () => {
   });
 
   it('resolve calm, and leave its omitted values to be sampled', () => {
-    const calmOf = (text: string) => load(smallScenarioWith(EXPECT, text)).calm;
-    expect(calmOf(EXPECT)).to.equal(undefined);
-    expect(calmOf('calm: {}')).to.deep.equal({ fromUs: null, withinUs: 60e6, clusters: null, settled: null });
-    expect(calmOf('calm: { at: 70s, core: [france], within: 40s }')).to.deep.equal({
+    const recoveryPhaseOf = (text: string) => load(smallScenarioWith(EXPECT, text)).calm;
+    expect(recoveryPhaseOf(EXPECT)).to.equal(undefined);
+    expect(recoveryPhaseOf('calm: {}')).to.deep.equal({
+      fromUs: null,
+      withinUs: 60e6,
+      clusters: null,
+      settled: null,
+    });
+    expect(recoveryPhaseOf('calm: { at: 70s, core: [france], within: 40s }')).to.deep.equal({
       fromUs: 70e6,
       withinUs: 40e6,
       clusters: ['france'],

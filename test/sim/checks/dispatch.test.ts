@@ -8,7 +8,7 @@ import { simulate } from '../../../sim/run/simulate.ts';
 import { createInvariants } from '../../../sim/invariants/all.ts';
 import type { Watches } from '../../../sim/invariants/support/invariant.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
-import { drawStorm, underStorm } from '../../../sim/generators/storm.ts';
+import { drawFaultSchedule, underSchedule } from '../../../sim/generators/fault-schedule.ts';
 import { World } from '../../../sim/world/world.ts';
 import { itLong } from '../../support/long.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
@@ -24,14 +24,14 @@ describe('invariant dispatch', () => {
     for (const one of all)
       for (const hook of ['onHandled', 'onSent', 'onNoted', 'onStep', 'onTick'] as const)
         one[hook] = (...given: unknown[]) => void calls.push([one.name, hook, ...given]);
-    const judges = all.map((one, i) => (i === 0 ? null : one));
+    const checks = all.map((one, i) => (i === 0 ? null : one));
     const check = (
       call: (...all: never[]) => void,
       hook: string,
       given: unknown[],
       isWatching: (watches: Watches) => unknown,
     ) => {
-      Reflect.apply(call, null, [judges, world, ...given]);
+      Reflect.apply(call, null, [checks, world, ...given]);
       const watching = all.slice(1).filter(({ watches }) => isWatching(watches));
       expect(calls.splice(0)).to.deep.equal(watching.map(({ name }) => [name, hook, world, ...given]));
     };
@@ -46,12 +46,12 @@ describe('invariant dispatch', () => {
 
   for (const name of ['pilot-three-clusters', 'pods-at-home', 'agents-at-work', 'canary', 'late-swing'])
     itLong(`disables only invariants that have nothing to check in ${name}`, () => {
-      const story = loadScenario(fileURLToPath(new URL(`../../../scenarios/${name}.yaml`, import.meta.url)));
+      const base = loadScenario(fileURLToPath(new URL(`../../../scenarios/${name}.yaml`, import.meta.url)));
       for (let seed = 1; seed <= 3; seed++) {
-        const scenario = underStorm({ ...story, seed }, drawStorm(story, seed));
+        const scenario = underSchedule({ ...base, seed }, drawFaultSchedule(base, seed));
         const { invariants } = simulate(scenario, { isChecking: true }).checker;
-        const judges = selectInvariants(invariants, scenario, false);
-        const resting = invariants.filter((_, i) => judges[i] === null);
+        const checks = selectInvariants(invariants, scenario, false);
+        const resting = invariants.filter((_, i) => checks[i] === null);
         expect(resting).not.to.have.length(0);
         expect(resting.filter((one) => one.checked + one.violated > 0).map((one) => one.name)).to.deep.equal(
           [],

@@ -15,7 +15,7 @@ import { summarize } from '../../../sim/record/summary.ts';
 import { measure } from '../../../sim/study/measures.ts';
 import { load, TOWN } from '../support/scenario-text.ts';
 
-const STORY = `
+const SCENARIO = `
 scenario: told
 duration: 100s
 ${TOWN}users: [{ in: france, people: 40, rate: 120/min, demand: steady, asks: [{ model: lifeos/a-v1 }] }]
@@ -34,14 +34,14 @@ expect: { sometimes: [money-arrears, money-overpaid, money-short], never: [money
 `;
 
 describe('the financial report', () => {
-  const simulation = simulate(load(STORY));
+  const simulation = simulate(load(SCENARIO));
   const { world } = simulation;
   const months = reportMoney(world);
   const sum = (of: (month: MoneyReport) => number): number => months.reduce((all, one) => all + of(one), 0);
   const { payments, spendings } = recordsOf(world.machines[0]!.node);
 
   it('starts from the opening cash, and ends a payment at its until', () => {
-    const text = STORY.replace('prepaid: 0', 'prepaid: 0\n  cash: 500EUR').replace(
+    const text = SCENARIO.replace('prepaid: 0', 'prepaid: 0\n  cash: 500EUR').replace(
       'at: 20s, every: 30s',
       'at: 50s, every: 30s, until: 80s',
     );
@@ -56,7 +56,7 @@ describe('the financial report', () => {
   it('warns of a tariff that passes its vote but breaks a limit', () => {
     const warningsAt = (fixed: string) => {
       const tariffs = `prepaid: 0\n  tariffs: { rise: { from: 60s, announced: 6s, fixed: ${fixed} } }`;
-      return simulate(load(`${STORY.replace('prepaid: 0', tariffs)}governance: { ballot: 12s }`)).summary()
+      return simulate(load(`${SCENARIO.replace('prepaid: 0', tariffs)}governance: { ballot: 12s }`)).summary()
         .warnings;
     };
     expect(warningsAt('8.1EUR')).to.equal(undefined);
@@ -122,25 +122,25 @@ describe('the financial report', () => {
   });
 
   it('splits users into income quintiles that sum to the totals', () => {
-    const fifths = reportQuintiles(world);
-    const asked = fifths.reduce((all, one) => all + one.asked, 0);
-    expect(fifths.map(({ people }) => people)).to.deep.equal([8, 8, 8, 8, 8]);
+    const quintiles = reportQuintiles(world);
+    const asked = quintiles.reduce((all, one) => all + one.asked, 0);
+    expect(quintiles.map(({ people }) => people)).to.deep.equal([8, 8, 8, 8, 8]);
     expect(asked).to.equal(world.users.requests.length);
-    const inArrears = fifths.reduce((all, one) => all + one.inArrears, 0);
+    const inArrears = quintiles.reduce((all, one) => all + one.inArrears, 0);
     // These users either never pay or cannot afford to.
     expect(inArrears).to.be.within(8, 39);
     expect(measure(summarize(world, 'pass', [], 1))).to.deep.include({
       'in arrears, %': (100 * inArrears) / 40,
-      'poorest served, %': (100 * fifths[0]!.answered) / (fifths[0]!.asked + fifths[0]!.forgone),
-      'richest pay, % of income': fifths[4]!.sharePpm / 10_000,
+      'poorest served, %': (100 * quintiles[0]!.answered) / (quintiles[0]!.asked + quintiles[0]!.forgone),
+      'richest pay, % of income': quintiles[4]!.sharePpm / 10_000,
     });
-    expect(fifths[4]!.incomeMicros).to.be.above(3 * fifths[0]!.incomeMicros);
-    expect(fifths[0]!.sharePpm).to.be.above(fifths[4]!.sharePpm);
-    expect(fifths[0]!.forgone).to.be.above(fifths[4]!.forgone);
+    expect(quintiles[4]!.incomeMicros).to.be.above(3 * quintiles[0]!.incomeMicros);
+    expect(quintiles[0]!.sharePpm).to.be.above(quintiles[4]!.sharePpm);
+    expect(quintiles[0]!.forgone).to.be.above(quintiles[4]!.forgone);
   });
 
   it('counts lifeline and other requests per day', () => {
-    const { world: free } = simulate(load(STORY.replace('lifeline: 0', 'lifeline: 1')), {
+    const { world: free } = simulate(load(SCENARIO.replace('lifeline: 0', 'lifeline: 1')), {
       untilUs: 30_000_000,
     });
     const days = reportLifelines(free);

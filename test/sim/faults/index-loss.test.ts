@@ -48,7 +48,7 @@ describe('a cluster that loses all its index nodes (R3-1)', () => {
 
 describe('index nodes that start together', () => {
   it('do not report a model as unavailable before learning which models are installed', () => {
-    const story = load(`
+    const scenario = load(`
 scenario: index-restarts
 duration: 90s
 regions: { eu/fr: { label: France, latitude: 49, longitude: 2 } }
@@ -65,6 +65,6 @@ users: [{ in: france, people: 10, rate: 600/min, demand: steady, asks: [{ model:
 faults: [{ at: 10s, for: 4s, every: 9300ms, crash: france/index }]
 expect: { never: [NO_CAPABLE_NODE] }
 `);
-    expect(simulate(story).verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
+    expect(simulate(scenario).verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
   });
 });

@@ -442,13 +442,13 @@ describe('message conservation', () => {
     .tuple(fc.constantFrom('crash', 'pause'), span, fc.constantFrom('france/front', 'us-east/compute'))
     .map(([kind, times, node]): ResolvedFault => ({ kind, ...times, nodes: [node] }) as ResolvedFault);
   const heal = span.map(({ atUs }): ResolvedFault => ({ kind: 'heal', atUs }));
-  const storm = fc.array(fc.oneof({ weight: 5, arbitrary: ofLinks }, ofNodes, heal), { maxLength: 6 });
+  const schedule = fc.array(fc.oneof({ weight: 5, arbitrary: ofLinks }, ofNodes, heal), { maxLength: 6 });
 
   it('every sent or duplicated message is handled, dropped or pending under random faults', () => {
     let held = 0;
     let waiting = 0;
     fc.assert(
-      fc.property(storm, fc.nat(1_000), (faults, seed) => {
+      fc.property(schedule, fc.nat(1_000), (faults, seed) => {
         const world = new World({ ...under(...faults), seed });
         world.start();
         for (let nowUs = 0; nowUs <= 60 * S; nowUs += 700 * MS) {

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { DRAWN_KINDS, stormsOver } from '../../../sim/generators/independent.ts';
-import { underStorm, type MaliciousRole, type Storm } from '../../../sim/generators/storm.ts';
-import { MALICIOUS_ROLES } from '../../../sim/scenario/malice/resolved-malice.ts';
+import { DRAWN_KINDS, schedulesOver } from '../../../sim/generators/independent.ts';
+import { underSchedule, type MaliciousRole, type Storm } from '../../../sim/generators/fault-schedule.ts';
+import { MALICIOUS_ROLES } from '../../../sim/scenario/adversaries/resolved-adversaries.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import type { World } from '../../../sim/world/world.ts';
@@ -15,7 +15,7 @@ import { tinyAgents, tinyNode, tinyScenario } from '../support/tiny-scenario.ts'
  * Fault schedules sampled per fault kind and per role. With fewer, all might have no effect: for example, a
  * lying holder matters only during a download.
  */
-const STORMS = 60;
+const SCHEDULES = 60;
 
 describe('random fault schedules', function () {
   this.timeout(120_000);
@@ -23,19 +23,19 @@ describe('random fault schedules', function () {
   /** Simulates each schedule. `inspect` checks the run and returns its affected count. */
   function expectTouch(
     scenario: ResolvedScenario,
-    storms: fc.Arbitrary<Storm>,
-    inspect: (storm: Storm, world: World) => number,
+    schedules: fc.Arbitrary<Storm>,
+    inspect: (schedule: Storm, world: World) => number,
   ): void {
     let affected = 0;
-    for (const storm of fc.sample(storms, { seed: 7, numRuns: STORMS }))
-      affected += inspect(storm, simulate(underStorm(scenario, storm)).world);
+    for (const schedule of fc.sample(schedules, { seed: 7, numRuns: SCHEDULES }))
+      affected += inspect(schedule, simulate(underSchedule(scenario, schedule)).world);
     expect(affected).to.be.greaterThan(0);
   }
 
   for (const kind of DRAWN_KINDS) {
     it(`${kind}: fires inside the fault window and has an effect`, () => {
       const scenario = kind === 'damage' ? podScenario() : tinyScenario();
-      expectTouch(scenario, stormsOver(scenario, [kind], []), ({ malice }, world) => {
+      expectTouch(scenario, schedulesOver(scenario, [kind], []), ({ malice }, world) => {
         expect(malice).to.deep.equal([]);
         let touched = 0;
         for (const { fault, fired, affected } of world.faults.counts) {
@@ -53,7 +53,7 @@ describe('random fault schedules', function () {
   for (const role of MALICIOUS_ROLES) {
     it(`${role}: appears at most once per run and has an effect`, () => {
       const scenario = groundFor(role);
-      expectTouch(scenario, stormsOver(scenario, [], [role]), ({ faults, malice }, world) => {
+      expectTouch(scenario, schedulesOver(scenario, [], [role]), ({ faults, malice }, world) => {
         expect(faults).to.deep.equal([]);
         expect(malice).to.have.length.of.at.most(1);
         for (const adversary of world.adversaries) expect(adversary.role.as).to.equal(role);

@@ -1,10 +1,14 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { drawKinds, DRAWN_KINDS, drawRoles, stormsOver } from '../../../sim/generators/independent.ts';
-import { drawStorm, underStorm, type MaliciousRole } from '../../../sim/generators/storm.ts';
+import { drawKinds, DRAWN_KINDS, drawRoles, schedulesOver } from '../../../sim/generators/independent.ts';
+import {
+  drawFaultSchedule,
+  underSchedule,
+  type MaliciousRole,
+} from '../../../sim/generators/fault-schedule.ts';
 import { drawAbsence } from '../../../sim/generators/membership/absences.ts';
 import { STREAM_KEYS } from '../../../sim/generators/base/random-streams.ts';
-import { MALICIOUS_ROLES } from '../../../sim/scenario/malice/resolved-malice.ts';
+import { MALICIOUS_ROLES } from '../../../sim/scenario/adversaries/resolved-adversaries.ts';
 import { runSeed, runUnder } from '../../../sim/fuzz/fuzz.ts';
 import { arbitraries } from '../../../sim/fuzz/property/arbitraries.ts';
 import { checkProperty } from '../../../sim/fuzz/property/property.ts';
@@ -22,21 +26,23 @@ const SEEDS = Array.from({ length: 200 }, (_, i) => i + 1);
 
 describe('the nemesis', () => {
   it('generates fault schedules that are repeatable and vary by seed', () => {
-    const storms = SEEDS.map((seed) => JSON.stringify(drawStorm(tinyScenario(), seed)));
-    expect(SEEDS.map((seed) => JSON.stringify(drawStorm(tinyScenario(), seed)))).to.deep.equal(storms);
-    expect(new Set(storms).size).to.be.greaterThan(150);
+    const schedules = SEEDS.map((seed) => JSON.stringify(drawFaultSchedule(tinyScenario(), seed)));
+    expect(SEEDS.map((seed) => JSON.stringify(drawFaultSchedule(tinyScenario(), seed)))).to.deep.equal(
+      schedules,
+    );
+    expect(new Set(schedules).size).to.be.greaterThan(150);
   });
 
   it('starts every generated fault before the recovery phase, whether or not the scenario sets its time', () => {
-    const calm = { fromUs: 12_000_000, withinUs: 30_000_000, clusters: null, settled: null };
+    const recovery = { fromUs: 12_000_000, withinUs: 30_000_000, clusters: null, settled: null };
     const shipped = ['own-data', 'billed-once', 'split-decision'].map((name) =>
       loadScenario(`scenarios/${name}.yaml`),
     );
-    for (const scenario of [...shipped, tinyScenario({ calm })])
+    for (const scenario of [...shipped, tinyScenario({ calm: recovery })])
       for (const seed of SEEDS.slice(0, 40)) {
-        const storm = drawStorm(scenario, seed);
-        const { faults } = underStorm({ ...scenario, seed }, storm);
-        const dropped = storm.faults.filter(
+        const schedule = drawFaultSchedule(scenario, seed);
+        const { faults } = underSchedule({ ...scenario, seed }, schedule);
+        const dropped = schedule.faults.filter(
           ({ kind, atUs }) => !faults.some((one) => one.kind === kind && one.atUs === atUs),
         );
         expect(dropped, `${scenario.name}, seed ${seed}`).to.deep.equal([]);
@@ -61,9 +67,9 @@ describe('the nemesis', () => {
   });
 
   it('gives each node at most one clock fault, within the assumed skew bound', () => {
-    for (const { faults } of fc.sample(stormsOver(tinyScenario(), ['clock']), { seed: 3, numRuns: 100 })) {
-      const harmed = faults.flatMap((fault) => (fault.kind === 'clock' ? fault.nodes : []));
-      expect(new Set(harmed).size).to.equal(harmed.length);
+    for (const { faults } of fc.sample(schedulesOver(tinyScenario(), ['clock']), { seed: 3, numRuns: 100 })) {
+      const affected = faults.flatMap((fault) => (fault.kind === 'clock' ? fault.nodes : []));
+      expect(new Set(affected).size).to.equal(affected.length);
       for (const fault of faults) {
         if (fault.kind !== 'clock') continue;
         expect(Math.abs(fault.offsetUs) + Math.abs(fault.stepUs)).to.be.at.most(15_000_000);
@@ -128,7 +134,7 @@ describe('the nemesis', () => {
 
   it('exempts only the roles that are known to break a guarantee, and suspends no invariant', () => {
     const by = (as: MaliciousRole) =>
-      underStorm(tinyScenario(), {
+      underSchedule(tinyScenario(), {
         faults: [],
         malice: [{ node: 'us-east/compute', as, fromUs: 0, untilUs: null, sharePpm: 1, region: '' }],
       });
@@ -195,8 +201,8 @@ describe('checkProperty', () => {
   });
 
   it('exposes fault schedules as arbitraries for custom properties', () => {
-    const [storm] = fc.sample(arbitraries.storms(tinyScenario(), ['crash']), { seed: 3, numRuns: 1 });
-    expect(storm.faults).to.have.length.greaterThan(0);
-    for (const { kind } of storm.faults) expect(kind).to.be.oneOf(['crash', 'restart']);
+    const [schedule] = fc.sample(arbitraries.storms(tinyScenario(), ['crash']), { seed: 3, numRuns: 1 });
+    expect(schedule.faults).to.have.length.greaterThan(0);
+    for (const { kind } of schedule.faults) expect(kind).to.be.oneOf(['crash', 'restart']);
   });
 });

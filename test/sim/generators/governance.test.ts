@@ -3,7 +3,7 @@ import { CHANGES } from '../../../core/governance/documents/changes.ts';
 import { drawAgendas } from '../../../sim/generators/governance/agendas.ts';
 import { drawFork } from '../../../sim/generators/governance/forks.ts';
 import { swarmOf } from '../../../sim/generators/independent.ts';
-import { underStorm } from '../../../sim/generators/storm.ts';
+import { underSchedule } from '../../../sim/generators/fault-schedule.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import { decidingNodes, decisionsOf } from '../../../sim/invariants/governance/decision-logs.ts';
@@ -22,7 +22,7 @@ describe('governance generators', function () {
     const forkOf = (one: (typeof copies)[number]) => drawFork(one, swarmOf(one));
     const copies = seededCopies('neighbour-owes', 70e6);
     const scenario = copies.find((one) => forkOf(one) !== null)!;
-    const simulation = simulate(underStorm(scenario, { ...forkOf(scenario)!, malice: [] }));
+    const simulation = simulate(underSchedule(scenario, { ...forkOf(scenario)!, malice: [] }));
     const { world, checker } = simulation;
     expect(simulation.verdict().reasons).to.deep.equal([]);
     expect(checker.witnesses(world)).to.have.property('decision-contested');
@@ -35,7 +35,9 @@ describe('governance generators', function () {
       const proposals = drawAgendas(one).deciding?.['council'].proposals ?? [];
       return proposals.some(({ changes }) => changes[0].what === 'release');
     })!;
-    const simulation = simulate(underStorm(scenario, { faults: [], malice: [], ...drawAgendas(scenario) }));
+    const simulation = simulate(
+      underSchedule(scenario, { faults: [], malice: [], ...drawAgendas(scenario) }),
+    );
     expect(simulation.verdict().reasons).to.deep.equal([]);
     const decided = decidingNodes(simulation.world).flatMap(({ held }) => held.archive.chain.effects);
     expect(decided.map(({ change }) => CHANGES[change.what])).to.include.members(['protocol', 'release']);

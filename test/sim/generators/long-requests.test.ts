@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { OK } from '../../../core/schema/outcomes.ts';
-import { drawStorm, underStorm } from '../../../sim/generators/storm.ts';
+import { drawFaultSchedule, underSchedule } from '../../../sim/generators/fault-schedule.ts';
 import { loadScenario, simulate } from '../../../sim/index.ts';
 
 describe('fuzzing with long deadlines', () => {
@@ -12,9 +12,9 @@ describe('fuzzing with long deadlines', () => {
     let slowAnswers = 0;
     // Every tenth seed has a long run.
     for (let seed = 10; seed <= 300 && slowAnswers < 3; seed += 10) {
-      const storm = drawStorm(scenario, seed);
-      if ((storm.askHabits?.deadlineUs ?? 0) <= 60e6) continue;
-      const simulation = simulate(underStorm({ ...scenario, seed }, storm));
+      const schedule = drawFaultSchedule(scenario, seed);
+      if ((schedule.askHabits?.deadlineUs ?? 0) <= 60e6) continue;
+      const simulation = simulate(underSchedule({ ...scenario, seed }, schedule));
       expect(simulation.verdict(), `seed ${seed}`).to.deep.equal({ verdict: 'pass', reasons: [] });
       slowAnswers += simulation.world.users.requests.filter(
         ({ code, askedUs, endedUs }) => code === OK && endedUs - askedUs > 60e6,

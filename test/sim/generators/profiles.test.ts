@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { profileOf } from '../../../sim/generators/profiles.ts';
-import { drawStorm } from '../../../sim/generators/storm.ts';
+import { drawFaultSchedule } from '../../../sim/generators/fault-schedule.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 
@@ -8,7 +8,7 @@ function seedsOf(name: string, changes: Partial<ResolvedScenario> = {}) {
   const scenario = { ...loadScenario(`scenarios/${name}.yaml`), ...changes };
   return Array.from({ length: 60 }, (_, seed) => ({
     ...profileOf(scenario, seed),
-    ...drawStorm(scenario, seed),
+    ...drawFaultSchedule(scenario, seed),
   }));
 }
 
@@ -48,7 +48,7 @@ describe('seed profiles', function () {
 
   it('limit the long runs of a large federation to 30,000 node-seconds', () => {
     const scenario = { ...loadScenario('scenarios/quickstart.yaml'), durationUs: 1_200e6 };
-    expect(drawStorm(scenario, 20).durationUs).to.equal(Math.floor(30_000e6 / scenario.nodes.length));
+    expect(drawFaultSchedule(scenario, 20).durationUs).to.equal(Math.floor(30_000e6 / scenario.nodes.length));
   });
 
   it('start about half of the seeds settled, unless the scenario sets start', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { DRAWN_KINDS } from '../../../sim/generators/independent.ts';
-import { drawStorm } from '../../../sim/generators/storm.ts';
+import { drawFaultSchedule } from '../../../sim/generators/fault-schedule.ts';
 import { hashScenario } from '../../../sim/scenario/hash.ts';
 import { loadScenarioText } from '../../../sim/run/load.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
@@ -18,7 +18,7 @@ describe('a swarm', () => {
   const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
   const schedulesOf = (text: string, loadedWith = 1) => {
     const scenario = loadScenarioText(text, 's.yaml', { seed: loadedWith });
-    return SEEDS.map((seed) => drawStorm(scenario, seed));
+    return SEEDS.map((seed) => drawFaultSchedule(scenario, seed));
   };
 
   it('leaves fuzz schedules unchanged if it is empty, whichever seed loaded it', () => {

@@ -11,14 +11,14 @@ import { pricedClusters } from '../support/priced-clusters.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
 const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
-const STORM = { fromUs: 5 * SECOND_US, untilUs: 60 * SECOND_US };
+const SCHEDULE = { fromUs: 5 * SECOND_US, untilUs: 60 * SECOND_US };
 
 describe('random generation of model, governance and billing events', () => {
   it('adds nothing to a scenario without model distribution or billing', () => {
     for (const seed of SEEDS) {
-      expect(drawReleases(tinyScenario(), STORM, seed)).to.deep.equal({ orders: [], faults: [] });
+      expect(drawReleases(tinyScenario(), SCHEDULE, seed)).to.deep.equal({ orders: [], faults: [] });
       expect(drawAccountKeepers(tinyScenario(), seed)).to.deep.equal({ faults: [] });
-      expect(drawSettlementFaults(tinyScenario(), STORM, seed)).to.deep.equal({ faults: [] });
+      expect(drawSettlementFaults(tinyScenario(), SCHEDULE, seed)).to.deep.equal({ faults: [] });
     }
   });
 
@@ -27,9 +27,10 @@ describe('random generation of model, governance and billing events', () => {
     const kinds = new Set<string>();
     const fates = new Set<boolean>();
     for (const seed of SEEDS) {
-      const { catalogue, orders, faults } = drawReleases(scenario, STORM, seed);
+      const { catalogue, orders, faults } = drawReleases(scenario, SCHEDULE, seed);
       const { models } = withCatalogue(scenario, catalogue);
-      for (const { atUs } of [...orders, ...faults]) expect(atUs).to.be.within(STORM.fromUs, STORM.untilUs);
+      for (const { atUs } of [...orders, ...faults])
+        expect(atUs).to.be.within(SCHEDULE.fromUs, SCHEDULE.untilUs);
       for (const order of orders) {
         kinds.add(order.kind);
         if (order.kind !== 'release') continue;
@@ -44,7 +45,7 @@ describe('random generation of model, governance and billing events', () => {
   it('schedules a ratification after its emergency measure', () => {
     const scenario = loadScenario('scenarios/emergency-ends.yaml');
     const gapsUs = SEEDS.flatMap((seed) =>
-      Object.values(drawAllGovernance({ ...scenario, seed }, STORM.untilUs).deciding!).flatMap(
+      Object.values(drawAllGovernance({ ...scenario, seed }, SCHEDULE.untilUs).deciding!).flatMap(
         ({ proposals }) => {
           const [measure, ratification] = [1, 2].map((i) =>
             proposals.find(({ name }) => name === `storm-measure-${i}`),
@@ -69,7 +70,7 @@ describe('random generation of model, governance and billing events', () => {
 
   it('injects faults while bridges settle a month', () => {
     const scenario = pricedClusters();
-    const faults = SEEDS.flatMap((seed) => drawSettlementFaults(scenario, STORM, seed).faults);
+    const faults = SEEDS.flatMap((seed) => drawSettlementFaults(scenario, SCHEDULE, seed).faults);
     expect(faults.length).to.be.above(SEEDS.length);
     for (const { atUs } of faults)
       expect((WALL_EPOCH_US + atUs) % scenario.parameters.billingMonthUs).to.be.within(4e6, 6e6);

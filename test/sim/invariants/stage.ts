@@ -20,7 +20,7 @@ export interface Stage {
   /** The first request for `b`, allowed in Europe only. */
   readonly european: UserRequest;
   /** The first request for `b` that is allowed in both regions. */
-  readonly worldly: UserRequest;
+  readonly unrestricted: UserRequest;
 }
 
 export function createStage(changes: Partial<ResolvedScenario> = {}): Stage {
@@ -34,7 +34,7 @@ export function createStage(changes: Partial<ResolvedScenario> = {}): Stage {
     world,
     lineage,
     european: ofB.find(({ want }) => want.allowedRegions.length === 1)!,
-    worldly: ofB.find(({ want }) => want.allowedRegions.length === 2)!,
+    unrestricted: ofB.find(({ want }) => want.allowedRegions.length === 2)!,
   };
 }
 

@@ -4,7 +4,7 @@ import { healthOf, maxDistanceKm } from '../../../core/membership/health.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 
-const STORY = fileURLToPath(new URL('../../../scenarios/sovereign-pod.yaml', import.meta.url));
+const SCENARIO = fileURLToPath(new URL('../../../scenarios/sovereign-pod.yaml', import.meta.url));
 const SECOND_US = 1_000_000;
 
 /** Paris to Frankfurt, by the coordinates in scenarios/regions.yaml. */
@@ -16,7 +16,7 @@ describe('the upper bound on a member’s distance', () => {
   });
 
   it('R8.1-3: is never below the true distance, and separates local from remote members', () => {
-    const scenario = { ...loadScenario(STORY), durationUs: 40 * SECOND_US, faults: [] };
+    const scenario = { ...loadScenario(SCENARIO), durationUs: 40 * SECOND_US, faults: [] };
     const { world } = simulate(scenario);
     const found: Record<'home' | 'abroad', number[]> = { home: [], abroad: [] };
     for (const viewer of world.machines)

@@ -84,7 +84,7 @@ describe('the recording of decisions', () => {
       return { world, archive };
     });
     const { identities } = one!.world;
-    const stories = new ProposalHistories({
+    const histories = new ProposalHistories({
       cluster: 'france',
       pure: identities,
       parameters: one!.world.scenario.parameters,
@@ -93,8 +93,8 @@ describe('the recording of decisions', () => {
       timeOf: (wallUs) => wallUs - WALL_EPOCH_US,
     });
     const look = (second: number, ...archives: Archive[]): Decisions['proposals'][number]['entries'] => {
-      stories.look(second * SECOND_US, WALL_EPOCH_US + second * SECOND_US, archives);
-      return stories.told.proposals[0]!.entries;
+      histories.look(second * SECOND_US, WALL_EPOCH_US + second * SECOND_US, archives);
+      return histories.told.proposals[0]!.entries;
     };
     const { archive } = one!;
     expect(look(50, archive).map(({ stands }) => stands)).to.deep.equal([true]);
@@ -112,7 +112,7 @@ describe('the recording of decisions', () => {
     const take = (document: object): Reason | null => acceptDocument(keeper, documentOf(document));
     expect(take({ decision })).to.equal(null);
     expect(look(52, archive).map(({ stands }) => stands)).to.deep.equal([false, false]);
-    expect(stories.told.rules.at(-1)!.settings).to.deep.equal([]);
+    expect(histories.told.rules.at(-1)!.settings).to.deep.equal([]);
     const { id } = archive.chain;
     for (const operator of archive.chain.electorate.map((seat) => seat.operator)) {
       const entry = other!.archive.chain.head;
@@ -125,6 +125,6 @@ describe('the recording of decisions', () => {
     const settled = look(53, archive);
     expect(settled.map(({ stands }) => stands)).to.deep.equal([false, true]);
     expect(settled.map(({ settledUs }) => settledUs)).to.deep.equal([53 * SECOND_US, 53 * SECOND_US]);
-    expect(stories.told.rules.at(-1)!.settings).to.have.length(1);
+    expect(histories.told.rules.at(-1)!.settings).to.have.length(1);
   });
 });

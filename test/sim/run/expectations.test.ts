@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { underStorm } from '../../../sim/generators/storm.ts';
+import { underSchedule } from '../../../sim/generators/fault-schedule.ts';
 import { checkProperty } from '../../../sim/fuzz/property/property.ts';
 import { load, smallScenarioWith } from '../support/scenario-text.ts';
 
@@ -7,7 +7,7 @@ const expecting = (text: string) => load(smallScenarioWith('okAtLeast: 90%', tex
 
 describe('expectations under random faults', () => {
   const forbidden = (text: string) =>
-    underStorm(expecting(text), { faults: [], malice: [] }).expectations.never;
+    underSchedule(expecting(text), { faults: [], malice: [] }).expectations.never;
 
   it('forbid INTERNAL, written defects and neverUnderFaults, but no other event of never', () => {
     expect(forbidden('never: []')).to.deep.equal(['INTERNAL']);

@@ -118,7 +118,7 @@ describe('link fault kinds', () => {
     const on = { from: ['france'], to: ['us-east'], bothWays: true, atUs: 60e6, untilUs: 80e6 };
     const kindOf = (text: string): object =>
       load(smallScenarioWith('cut: { between: [france, us-east] }', text)).faults[0];
-    for (const [text, harm] of [
+    for (const [text, fault] of [
       ['hold: { isolate: france }', { kind: 'hold' }],
       ['slow: { isolate: france, factor: 2.5 }', { kind: 'slow', factorPpm: 2_500_000 }],
       ['delay: { isolate: france, by: 1s }', { kind: 'delay', addUs: 1e6 }],
@@ -134,7 +134,7 @@ describe('link fault kinds', () => {
         { kind: 'bandwidth', bytesPerSecond: 1_000, queueBytes: 20_000 },
       ],
     ] as const)
-      expect(kindOf(text), text).to.deep.equal({ ...harm, ...on });
+      expect(kindOf(text), text).to.deep.equal({ ...fault, ...on });
   });
 });
 

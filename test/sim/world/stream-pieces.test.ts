@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { estimateAgreement } from '../../../bench/agreement.ts';
 import { listPieceWarnings } from '../../../sim/base/stream-pieces.ts';
-import { drawStorm, underStorm } from '../../../sim/generators/storm.ts';
+import { drawFaultSchedule, underSchedule } from '../../../sim/generators/fault-schedule.ts';
 import { loadScenarioText } from '../../../sim/run/load.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 
@@ -44,9 +44,9 @@ describe('the interval between stream pieces', () => {
 
   it('is 100 ms in a fuzzed trace, unless the scenario sets it', () => {
     const scenarios = [replay(), replay('parameters: { piece: 5s }')];
-    expect(scenarios.map((one) => underStorm(one, drawStorm(one, 1)).parameters.pieceUs)).to.deep.equal([
-      1e5, 5e6,
-    ]);
+    expect(
+      scenarios.map((one) => underSchedule(one, drawFaultSchedule(one, 1)).parameters.pieceUs),
+    ).to.deep.equal([1e5, 5e6]);
   });
 
   it('gets a warning only if it is coarse and there is loss or a brief interruption', () => {

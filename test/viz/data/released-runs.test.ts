@@ -24,9 +24,9 @@ describe('the records of releases without reason codes', () => {
       detail: `another cluster refused the request: ${reason}`,
       steps: [{ struck: [{ reason }] }],
     };
-    const story = upgradeTrace(recorded as RequestStory);
-    expect(labelOfRequest(story)).to.equal('refused for debt');
-    expect(story.steps[0].struck).to.deep.equal([
+    const trace = upgradeTrace(recorded as RequestStory);
+    expect(labelOfRequest(trace)).to.equal('refused for debt');
+    expect(trace.steps[0].struck).to.deep.equal([
       { reason: 'the home cluster has unpaid bills', code: 'rejected-debt' },
     ]);
   });

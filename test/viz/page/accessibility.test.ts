@@ -101,7 +101,7 @@ describe('dashboard layout and navigation @browser', function () {
       expect(await page.evaluate(FIND_SMALL), view).to.deep.equal([]);
     }
     await page.click(at('request'));
-    await page.waitForSelector(at('story'));
+    await page.waitForSelector(at('request-trace'));
     expect(await page.evaluate(FIND_SMALL)).to.deep.equal([]);
     await page.click(at('back'));
     await page.setViewportSize({ width: 1280, height: 720 });
@@ -179,7 +179,7 @@ describe('dashboard layout and navigation @browser', function () {
     await page.keyboard.press('ArrowDown');
     const second = await page.locator(':focus').getAttribute('data-id');
     await page.keyboard.press('Enter');
-    await page.waitForSelector(at('story'));
+    await page.waitForSelector(at('request-trace'));
     await page.keyboard.press('Escape');
     await page.waitForSelector(`[data-id="${second}"]:focus`);
   });

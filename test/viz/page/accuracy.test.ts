@@ -100,17 +100,17 @@ describe('dashboard accuracy @browser', function () {
     );
     await rows.first().click();
     await page.waitForSelector(`${at('clock')}[data-us="${breaches[0].atUs}"]`);
-    await page.waitForSelector(`${at('story')}:has-text("${breaches[0].request}")`);
+    await page.waitForSelector(`${at('request-trace')}:has-text("${breaches[0].request}")`);
   });
 
   it('a link to another run or an unknown request shows a notice', async () => {
     const { digest } = recordRun(join(folder, 'tiny'), tinyScenario());
     const url = await serve('tiny');
     const own = await openPage(`${url}#run=${digest}&t=30&request=r1`);
-    expect(await own.getAttribute(at('story-outcome'), 'data-outcome')).not.to.equal(null);
+    expect(await own.getAttribute(at('request-trace-outcome'), 'data-outcome')).not.to.equal(null);
     const other = await openPage(`${url}#run=0123456789abcdef&t=30&request=r1`);
     expect(await other.textContent('.notice')).to.include('another run, 0123456789abcdef');
-    expect(await other.isVisible(at('story'))).to.equal(false);
+    expect(await other.isVisible(at('request-trace'))).to.equal(false);
     const none = await openPage(`${url}#t=30&request=r99999`);
     expect(await none.textContent('.notice')).to.include('no request r99999');
   });
@@ -216,15 +216,15 @@ describe('dashboard accuracy @browser', function () {
 
   it('a request that was open at the end of the run is not shown as failed', async () => {
     recordRun(join(folder, 'short'), tinyScenario(), 21 * SECOND_US);
-    const stories = readFileSync(join(folder, 'short', 'requests.jsonl'), 'utf8')
+    const scenarios = readFileSync(join(folder, 'short', 'requests.jsonl'), 'utf8')
       .trimEnd()
       .split('\n');
-    const open = stories
+    const open = scenarios
       .map((line) => JSON.parse(line) as RequestStory)
       .filter(({ outcome }) => outcome === 'OPEN');
     expect(open).not.to.have.length(0);
     const page = await openPage(`${await serve('short')}#request=${open[0].id}`);
-    const text = await page.textContent(at('story'));
+    const text = await page.textContent(at('request-trace'));
     expect(text).to.include('Still open when the run ended').and.not.to.include('Failed');
     await page.keyboard.press('Escape');
     await page.keyboard.press('End');

@@ -137,8 +137,8 @@ describe('the opening screen of a run @browser', function () {
     expect(text).to.include('claims to be in eu/fr but is really in americas/us-east');
     await page.waitForSelector('[data-node="us-east/compute-1"][data-condition="byzantine"]');
     await follow('r1');
-    await page.waitForSelector(`${at('story-outcome')}:has-text("with a violation")`);
-    expect(await page.textContent(at('story'))).to.include('Allowed regions: eu.');
+    await page.waitForSelector(`${at('request-trace-outcome')}:has-text("with a violation")`);
+    expect(await page.textContent(at('request-trace'))).to.include('Allowed regions: eu.');
     await expectAccessible(page);
     await follow('us-east/compute-1');
     await page.waitForSelector(`${at('reasons')}:has-text("The scenario makes it Byzantine")`);

@@ -172,14 +172,16 @@ describe('the dashboard @browser', function () {
       .evaluateAll((all) => all.map((row) => row.getAttribute('data-outcome')));
     expect(new Set(outcomes)).to.deep.equal(new Set(['CLUSTER_UNREACHABLE']));
     await page.locator(at('request')).first().click();
-    await page.waitForSelector(at('story-outcome'));
-    expect(await page.getAttribute(at('story-outcome'), 'data-outcome')).to.equal('CLUSTER_UNREACHABLE');
-    const text = await page.textContent(at('story'));
+    await page.waitForSelector(at('request-trace-outcome'));
+    expect(await page.getAttribute(at('request-trace-outcome'), 'data-outcome')).to.equal(
+      'CLUSTER_UNREACHABLE',
+    );
+    const text = await page.textContent(at('request-trace'));
     expect(text).to.contain('tries the federation').and.to.contain('cluster unreachable');
     expect(await page.locator(at('hop')).count()).to.be.above(0);
     await page.keyboard.press('Escape');
     await settle();
-    expect(await page.isVisible(at('story'))).to.equal(false);
+    expect(await page.isVisible(at('request-trace'))).to.equal(false);
     expect(await page.locator(at('hop')).count()).to.equal(0);
     await page.selectOption(at('choice-outcome'), '');
   });
@@ -204,7 +206,7 @@ describe('the dashboard @browser', function () {
 
   it('opens at the time and request given in the URL', async () => {
     const other = await openPage(`${served.url}#t=60&request=r1`);
-    await other.waitForSelector(at('story-outcome'));
+    await other.waitForSelector(at('request-trace-outcome'));
     expect(await other.getAttribute(at('clock'), 'data-us')).to.equal('60000000');
     await other.close();
   });
@@ -332,7 +334,7 @@ describe('the dashboard @browser', function () {
       await figure('so-far-ok', 10);
       await watched.click(at('newest'));
       await figure('so-far-ok', 21);
-      source.pushStory({ ...storyOf('live-1'), cluster: live.clusters[0].name });
+      source.pushTrace({ ...traceOf('live-1'), cluster: live.clusters[0].name });
       await watched.waitForSelector('[data-id="live-1"]', { timeout: 5_000 });
     } finally {
       await watched.close();
@@ -341,7 +343,7 @@ describe('the dashboard @browser', function () {
   });
 });
 
-function storyOf(id: string) {
+function traceOf(id: string) {
   return {
     id,
     askedUs: 1_000_000,

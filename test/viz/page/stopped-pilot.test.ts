@@ -82,7 +82,7 @@ describe('a stopped pilot @browser', function () {
     expect(await page.getAttribute(at('verdict'), 'data-value')).to.equal('recorded');
     expect(await page.isEnabled(at('play'))).to.equal(true);
     await page.click(`${at('request')}:has-text("near")`);
-    await page.waitForSelector(`${at('story-outcome')}[data-outcome="OK"]`);
+    await page.waitForSelector(`${at('request-trace-outcome')}[data-outcome="OK"]`);
     await page.click(at('back'));
     await page.click(at('tab-pods'));
     await page.waitForSelector(`${at('entries')}:has-text("paris")`);

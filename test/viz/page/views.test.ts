@@ -64,7 +64,7 @@ describe('dashboard views @browser', function () {
     await page.waitForSelector(`tr[data-id="${id}"][data-selected]`);
     expect(await page.getAttribute(at('clock'), 'data-us')).to.equal('30000000');
     expect(await page.inputValue(at('choice-outcome'))).to.equal(outcome);
-    expect(await page.textContent(at('story'))).to.include(id);
+    expect(await page.textContent(at('request-trace'))).to.include(id);
     const copied = page.url();
     await page.click(at('view-map'));
     await page.waitForSelector(at('map-text'), { state: 'attached' });
@@ -136,7 +136,7 @@ describe('dashboard views @browser', function () {
     const second = await page.locator(':focus').getAttribute('data-id');
     expect(second).not.to.equal(id);
     await page.keyboard.press('Enter');
-    await page.waitForSelector(`${at('story')}:has-text("${second}")`);
+    await page.waitForSelector(`${at('request-trace')}:has-text("${second}")`);
     await page.keyboard.press('Escape');
     await page.waitForSelector(`${at('request-row')}[data-id="${second}"]:focus`);
   });
@@ -207,7 +207,7 @@ describe('dashboard views @browser', function () {
     push(2, 1);
     await page.click(at('view-requests'));
     await page.waitForSelector(`${at('request-table')}:has-text("No matching requests in this range.")`);
-    const story = {
+    const trace = {
       id: 'live-1',
       askedUs: SECOND_US,
       endedUs: 2 * SECOND_US,
@@ -220,7 +220,7 @@ describe('dashboard views @browser', function () {
       detail: '',
       steps: [],
     };
-    source.pushStory(story);
+    source.pushTrace(trace);
     await page.waitForSelector(`${at('request-row')}[data-id="live-1"]`);
     await live.close();
   });

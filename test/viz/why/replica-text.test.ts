@@ -5,7 +5,7 @@ import { Histories } from '../../../viz/data/histories.ts';
 import { HOME, podScenario } from '../../sim/support/pod-scenario.ts';
 
 const HOSTS = ['france/host-1', 'france/host-2', 'france/host-3'];
-const harm = (kind: string, fromS: number, untilS: number | null) =>
+const fault = (kind: string, fromS: number, untilS: number | null) =>
   ({
     kind,
     atUs: fromS * 1e6,
@@ -24,17 +24,17 @@ function countCopies(...faults: ResolvedFault[]): number {
 
 describe('replicas in a recorded run', () => {
   it('remain on crashed hosts until their disks are wiped', () => {
-    expect(countCopies(harm('crash', 30, null))).to.equal(6);
-    expect(countCopies(harm('crash', 30, null), harm('wipe', 33, 34))).to.equal(0);
+    expect(countCopies(fault('crash', 30, null))).to.equal(6);
+    expect(countCopies(fault('crash', 30, null), fault('wipe', 33, 34))).to.equal(0);
   });
 
   it('reappear with a restored backup, and disappear if the backup predates them', () => {
-    expect(countCopies(harm('restore', 28, 36), harm('wipe', 30, 32))).to.equal(6);
-    expect(countCopies(harm('restore', 2, 36))).to.equal(0);
+    expect(countCopies(fault('restore', 28, 36), fault('wipe', 30, 32))).to.equal(6);
+    expect(countCopies(fault('restore', 2, 36))).to.equal(0);
   });
 
   it('disappear in a crash after lost writes or bit rot', () => {
-    expect(countCopies(harm('lostWrite', 2, 36), harm('crash', 30, 32))).to.equal(0);
-    expect(countCopies(harm('bitRot', 29, null), harm('crash', 30, 32))).to.equal(0);
+    expect(countCopies(fault('lostWrite', 2, 36), fault('crash', 30, 32))).to.equal(0);
+    expect(countCopies(fault('bitRot', 29, null), fault('crash', 30, 32))).to.equal(0);
   });
 });

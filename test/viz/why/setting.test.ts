@@ -6,7 +6,7 @@ import { explain } from '../../../viz/why/why.ts';
 import { load } from '../../sim/support/scenario-text.ts';
 import { recordRun } from '../support/recorded-run.ts';
 
-const STORY = `
+const SCENARIO = `
 scenario: why-a-setting
 duration: 4min
 regions: { eu/fr: { label: France, latitude: 49, longitude: 2 } }
@@ -26,7 +26,7 @@ faults: [{ at: 20s, for: 40s, crash: france/node-4 }]
 
 describe('the explanation of a node’s setting', () => {
   const run = join(mkdtempSync(join(tmpdir(), 'watershed-why-')), 'run');
-  before(() => recordRun(run, load(STORY)));
+  before(() => recordRun(run, load(SCENARIO)));
   after(() => rmSync(join(run, '..'), { recursive: true }));
 
   const why = async (name: string, setting: string, atS = 240): Promise<string> => {

@@ -29,7 +29,7 @@ const PLANNERS: Readonly<Record<string, Planner>> = {
 
 /** Lists a run's violations, votes and deletions. Requests are too many to list. */
 export async function listSequenceSubjects(run: RunView): Promise<SequenceSubject[]> {
-  const deleted = (await run.podStories()).filter(({ what }) => what === 'delete').map(({ pod }) => pod);
+  const deleted = (await run.podTraces()).filter(({ what }) => what === 'delete').map(({ pod }) => pod);
   const { proposals } = await run.decisions();
   return [
     ...violationsOf(run).map(({ invariant }, i) => ({
@@ -62,33 +62,33 @@ function isOutage(what: string, timeUs: number): boolean {
 }
 
 async function planRequest(run: RunView, id: string): Promise<Draft | null> {
-  const story = await run.story(id);
-  if (story === null) return null;
+  const trace = await run.trace(id);
+  if (trace === null) return null;
   return {
-    title: `Request ${id} for ${story.model}: ${labelOfRequest(story)}`,
+    title: `Request ${id} for ${trace.model}: ${labelOfRequest(trace)}`,
     topics: [`request:${id}`],
     account: `request ${id}`,
-    fromUs: story.askedUs,
-    untilUs: story.endedUs + TAIL_US,
-    outcome: { timeUs: story.endedUs },
+    fromUs: trace.askedUs,
+    untilUs: trace.endedUs + TAIL_US,
+    outcome: { timeUs: trace.endedUs },
   };
 }
 
 async function planPodRequest(run: RunView, id: string): Promise<Draft | null> {
-  const story = (await run.podStories()).find((one) => one.id === id);
-  if (story === undefined) return null;
+  const trace = (await run.podTraces()).find((one) => one.id === id);
+  if (trace === undefined) return null;
   return {
-    title: `Request ${id} to pod ${story.pod}: ${labelOfPodFailure(story.outcome, story.reason?.code)}`,
+    title: `Request ${id} to pod ${trace.pod}: ${labelOfPodFailure(trace.outcome, trace.reason?.code)}`,
     topics: [`pod-request:${id}`],
-    account: `pod ${story.pod}`,
-    fromUs: story.askedUs,
-    untilUs: story.endedUs + TAIL_US,
-    outcome: { timeUs: story.endedUs },
+    account: `pod ${trace.pod}`,
+    fromUs: trace.askedUs,
+    untilUs: trace.endedUs + TAIL_US,
+    outcome: { timeUs: trace.endedUs },
   };
 }
 
 async function planDeletion(run: RunView, pod: string, facts: readonly Fact[]): Promise<Draft | null> {
-  const asked = (await run.podStories()).filter((one) => one.pod === pod && one.what === 'delete');
+  const asked = (await run.podTraces()).filter((one) => one.pod === pod && one.what === 'delete');
   if (asked.length === 0) return null;
   const fromUs = asked.reduce((least, { askedUs }) => Math.min(least, askedUs), Infinity);
   const own = facts.filter(
@@ -141,14 +141,14 @@ async function planViolation(run: RunView, number: string): Promise<Draft | null
   if (violation === undefined) return null;
   const { invariant, what, atUs, event, request } = violation;
   const words = new Set(what.split(/[\s,;:()'"]+/).map((word) => word.replace(/\.$/, '')));
-  const story = await run.story(request ?? [...words].find((word) => /^r\d+$/.test(word)) ?? '');
+  const trace = await run.trace(request ?? [...words].find((word) => /^r\d+$/.test(word)) ?? '');
   const pods = (run.header.pods ?? []).filter(({ name }) => words.has(name));
   return {
     title: `Violation of ${invariant}: ${describeViolation(what)}`,
-    topics: [...(story === null ? [] : [`request:${story.id}`]), ...pods.map(({ name }) => `pod:${name}`)],
-    account: story === null ? null : `request ${story.id}`,
-    fromUs: story?.askedUs ?? atUs - HISTORY_US,
-    untilUs: Math.max(atUs, story?.endedUs ?? 0),
+    topics: [...(trace === null ? [] : [`request:${trace.id}`]), ...pods.map(({ name }) => `pod:${name}`)],
+    account: trace === null ? null : `request ${trace.id}`,
+    fromUs: trace?.askedUs ?? atUs - HISTORY_US,
+    untilUs: Math.max(atUs, trace?.endedUs ?? 0),
     outcome: { timeUs: atUs, event },
     marks: [{ timeUs: atUs, node: null, text: `violation of ${invariant}`, isFault: true }],
   };

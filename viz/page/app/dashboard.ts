@@ -53,7 +53,7 @@ const layoutOf = (panes: 'main' | 'div'): string => `
       <button type="button" class="back" data-test="back" title="Back to the list (Escape)" hidden>← Back</button>
       <div class="lists"></div>
       <section class="reasons" aria-label="Explanation" data-test="reasons" tabindex="0" hidden></section>
-      <section class="story" aria-label="Request trace" data-test="story" tabindex="0" hidden></section>
+      <section class="request-trace" aria-label="Request trace" data-test="request-trace" tabindex="0" hidden></section>
     </aside>
   </${panes}>`;
 

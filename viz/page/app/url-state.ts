@@ -55,11 +55,11 @@ async function applyUrl({ store, views, root }: Dashboard): Promise<boolean> {
   showNotice(root, null);
   const subject = subjectIn(wanted);
   const isRequest = subject?.kind === 'request';
-  const story = isRequest ? await store.source.trace(subject.name).catch(() => null) : null;
-  const isMissing = isRequest && story === null;
+  const trace = isRequest ? await store.source.trace(subject.name).catch(() => null) : null;
+  const isMissing = isRequest && trace === null;
   if (isMissing) showNotice(root, `This run has no request ${subject.name}.`);
   const seconds = Number(wanted.get('t') ?? NaN);
-  const atUs = Number.isFinite(seconds) ? seconds * 1_000_000 : story?.endedUs;
+  const atUs = Number.isFinite(seconds) ? seconds * 1_000_000 : trace?.endedUs;
   const view = wanted.get('view') ?? store.view;
   if (views.offers(view)) store.showView(view);
   else showNotice(root, `The view “${view}” in the URL is not available for this run.`);
@@ -67,7 +67,7 @@ async function applyUrl({ store, views, root }: Dashboard): Promise<boolean> {
   if (atUs !== undefined) store.moveTo(atUs);
   const spanSeconds = Number(wanted.get('span'));
   if (spanSeconds >= 1 && spanSeconds < Infinity) store.clock.zoom(spanSeconds * 1_000_000);
-  store.select(isMissing ? null : subject, story);
+  store.select(isMissing ? null : subject, trace);
   return atUs !== undefined;
 }
 

@@ -29,7 +29,7 @@ export class TracePanel {
   private readonly naming: DisplayNames;
 
   constructor(store: Store, root: HTMLElement) {
-    this.panel = root.querySelector('.story')!;
+    this.panel = root.querySelector('.request-trace')!;
     this.store = store;
     const { clusters, nodes } = store.header;
     const labels = new Map(clusters.map(({ name, label }) => [name, label]));
@@ -44,24 +44,24 @@ export class TracePanel {
       },
     };
     store.onChange((changed) => {
-      if (changed.has('story')) this.render();
+      if (changed.has('request-trace')) this.render();
       if (changed.has('selection')) void this.fetch();
     });
   }
 
   /** Fetches the trace, since a selection usually carries only the request id. */
   private async fetch(): Promise<void> {
-    const { selection, story } = this.store;
-    if (selection?.kind !== 'request' || story !== null) return;
+    const { selection, trace } = this.store;
+    if (selection?.kind !== 'request' || trace !== null) return;
     const fetched = await this.store.source.trace(selection.name).catch((error: Error) => error);
     // The selection may have changed during the fetch.
     if (this.store.selection !== selection) return;
-    if (!(fetched instanceof Error)) this.store.setStory(fetched);
+    if (!(fetched instanceof Error)) this.store.setTrace(fetched);
     else this.panel.replaceChildren(element('p', 'when', fetched.message));
   }
 
   private render(): void {
-    const { selection, story: selected } = this.store;
+    const { selection, trace: selected } = this.store;
     this.panel.hidden = selection?.kind !== 'request';
     if (this.panel.hidden) this.panel.replaceChildren();
     // Keep the previous trace until the next one loads, to avoid flicker.
@@ -71,26 +71,26 @@ export class TracePanel {
     this.panel.scrollTop = 0;
   }
 
-  private drawHead(story: RequestStory): HTMLElement {
+  private drawHead(trace: RequestStory): HTMLElement {
     const { startUs, summary, header } = this.store;
-    const swatch = swatchOf(colourOf(seriesOf(story.outcome, story.servedBy)));
-    const violations = (summary?.breaches ?? []).filter(({ request }) => request === story.id);
-    const label = `${labelOfRequest(story)}${violations.length === 0 ? '' : ', with a violation'}`;
+    const swatch = swatchOf(colourOf(seriesOf(trace.outcome, trace.servedBy)));
+    const violations = (summary?.breaches ?? []).filter(({ request }) => request === trace.id);
+    const label = `${labelOfRequest(trace)}${violations.length === 0 ? '' : ', with a violation'}`;
     const title = element(
       'h2',
       violations.length === 0 ? '' : 'violated',
       swatch,
       label,
-      textOf('id', story.id),
+      textOf('id', trace.id),
     );
-    const involved = new Set(story.steps.flatMap(({ node, about }) => [node, about]));
+    const involved = new Set(trace.steps.flatMap(({ node, about }) => [node, about]));
     const byzantine = (header.byzantine ?? []).filter(
-      (one) => involved.has(one.node) && isMisbehaving(one, story.endedUs),
+      (one) => involved.has(one.node) && isMisbehaving(one, trace.endedUs),
     );
     title.dataset['test'] = 'story-outcome';
-    title.dataset['outcome'] = story.outcome;
-    const from = formatClock(story.askedUs - startUs, true);
-    const until = formatClock(story.endedUs - startUs, true);
+    title.dataset['outcome'] = trace.outcome;
+    const from = formatClock(trace.askedUs - startUs, true);
+    const until = formatClock(trace.endedUs - startUs, true);
     return element(
       'header',
       '',
@@ -99,21 +99,21 @@ export class TracePanel {
         element('p', 'violation', `${invariant}: ${describeViolation(what)}.`),
       ),
       ...byzantine.map((one) =>
-        element('p', 'violation', ...drawPhrase(this.store, describeByzantine(header, one, story.endedUs))),
+        element('p', 'violation', ...drawPhrase(this.store, describeByzantine(header, one, trace.endedUs))),
       ),
-      element('p', 'question', describeRequest(story, this.naming)),
-      ...(story.regions === undefined
+      element('p', 'question', describeRequest(trace, this.naming)),
+      ...(trace.regions === undefined
         ? []
-        : [element('p', '', `Allowed regions: ${story.regions.join(', ')}.`)]),
-      element('p', 'answer', describeOutcome(story, this.naming)),
-      ...(story.detail === '' ? [] : [element('p', '', `Details: ${story.detail}.`)]),
-      ...(story.isBrief ? [element('p', '', BRIEF_TRACE)] : []),
+        : [element('p', '', `Allowed regions: ${trace.regions.join(', ')}.`)]),
+      element('p', 'answer', describeOutcome(trace, this.naming)),
+      ...(trace.detail === '' ? [] : [element('p', '', `Details: ${trace.detail}.`)]),
+      ...(trace.isBrief ? [element('p', '', BRIEF_TRACE)] : []),
       element('p', 'when', `${from} – ${until}`),
     );
   }
 }
 
-function drawSteps(sentences: readonly Sentence[], story: RequestStory): HTMLLIElement[] {
+function drawSteps(sentences: readonly Sentence[], trace: RequestStory): HTMLLIElement[] {
   let stage: Sentence['stage'] | null = null;
   return sentences.map((sentence, i) => {
     const item = element('li', sentence.tone);
@@ -125,7 +125,7 @@ function drawSteps(sentences: readonly Sentence[], story: RequestStory): HTMLLIE
       item.append(textOf('stage', STAGE_LABELS[stage]));
     }
     item.append(
-      element('time', 'after', `+${formatSpan(sentence.timeUs - story.askedUs)}`),
+      element('time', 'after', `+${formatSpan(sentence.timeUs - trace.askedUs)}`),
       element('p', 'text', sentence.text),
     );
     if (sentence.aside !== null) item.append(element('p', 'aside', sentence.aside));

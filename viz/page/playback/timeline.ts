@@ -35,7 +35,7 @@ export class Timeline {
   private bottom = 0;
   /** Null until the timeline has been drawn, which needs it to be visible. */
   private head: Layer | null = null;
-  private storySpan: Layer | null = null;
+  private traceSpan: Layer | null = null;
 
   constructor(store: Store, root: HTMLElement, signal: AbortSignal) {
     this.store = store;
@@ -51,7 +51,7 @@ export class Timeline {
     store.onChange((changed) => {
       if (changed.has('frames') || changed.has('window')) this.draw();
       else if (changed.has('position')) this.placeHead();
-      if (changed.has('story')) this.markStory();
+      if (changed.has('request-trace')) this.markTrace();
       if (changed.has('selection')) this.markFault();
     });
   }
@@ -114,7 +114,7 @@ export class Timeline {
     this.bins = bins;
     this.unit.textContent = hasRequests ? unit : 'no requests in this run';
     drawAxis(layer('axis'), this.x, this.bottom, store.header.startedWallMs);
-    this.storySpan = layer('span');
+    this.traceSpan = layer('span');
     this.head = layer('head');
     this.head
       .attr('data-screen-only', '')
@@ -132,7 +132,7 @@ export class Timeline {
     this.section.querySelector('.key')!.replaceChildren(...this.legend.map(drawKey));
     this.placeHead();
     this.markFault();
-    this.markStory();
+    this.markTrace();
   }
 
   private placeHead(): void {
@@ -154,14 +154,14 @@ export class Timeline {
       .attr('data-selected', (band) => (isSelected(band) ? '' : null));
   }
 
-  private markStory(): void {
-    const { story } = this.store;
-    if (this.storySpan === null) return;
-    this.storySpan.selectAll('*').remove();
-    if (story === null) return;
-    const x1 = this.x(story.askedUs);
-    const x2 = this.x(story.endedUs);
-    this.storySpan
+  private markTrace(): void {
+    const { trace } = this.store;
+    if (this.traceSpan === null) return;
+    this.traceSpan.selectAll('*').remove();
+    if (trace === null) return;
+    const x1 = this.x(trace.askedUs);
+    const x2 = this.x(trace.endedUs);
+    this.traceSpan
       .append('rect')
       .attr('x', x1)
       .attr('width', Math.max(2, x2 - x1))

@@ -182,7 +182,7 @@ export class SettlementCompletenessCheck extends Guarantee {
     if (
       !wasFull &&
       !wasDown &&
-      this.isCalm(world, left, right) &&
+      this.isUndisturbed(world, left, right) &&
       this.isLate(world, statement, lastUs, items, sides)
     )
       complain('has an item from an earlier month that got no statement');
@@ -198,7 +198,7 @@ export class SettlementCompletenessCheck extends Guarantee {
   }
 
   /** Returns true if no fault has affected the two bridges for `SETTLED_US`. */
-  private isCalm(world: World, left: Machine, right: Machine): boolean {
+  private isUndisturbed(world: World, left: Machine, right: Machine): boolean {
     const easedUs = Math.min(
       healthyForUs(world, left),
       healthyForUs(world, right),

@@ -194,7 +194,7 @@ export class PodReceiptsCheck extends Guarantee {
   /** Returns true if another replica certainly existed: no host has been away, and the policy has never changed. */
   private hadAnother(world: World, host: Machine, pod: OwnedPod): boolean {
     const hosts = hostsOf(world, host);
-    const isCalm = hosts.every(
+    const isUndisturbed = hosts.every(
       (one) =>
         one.isUp &&
         one.pauses === 0 &&
@@ -205,7 +205,7 @@ export class PodReceiptsCheck extends Guarantee {
         !wasDemoted(world, one) &&
         !world.writtenDecisions.wasRemoved(one, world.nowUs),
     );
-    if (!isCalm || pod.policies.length > 1) return false;
+    if (!isUndisturbed || pod.policies.length > 1) return false;
     return hosts.some(({ index, platter }) => {
       const copy = platter.records.under('pod', pod.id)?.pod?.copy;
       return index !== host.index && (copy?.versions.length ?? 0) > 0;

@@ -4,7 +4,7 @@ import {
   POD_CONSENT,
   POD_CONSENTED,
   POD_FOUND,
-  POD_LAW_KEPT,
+  POD_METADATA_STORED,
   POD_READ,
   POD_RULED,
   POD_DELETED,
@@ -38,7 +38,7 @@ export class RevocationDelayCheck extends InternalCheck {
   readonly promise =
     'a deletion, policy, withdrawal or veto is confirmed only once no model may still start on data that any host served before it';
   readonly watches = {
-    sent: [POD_READ, POD_FOUND, POD_LAW_KEPT, POD_RULED, POD_CONSENTED, POD_DELETED, INFER],
+    sent: [POD_READ, POD_FOUND, POD_METADATA_STORED, POD_RULED, POD_CONSENTED, POD_DELETED, INFER],
     handled: [POD_CONSENT],
   } as const;
   /** The latest time at which a model may start on a fetched pod, keyed by compute node, boot and fetch number. */
@@ -114,7 +114,7 @@ export class RevocationDelayCheck extends InternalCheck {
       return;
     }
     const { pod: id } = body;
-    const toldUs = kind === POD_LAW_KEPT ? body.inUseUs : 0;
+    const toldUs = kind === POD_METADATA_STORED ? body.inUseUs : 0;
     for (const served of this.served.get(id) ?? []) {
       // A host that lost its disk has forgotten the read.
       if (served.host.diskLostUs >= served.atUs || !this.isEndedBy(world, served, envelope)) continue;
@@ -133,7 +133,7 @@ export class RevocationDelayCheck extends InternalCheck {
   /** Returns true if a confirmation makes a claim about this read. */
   private isEndedBy(world: World, { host, policyVersion, proposal }: Served, envelope: Envelope): boolean {
     const { kind, from, body } = envelope;
-    if (kind === POD_LAW_KEPT) return host.peer === from;
+    if (kind === POD_METADATA_STORED) return host.peer === from;
     if (kind === POD_RULED) return policyVersion < body.version;
     if (kind === POD_DELETED) {
       const { signature, missing } = body;

@@ -28,7 +28,7 @@ export class DeletionProtocolCheck extends InternalCheck {
   readonly promise =
     'no node forgets a pod host, a deletion names all of them, and it is certified only once each has confirmed since its last known restart; until then the owner sees which are missing';
   readonly watches = {
-    handled: [kinds.LEASED, kinds.POD_DELETE, kinds.POD_LAW_KEPT],
+    handled: [kinds.LEASED, kinds.POD_DELETE, kinds.POD_METADATA_STORED],
     sent: [kinds.POD_COPY, kinds.POD_CHUNK, kinds.POD_DELETE, kinds.POD_DELETED, kinds.STORE],
   } as const;
   private readonly heard = new Map<number, Heard>();
@@ -50,7 +50,7 @@ export class DeletionProtocolCheck extends InternalCheck {
         originBoot === bootCount && pods.peerHosts.get(ownPeerOf(world, host, from))?.askedN === n;
       if (isAwaited && acceptsFrom(world, host, from))
         heard.boots.set(from, { boot, wallUs: world.stepper.clockOf(host).wallUs, event: world.events });
-    } else if (kind === kinds.POD_LAW_KEPT) {
+    } else if (kind === kinds.POD_METADATA_STORED) {
       const { pod, isDeleted } = body;
       if (isDeleted) deletionOf(heard, pod).confirmedIn.set(from, world.events);
     } else if (world.stepper.clockOf(host).monoUs >= pods.readyUs && acceptsFrom(world, host, from))

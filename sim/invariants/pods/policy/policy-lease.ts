@@ -245,9 +245,10 @@ export class PolicyLeaseCheck extends InternalCheck {
     if (mayBeUndone(world, hosts, 0)) return;
     this.checked++;
     const unaware = hosts.find((host) => {
-      const law = host.node.pods?.entries.get(pod)?.law;
-      if (!host.isUp || host.adversary !== null || law === undefined || law.deletion !== null) return false;
-      if ((law.policy?.terms.version ?? 0) >= version) return false;
+      const metadata = host.node.pods?.entries.get(pod)?.law;
+      if (!host.isUp || host.adversary !== null || metadata === undefined || metadata.deletion !== null)
+        return false;
+      if ((metadata.policy?.terms.version ?? 0) >= version) return false;
       const { monoUs } = world.stepper.clockOf(host);
       const granters = this.grantersOf(world, host, monoUs + LATE_US);
       return granters.length > 0 && isSurelyMajority(world, host, granters);

@@ -56,7 +56,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
       kinds.POD_COPY,
       kinds.POD_OFFER,
       kinds.POD_KEY_COPY,
-      kinds.POD_LAW,
+      kinds.POD_METADATA,
       kinds.POD_CONSENT,
       kinds.POD_RULE,
       kinds.STORED,
@@ -67,7 +67,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
       kinds.POD_OFFER,
       kinds.POD_COPY,
       kinds.POD_KEPT,
-      kinds.POD_LAW_KEPT,
+      kinds.POD_METADATA_STORED,
       kinds.POD_WRITTEN,
       kinds.POD_RULED,
       kinds.POD_CONSENTED,
@@ -109,7 +109,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
         versions: versionsIn(body),
       };
     else if (kind === kinds.POD_OFFER) copy = this.offered.get(body) ?? null;
-    else if (kind === kinds.POD_LAW) policies = body.law;
+    else if (kind === kinds.POD_METADATA) policies = body.law;
     else if (kind === kinds.POD_CONSENT)
       policies = { pod: '', policy: null, deletion: null, book: body.told } as PodMetadata;
     // A host acknowledges a listing without the versions that the sender cannot supply.
@@ -145,7 +145,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
       case kinds.POD_KEPT:
         this.checkKept(world, machine, envelope);
         return;
-      case kinds.POD_LAW_KEPT:
+      case kinds.POD_METADATA_STORED:
         this.checkPolicies(world, machine, envelope);
         return;
       case kinds.POD_WRITTEN:
@@ -213,7 +213,11 @@ export class PodAcknowledgementsCheck extends Guarantee {
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges a replica, but its disk lacks ${lacking}`);
   }
 
-  private checkPolicies(world: World, machine: Machine, envelope: Envelope<typeof kinds.POD_LAW_KEPT>): void {
+  private checkPolicies(
+    world: World,
+    machine: Machine,
+    envelope: Envelope<typeof kinds.POD_METADATA_STORED>,
+  ): void {
     const { pod: id, isDeleted, version } = envelope.body;
     const told = this.told.get(toldKeyOf(machine.peer, envelope))?.policies ?? null;
     const pod = world.podOwners.podOf(id);

@@ -115,14 +115,14 @@ export function holdsWrite(machine: Machine, pod: string, { dot, content }: Vers
   return !isThere || content.keyId === 0 || machine.platter.keys.has(content.keyId);
 }
 
-const HARM_TO_DISKS: readonly string[] = ['wipe', 'restore', 'bitRot', 'tornWrite', 'lostWrite'];
+const DISK_FAULTS: readonly string[] = ['wipe', 'restore', 'bitRot', 'tornWrite', 'lostWrite'];
 /** Other hosts may rely on a damaged disk's data for this long after the fault. */
 const NOTICED_US = 60_000_000;
 
 /** Returns true if one of these machines has a current or recent disk fault that loses data. */
 export function hadRecentDiskFault({ faults, nowUs }: World, machines: readonly Machine[]): boolean {
   return faults.counts.some(({ kind, fault, fired, isActing, endedUs }) => {
-    if (fired === 0 || !HARM_TO_DISKS.includes(kind) || !('nodes' in fault)) return false;
+    if (fired === 0 || !DISK_FAULTS.includes(kind) || !('nodes' in fault)) return false;
     const isLately = isActing || kind === 'lostWrite' || nowUs < endedUs + NOTICED_US;
     return isLately && machines.some(({ spec }) => fault.nodes.includes(spec.name));
   });

@@ -9,9 +9,9 @@ import { TradingClusters, REQUEST_MICROS } from './trading-clusters.ts';
 const NODES = ['france-1', 'france-2', 'spain-1', 'spain-2'];
 const otherOf = (node: string): string => (node.startsWith('france') ? 'spain' : 'france');
 
-const HARMS = ['crash', 'wipe', 'restore', 'cut', 'lose', 'double', 'delay', 'mend'] as const;
+const FAULTS = ['crash', 'wipe', 'restore', 'cut', 'lose', 'double', 'delay', 'mend'] as const;
 interface Move {
-  readonly harm: (typeof HARMS)[number];
+  readonly fault: (typeof FAULTS)[number];
   readonly node: number;
   readonly served: number;
   readonly isBack: boolean;
@@ -19,7 +19,7 @@ interface Move {
 }
 const moves: fc.Arbitrary<Move[]> = fc.array(
   fc.record({
-    harm: fc.constantFrom(...HARMS),
+    fault: fc.constantFrom(...FAULTS),
     node: fc.nat(3),
     served: fc.nat(2),
     isBack: fc.boolean(),
@@ -29,7 +29,7 @@ const moves: fc.Arbitrary<Move[]> = fc.array(
 );
 
 /** Two trading clusters under node and network faults, with a permanent record of the settled items. */
-class HarmedTrade {
+class FaultyTrade {
   readonly trade = new TradingClusters(['france', 'spain']);
   /** Settled item ids, keyed by statement hash. */
   readonly settled = new Map<string, readonly string[]>();
@@ -40,10 +40,10 @@ class HarmedTrade {
 
   play(script: readonly Move[]): void {
     const { rig } = this.trade;
-    for (const { harm, node, served, isBack, months } of script) {
+    for (const { fault, node, served, isBack, months } of script) {
       const name = NODES[node]!;
       const [to, by] = isBack ? ['spain', 'france'] : ['france', 'spain'];
-      this.harm(harm, name);
+      this.inject(fault, name);
       this.trade.serve(to!, by!, served, `${to}-${1 + (node % 2)}`);
       this.served += served;
       this.advance(months);
@@ -76,7 +76,7 @@ class HarmedTrade {
     }
   }
 
-  private harm(harm: Move['harm'], name: string): void {
+  private inject(fault: Move['fault'], name: string): void {
     const { rig } = this.trade;
     const { cast } = rig;
     const clusterOf = (peer: number): string => cast.nameOf(peer).split('-')[0]!;
@@ -87,7 +87,7 @@ class HarmedTrade {
       this.late.push(copyEnvelope(envelope, new Envelope()));
     };
     const { disk } = rig.station(name);
-    switch (harm) {
+    switch (fault) {
       case 'crash':
         return rig.crash(name);
       case 'wipe':
@@ -133,9 +133,9 @@ describe('settlement under random faults', () => {
     'R2-9: gives all bridges the same statements, and settles no request twice',
     moves,
     (script) => {
-      const harmed = new HarmedTrade();
-      harmed.play(script);
-      const { trade, settled } = harmed;
+      const affected = new FaultyTrade();
+      affected.play(script);
+      const { trade, settled } = affected;
       const chains = NODES.map((name) =>
         trade
           .statements(name, otherOf(name))
@@ -144,7 +144,7 @@ describe('settlement under random faults', () => {
       for (const chain of chains) expect(chain).to.deep.equal(chains[0]);
       const ids = chains[0]!.flatMap((name) => settled.get(name)!);
       expect(new Set(ids).size, 'once').to.equal(ids.length);
-      expect(ids.length).to.be.at.most(harmed.served);
+      expect(ids.length).to.be.at.most(affected.served);
       const count = trade
         .statements('france-1', 'spain')
         .reduce((sum, one) => sum + one.leftMicros + one.rightMicros, 0);

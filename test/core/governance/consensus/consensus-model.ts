@@ -34,7 +34,7 @@ interface Disk {
   readonly known: Set<Said>;
 }
 
-interface Teller {
+interface Validator {
   readonly operator: number;
   disk: Disk;
   backup: Disk;
@@ -46,7 +46,7 @@ interface Teller {
 }
 
 interface Answer {
-  readonly to: Teller;
+  readonly to: Validator;
   readonly boot: number;
   readonly from: number;
   readonly height: number;
@@ -60,14 +60,14 @@ type Action = readonly [(typeof ACTIONS)[number], number, number];
 
 export interface ConsensusSchedule {
   readonly operators: number;
-  readonly liars: number;
+  readonly adversaries: number;
   /** If true, votes that would complete a validator's quorum are withheld until the recovery phase. */
   readonly isSecret: boolean;
   readonly actions: readonly Action[];
 }
 
 /** Returns the tolerated number of Byzantine operators: none of up to three, otherwise under a third. */
-function mostLiars(operators: number): number {
+function mostAdversaries(operators: number): number {
   return operators <= 3 ? 0 : Math.floor((operators - 1) / 3);
 }
 
@@ -96,93 +96,95 @@ export function consensusSchedules(
   return fc
     .record({
       operators: fc.constantFrom(...sizes),
-      liars: fc.nat(2),
+      adversaries: fc.nat(2),
       isSecret: fc.boolean(),
       actions: fc.array(action, { minLength: length >> 1, maxLength: length, size: 'max' }),
     })
-    .map((play) => ({ ...play, liars: Math.min(play.liars, mostLiars(play.operators)) }));
+    .map((play) => ({ ...play, adversaries: Math.min(play.adversaries, mostAdversaries(play.operators)) }));
 }
 
-/** Consensus model with one validator per operator. The last `liars` are Byzantine and may equivocate. */
+/** Consensus model with one validator per operator. The last `adversaries` are Byzantine and may equivocate. */
 class Model {
-  readonly tellers: Teller[];
+  readonly validators: Validator[];
   private readonly operators: number[];
-  private readonly liars: number[];
+  private readonly adversaries: number[];
   private readonly said: Said[] = [];
   private readonly answers: Answer[] = [];
   private readonly decided = new Map<number, string>();
 
   private readonly isSecret: boolean;
 
-  constructor({ operators, liars, isSecret }: Omit<ConsensusSchedule, 'actions'>) {
+  constructor({ operators, adversaries, isSecret }: Omit<ConsensusSchedule, 'actions'>) {
     this.isSecret = isSecret;
     this.operators = Array.from({ length: operators }, (_, i) => i);
-    this.liars = this.operators.slice(operators - liars);
-    this.tellers = this.operators.slice(0, operators - liars).map((operator) => {
+    this.adversaries = this.operators.slice(operators - adversaries);
+    this.validators = this.operators.slice(0, operators - adversaries).map((operator) => {
       const disk = { closing: beginHeight(1, 0), chain: [], known: new Set<Said>() };
       return { operator, disk, backup: copyOf(disk), nowUs: 0, boot: 0, last: null, forgotAt: 0 };
     });
   }
 
   act([kind, whose, how]: Action): void {
-    for (const teller of this.tellers) {
-      if (!isIn(whose, teller.operator)) continue;
+    for (const validator of this.validators) {
+      if (!isIn(whose, validator.operator)) continue;
       // Vary the mask so that each validator receives from different peers.
-      this.do(kind, teller, Math.imul(how + 1, teller.operator + 1) & 0xffff);
+      this.do(kind, validator, Math.imul(how + 1, validator.operator + 1) & 0xffff);
       // Occasionally leave stored votes unsent.
-      if (how % 16 !== 0) this.sign(teller);
+      if (how % 16 !== 0) this.sign(validator);
     }
   }
 
-  private do(kind: Action[0], teller: Teller, how: number): void {
+  private do(kind: Action[0], validator: Validator, how: number): void {
     switch (kind) {
       case 'hear':
-        return this.hearRound(teller, how);
+        return this.hearRound(validator, how);
       case 'catch up':
-        return this.hear(teller, (said) => isIn(how, said.operator));
+        return this.hear(validator, (said) => isIn(how, said.operator));
       case 'wait':
-        teller.nowUs = this.wakeOf(teller);
-        return this.advance(teller);
+        validator.nowUs = this.wakeOf(validator);
+        return this.advance(validator);
       case 'ask':
-        for (const asked of teller.last?.ask ?? []) if (isIn(how, asked)) this.ask(teller, asked);
+        for (const asked of validator.last?.ask ?? []) if (isIn(how, asked)) this.ask(validator, asked);
         if (how % 4 !== 0) this.hearAnswers();
         return;
       case 'answer':
         this.hearAnswers();
         return;
       case 'crash':
-        return this.start(teller, teller.disk);
+        return this.start(validator, validator.disk);
       case 'wipe':
-        if (!this.mayForget(teller)) return;
-        forget(teller);
-        return this.start(teller, { closing: beginHeight(1, null), chain: [], known: new Set() });
+        if (!this.mayForget(validator)) return;
+        forget(validator);
+        return this.start(validator, { closing: beginHeight(1, null), chain: [], known: new Set() });
       case 'save':
-        teller.backup = copyOf(teller.disk);
+        validator.backup = copyOf(validator.disk);
         return;
       case 'restore':
-        if (this.operators.length <= 3 || !this.mayForget(teller)) return;
-        forget(teller);
-        return this.start(teller, copyOf(teller.backup));
+        if (this.operators.length <= 3 || !this.mayForget(validator)) return;
+        forget(validator);
+        return this.start(validator, copyOf(validator.backup));
     }
   }
 
   /** Runs the recovery phase: all messages arrive immediately, and every validator must decide. */
-  calm(): void {
+  recover(): void {
     for (let i = 0; i < 400; i++) {
-      if (this.tellers.every(({ disk }) => disk.closing.height > HEIGHTS)) return;
+      if (this.validators.every(({ disk }) => disk.closing.height > HEIGHTS)) return;
       const before = this.said.length;
-      for (const teller of this.tellers) {
-        for (const said of this.said) teller.disk.known.add(said);
-        this.advance(teller);
-        this.sign(teller);
-        for (const asked of teller.last?.ask ?? []) this.ask(teller, asked);
+      for (const validator of this.validators) {
+        for (const said of this.said) validator.disk.known.add(said);
+        this.advance(validator);
+        this.sign(validator);
+        for (const asked of validator.last?.ask ?? []) this.ask(validator, asked);
       }
       this.hearAnswers();
       if (this.said.length > before) continue;
-      const waitUs = Math.min(...this.tellers.map((teller) => this.wakeOf(teller) - teller.nowUs));
-      for (const teller of this.tellers) teller.nowUs += waitUs;
+      const waitUs = Math.min(
+        ...this.validators.map((validator) => this.wakeOf(validator) - validator.nowUs),
+      );
+      for (const validator of this.validators) validator.nowUs += waitUs;
     }
-    const where = this.tellers.map(
+    const where = this.validators.map(
       ({ disk: { closing } }) => `${closing.height}/${closing.round}/${closing.step}`,
     );
     throw new Error(`no decision in the recovery phase: ${where.join(' ')}`);
@@ -198,35 +200,39 @@ class Model {
         if (!isPrecommit || entry === NONE) continue;
         const key = `${round} ${entry}`;
         // Byzantine validators can add their signatures at any time.
-        signers.set(key, (signers.get(key) ?? new Set(this.liars)).add(operator));
+        signers.set(key, (signers.get(key) ?? new Set(this.adversaries)).add(operator));
         if (isQuorum(signers.get(key)!.size, this.operators.length)) proven.add(entry);
       }
       if (proven.size > 1) throw new Error(`provable at height ${height}: ${[...proven].join(' and ')}`);
-      const accused = findEquivocations(votes).find(([{ operator }]) => !this.liars.includes(operator));
+      const accused = findEquivocations(votes).find(([{ operator }]) => !this.adversaries.includes(operator));
       if (accused !== undefined)
         throw new Error(`an honest validator equivocated: ${JSON.stringify(accused)}`);
     }
   }
 
-  private mayForget(teller: Teller): boolean {
-    const others = this.tellers.filter((other) => other !== teller && hasForgotten(other)).length;
-    const bearable = this.operators.length <= 3 ? 1 : mostLiars(this.operators.length);
+  private mayForget(validator: Validator): boolean {
+    const others = this.validators.filter((other) => other !== validator && hasForgotten(other)).length;
+    const bearable = this.operators.length <= 3 ? 1 : mostAdversaries(this.operators.length);
     // A sole operator has no peer from which to recover lost votes.
-    return this.operators.length > 1 && this.liars.length + others < bearable;
+    return this.operators.length > 1 && this.adversaries.length + others < bearable;
   }
 
-  private start(teller: Teller, disk: Disk): void {
-    teller.disk = disk;
+  private start(validator: Validator, disk: Disk): void {
+    validator.disk = disk;
     disk.closing = resumeHeight(disk.closing, this.operators.length);
-    teller.boot++;
-    teller.nowUs = 0;
-    this.advance(teller);
+    validator.boot++;
+    validator.nowUs = 0;
+    this.advance(validator);
   }
 
-  private advance(teller: Teller): void {
-    const { disk } = teller;
+  private advance(validator: Validator): void {
+    const { disk } = validator;
     while (disk.closing.height <= HEIGHTS) {
-      const progress = (teller.last = advanceHeight(disk.closing, this.sightOf(teller), teller.nowUs));
+      const progress = (validator.last = advanceHeight(
+        disk.closing,
+        this.sightOf(validator),
+        validator.nowUs,
+      ));
       disk.closing = progress.closing;
       if (progress.decided === null) return;
       const { height, wholeFrom } = disk.closing;
@@ -237,10 +243,10 @@ class Model {
       disk.chain.push(entry);
       disk.closing = beginHeight(height + 1, wholeFrom);
     }
-    teller.last = null;
+    validator.last = null;
   }
 
-  private sightOf({ disk, operator }: Teller): ConsensusInput {
+  private sightOf({ disk, operator }: Validator): ConsensusInput {
     const { height } = disk.closing;
     const offers: OfferTerms[] = [];
     const votes: Vote[] = [];
@@ -263,22 +269,22 @@ class Model {
     };
   }
 
-  private wakeOf({ last, nowUs }: Teller): number {
+  private wakeOf({ last, nowUs }: Validator): number {
     return last === null || last.wakeAtUs === NEVER_US ? nowUs + 1000 : Math.max(nowUs, last.wakeAtUs);
   }
 
-  private hear(teller: Teller, isHeard: (terms: Terms) => boolean): void {
-    const { disk } = teller;
+  private hear(validator: Validator, isHeard: (terms: Terms) => boolean): void {
+    const { disk } = validator;
     for (const said of this.said) {
       const terms = termsOf(said);
       if (terms.height !== disk.closing.height || !isHeard(terms) || disk.known.has(said)) continue;
-      if (!this.isSecret || !this.wouldShow(teller, said)) disk.known.add(said);
+      if (!this.isSecret || !this.wouldShow(validator, said)) disk.known.add(said);
     }
-    this.advance(teller);
+    this.advance(validator);
   }
 
   /** Returns true if this vote and the validator's own would complete a precommit quorum. */
-  private wouldShow({ disk, operator }: Teller, { vote }: Said): boolean {
+  private wouldShow({ disk, operator }: Validator, { vote }: Said): boolean {
     if (vote === undefined || !vote.isPrecommit || vote.entry === NONE) return false;
     const voters = new Set([operator, vote.operator]);
     for (const { vote: known } of disk.known) {
@@ -289,14 +295,15 @@ class Model {
   }
 
   /** Delivers the selected operators' messages for the validator's current round. */
-  private hearRound(teller: Teller, who: number): void {
-    const { height, round, step } = teller.disk.closing;
-    for (const liar of this.liars) if (isIn(who, liar)) this.lie(liar, { height, round, step }, who >> 8);
-    this.hear(teller, (said) => said.round === round && isIn(who, said.operator));
+  private hearRound(validator: Validator, who: number): void {
+    const { height, round, step } = validator.disk.closing;
+    for (const adversary of this.adversaries)
+      if (isIn(who, adversary)) this.lie(adversary, { height, round, step }, who >> 8);
+    this.hear(validator, (said) => said.round === round && isIn(who, said.operator));
   }
 
-  private sign(teller: Teller): void {
-    const { offers, votes } = teller.disk.closing;
+  private sign(validator: Validator): void {
+    const { offers, votes } = validator.disk.closing;
     const signed = [
       ...offers.map((offer) => ({ offer })),
       ...votes.map((vote) => ({ vote: { ...vote, signature: '' } })),
@@ -304,17 +311,17 @@ class Model {
     if (signed.length === 0) return;
     for (const said of signed) {
       this.said.push(said);
-      teller.disk.known.add(said);
+      validator.disk.known.add(said);
     }
-    this.advance(teller);
+    this.advance(validator);
   }
 
-  private ask(teller: Teller, asked: number): void {
-    const from = this.tellers.find(({ operator }) => operator === asked);
+  private ask(validator: Validator, asked: number): void {
+    const from = this.validators.find(({ operator }) => operator === asked);
     if (from === undefined) return;
     const { closing, known } = from.disk;
     const { height, round } = closing;
-    this.answers.push({ to: teller, boot: teller.boot, from: asked, height, round, known: [...known] });
+    this.answers.push({ to: validator, boot: validator.boot, from: asked, height, round, known: [...known] });
   }
 
   private hearAnswers(): void {
@@ -369,12 +376,15 @@ function isIn(mask: number, operator: number): boolean {
   return ((mask | (mask >> 7)) & (1 << operator)) !== 0;
 }
 
-function hasForgotten({ disk: { closing }, forgotAt }: Teller): boolean {
+function hasForgotten({ disk: { closing }, forgotAt }: Validator): boolean {
   return closing.height < forgotAt || (closing.height === forgotAt && !closing.isWhole);
 }
 
-function forget(teller: Teller): void {
-  teller.forgotAt = Math.max(hasForgotten(teller) ? teller.forgotAt : 0, teller.disk.closing.height);
+function forget(validator: Validator): void {
+  validator.forgotAt = Math.max(
+    hasForgotten(validator) ? validator.forgotAt : 0,
+    validator.disk.closing.height,
+  );
 }
 
 function copyOf({ closing, chain, known }: Disk): Disk {
@@ -384,6 +394,6 @@ function copyOf({ closing, chain, known }: Disk): Disk {
 export function runSchedule(play: ConsensusSchedule): void {
   const model = new Model(play);
   for (const action of play.actions) model.act(action);
-  model.calm();
+  model.recover();
   model.check();
 }

@@ -42,8 +42,8 @@ describe('a decision log entry', () => {
       ballots[1].choice = [NO];
       for (const poll of polls) {
         poll.ballots.find((said) => said.operator === operator)!.choice = [NO];
-        const teller = before.electorate.find((seat) => seat.operator === poll.operator)!.teller;
-        poll.signature = assembly.sign(teller, nameOf(pure, 'poll', poll));
+        const validator = before.electorate.find((seat) => seat.operator === poll.operator)!.teller;
+        poll.signature = assembly.sign(validator, nameOf(pure, 'poll', poll));
       }
       Object.assign(count!, { yes: 1, no: 1, outcome: REJECTED });
     };

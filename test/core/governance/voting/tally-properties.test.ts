@@ -136,8 +136,8 @@ describe('properties of vote counting', () => {
     fc.tuple(fc.integer({ min: 4, max: 16 }), someBallots, someBallots),
     ([size, honest, invented]) => {
       const electorate = operators(size);
-      const liars = Math.ceil(size / 3) - 1;
-      const polls = electorate.map((one) => poll(one, one <= liars ? invented : honest));
+      const adversaries = Math.ceil(size / 3) - 1;
+      const polls = electorate.map((one) => poll(one, one <= adversaries ? invented : honest));
       const expected = countBallots(trackOf(), electorate, honest, []);
       expect(countPolls(trackOf(), electorate, polls, false)).to.deep.equal(expected);
       return true;

@@ -20,7 +20,7 @@ function start(small: string, maxPodRequests = LIMIT) {
   const [ann, ben] = ['ann', 'ben'].map((name) => new PodOwner(rig, name));
   for (const owner of [ann, ben]) owner.write(signPolicy(rig.cast, owner.peer, 1, 1), 'first');
   // Without confirmations from the other hosts, every metadata update stays open.
-  rig.drops = ({ kind }) => kind === kinds.POD_LAW_KEPT;
+  rig.drops = ({ kind }) => kind === kinds.POD_METADATA_STORED;
   return { rig, ann, ben };
 }
 

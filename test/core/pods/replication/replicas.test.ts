@@ -59,8 +59,10 @@ describe('a pod host that drops a replica', () => {
     bringNewer(rig, other, host, 98);
     // The second write and the deletion arrive while the first write is being stored.
     bringNewer(rig, other, host, 99);
-    const law = { pod: ann.podId(), policy: null, deletion: ann.deletion(), book: EMPTY_CONSENT_LOG };
-    rig.deliver(envelopeOf(kinds.POD_LAW, other, host, { law, seq: 1 }, { originBoot: 1, n: 100 }));
+    const metadata = { pod: ann.podId(), policy: null, deletion: ann.deletion(), book: EMPTY_CONSENT_LOG };
+    rig.deliver(
+      envelopeOf(kinds.POD_METADATA, other, host, { law: metadata, seq: 1 }, { originBoot: 1, n: 100 }),
+    );
     const before = rig.sent.length;
     rig.pump();
     rig.advance(5 * SECOND_US);

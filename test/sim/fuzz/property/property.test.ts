@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { applyStorm } from '../../../../sim/fuzz/property/apply-storm.ts';
+import { applyStorm } from '../../../../sim/fuzz/property/apply-schedule.ts';
 import { arbitraries } from '../../../../sim/fuzz/property/arbitraries.ts';
 import { checkProperty, type CheckOptions } from '../../../../sim/fuzz/property/property.ts';
 import type { Property } from '../../../../sim/fuzz/property/trial.ts';
-import { drawStorm, underStorm } from '../../../../sim/generators/storm.ts';
+import { drawFaultSchedule, underSchedule } from '../../../../sim/generators/fault-schedule.ts';
 import { loadScenario, loadScenarioText } from '../../../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 
@@ -49,11 +49,11 @@ describe('checkProperty', function () {
   this.timeout(120_000);
 
   it('adds adversaries to the given kinds of fault only on request', () => {
-    const maliceOf = (more: string, options: CheckOptions = {}) =>
+    const adversariesOf = (more: string, options: CheckOptions = {}) =>
       runsOf(town(more), { kinds: ['duplicate'], ...options }).flatMap(({ malice }) => malice!);
-    expect(maliceOf('')).to.deep.equal([]);
-    expect(maliceOf('', { adversaries: 1 })).not.to.deep.equal([]);
-    expect(maliceOf('swarm: { malice: 1 }')).not.to.deep.equal([]);
+    expect(adversariesOf('')).to.deep.equal([]);
+    expect(adversariesOf('', { adversaries: 1 })).not.to.deep.equal([]);
+    expect(adversariesOf('swarm: { malice: 1 }')).not.to.deep.equal([]);
   });
 
   it("runs the scenario's own faults and adversaries as written, unless scripted is false", () => {
@@ -194,15 +194,15 @@ describe('arbitraries.fuzzStorms', function () {
 
   it('yields the runs of watershed fuzz, as plain JSON', () => {
     const scenario = town(LATE_PAUSE);
-    for (const storm of fc.sample(arbitraries.fuzzStorms(scenario), { seed: 1, numRuns: 20 }))
-      expect(applyStorm(scenario, JSON.parse(JSON.stringify(storm)))).to.deep.equal(
-        underStorm({ ...scenario, seed: storm.seed! }, drawStorm(scenario, storm.seed!)),
+    for (const schedule of fc.sample(arbitraries.fuzzStorms(scenario), { seed: 1, numRuns: 20 }))
+      expect(applyStorm(scenario, JSON.parse(JSON.stringify(schedule)))).to.deep.equal(
+        underSchedule({ ...scenario, seed: schedule.seed! }, drawFaultSchedule(scenario, schedule.seed!)),
       );
   });
 
   it('keeps to the given kinds of fault', () => {
-    const storms = fc.sample(arbitraries.fuzzStorms(town(), ['pause']), { seed: 1, numRuns: 20 });
-    const used = storms.flatMap(({ faults, malice }) => [...faults.map(({ kind }) => kind), ...malice]);
+    const schedules = fc.sample(arbitraries.fuzzStorms(town(), ['pause']), { seed: 1, numRuns: 20 });
+    const used = schedules.flatMap(({ faults, malice }) => [...faults.map(({ kind }) => kind), ...malice]);
     expect([...new Set(used)]).to.deep.equal(['pause']);
   });
 

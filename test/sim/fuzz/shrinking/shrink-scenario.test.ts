@@ -6,8 +6,8 @@ import { drawFederation } from '../../../../sim/generators/federations/federatio
 import { loadFederation } from '../../../../sim/fuzz/federations.ts';
 import { findFailure } from '../../../../sim/fuzz/first-failure.ts';
 import { shrinkScenario } from '../../../../sim/fuzz/shrinking/shrink-scenario.ts';
-import { writeUnderStorm } from '../../../../sim/fuzz/shrinking/write-storm.ts';
-import { drawStorm, underStorm } from '../../../../sim/generators/storm.ts';
+import { writeUnderSchedule } from '../../../../sim/fuzz/shrinking/write-schedule.ts';
+import { drawFaultSchedule, underSchedule } from '../../../../sim/generators/fault-schedule.ts';
 import { formatScenarioYaml, rebaseIncludes } from '../../../../sim/scenario/format-yaml.ts';
 import { canonicalJson } from '../../../../sim/scenario/hash.ts';
 import { loadScenario, loadScenarioText, resolveWritten } from '../../../../sim/run/load.ts';
@@ -26,7 +26,7 @@ function essence(scenario: ResolvedScenario): object {
   const { startsWithinUs, computers, peerings } = scenario;
   const people = [...scenario.workloads, ...(scenario.agents ?? []), ...(scenario.pods ?? [])];
   // A fault with several pairs of sides is written as one fault per pair.
-  const harm = faults.flatMap((fault): object[] => {
+  const injected = faults.flatMap((fault): object[] => {
     if (!('from' in fault)) return [fault];
     const { more = [], ...first } = fault;
     return [first, ...more.map((sides) => ({ ...first, ...sides }))];
@@ -50,7 +50,7 @@ function essence(scenario: ResolvedScenario): object {
     models: scenario.models,
     asks: scenario.workloads.map(({ asks }) => asks),
     trade: peerings.flatMap(({ fromUs, price, pays }) => (fromUs < durationUs ? [{ price, pays }] : [])),
-    harm: harm.map((fault) => inOrder(fault)).sort(),
+    harm: injected.map((fault) => inOrder(fault)).sort(),
     orders: orders.map((order) => inOrder(order)),
     people: people.map(({ untilUs }) => Math.min(untilUs, durationUs)),
     agents: (scenario.agents ?? []).map(({ untilUs: _, ...group }) => group),
@@ -91,11 +91,11 @@ function inOrder(value: object): string {
 
 function expectEquivalent(written: RawScenario, scenario: ResolvedScenario, file: string): void {
   const { seed } = scenario;
-  const storm = drawStorm(scenario, seed);
-  const story = resolveWritten(writeUnderStorm(written, scenario, storm), file);
-  expect(story, `seed ${seed} can be read`).not.to.equal(null);
-  expect(essence(planRecoveryPhase(story!)), `seed ${seed}`).to.deep.equal(
-    essence(underStorm(scenario, storm)),
+  const schedule = drawFaultSchedule(scenario, seed);
+  const base = resolveWritten(writeUnderSchedule(written, scenario, schedule), file);
+  expect(base, `seed ${seed} can be read`).not.to.equal(null);
+  expect(essence(planRecoveryPhase(base!)), `seed ${seed}`).to.deep.equal(
+    essence(underSchedule(scenario, schedule)),
   );
 }
 
@@ -132,25 +132,27 @@ describe('a scenario with a random fault schedule', () => {
   it('repeats the same run from the file, with faults on all links of several clusters', () => {
     const seed = Array.from({ length: 200 }, (_, i) => i + 1).find((one) => {
       const scenario = loadFederation(one);
-      const { faults } = drawStorm(scenario, one);
+      const { faults } = drawFaultSchedule(scenario, one);
       return (
         scenario.clusters.length === 2 &&
         faults.some((fault) => 'only' in fault && fault.only?.[0] === 'RESPONSE/piece')
       );
     })!;
     const scenario = loadFederation(seed);
-    const storm = drawStorm(scenario, seed);
-    const written = resolveWritten(writeUnderStorm(drawFederation(seed), scenario, storm), FILE)!;
-    expect(simulate(written).world.digest()).to.equal(simulate(underStorm(scenario, storm)).world.digest());
+    const schedule = drawFaultSchedule(scenario, seed);
+    const written = resolveWritten(writeUnderSchedule(drawFederation(seed), scenario, schedule), FILE)!;
+    expect(simulate(written).world.digest()).to.equal(
+      simulate(underSchedule(scenario, schedule)).world.digest(),
+    );
   }).timeout(120_000);
 });
 
 describe('shrinking a scenario', () => {
-  const story = parseSource(FILE, SMALL).source!.data;
+  const base = parseSource(FILE, SMALL).source!.data;
   const failing: RawScenario = {
-    ...story,
+    ...base,
     faults: [
-      ...(story['faults'] as object[]),
+      ...(base['faults'] as object[]),
       { at: '30s', for: '40s', crash: 'france/helper' },
       { at: '20s', for: '5s', slowNode: { nodes: 'us-east', to: '50%' } },
     ],
@@ -183,6 +185,6 @@ describe('shrinking a scenario', () => {
   });
 
   it('returns null for a scenario that does not fail', () => {
-    expect(shrinkScenario(story, FILE)).to.equal(null);
+    expect(shrinkScenario(base, FILE)).to.equal(null);
   });
 });

@@ -1,17 +1,17 @@
 import { expect } from 'chai';
-import { drawStorm, type Storm } from '../../../../sim/generators/storm.ts';
-import { smallerStorms } from '../../../../sim/fuzz/shrinking/smaller-storms.ts';
-import { shrinkStorm, shrinkWhile } from '../../../../sim/fuzz/shrinking/shrink-storm.ts';
+import { drawFaultSchedule, type Storm } from '../../../../sim/generators/fault-schedule.ts';
+import { smallerSchedules } from '../../../../sim/fuzz/shrinking/smaller-schedules.ts';
+import { shrinkSchedule, shrinkWhile } from '../../../../sim/fuzz/shrinking/shrink-schedule.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
 import { itLong } from '../../../support/long.ts';
 
 const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1);
-const HARMFUL = SEEDS.map((seed) => drawStorm(tinyScenario(), seed));
+const HARMFUL = SEEDS.map((seed) => drawFaultSchedule(tinyScenario(), seed));
 
 describe('shrinking', () => {
   it('returns an empty schedule if every schedule fails', () => {
-    for (const storm of HARMFUL)
-      expect(shrinkWhile(storm, () => true).storm).to.deep.equal({
+    for (const schedule of HARMFUL)
+      expect(shrinkWhile(schedule, () => true).storm).to.deep.equal({
         faults: [],
         malice: [],
         orders: [],
@@ -21,10 +21,10 @@ describe('shrinking', () => {
   });
 
   it('keeps only the fault or adversary that causes the failure', () => {
-    const crashes = (storm: Storm): boolean => storm.faults.some(({ kind }) => kind === 'crash');
-    const isBetrayed = (storm: Storm): boolean => storm.malice.length > 0;
-    for (const storm of HARMFUL.filter(crashes)) {
-      const { faults, malice } = shrinkWhile(storm, crashes).storm;
+    const crashes = (schedule: Storm): boolean => schedule.faults.some(({ kind }) => kind === 'crash');
+    const isBetrayed = (schedule: Storm): boolean => schedule.malice.length > 0;
+    for (const schedule of HARMFUL.filter(crashes)) {
+      const { faults, malice } = shrinkWhile(schedule, crashes).storm;
       expect([faults.length, malice.length]).to.deep.equal([1, 0]);
       const [fault] = faults;
       if (fault.kind !== 'crash') throw new Error('expected a crash fault');
@@ -32,8 +32,8 @@ describe('shrinking', () => {
       expect(fault.untilUs! - fault.atUs).to.be.at.most(1_000);
       expect(fault.flap).to.equal(undefined);
     }
-    for (const storm of HARMFUL.filter(isBetrayed))
-      expect(shrinkWhile(storm, isBetrayed).storm)
+    for (const schedule of HARMFUL.filter(isBetrayed))
+      expect(shrinkWhile(schedule, isBetrayed).storm)
         .to.deep.include({ faults: [], orders: [] })
         .and.have.nested.property('malice.length', 1);
     expect(
@@ -42,9 +42,9 @@ describe('shrinking', () => {
   });
 
   itLong('proposes no larger schedule and no fault without a target', () => {
-    for (const storm of HARMFUL) {
-      const size = JSON.stringify(storm).length;
-      for (const smaller of smallerStorms(storm)) {
+    for (const schedule of HARMFUL) {
+      const size = JSON.stringify(schedule).length;
+      for (const smaller of smallerSchedules(schedule)) {
         expect(JSON.stringify(smaller).length).to.be.at.most(size + 1);
         for (const fault of smaller.faults) {
           if ('nodes' in fault) expect(fault.nodes).to.have.length.greaterThan(0);
@@ -56,6 +56,6 @@ describe('shrinking', () => {
   });
 
   it('returns null for a seed that does not fail', () => {
-    expect(shrinkStorm(tinyScenario(), 1)).to.equal(null);
+    expect(shrinkSchedule(tinyScenario(), 1)).to.equal(null);
   });
 });

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { loadFederation } from '../../../../sim/fuzz/federations.ts';
 import { runSeed } from '../../../../sim/fuzz/fuzz.ts';
 import { drawFederation } from '../../../../sim/generators/federations/federation.ts';
-import { hasOnlyRequests } from '../../../../sim/generators/membership/plots.ts';
-import { drawStorm, underStorm } from '../../../../sim/generators/storm.ts';
+import { hasOnlyRequests } from '../../../../sim/generators/membership/event-scripts.ts';
+import { drawFaultSchedule, underSchedule } from '../../../../sim/generators/fault-schedule.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 
 type Trait = (scenario: ResolvedScenario) => boolean;
@@ -62,7 +62,9 @@ describe('generated federations', () => {
       const { seed, nodes, notes = [] } = scenario;
       expect(nodes.length, `nodes of seed ${seed}`).to.be.within(3, 15);
       expect(notes, `notes of seed ${seed}`).to.deep.equal([]);
-      expect(underStorm(scenario, drawStorm(scenario, seed)).calm?.settled?.core).not.to.have.length(0);
+      expect(
+        underSchedule(scenario, drawFaultSchedule(scenario, seed)).calm?.settled?.core,
+      ).not.to.have.length(0);
     }
   }).timeout(120_000);
 

@@ -164,12 +164,12 @@ describe('discovery-true for directory removals', () => {
 
 describe('refusals-true', () => {
   const refuse = (body: object): string[] => {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const invariant = new RejectionCodesCheck(lineage);
     const refused = { code: 3, retryAfterUs: 1, struck: [], ...body };
     invariant.onSent(
       world,
-      said(worldly, { kind: REFUSED, from: FRANCE_FRONT, to: worldly.user, body: refused }),
+      said(unrestricted, { kind: REFUSED, from: FRANCE_FRONT, to: unrestricted.user, body: refused }),
     );
     expect(invariant.checked).to.equal(1);
     return told(invariant);
@@ -187,17 +187,19 @@ describe('refusals-true', () => {
   });
 
   it('detects a compute node that rejects a request for a false reason', () => {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const invariant = new RejectionCodesCheck(lineage);
     const way = { from: US_FRONT, to: US_COMPUTE };
-    invariant.onHandled(world, said(worldly, { kind: RUN, ...way, body: worldly.want }));
+    invariant.onHandled(world, said(unrestricted, { kind: RUN, ...way, body: unrestricted.want }));
     const back = { kind: REFUSED, from: US_COMPUTE, to: US_FRONT };
-    invariant.onSent(world, said(worldly, { ...back, body: { code: 3, struck: [] } }));
+    invariant.onSent(world, said(unrestricted, { ...back, body: { code: 3, struck: [] } }));
     expect(told(invariant)[0]).to.match(/us-east\/compute rejects it as overloaded, although it has room/);
-    invariant.onSent(world, said(worldly, { ...back, body: { code: 4, struck: [] } }));
+    invariant.onSent(world, said(unrestricted, { ...back, body: { code: 4, struck: [] } }));
     expect(told(invariant)[1]).to.match(/us-east\/compute rejects it as too late, although there is time/);
     // Another queued request may expire at the same moment.
-    const other = world.users.requests.find(({ user, n }) => user !== worldly.user || n !== worldly.n)!;
+    const other = world.users.requests.find(
+      ({ user, n }) => user !== unrestricted.user || n !== unrestricted.n,
+    )!;
     invariant.onSent(world, said(other, { ...back, body: { code: 4, struck: [] } }));
     expect(invariant.violated).to.equal(2);
   });
@@ -205,44 +207,49 @@ describe('refusals-true', () => {
 
 describe('refused-for-cause', () => {
   it('detects a request sent to another cluster although a local node could serve it', () => {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const invariant = new RejectionCauseCheck(lineage);
     const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
-    invariant.onSent(world, said(worldly, { kind: FIND, ...home, body: {} }));
+    invariant.onSent(world, said(unrestricted, { kind: FIND, ...home, body: {} }));
     const candidate = { peer: US_COMPUTE, region: 'americas/us-east', trust: 4, gpuMemoryBytes: 24e9 };
     const candidates = [{ ...candidate, isOffered: true, load: LOAD }];
-    invariant.onHandled(world, said(worldly, { kind: FOUND, ...home, body: { candidates, bridges: [] } }));
-    const body = { want: worldly.want, path: [], waitUs: null };
-    invariant.onSent(world, said(worldly, { kind: CROSS, from: US_FRONT, to: US_FRONT, body }));
+    invariant.onHandled(
+      world,
+      said(unrestricted, { kind: FOUND, ...home, body: { candidates, bridges: [] } }),
+    );
+    const body = { want: unrestricted.want, path: [], waitUs: null };
+    invariant.onSent(world, said(unrestricted, { kind: CROSS, from: US_FRONT, to: US_FRONT, body }));
     expect(told(invariant)[0]).to.match(
       /us-east\/front sent it to another cluster without trying .* us-east\/compute/,
     );
     const refuse = (to: number): string | undefined => {
       const refused = { code: 2, struck: [], retryAfterUs: 0 };
-      invariant.onSent(world, said(worldly, { kind: REFUSED, from: US_FRONT, to, body: refused }));
+      invariant.onSent(world, said(unrestricted, { kind: REFUSED, from: US_FRONT, to, body: refused }));
       return told(invariant)[1];
     };
     expect(refuse(US_FRONT), 'the bridge replies to its own gateway role').to.equal(undefined);
-    expect(refuse(worldly.user)).to.match(/us-east\/front rejected it without trying .* us-east\/compute/);
+    expect(refuse(unrestricted.user)).to.match(
+      /us-east\/front rejected it without trying .* us-east\/compute/,
+    );
   });
 
   it('detects a request that fails after a bridge-specific error without trying the other bridge', () => {
     const giveUp = (code: number): string[] => {
-      const { world, lineage, worldly } = createStage();
+      const { world, lineage, unrestricted } = createStage();
       const invariant = new RejectionCauseCheck(lineage);
       const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
-      invariant.onSent(world, said(worldly, { kind: FIND, ...home, body: {} }));
+      invariant.onSent(world, said(unrestricted, { kind: FIND, ...home, body: {} }));
       const found = { candidates: [], bridges: [US_COMPUTE, US_FRONT] };
-      invariant.onHandled(world, said(worldly, { kind: FOUND, ...home, body: found }));
+      invariant.onHandled(world, said(unrestricted, { kind: FOUND, ...home, body: found }));
       const asked = { from: US_FRONT, to: US_COMPUTE, attempt: 2 };
-      const body = { want: worldly.want, path: [], waitUs: null };
-      invariant.onSent(world, said(worldly, { kind: CROSS, ...asked, body }));
+      const body = { want: unrestricted.want, path: [], waitUs: null };
+      invariant.onSent(world, said(unrestricted, { kind: CROSS, ...asked, body }));
       const refused = { code, struck: [], retryAfterUs: 0 };
       const back = { from: US_COMPUTE, to: US_FRONT, attempt: 2 };
-      invariant.onHandled(world, said(worldly, { kind: REFUSED, ...back, body: refused }));
+      invariant.onHandled(world, said(unrestricted, { kind: REFUSED, ...back, body: refused }));
       invariant.onSent(
         world,
-        said(worldly, { kind: REFUSED, from: US_FRONT, to: worldly.user, body: refused }),
+        said(unrestricted, { kind: REFUSED, from: US_FRONT, to: unrestricted.user, body: refused }),
       );
       return told(invariant);
     };
@@ -255,14 +262,14 @@ describe('refused-for-cause', () => {
   });
 
   it('allows a bridge to reject a duplicate of an active request after the peering ends', () => {
-    const { world, lineage, worldly } = createStage({
+    const { world, lineage, unrestricted } = createStage({
       orders: [{ kind: 'unpeer', atUs: 50e6, between: ['france', 'us-east'] }],
     });
     const refuseAt = (nowUs: number): string[] => {
       world.nowUs = nowUs;
       const invariant = new RejectionCauseCheck(lineage);
       const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
-      invariant.onSent(world, said(worldly, { kind: FIND, ...home, body: {} }));
+      invariant.onSent(world, said(unrestricted, { kind: FIND, ...home, body: {} }));
       const candidate = {
         region: 'americas/us-east',
         trust: 4,
@@ -271,11 +278,14 @@ describe('refused-for-cause', () => {
         load: LOAD,
       };
       const candidates = [US_COMPUTE, FRANCE_COMPUTE].map((peer) => ({ ...candidate, peer }));
-      invariant.onHandled(world, said(worldly, { kind: FOUND, ...home, body: { candidates, bridges: [] } }));
-      const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, attempt: 2, body: worldly.want };
-      invariant.onSent(world, said(worldly, run));
+      invariant.onHandled(
+        world,
+        said(unrestricted, { kind: FOUND, ...home, body: { candidates, bridges: [] } }),
+      );
+      const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, attempt: 2, body: unrestricted.want };
+      invariant.onSent(world, said(unrestricted, run));
       const body = { code: 2, struck: [], retryAfterUs: 0 };
-      invariant.onSent(world, said(worldly, { kind: REFUSED, from: US_FRONT, to: FRANCE_FRONT, body }));
+      invariant.onSent(world, said(unrestricted, { kind: REFUSED, from: US_FRONT, to: FRANCE_FRONT, body }));
       return told(invariant);
     };
     expect(refuseAt(49e6)[0]).to.match(/us-east\/front fails the request without trying france\/compute/);

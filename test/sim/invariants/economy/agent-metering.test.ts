@@ -5,7 +5,7 @@ import type { Machine } from '../../../../sim/world/machine.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { load } from '../../support/scenario-text.ts';
 
-const STORY = `
+const SCENARIO = `
 scenario: agents-paid
 duration: 60s
 include: [regions.yaml, models.yaml, machines.yaml]
@@ -17,23 +17,23 @@ agents:
 
 describe('steps-counted', () => {
   it('accepts correct metering, and detects missing or extra charges for agent steps', () => {
-    const breachesWith = (harm: (uses: Map<string, unknown>) => void): string[] => {
+    const violationsWith = (inject: (uses: Map<string, unknown>) => void): string[] => {
       const onStep = ({ nowUs }: World, { node }: Machine): void => {
-        if (nowUs >= 40_000_000) for (const uses of archiveOf(node)?.uses.values() ?? []) harm(uses);
+        if (nowUs >= 40_000_000) for (const uses of archiveOf(node)?.uses.values() ?? []) inject(uses);
       };
-      const { checker } = simulate(load(STORY), { watchers: [{ onStep }] });
+      const { checker } = simulate(load(SCENARIO), { watchers: [{ onStep }] });
       const { checked, breaches } = checker.invariants.find(({ name }) => name === 'steps-counted')!;
       expect(checked).to.be.greaterThan(0);
       return breaches.map(({ what }) => what);
     };
-    expect(breachesWith(() => {})).to.deep.equal([]);
-    expect(breachesWith((uses) => uses.clear())[0]).to.match(
+    expect(violationsWith(() => {})).to.deep.equal([]);
+    expect(violationsWith((uses) => uses.clear())[0]).to.match(
       /is charged for 0 steps, but their agents have run [1-9]/,
     );
     const double = (uses: Map<string, unknown>): void => {
       for (const use of [...uses.values()]) uses.set('once more', use && { ...use, id: 'once more' });
     };
-    const [paid, done] = breachesWith(double)[0]!
+    const [paid, done] = violationsWith(double)[0]!
       .match(/\d+(?= steps|$)/g)!
       .map(Number);
     expect(paid).to.equal(done! + 1);

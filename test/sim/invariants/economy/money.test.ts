@@ -38,7 +38,7 @@ import { load, TOWN } from '../../support/scenario-text.ts';
 import { said } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
 
-const STORY = `
+const SCENARIO = `
 scenario: money
 duration: 30s
 ${TOWN.replace('count: 3, gpu', 'count: 2, gpu').replace('count: 3, threshold: 2', 'count: 2, threshold: 2')}
@@ -55,7 +55,7 @@ function run(): World {
     if (hasKind(envelope, [RECEIPT, LEDGER_SUBMIT, LEDGER_SUBMITTED]))
       heard.push(copyEnvelope(envelope, new Envelope()));
   };
-  const simulation = simulate(load(STORY), { watchers: [{ onSent }] });
+  const simulation = simulate(load(SCENARIO), { watchers: [{ onSent }] });
   expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
   for (const name of ['ledger-shown', 'ledgers-compared', 'money-entered', 'money-stored', 'priorities-true'])
     expect(simulation.checker.counts()[name]!.checked, name).to.be.above(3);

@@ -154,9 +154,9 @@ describe('settlement invariants', () => {
   it('settlements-whole detects a bridge that reports items from after the end of the period', () => {
     const bridges = world.machines.flatMap(({ spec }, i) => (spec.types.includes('bridge') ? [i] : []));
     const asker = bridges[0]!;
-    const teller = bridges.at(-1)!;
+    const validator = bridges.at(-1)!;
     const held = [
-      ...(world.machines[teller]!.node.features['settlement'] as Settlement).accounts.values(),
+      ...(world.machines[validator]!.node.features['settlement'] as Settlement).accounts.values(),
     ][0]!;
     const { account } = held;
     const items = [...held.batches.values()].flat();
@@ -165,7 +165,7 @@ describe('settlement invariants', () => {
       const say = (kind: number, from: number, body: object): void =>
         invariant.onSent(world, testEnvelope({ kind, from, origin: asker, n: 1, body }));
       say(SETTLEMENT_QUERY, asker, { account, number: 0, untilWallUs, after: '' });
-      say(SETTLEMENT_PAGE, teller, { account, number: 0, items });
+      say(SETTLEMENT_PAGE, validator, { account, number: 0, items });
       expect(invariant.checked).to.equal(1);
       return invariant.breaches.map(({ what }) => what);
     };

@@ -8,7 +8,7 @@ import type { Machine } from '../../../../sim/world/machine.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { load } from '../../support/scenario-text.ts';
 
-const STORY = `
+const SCENARIO = `
 scenario: stored
 duration: 100s
 regions: { eu/fr: { label: France, latitude: 48.9, longitude: 2.3 } }
@@ -23,7 +23,7 @@ parameters: { billingDay: 36s, billingMonth: 36s }
 
 describe('pod storage metering', () => {
   it('R2-1, R2-7: bills MiB-hours once a day, regardless of the number of replicas', () => {
-    const simulation = simulate(load(STORY));
+    const simulation = simulate(load(SCENARIO));
     const { world } = simulation;
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
     const [account] = world.treasurers.list[0].billing.accounts;
@@ -41,7 +41,7 @@ describe('pod storage metering', () => {
   });
 
   it('does not consume lifeline requests', () => {
-    const { world } = simulate(load(STORY));
+    const { world } = simulate(load(SCENARIO));
     const [{ subscriber, wallUs }] = world.treasurers.list[0].billing.accounts[0].uses;
     const shown = world.machines.map(({ node }) => accountStatusOf(node, subscriber, wallUs).lifelinesLeft);
     expect([...new Set(shown)]).to.deep.equal([20]);
@@ -57,7 +57,7 @@ describe('pod storage metering', () => {
         for (const uses of archiveOf(node)?.uses.values() ?? [])
           for (const use of [...uses.values()].slice(-1)) uses.set(changed(use).id, changed(use));
       };
-      const { breaches } = simulate(load(STORY), { watchers: [{ onStep }] }).checker.invariants.find(
+      const { breaches } = simulate(load(SCENARIO), { watchers: [{ onStep }] }).checker.invariants.find(
         ({ name }) => name === 'storage-counted',
       )!;
       expect(breaches[0]?.what).to.match(told);
@@ -68,7 +68,7 @@ describe('pod storage metering', () => {
     const onStep = ({ machines }: World, { node }: Machine): void => {
       if (node === machines[0].node) Object.assign(node.features, { storage: null });
     };
-    const { checker } = simulate(load(STORY), { watchers: [{ onStep }] });
+    const { checker } = simulate(load(SCENARIO), { watchers: [{ onStep }] });
     expect(checker.breaches()[0]).to.include({ invariant: 'replicas-metered' });
   });
 });

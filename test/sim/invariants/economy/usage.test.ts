@@ -22,7 +22,7 @@ import { said } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
 import { LifelineAllowanceCheck } from '../../../../sim/invariants/economy/usage/lifeline-allowance.ts';
 
-const STORY = `
+const SCENARIO = `
 scenario: money
 duration: 30s
 ${TOWN}users: [{ in: france, people: 3, rate: 60/min, until: 20s, deadline: 5s, demand: steady, asks: [{ model: lifeos/a-v1 }] }]
@@ -36,7 +36,7 @@ function setStage(): { world: World; receipt: TestEnvelope; request: UserRequest
   const onSent = (_: World, envelope: Envelope): void => {
     if (envelope.kind === RECEIPT) receipts.push(copyEnvelope(envelope, new Envelope()));
   };
-  const simulation = simulate(load(STORY), { watchers: [{ onSent }] });
+  const simulation = simulate(load(SCENARIO), { watchers: [{ onSent }] });
   const { world } = simulation;
   expect(simulation.verdict().verdict).to.equal('pass');
   for (const name of ['uses-counted', 'uses-kept', 'lifelines-first', 'bills-true'])

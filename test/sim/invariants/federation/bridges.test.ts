@@ -29,9 +29,9 @@ describe('exports-honoured', () => {
   /** Delivers France's first request for `b` to a compute node at `atUs`. */
   function run(stage: Stage, from: number, to: number, atUs = 30e6): Invariant {
     const invariant = new ExportedModelsCheck(stage.lineage);
-    const { worldly, world } = stage;
+    const { unrestricted, world } = stage;
     world.nowUs = atUs;
-    const envelope = said(worldly, { kind: RUN, from, to, body: worldly.want });
+    const envelope = said(unrestricted, { kind: RUN, from, to, body: unrestricted.want });
     invariant.onHandled(world, envelope);
     return invariant;
   }
@@ -65,7 +65,7 @@ describe('one-crossing', () => {
   function cross(from: number, to: number, path: string[], mayCross = true): Invariant {
     const stage = createStage();
     const invariant = new SingleCrossingCheck(stage.lineage);
-    const request = mayCross ? stage.worldly : stage.european;
+    const request = mayCross ? stage.unrestricted : stage.european;
     const body = { want: request.want, path };
     invariant.onHandled(stage.world, said(request, { kind: CROSS, from, to, body }));
     return invariant;

@@ -214,7 +214,7 @@ describe('alarms-kept', () => {
   });
 
   it('detects a late wake-up time and a call without a timeout', () => {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const invariant = new TimersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     invariant.onTick(world);
@@ -223,12 +223,12 @@ describe('alarms-kept', () => {
     invariant.onTick(world);
     expect(told(invariant)).to.deep.equal(['france/front would not wake in time with its heartbeat']);
     const { searches } = node.gateway!.searcher;
-    const { user: origin, n } = worldly;
+    const { user: origin, n } = unrestricted;
     const search = { key: 1, origin, originBoot: 0, n, asked: FRANCE_COMPUTE, silentAtUs: 5, deadlineUs: 9 };
     searches.add(search as Search, 5);
     const ask = (dueUs: number): number => {
       searches.deadlines.set(1, dueUs);
-      invariant.onSent(world, said(worldly, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
+      invariant.onSent(world, said(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
       return invariant.violated;
     };
     expect([ask(5), ask(9)]).to.deep.equal([1, 2]);

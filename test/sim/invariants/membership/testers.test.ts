@@ -16,7 +16,7 @@ import { codeOf } from '../../../../sim/conform/test-client.ts';
 import { TestSession } from '../../../../sim/conform/test-session.ts';
 import { loadScenarioText } from '../../../../sim/run/load.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
-import { inventValue } from '../../../../sim/malice/alterations.ts';
+import { inventValue } from '../../../../sim/adversaries/alterations.ts';
 import { testersOf } from '../../../../sim/people/operators/testers.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { TesterIsolationCheck } from '../../../../sim/invariants/membership/tester-isolation.ts';

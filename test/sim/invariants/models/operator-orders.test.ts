@@ -39,18 +39,21 @@ describe('invariants for operator orders', () => {
     const nodes = tinyScenario().nodes.map((node) =>
       node.name === 'france/compute' ? { ...node, attestedTrust: 2 } : node,
     );
-    const { world, lineage, worldly } = createStage({ nodes });
+    const { world, lineage, unrestricted } = createStage({ nodes });
     const invariant = new RateLimitsCheck(lineage);
     const ask = (n: number, kind: number): void => {
       world.events++;
-      const spec = { ...worldly.want, minTrust: 2 };
-      const run = said(worldly, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: spec });
+      const spec = { ...unrestricted.want, minTrust: 2 };
+      const run = said(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: spec });
       invariant.onHandled(world, Object.assign(run, { n }));
       invariant.onSent(
         world,
-        Object.assign(said(worldly, { kind, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: { code: 3 } }), {
-          n,
-        }),
+        Object.assign(
+          said(unrestricted, { kind, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: { code: 3 } }),
+          {
+            n,
+          },
+        ),
       );
     };
     ask(0, REFUSED);
@@ -131,14 +134,17 @@ describe('invariants for operator orders', () => {
   });
 
   it('peerings-kept detects requests accepted under a withdrawn peering, and wrong offers or exports', () => {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const machine = world.machines[US_FRONT];
     const { agreements, sessions } = machine.node.bridge!;
     const invariant = new PeeringUpdatesCheck(lineage);
     const cross = (): number => {
-      const body = { want: worldly.want, path: ['france'], waitUs: null };
-      invariant.onHandled(world, said(worldly, { kind: CROSS, from: FRANCE_FRONT, to: US_FRONT, body }));
-      invariant.onSent(world, said(worldly, { kind: WORKING, from: US_FRONT, to: FRANCE_FRONT, body: {} }));
+      const body = { want: unrestricted.want, path: ['france'], waitUs: null };
+      invariant.onHandled(world, said(unrestricted, { kind: CROSS, from: FRANCE_FRONT, to: US_FRONT, body }));
+      invariant.onSent(
+        world,
+        said(unrestricted, { kind: WORKING, from: US_FRONT, to: FRANCE_FRONT, body: {} }),
+      );
       return invariant.violated;
     };
     expect(cross()).to.equal(0);

@@ -29,7 +29,7 @@ function setUp() {
   return { world, lineage: checker.lineage, pod, copy, version: copy.versions[0], say };
 }
 
-const breachesOf = ({ breaches }: Invariant): string => breaches.map(({ what }) => what).join('\n');
+const violationsOf = ({ breaches }: Invariant): string => breaches.map(({ what }) => what).join('\n');
 
 describe('invariants of chunked pods', () => {
   it('pods-at-home detects a chunk that is sent to a forbidden region', () => {
@@ -37,7 +37,7 @@ describe('invariants of chunked pods', () => {
     const invariant = new DataResidencyCheck(lineage);
     const [chunk] = version.chunks!;
     invariant.onSent(world, say(POD_CHUNK, HOST, ABROAD, { pod: pod.id, hash: chunk.hash, chunk }));
-    expect(breachesOf(invariant)).to.match(/which its policy forbids/);
+    expect(violationsOf(invariant)).to.match(/which its policy forbids/);
   });
 
   it('reads-fresh detects an overwritten version in a read that is not marked', () => {
@@ -47,7 +47,7 @@ describe('invariants of chunked pods', () => {
       const invariant = new FreshReadsCheck(lineage);
       const body = { copy: { ...copy, versions: [] }, listed: [listed], mayBeStale };
       invariant.onHandled(world, say(POD_FOUND, FRONT, pod.owner, body, { origin: pod.owner, n }));
-      return breachesOf(invariant);
+      return violationsOf(invariant);
     };
     const old = { ...version, n: world.podOwners.writeOf(version)!.parents[0].n };
     expect([read(version, null), read(old, true)]).to.deep.equal(['', '']);
@@ -62,7 +62,7 @@ describe('invariants of chunked pods', () => {
         pod: { pod: pod.id, copy: { ...copy, versions: [{ ...version, chunks: chunks! }] } },
       });
       invariant.onSent(world, say(STORE, host, DISK, { writes: [{ key: `pod/${pod.id}`, record }] }));
-      return breachesOf(invariant);
+      return violationsOf(invariant);
     };
     expect(store(HOST, version.chunks)).to.equal('');
     expect(store(HOST, version.chunks!.slice(1))).to.match(/not a finished upload/);
@@ -76,7 +76,7 @@ describe('invariants of chunked pods', () => {
     const after = (seconds: number): string => {
       world.nowUs += seconds * SECOND_US;
       invariant.onTick(world);
-      return breachesOf(invariant);
+      return violationsOf(invariant);
     };
     expect([after(0), after(600)]).to.deep.equal(['', '']);
     expect(after(60)).to.match(/still stores an abandoned upload/);
@@ -87,7 +87,7 @@ describe('invariants of chunked pods', () => {
     const invariant = new VerifiedErasuresCheck(lineage);
     const erase = (): string => {
       invariant.onSent(world, say(STORE, HOST, DISK, { writes: [{ key: `pod/${pod.id}`, record: null }] }));
-      return breachesOf(invariant);
+      return violationsOf(invariant);
     };
     const chunk = version.chunks![1];
     world.machines[HOST + 1].platter.damaged.add(chunk.hash);
@@ -105,7 +105,7 @@ describe('invariants of chunked pods', () => {
     const key = `pod/${pod.id}`;
     const erase = (): string => {
       invariant.onSent(world, say(STORE, HOST, DISK, { writes: [{ key, record: null }] }));
-      return breachesOf(invariant);
+      return violationsOf(invariant);
     };
     invariant.onSent(world, say(VERIFY_RECORDS, HOST + 1, DISK, { pod: pod.id }));
     for (const other of [HOST + 1, HOST + 2]) world.machines[other].platter.rotten.add(key);
@@ -129,8 +129,8 @@ describe('invariants of chunked pods', () => {
       return isAdmitted;
     };
     for (let i = 0; i < 12; i++) expect(pull(`chunk-${i}`)).to.equal(true);
-    expect(breachesOf(invariant)).to.equal('');
+    expect(violationsOf(invariant)).to.equal('');
     expect(pull('one more')).to.equal(false);
-    expect(breachesOf(invariant)).to.match(/pulled bytes filled its buffer/);
+    expect(violationsOf(invariant)).to.match(/pulled bytes filled its buffer/);
   });
 });

@@ -10,8 +10,8 @@ import {
   POD_COPY,
   POD_FOUND,
   POD_KEPT,
-  POD_LAW,
-  POD_LAW_KEPT,
+  POD_METADATA,
+  POD_METADATA_STORED,
   POD_OFFER,
   POD_READ,
   POD_RULE,
@@ -214,9 +214,9 @@ describe('local invariants of pod hosts', () => {
     expect(invariant.violated).to.equal(2);
     expect(told(invariant)).to.match(/host-2 acknowledges a replica, but its disk lacks the write pod-/);
     const confirm = (isDeleted = false): void => {
-      invariant.onHandled(world, say(POD_LAW, 1, 2, { law: policies, seq: 1 }));
+      invariant.onHandled(world, say(POD_METADATA, 1, 2, { law: policies, seq: 1 }));
       const body = { pod: pod.id, version: 1, isDeleted, seq: 1, inUseUs: 0, circle: [] };
-      invariant.onSent(world, say(POD_LAW_KEPT, 2, 1, body, { origin: 1 }));
+      invariant.onSent(world, say(POD_METADATA_STORED, 2, 1, body, { origin: 1 }));
     };
     confirm();
     expect(invariant.violated).to.equal(2);
@@ -422,10 +422,10 @@ describe('local invariants of pod hosts', () => {
     peerHost.grantedUs++;
     ask();
     expect(told(invariant)).to.match(/times a lease from later than its request/);
-    const grant = (laws: object[]): number => {
+    const grant = (metadata: object[]): number => {
       const before = invariant.violated;
       invariant.onHandled(world, say(LEASE, 2, 1, { wantsLaws: true, boot: bootCount, seen: 0 }));
-      const body = { isComplete: true, seen: pods!.lawSeq, laws };
+      const body = { isComplete: true, seen: pods!.lawSeq, laws: metadata };
       invariant.onSent(world, say(LEASED, 1, 2, body, { origin: 2 }));
       return invariant.violated - before;
     };
@@ -450,7 +450,7 @@ describe('local invariants of pod hosts', () => {
       invariant.onSent(world, say(POD_FOUND, 1, FRONT, body, { origin: FRONT, n }));
     };
     const confirm = (inUseUs: number): number => {
-      invariant.onSent(world, say(POD_LAW_KEPT, 1, 2, { pod: pod.id, inUseUs }));
+      invariant.onSent(world, say(POD_METADATA_STORED, 1, 2, { pod: pod.id, inUseUs }));
       return invariant.violated;
     };
     give(0, 1);

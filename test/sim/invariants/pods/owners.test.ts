@@ -148,15 +148,15 @@ describe('invariants for pod owners', () => {
   });
 
   it('pods-at-home allows replication under an old policy only after an operator has reset the majority', () => {
-    const breachesWith = ({ knowing = 0, wiped = 0, isReset = false }): number => {
+    const violationsWith = ({ knowing = 0, wiped = 0, isReset = false }): number => {
       const { world, lineage, pod, say } = setPods();
       const [{ document }] = pod.policies;
       const moved = { ...document, terms: { ...document.terms, version: 2, homeRegion: 'eu/de' } };
       pod.policies.push({ document: moved, askedUs: 0, inForceUs: 0 });
       const others = podHostsOf(world, 0).slice(1);
       for (const host of others.slice(0, knowing)) {
-        const podLaw = { ...policiesOn(host, pod.id)!, policy: moved };
-        host.platter.records.set(`pod-law/${pod.id}`, recordOf({ podLaw }));
+        const podMetadata = { ...policiesOn(host, pod.id)!, policy: moved };
+        host.platter.records.set(`pod-law/${pod.id}`, recordOf({ podLaw: podMetadata }));
       }
       for (const host of [world.machines[HOST], ...others].slice(0, wiped))
         Object.defineProperty(host, 'diskLostUs', { value: world.nowUs });
@@ -165,10 +165,10 @@ describe('invariants for pod owners', () => {
       invariant.onSent(world, say(POD_COPY, HOST, { copy: copyOn(world.machines[HOST], pod.id) }));
       return invariant.violated;
     };
-    expect(breachesWith({ knowing: 2, wiped: 0 })).to.equal(1);
-    expect(breachesWith({ knowing: 3, wiped: 1 })).to.equal(1);
-    expect(breachesWith({ knowing: 3, wiped: 2 })).to.equal(1);
-    expect(breachesWith({ knowing: 3, wiped: 2, isReset: true })).to.equal(0);
+    expect(violationsWith({ knowing: 2, wiped: 0 })).to.equal(1);
+    expect(violationsWith({ knowing: 3, wiped: 1 })).to.equal(1);
+    expect(violationsWith({ knowing: 3, wiped: 2 })).to.equal(1);
+    expect(violationsWith({ knowing: 3, wiped: 2, isReset: true })).to.equal(0);
   });
 
   it('retention-kept detects an overwritten version that is kept without a legal hold', () => {

@@ -6,7 +6,7 @@ import {
   POD_DELETE,
   POD_DELETED,
   POD_FOUND,
-  POD_LAW_KEPT,
+  POD_METADATA_STORED,
   POD_READ,
   STORE,
 } from '../../../../core/schema/kinds.ts';
@@ -115,7 +115,7 @@ describe('pod invariants in a healthy cluster', () => {
       return invariant.violated;
     };
     const confirm = (host: number): void =>
-      invariant.onHandled(world, say(POD_LAW_KEPT, host, 1, { pod: pod.id, isDeleted: true }));
+      invariant.onHandled(world, say(POD_METADATA_STORED, host, 1, { pod: pod.id, isDeleted: true }));
     for (const host of [2, 3]) confirm(host);
     expect(certify()).to.equal(1);
     expect(told(invariant)).to.match(

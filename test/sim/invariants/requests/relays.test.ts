@@ -6,14 +6,14 @@ import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_COMPUTE, US_FRONT }
 describe('requests-relayed', () => {
   /** A gateway receives a request and forwards it to `asked` one second later. */
   function pass(changes: object, ...asked: number[]): string {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const invariant = new ForwardingCheck(lineage);
-    const { want, user } = worldly;
-    invariant.onHandled(world, said(worldly, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
+    const { want, user } = unrestricted;
+    invariant.onHandled(world, said(unrestricted, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
     world.nowUs += 1_000_000;
     const body = { ...want, timeLeftUs: want.timeLeftUs - 1_000_000, ...changes };
     for (const to of asked)
-      invariant.onSent(world, said(worldly, { kind: RUN, from: FRANCE_FRONT, to, body }));
+      invariant.onSent(world, said(unrestricted, { kind: RUN, from: FRANCE_FRONT, to, body }));
     expect(invariant.checked).to.equal(asked.length);
     return invariant.breaches.map(({ what }) => what.replace(/^.*: /, '')).join('; ');
   }
@@ -32,17 +32,17 @@ describe('requests-relayed', () => {
   });
 
   it('detects a forwarded request that was never received, and one held past its deadline', () => {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const invariant = new ForwardingCheck(lineage);
-    const { want, user } = worldly;
-    const run = said(worldly, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: want });
+    const { want, user } = unrestricted;
+    const run = said(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: want });
     invariant.onSent(world, run);
     expect(invariant.breaches[0].what).to.match(/without having received the request/);
     const take = (): void =>
-      invariant.onHandled(world, said(worldly, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
+      invariant.onHandled(world, said(unrestricted, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
     take();
     const answer = { kind: REFUSED, from: FRANCE_FRONT, to: user, body: {} };
-    invariant.onSent(world, said(worldly, answer));
+    invariant.onSent(world, said(unrestricted, answer));
     world.nowUs += 40_000_000;
     invariant.onTick(world);
     expect(invariant.violated).to.equal(1);

@@ -38,30 +38,33 @@ describe('request invariants', () => {
   let stage: Stage;
   before(() => (stage = createStage()));
 
-  function breachesOf(invariant: Invariant): string[] {
+  function violationsOf(invariant: Invariant): string[] {
     return invariant.breaches.map(({ what }) => what);
   }
 
   describe('one-outcome', () => {
     it('detects an answer released by two gateways, or by one gateway across a restart', () => {
       for (const second of [US_FRONT, FRANCE_FRONT]) {
-        const { world, lineage, worldly } = createStage();
+        const { world, lineage, unrestricted } = createStage();
         const invariant = new SingleOutcomeCheck(lineage);
-        invariant.onNoted(world, said(worldly, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
+        invariant.onNoted(world, said(unrestricted, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
         world.machines[FRANCE_FRONT].lives++;
-        invariant.onNoted(world, said(worldly, { kind: NOTED, from: second, body: outcome(OK) }));
+        invariant.onNoted(world, said(unrestricted, { kind: NOTED, from: second, body: outcome(OK) }));
         expect([invariant.checked, invariant.violated]).to.deep.equal([2, 1]);
-        expect(breachesOf(invariant)[0]).to.match(
+        expect(violationsOf(invariant)[0]).to.match(
           /a second answer released by .* after one by france\/front/,
         );
       }
     });
 
     it('detects an answer and a rejection for one request, but allows a repeated answer', () => {
-      const { world, lineage, worldly } = stage;
+      const { world, lineage, unrestricted } = stage;
       const invariant = new SingleOutcomeCheck(lineage);
       const tell = (kind: number, body: unknown) =>
-        invariant.onSent(world, said(worldly, { kind, from: FRANCE_FRONT, to: worldly.user, body }));
+        invariant.onSent(
+          world,
+          said(unrestricted, { kind, from: FRANCE_FRONT, to: unrestricted.user, body }),
+        );
       tell(ANSWER, answer('x'));
       tell(ANSWER, answer('x'));
       expect([invariant.checked, invariant.violated]).to.deep.equal([2, 0]);
@@ -70,12 +73,12 @@ describe('request invariants', () => {
     });
 
     it('detects a gateway that reopens a request while it still remembers rejecting it', () => {
-      const { world, lineage, worldly } = createStage();
+      const { world, lineage, unrestricted } = createStage();
       const invariant = new SingleOutcomeCheck(lineage);
       const open = (): number => {
         invariant.onNoted(
           world,
-          said(worldly, { kind: NOTED, from: FRANCE_FRONT, body: { note: NOTE_OPENED } }),
+          said(unrestricted, { kind: NOTED, from: FRANCE_FRONT, body: { note: NOTE_OPENED } }),
         );
         return invariant.violated;
       };
@@ -83,10 +86,10 @@ describe('request invariants', () => {
       const refused = {
         kind: REFUSED,
         from: FRANCE_FRONT,
-        to: worldly.user,
+        to: unrestricted.user,
         body: { code: NO_CAPABLE_NODE },
       };
-      invariant.onSent(world, said(worldly, refused));
+      invariant.onSent(world, said(unrestricted, refused));
       expect(open()).to.equal(1);
       world.nowUs += 120_000_000;
       expect(open()).to.equal(1);
@@ -106,18 +109,21 @@ describe('request invariants', () => {
 
     /** A gateway looks up candidates, calls one if `asks` is set, and then rejects the request. */
     function play(candidates: Candidate[], { asks = false, heardAttempt = 1, code = NO_CAPABLE_NODE } = {}) {
-      const { world, lineage, worldly } = stage;
+      const { world, lineage, unrestricted } = stage;
       const invariant = new RejectionCauseCheck(lineage);
       const by = { from: US_FRONT, to: FRANCE_FRONT };
-      invariant.onSent(world, said(worldly, { kind: FIND, ...by, attempt: 1, body: {} }));
+      invariant.onSent(world, said(unrestricted, { kind: FIND, ...by, attempt: 1, body: {} }));
       const found = { candidates, bridges: [], isModelKnown: true };
       invariant.onHandled(
         world,
-        said(worldly, { kind: FOUND, to: US_FRONT, attempt: heardAttempt, body: found }),
+        said(unrestricted, { kind: FOUND, to: US_FRONT, attempt: heardAttempt, body: found }),
       );
       if (asks)
-        invariant.onSent(world, said(worldly, { kind: RUN, ...by, to: US_COMPUTE, body: worldly.want }));
-      invariant.onSent(world, said(worldly, { kind: REFUSED, ...by, body: { code } }));
+        invariant.onSent(
+          world,
+          said(unrestricted, { kind: RUN, ...by, to: US_COMPUTE, body: unrestricted.want }),
+        );
+      invariant.onSent(world, said(unrestricted, { kind: REFUSED, ...by, body: { code } }));
       return [invariant.checked, invariant.violated];
     }
 
@@ -141,16 +147,16 @@ describe('request invariants', () => {
     });
 
     it('accepts a rejection by a gateway that tried itself and found no other candidate', () => {
-      const { world, lineage, worldly } = stage;
+      const { world, lineage, unrestricted } = stage;
       const invariant = new RejectionCauseCheck(lineage);
       const say = (kind: number, to: number, body: object) =>
-        invariant.onSent(world, said(worldly, { kind, from: US_FRONT, to, attempt: 1, body }));
-      say(RUN, US_FRONT, worldly.want);
+        invariant.onSent(world, said(unrestricted, { kind, from: US_FRONT, to, attempt: 1, body }));
+      say(RUN, US_FRONT, unrestricted.want);
       say(REFUSED, US_FRONT, { code: NO_CAPABLE_NODE });
       say(FIND, FRANCE_FRONT, {});
       const found = { candidates: [candidate({ peer: US_FRONT })], bridges: [], isModelKnown: true };
-      invariant.onHandled(world, said(worldly, { kind: FOUND, to: US_FRONT, attempt: 1, body: found }));
-      say(REFUSED, worldly.user, { code: NO_CAPABLE_NODE });
+      invariant.onHandled(world, said(unrestricted, { kind: FOUND, to: US_FRONT, attempt: 1, body: found }));
+      say(REFUSED, unrestricted.user, { code: NO_CAPABLE_NODE });
       expect([invariant.checked, invariant.violated]).to.deep.equal([2, 0]);
     });
 
@@ -162,18 +168,18 @@ describe('request invariants', () => {
   describe('work-once', () => {
     /** A node receives the given attempts and runs the job `runs` times. The first `failed` runs fail. */
     function play(attempts: number[], runs: number, failed = 0) {
-      const { world, lineage, worldly } = stage;
+      const { world, lineage, unrestricted } = stage;
       const invariant = new DuplicateExecutionCheck(lineage);
       const to = US_COMPUTE;
       for (const attempt of attempts) {
-        const run = { kind: RUN, from: US_FRONT, to, attempt, body: worldly.want };
-        invariant.onHandled(world, said(worldly, run));
+        const run = { kind: RUN, from: US_FRONT, to, attempt, body: unrestricted.want };
+        invariant.onHandled(world, said(unrestricted, run));
       }
       for (let n = 1; n <= runs; n++) {
-        invariant.onSent(world, said(worldly, { kind: INFER, from: to, n, body: worldly.want }));
+        invariant.onSent(world, said(unrestricted, { kind: INFER, from: to, n, body: unrestricted.want }));
         if (n > failed) continue;
         const body = { answer: null };
-        invariant.onHandled(world, said(worldly, { kind: INFERRED, from: ACCELERATOR, to, n, body }));
+        invariant.onHandled(world, said(unrestricted, { kind: INFERRED, from: ACCELERATOR, to, n, body }));
       }
       return [invariant.checked, invariant.violated];
     }
@@ -181,16 +187,19 @@ describe('request invariants', () => {
     it('detects a duplicate request that runs again', () => expect(play([1, 1], 2)).to.deep.equal([2, 1]));
 
     it('detects a job that starts after its deadline', () => {
-      const { world, lineage, worldly } = createStage();
+      const { world, lineage, unrestricted } = createStage();
       const invariant = new DuplicateExecutionCheck(lineage);
-      const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want };
-      invariant.onHandled(world, said(worldly, run));
+      const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want };
+      invariant.onHandled(world, said(unrestricted, run));
       const beginAfter = (us: number): number => {
         world.nowUs += us;
-        invariant.onSent(world, said(worldly, { kind: INFER, from: US_COMPUTE, n: 1, body: worldly.want }));
-        return breachesOf(invariant).filter((what) => what.includes('after its deadline')).length;
+        invariant.onSent(
+          world,
+          said(unrestricted, { kind: INFER, from: US_COMPUTE, n: 1, body: unrestricted.want }),
+        );
+        return violationsOf(invariant).filter((what) => what.includes('after its deadline')).length;
       };
-      expect([beginAfter(worldly.want.timeLeftUs), beginAfter(10_000)]).to.deep.equal([0, 1]);
+      expect([beginAfter(unrestricted.want.timeLeftUs), beginAfter(10_000)]).to.deep.equal([0, 1]);
     });
 
     it('accepts one run per attempt, and a rerun after a failure', () => {
@@ -200,14 +209,17 @@ describe('request invariants', () => {
     });
 
     it('accepts a second run of an attempt only after a restart', () => {
-      const { world, lineage, worldly } = stage;
+      const { world, lineage, unrestricted } = stage;
       const invariant = new DuplicateExecutionCheck(lineage);
       const run = (): number => {
         invariant.onHandled(
           world,
-          said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want }),
+          said(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want }),
         );
-        invariant.onSent(world, said(worldly, { kind: INFER, from: US_COMPUTE, body: worldly.want }));
+        invariant.onSent(
+          world,
+          said(unrestricted, { kind: INFER, from: US_COMPUTE, body: unrestricted.want }),
+        );
         return invariant.violated;
       };
       expect(run()).to.equal(0);
@@ -218,16 +230,16 @@ describe('request invariants', () => {
 
   describe('deadlines-kept', () => {
     it('detects a late answer only when it is more than 30 s past the deadline', () => {
-      const { world, lineage, worldly } = createStage();
+      const { world, lineage, unrestricted } = createStage();
       const invariant = new DeadlinesCheck(lineage);
       const release = () =>
-        invariant.onNoted(world, said(worldly, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
-      world.nowUs = worldly.askedUs + worldly.want.timeLeftUs + 30_000_000;
+        invariant.onNoted(world, said(unrestricted, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
+      world.nowUs = unrestricted.askedUs + unrestricted.want.timeLeftUs + 30_000_000;
       release();
       expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
       world.nowUs++;
       release();
-      expect(breachesOf(invariant)[0]).to.match(/released an answer 30000001 µs after the deadline/);
+      expect(violationsOf(invariant)[0]).to.match(/released an answer 30000001 µs after the deadline/);
     });
 
     it('detects a premature deadline error, unless it is relayed from the callee', () => {
@@ -237,20 +249,26 @@ describe('request invariants', () => {
         [1_000_000, true, 0],
         [60_000_000, false, 0],
       ] as const) {
-        const { world, lineage, worldly } = createStage();
+        const { world, lineage, unrestricted } = createStage();
         const invariant = new DeadlinesCheck(lineage);
-        const { user, askedUs } = worldly;
-        const want = { ...worldly.want, notAfterWallUs: WALL_EPOCH_US * 2 };
+        const { user, askedUs } = unrestricted;
+        const want = { ...unrestricted.want, notAfterWallUs: WALL_EPOCH_US * 2 };
         world.nowUs = askedUs;
         const refused = { kind: REFUSED, body: { code: TOO_LATE } };
-        invariant.onHandled(world, said(worldly, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
+        invariant.onHandled(
+          world,
+          said(unrestricted, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }),
+        );
         world.nowUs += afterUs;
         if (isTold)
-          invariant.onHandled(world, said(worldly, { ...refused, from: FRANCE_COMPUTE, to: FRANCE_FRONT }));
-        invariant.onSent(world, said(worldly, { ...refused, from: FRANCE_FRONT, to: user }));
+          invariant.onHandled(
+            world,
+            said(unrestricted, { ...refused, from: FRANCE_COMPUTE, to: FRANCE_FRONT }),
+          );
+        invariant.onSent(world, said(unrestricted, { ...refused, from: FRANCE_FRONT, to: user }));
         expect([invariant.checked, invariant.violated]).to.deep.equal([1, violated]);
         if (violated > 0)
-          expect(breachesOf(invariant)[0]).to.match(/front reports the deadline as exceeded \d+ µs early/);
+          expect(violationsOf(invariant)[0]).to.match(/front reports the deadline as exceeded \d+ µs early/);
       }
     });
 
@@ -259,17 +277,25 @@ describe('request invariants', () => {
         [0, 0],
         [10_000, 1],
       ]) {
-        const { world, lineage, worldly } = createStage();
+        const { world, lineage, unrestricted } = createStage();
         const invariant = new DeadlinesCheck(lineage);
         const take = () =>
           invariant.onHandled(
             world,
-            said(worldly, { kind: ASK, from: worldly.user, to: FRANCE_FRONT, body: worldly.want }),
+            said(unrestricted, {
+              kind: ASK,
+              from: unrestricted.user,
+              to: FRANCE_FRONT,
+              body: unrestricted.want,
+            }),
           );
         const tell = (kind: number) =>
-          invariant.onSent(world, said(worldly, { kind, from: FRANCE_FRONT, to: worldly.user, body: {} }));
+          invariant.onSent(
+            world,
+            said(unrestricted, { kind, from: FRANCE_FRONT, to: unrestricted.user, body: {} }),
+          );
         take();
-        world.nowUs += worldly.want.timeLeftUs + lateUs;
+        world.nowUs += unrestricted.want.timeLeftUs + lateUs;
         take();
         tell(ANSWER);
         expect([invariant.checked, invariant.violated]).to.deep.equal([1, violated]);

@@ -12,7 +12,7 @@ const LOAD = { running: 4, slots: 4, room: 1, serviceUs: 1_000_000, installedMod
 function stageSearch(asked: number, changes: object, conversation: number | null = null) {
   const stage = createStage();
   const { searcher } = stage.world.machines[FRANCE_FRONT].node.gateway!;
-  const run = said(stage.worldly, { kind: RUN, from: FRANCE_FRONT, to: asked });
+  const run = said(stage.unrestricted, { kind: RUN, from: FRANCE_FRONT, to: asked });
   const { origin, originBoot, n, attempt } = run;
   const candidates = [SOONER, LATER].map((peer, i) => ({
     peer,
@@ -40,7 +40,7 @@ function stageSearch(asked: number, changes: object, conversation: number | null
     askedUs: 1,
     waitUs: 0,
     withinUs: 0,
-    want: { ...stage.worldly.want, conversation },
+    want: { ...stage.unrestricted.want, conversation },
     ...changes,
   };
   searcher.inFlight.set(asked, 1);

@@ -32,12 +32,17 @@ describe('the invariant streams-whole', () => {
 
   /** The violations found when a gateway sends these messages for one request. */
   function check(...messages: Message[]): string {
-    const { world, lineage, worldly } = stage;
+    const { world, lineage, unrestricted } = stage;
     const invariant = new StreamOrderCheck(lineage);
     for (const [kind, body] of messages)
       invariant.onSent(
         world,
-        said(worldly, { kind, body, from: FRANCE_FRONT, to: kind === RUN ? FRANCE_COMPUTE : worldly.user }),
+        said(unrestricted, {
+          kind,
+          body,
+          from: FRANCE_FRONT,
+          to: kind === RUN ? FRANCE_COMPUTE : unrestricted.user,
+        }),
       );
     return invariant.breaches.map(({ what }) => what).join('\n');
   }

@@ -56,28 +56,28 @@ function compute({ world, lineage }: Stage, node: number, { want }: UserRequest,
 describe('content lineage', () => {
   it('traces an answer to its prompt, request and node', () => {
     const stage = createStage();
-    const { lineage, european, worldly } = stage;
-    compute(stage, US_COMPUTE, worldly, 'made');
-    expect(lineage.derivesFrom('made', worldly.want.prompt.hash)).to.equal(true);
+    const { lineage, european, unrestricted } = stage;
+    compute(stage, US_COMPUTE, unrestricted, 'made');
+    expect(lineage.derivesFrom('made', unrestricted.want.prompt.hash)).to.equal(true);
     expect(lineage.derivesFrom('made', european.want.prompt.hash)).to.equal(false);
-    expect(lineage.requestsOf('made')).to.deep.equal([worldly]);
+    expect(lineage.requestsOf('made')).to.deep.equal([unrestricted]);
     expect(lineage.isMadeBy('made', US_COMPUTE)).to.equal(true);
     expect(lineage.isMinted('made up')).to.equal(false);
   });
 
   it('ignores an inference result that comes from a peer instead of the accelerator', () => {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const body = { answer: { hash: 'forged', sizeBytes: 1, keyId: 0 } };
-    lineage.onHandled(world, said(worldly, { kind: INFERRED, from: FRANCE_FRONT, to: US_FRONT, body }));
+    lineage.onHandled(world, said(unrestricted, { kind: INFERRED, from: FRANCE_FRONT, to: US_FRONT, body }));
     expect(lineage.isMinted('forged')).to.equal(false);
   });
 
   it('tracks in-memory copies and drops them when the node restarts', () => {
-    const { world, lineage, worldly } = createStage();
-    const { hash } = worldly.want.prompt;
+    const { world, lineage, unrestricted } = createStage();
+    const { hash } = unrestricted.want.prompt;
     lineage.onHandled(
       world,
-      said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want }),
+      said(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want }),
     );
     expect(lineage.copiesOf(hash, world.machines)).to.deep.equal([{ node: US_COMPUTE, place: 'memory' }]);
     world.machines[US_COMPUTE].lives++;
@@ -87,13 +87,13 @@ describe('content lineage', () => {
 
 describe('content invariants', () => {
   it('trust-earned detects a replica host or primary whose trust level is too low', () => {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const invariant = new RequiredTrustCheck(lineage);
     const copyTo = (encryptionRequired: boolean): TestEnvelope => {
       const body = { policy: { terms: { policy: { encryptionRequired } } } };
-      return said(worldly, { kind: POD_COPY, from: US_FRONT, to: US_COMPUTE, body });
+      return said(unrestricted, { kind: POD_COPY, from: US_FRONT, to: US_COMPUTE, body });
     };
-    const written = said(worldly, { kind: POD_WRITTEN, from: US_FRONT, body: { primary: US_COMPUTE } });
+    const written = said(unrestricted, { kind: POD_WRITTEN, from: US_FRONT, body: { primary: US_COMPUTE } });
     const judged = [4, 3, 2, 1].map((attestedTrust) => {
       Object.assign(world.machines[US_COMPUTE].spec, { claimedTrust: 4, attestedTrust });
       return [copyTo(false), copyTo(true), written].map((envelope) => {
@@ -112,13 +112,18 @@ describe('content invariants', () => {
 
   it('trust-earned detects a node that runs or forwards a request above its trust level', () => {
     const stage = createStage();
-    const { world, lineage, worldly } = stage;
+    const { world, lineage, unrestricted } = stage;
     const invariant = new RequiredTrustCheck(lineage);
-    const run = said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want });
-    const infer = said(worldly, { kind: INFER, from: US_COMPUTE, to: ACCELERATOR, body: worldly.want });
+    const run = said(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want });
+    const infer = said(unrestricted, {
+      kind: INFER,
+      from: US_COMPUTE,
+      to: ACCELERATOR,
+      body: unrestricted.want,
+    });
     for (const envelope of [run, infer]) invariant.onSent(world, envelope);
     expect([invariant.checked, invariant.violated]).to.deep.equal([2, 0]);
-    Object.assign(worldly.want, { minTrust: 2 });
+    Object.assign(unrestricted.want, { minTrust: 2 });
     for (const node of [US_FRONT, US_COMPUTE]) Object.assign(world.machines[node].spec, { attestedTrust: 1 });
     for (const envelope of [run, infer]) invariant.onSent(world, envelope);
     expect(invariant.violated).to.equal(2);
@@ -131,7 +136,11 @@ describe('content invariants', () => {
       vouches: [{ ...vouch, ...dates }],
       audits: [],
     };
-    const told = said(worldly, { kind: TESTIMONY, from: FRANCE_FRONT, body: { testimony, hopsLeft: 1 } });
+    const told = said(unrestricted, {
+      kind: TESTIMONY,
+      from: FRANCE_FRONT,
+      body: { testimony, hopsLeft: 1 },
+    });
     invariant.onSent(world, { ...told, from: US_FRONT } as typeof told);
     invariant.onSent(world, told);
     invariant.onSent(world, infer);
@@ -145,15 +154,15 @@ describe('content invariants', () => {
   });
 
   it('trust-honoured detects a prompt sent to a node whose attested trust is too low', () => {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const invariant = new RequestedTrustCheck(lineage);
-    const run = said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want });
+    const run = said(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want });
     invariant.onHandled(world, run);
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
-    Object.assign(worldly.want, { minTrust: 3 });
+    Object.assign(unrestricted.want, { minTrust: 3 });
     Object.assign(world.machines[US_COMPUTE].spec, { claimedTrust: 4, attestedTrust: 2 });
     // The check uses the user's original request, not the trust level in the envelope.
-    invariant.onHandled(world, said(worldly, { ...run, body: { ...worldly.want, minTrust: 1 } }));
+    invariant.onHandled(world, said(unrestricted, { ...run, body: { ...unrestricted.want, minTrust: 1 } }));
     expect(invariant.violated).to.equal(1);
     expect(invariant.breaches[0].what).to.match(
       /needs trust level 3 but reached us-east\/compute of level 2/,
@@ -164,12 +173,12 @@ describe('content invariants', () => {
     const cross = ({ want }: UserRequest) => ({ want, path: ['france'], waitUs: null });
 
     it('detects a prompt that is sent to or processed in a forbidden region', () => {
-      const { world, lineage, european, worldly } = createStage();
+      const { world, lineage, european, unrestricted } = createStage();
       const invariant = new PromptResidencyCheck(lineage);
       const bring = (request: UserRequest, kind: number, to: number, body: unknown) =>
         invariant.onHandled(world, said(request, { kind, from: FRANCE_FRONT, to, body }));
-      bring(worldly, CROSS, US_FRONT, cross(worldly));
-      bring(worldly, RUN, US_COMPUTE, worldly.want);
+      bring(unrestricted, CROSS, US_FRONT, cross(unrestricted));
+      bring(unrestricted, RUN, US_COMPUTE, unrestricted.want);
       bring(european, CROSS, FRANCE_FRONT, { want: european.want, path: [], waitUs: null });
       expect([invariant.checked, invariant.violated]).to.deep.equal([3, 0]);
       bring(european, CROSS, US_FRONT, cross(european));
@@ -179,11 +188,14 @@ describe('content invariants', () => {
 
     it('detects derived content in a forbidden region, even under another request', () => {
       const stage = createStage();
-      const { world, lineage, european, worldly } = stage;
+      const { world, lineage, european, unrestricted } = stage;
       const invariant = new PromptResidencyCheck(lineage);
       compute(stage, FRANCE_COMPUTE, european, 'made');
       const body = answer('made', FRANCE_COMPUTE);
-      invariant.onHandled(world, said(worldly, { kind: ANSWER, from: FRANCE_FRONT, to: US_FRONT, body }));
+      invariant.onHandled(
+        world,
+        said(unrestricted, { kind: ANSWER, from: FRANCE_FRONT, to: US_FRONT, body }),
+      );
       expect(invariant.violated).to.equal(1);
     });
 
@@ -203,50 +215,50 @@ describe('content invariants', () => {
   describe('answers-derived', () => {
     it('detects an answer that belongs to another prompt, was never computed or names the wrong node', () => {
       const stage = createStage();
-      const { world, lineage, european, worldly } = stage;
-      compute(stage, US_COMPUTE, worldly, 'made');
+      const { world, lineage, european, unrestricted } = stage;
+      compute(stage, US_COMPUTE, unrestricted, 'made');
       const invariant = new AnswerProvenanceCheck(lineage);
       const give = (request: UserRequest, hash: string, servedBy?: number) =>
         invariant.onHandled(
           world,
           said(request, { kind: ANSWER, from: FRANCE_FRONT, to: request.user, body: answer(hash, servedBy) }),
         );
-      give(worldly, 'made');
+      give(unrestricted, 'made');
       expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
       give(european, 'made');
-      give(worldly, 'made up');
-      give(worldly, worldly.want.prompt.hash);
-      give(worldly, 'made', FRANCE_COMPUTE);
+      give(unrestricted, 'made up');
+      give(unrestricted, unrestricted.want.prompt.hash);
+      give(unrestricted, 'made', FRANCE_COMPUTE);
       expect(invariant.violated).to.equal(4);
     });
   });
 
   describe('contents-declared', () => {
     it('detects unknown content, and references in undeclared fields or strings', () => {
-      const { world, lineage, worldly } = createStage();
+      const { world, lineage, unrestricted } = createStage();
       const invariant = new ContentReferencesCheck(lineage);
-      const want = { ...worldly.want, priority: null };
+      const want = { ...unrestricted.want, priority: null };
       delete want.conversation;
       const run = (body: unknown) =>
-        invariant.onHandled(world, said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body }));
+        invariant.onHandled(world, said(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body }));
       run(want);
       expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
       run({ ...want, prompt: { ...want.prompt, hash: 'unheard-of' } });
       run({ ...want, copy: want.prompt });
       run({ ...want, model: `b, of ${want.prompt.hash}` });
       const note = { note: 0, model: want.prompt.hash, chosen: 0, stage: 0, code: 0, struck: [], why: '' };
-      invariant.onNoted(world, said(worldly, { kind: NOTED, from: US_FRONT, body: note }));
+      invariant.onNoted(world, said(unrestricted, { kind: NOTED, from: US_FRONT, body: note }));
       expect(invariant.violated).to.equal(4);
     });
 
     it('detects a content hash inside a string in node state', () => {
-      const { world, lineage, worldly } = createStage();
+      const { world, lineage, unrestricted } = createStage();
       const invariant = new ContentReferencesCheck(lineage);
       const { node } = world.machines[FRANCE_FRONT];
       node.gateway = null;
       node.bridge = null;
       for (const machine of world.machines) machine.isUp = machine.index === FRANCE_FRONT;
-      node.signature = `for ${worldly.want.prompt.hash}`;
+      node.signature = `for ${unrestricted.want.prompt.hash}`;
       invariant.onTick(world);
       expect(invariant.violated).to.equal(1);
       expect(invariant.breaches[0].what).to.match(/^the state of france\/front names a content in a string/);

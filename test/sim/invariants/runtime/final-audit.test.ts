@@ -16,8 +16,8 @@ ${more}`);
 
 /** Heals every node after 5 s. The recovery phase does not know of `hidden`, so those faults act like protocol bugs. */
 function audit(scenario: ResolvedScenario, ...hidden: ResolvedFault[]) {
-  const calm = { fromUs: 5 * SECOND_US, withinUs: 20 * SECOND_US, clusters: null, settled: null };
-  const planned = planRecoveryPhase({ ...scenario, calm: { ...calm, isWhole: true } });
+  const recovery = { fromUs: 5 * SECOND_US, withinUs: 20 * SECOND_US, clusters: null, settled: null };
+  const planned = planRecoveryPhase({ ...scenario, calm: { ...recovery, isWhole: true } });
   const simulation = simulate({ ...planned, faults: [...planned.faults, ...hidden] });
   const { checked, breaches } = simulation.checker.invariants.find(({ name }) => name === 'final-audit')!;
   return { world: simulation.world, checked, faults: breaches.map(({ what }) => what) };

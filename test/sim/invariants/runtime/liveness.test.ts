@@ -39,7 +39,7 @@ const DOOR = 6;
  * A newcomer joins, receives a vouch and leaves. Meanwhile the index nodes crash and restart, a peering is
  * withdrawn and one node is isolated.
  */
-const STORY = tinyScenario({
+const SCENARIO = tinyScenario({
   durationUs: 32 * S,
   parameters: {
     ...DEFAULT_PARAMETERS,
@@ -245,15 +245,15 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
 ];
 
 describe('liveness invariants', () => {
-  const shown = CASES.map(([Judge]) => new Judge(new Lineage()));
-  const truthful = [...new Set(CASES.map(([Judge]) => Judge))].map((Judge) => new Judge(new Lineage()));
+  const shown = CASES.map(([Check]) => new Check(new Lineage()));
+  const truthful = [...new Set(CASES.map(([Check]) => Check))].map((Check) => new Check(new Lineage()));
   let world: World;
   before(() => {
     const watchers = [
       ...shown.map((one, i) => watch(one, CASES[i][1])),
       ...truthful.map((one) => watch(one, {})),
     ];
-    ({ world } = simulate(STORY, { watchers }));
+    ({ world } = simulate(SCENARIO, { watchers }));
   });
 
   it('report no violations in a correct run', () => {

@@ -30,16 +30,16 @@ import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, type Stage } from '../
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
 /** Gives the French gateway a pending request that waits for `asked`. */
-function hold({ world, worldly }: Stage, asked: number, changes: Partial<Search> = {}): Search {
+function hold({ world, unrestricted }: Stage, asked: number, changes: Partial<Search> = {}): Search {
   const { searches } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
-  const before = searches.get(worldly.user, 0, worldly.n);
+  const before = searches.get(unrestricted.user, 0, unrestricted.n);
   if (before !== undefined) searches.delete(before);
   const search = {
     key: searches.takeKey(),
-    origin: worldly.user,
+    origin: unrestricted.user,
     originBoot: 0,
-    n: worldly.n,
-    want: worldly.want,
+    n: unrestricted.n,
+    want: unrestricted.want,
     asked,
     attempt: 0,
     isFinding: false,
@@ -56,10 +56,10 @@ function hold({ world, worldly }: Stage, asked: number, changes: Partial<Search>
 describe('invariants for cached and persisted state', () => {
   it('recalled-true detects routing from an expired or missing lookup, and calls to departed nodes', () => {
     const stage = createStage();
-    const { world, lineage, worldly } = stage;
+    const { world, lineage, unrestricted } = stage;
     const invariant = new LookupCacheCheck(lineage);
     const say = (kind: number, from: number, to: number): TestEnvelope =>
-      said(worldly, { kind, from, to, body: {} });
+      said(unrestricted, { kind, from, to, body: {} });
     const choose = (): string[] => {
       const before = told(invariant).length;
       hold(stage, FRANCE_COMPUTE);
@@ -90,17 +90,17 @@ describe('invariants for cached and persisted state', () => {
       [2_000_000, true, 0],
     ] as const) {
       const stage = createStage();
-      const { world, lineage, worldly } = stage;
+      const { world, lineage, unrestricted } = stage;
       const invariant = new LookupCacheCheck(lineage);
       const ask = (): void => {
         hold(stage, FRANCE_FRONT, { isFinding: true });
         const envelope = { kind: FIND, from: FRANCE_FRONT, to: FRANCE_FRONT, body: {} };
-        invariant.onSent(world, said(worldly, envelope));
+        invariant.onSent(world, said(unrestricted, envelope));
       };
       hold(stage, FRANCE_FRONT, { isFinding: true });
       invariant.onHandled(
         world,
-        said(worldly, { kind: FOUND, from: FRANCE_FRONT, to: FRANCE_FRONT, body: {} }),
+        said(unrestricted, { kind: FOUND, from: FRANCE_FRONT, to: FRANCE_FRONT, body: {} }),
       );
       world.nowUs += 10_000_000;
       ask();
@@ -114,37 +114,40 @@ describe('invariants for cached and persisted state', () => {
 
   it('refusals-true detects a retry delay longer than the shortest one that a node returned', () => {
     const stage = createStage();
-    const { world, lineage, worldly } = stage;
+    const { world, lineage, unrestricted } = stage;
     const invariant = new RejectionCodesCheck(lineage);
     const struck = [{ peer: FRANCE_COMPUTE, cluster: 'france', reason: REJECTED_BUSY }];
     const refuse = (from: number, to: number, retryAfterUs: number): void => {
-      const envelope = said(worldly, {
+      const envelope = said(unrestricted, {
         kind: REFUSED,
         from,
         to,
         body: { code: 3, retryAfterUs, struck, detail: '' },
       });
-      if (to === worldly.user) invariant.onSent(world, envelope);
+      if (to === unrestricted.user) invariant.onSent(world, envelope);
       else invariant.onHandled(world, envelope);
     };
     hold(stage, FRANCE_COMPUTE);
     refuse(FRANCE_COMPUTE, FRANCE_FRONT, 9_000_000);
     refuse(FRANCE_COMPUTE, FRANCE_FRONT, 4_000_000);
-    refuse(FRANCE_FRONT, worldly.user, 4_000_000);
+    refuse(FRANCE_FRONT, unrestricted.user, 4_000_000);
     expect(told(invariant)).to.deep.equal([]);
-    refuse(FRANCE_FRONT, worldly.user, 9_000_000);
+    refuse(FRANCE_FRONT, unrestricted.user, 9_000_000);
     expect(told(invariant)[0]).to.match(/delay of 9000000 µs, although a node has room in 4000000 µs/);
   });
 
   it('round-trips-true detects an estimate above every measured round trip', () => {
-    const { world, lineage, worldly } = createStage();
+    const { world, lineage, unrestricted } = createStage();
     const invariant = new RoundTripEstimateCheck(lineage);
     const { targets } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
-    invariant.onSent(world, said(worldly, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} }));
+    invariant.onSent(
+      world,
+      said(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} }),
+    );
     world.nowUs += 20_000;
     invariant.onHandled(
       world,
-      said(worldly, { kind: WORKING, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: {} }),
+      said(unrestricted, { kind: WORKING, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: {} }),
     );
     const judge = (rttUs: number): number => {
       targets.clear();

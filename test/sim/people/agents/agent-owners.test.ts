@@ -101,7 +101,7 @@ describe('simulated agents', () => {
   });
 
   it('R4-6: are rejected by honest hosts if a gateway adds a step to the plan', () => {
-    const malice = ['france/front', 'france/gateway'].map((node) => ({
+    const adversaries = ['france/front', 'france/gateway'].map((node) => ({
       node,
       as: 'plan-tamperer' as const,
       fromUs: 0,
@@ -109,7 +109,7 @@ describe('simulated agents', () => {
       sharePpm: 1_000_000,
       region: '',
     }));
-    const { world } = simulate(withAgents({}, { malice }));
+    const { world } = simulate(withAgents({}, { malice: adversaries }));
     expect(endsOf(world)).to.deep.equal({ CONSENT_REQUIRED: world.owners.agents.length });
   });
 

@@ -6,7 +6,7 @@ import { simulate } from '../../../../sim/run/simulate.ts';
 import { World } from '../../../../sim/world/world.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';
 
-const story = (economy: string, more = ''): string => `
+const scenario = (economy: string, more = ''): string => `
 scenario: money
 duration: 2min
 ${TOWN}users: [{ in: france, people: 40, rate: 120/min, demand: steady, asks: [{ model: lifeos/a-v1 }] }]
@@ -20,7 +20,7 @@ const accountsIn = ({ machines }: World): number[] =>
 
 describe('simulated treasurers', () => {
   it('submit the first tariff and subscriptions, after which answers are metered', () => {
-    const world = run(story('fixed: 5EUR, people: { accounts: 50% }'));
+    const world = run(scenario('fixed: 5EUR, people: { accounts: 50% }'));
     const { node } = world.machines[0]!;
     const { tariffs, subscriptions } = recordsOf(node);
     expect(tariffs.map(({ tariff }) => tariff.fixedMicros)).to.deep.equal([5_000_000]);
@@ -35,7 +35,7 @@ describe('simulated treasurers', () => {
   });
 
   it('use another node while one is down, and continue identically from a checkpoint', () => {
-    const text = story('', 'faults: [{ at: 0s, for: 1min, crash: france/node-1 }]');
+    const text = scenario('', 'faults: [{ at: 0s, for: 1min, crash: france/node-1 }]');
     const world = run(text.replace('start: settled', 'start: cold'));
     expect(accountsIn(world)).to.deep.equal([40, 40, 40]);
     const begun = new World(load(text));
@@ -48,7 +48,7 @@ describe('simulated treasurers', () => {
   });
 
   it('submit the tariff to another node type if there is no gateway', () => {
-    const text = story('').replace('types: [gateway, index, compute]', 'types: [index, compute]');
+    const text = scenario('').replace('types: [gateway, index, compute]', 'types: [index, compute]');
     const world = run(text.replace('2min', '5s').replace(/^users: .*$/m, ''));
     expect(world.machines.map(({ node }) => recordsOf(node).tariffs.length)).to.deep.equal([1, 1, 1]);
   });
@@ -56,7 +56,7 @@ describe('simulated treasurers', () => {
   it('bill monthly and record payments according to each user’s habit and budget', () => {
     const people = 'people: { income: 1000EUR, inequality: 0%, spends: 0.4%, late: 30%, never: 20% }';
     const months = 'parameters: { billingMonth: 40s, billingDay: 10s }';
-    const world = run(story(`fixed: 6EUR, ${people}`, months));
+    const world = run(scenario(`fixed: 6EUR, ${people}`, months));
     const { accounts } = world.treasurers.list[0]!.billing;
     const { payments, spendings } = recordsOf(world.machines[0]!.node);
     for (const { payer, payments: made } of accounts) {
@@ -82,7 +82,7 @@ describe('simulated treasurers', () => {
 
   it('issue no bill until a gateway has returned a tariff', () => {
     const down = 'faults: [{ at: 0s, for: 30s, crash: [france/node-1, france/node-2, france/node-3] }]';
-    const world = new World(load(story('fixed: 6EUR', down)));
+    const world = new World(load(scenario('fixed: 6EUR', down)));
     world.start();
     const billedBy = (atUs: number): (number | undefined)[] => {
       world.run(atUs);
@@ -95,7 +95,7 @@ describe('simulated treasurers', () => {
   it('have customers who skip requests that are overpriced or unaffordable', () => {
     const cheap = 'lifeline: 0, prepaid: 0, blocks: [{ price: 0.0001EUR }]';
     const whysOf = (economy: string): string[] => {
-      const { payers } = run(story(economy, 'parameters: { lifelineRequests: 0 }'));
+      const { payers } = run(scenario(economy, 'parameters: { lifelineRequests: 0 }'));
       return [...new Set(payers.forgone.map(({ why }) => why))];
     };
     expect(whysOf(cheap)).to.deep.equal([]);
@@ -108,7 +108,7 @@ describe('simulated treasurers', () => {
     const months = 'parameters: { billingMonth: 30s, billingDay: 10s }';
     const later = 'fixed: 9EUR, tariffs: { fair: { from: 40s, fixed: 1EUR } }';
     const chargesOf = (governance: string): number[] => {
-      const world = run(story(later, `${months}\ngovernance: { ballot: 20s, ${governance} }`));
+      const world = run(scenario(later, `${months}\ngovernance: { ballot: 20s, ${governance} }`));
       return recordsOf(world.machines[1]!.node).tariffs.map(({ tariff }) => tariff.fixedMicros);
     };
     expect(chargesOf('')).to.deep.equal([9_000_000, 1_000_000]);

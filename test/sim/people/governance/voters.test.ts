@@ -6,7 +6,7 @@ import { World } from '../../../../sim/world/world.ts';
 import { load } from '../../support/scenario-text.ts';
 import { itLong } from '../../../support/long.ts';
 
-const story = (governance: string, more = '', operators = 3): string => `
+const scenario = (governance: string, more = '', operators = 3): string => `
 scenario: decisions
 duration: 4min
 regions: { eu/fr: { label: France, latitude: 49, longitude: 2 } }
@@ -42,12 +42,12 @@ const numbersOf = (world: World): number[] =>
 
 describe('simulated voters', () => {
   it('change a cluster parameter, with the same digest in checking mode and from a checkpoint', () => {
-    const world = run(story(RETRIES));
+    const world = run(scenario(RETRIES));
     expect(outcomesOf(world)).to.deep.equal(['passed']);
     expect(retriesOf(world)).to.deep.equal([5]);
-    const checked = simulate(load(story(RETRIES)), { isChecking: true });
+    const checked = simulate(load(scenario(RETRIES)), { isChecking: true });
     expect(checked.world.digest()).to.equal(world.digest());
-    const begun = new World(load(story(RETRIES)));
+    const begun = new World(load(scenario(RETRIES)));
     begun.start();
     begun.run(50e6);
     const restored = World.restore(begun.checkpoint());
@@ -56,14 +56,14 @@ describe('simulated voters', () => {
   });
 
   it('reject a proposal that the majority opposes', () => {
-    const world = run(story(RETRIES.replace('by: 2,', 'by: 2, against: [1, 3],')));
+    const world = run(scenario(RETRIES.replace('by: 2,', 'by: 2, against: [1, 3],')));
     expect(outcomesOf(world)).to.deep.equal(['rejected']);
     expect(retriesOf(world)).to.deep.equal([2]);
   });
 
   it('admit an operator, who then takes part in removing another', () => {
     const world = run(
-      story(
+      scenario(
         `probation: 0s, proposals: [
           { at: 20s, admit: france/node-4 },
           { at: 110s, by: 4, remove: 1, for: [2, 3, 4], against: 1 }]`,
@@ -76,7 +76,7 @@ describe('simulated voters', () => {
   const people = (who: string, more: string, operators?: number): string[] =>
     outcomesOf(
       run(
-        story(
+        scenario(
           `people: [${who}], proposals: [{ at: 20s, parameters: { retries: 5 }, ${more} }]`,
           '',
           operators,
@@ -113,14 +113,14 @@ describe('simulated voters', () => {
 
   itLong('stop voting when an operator floods them with proposals', () => {
     const spamming = 'tires: 60%, people: [{ operators: 3, are: spamming, every: 8s }]';
-    const outcomes = outcomesOf(run(story(`${spamming}, ${RETRIES.replace('20s', '90s')}`)));
+    const outcomes = outcomesOf(run(scenario(`${spamming}, ${RETRIES.replace('20s', '90s')}`)));
     expect(outcomes.length).to.be.above(5);
     expect(outcomes).to.include('no quorum');
   });
 
   it('make an emergency measure permanent, and change the voting rules', () => {
     const world = run(
-      story(
+      scenario(
         `tracks: { emergency: { lasts: 100s } }, proposals: [
           { at: 10s, name: at-once, track: emergency, parameters: { retries: 5 } },
           { at: 12s, name: for-good, confirm: at-once },
@@ -135,17 +135,17 @@ describe('simulated voters', () => {
 
   it('appoint another validator after theirs crashes, and still decide', () => {
     const crash = 'faults: [{ at: 15s, crash: france/node-2 }]';
-    const world = run(story(RETRIES, crash));
+    const world = run(scenario(RETRIES, crash));
     expect(archivesOf(world)[0]!.chain.rules.seats.map(({ teller }) => teller)).to.include(3);
     expect(world.machines[0]!.node.config.parameters.retries).to.equal(5);
   });
 
   it('rotate their validator periodically if configured to', () => {
-    const world = run(story(`people: [{ operators: 2, moves: 1min }], ${RETRIES}`));
-    const tellers = archivesOf(world)[0]!.decisions.flatMap(({ entry }) =>
+    const world = run(scenario(`people: [{ operators: 2, moves: 1min }], ${RETRIES}`));
+    const validators = archivesOf(world)[0]!.decisions.flatMap(({ entry }) =>
       entry.appointments.map(({ teller }) => world.identities.names[teller]),
     );
-    expect(tellers).to.deep.equal(['france/node-4', 'france/node-2', 'france/node-4']);
+    expect(validators).to.deep.equal(['france/node-4', 'france/node-2', 'france/node-4']);
     expect(retriesOf(world)).to.deep.equal([5]);
   });
 });

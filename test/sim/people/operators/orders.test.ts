@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { fileURLToPath } from 'node:url';
-import { drawStorm, underStorm } from '../../../../sim/generators/storm.ts';
+import { drawFaultSchedule, underSchedule } from '../../../../sim/generators/fault-schedule.ts';
 import { loadScenario } from '../../../../sim/run/load.ts';
 import { ORDER_KINDS } from '../../../../sim/scenario/orders/order-schema.ts';
 import type { ResolvedOrder } from '../../../../sim/scenario/orders/resolved-orders.ts';
@@ -9,14 +9,14 @@ import { simulate, Simulation } from '../../../../sim/run/simulate.ts';
 import { smallScenarioWith, load, problemsOf } from '../../support/scenario-text.ts';
 import { itLong } from '../../../support/long.ts';
 
-const story: ResolvedScenario = loadScenario(
+const scenario: ResolvedScenario = loadScenario(
   fileURLToPath(new URL('../../../../scenarios/small-world.yaml', import.meta.url)),
 );
 const MODEL = 'moving';
 
 /** Runs the scenario with these orders for `seconds`. */
 function after(seconds: number, orders: readonly ResolvedOrder[]): Simulation {
-  return simulate({ ...story, orders }, { untilUs: seconds * 1e6 });
+  return simulate({ ...scenario, orders }, { untilUs: seconds * 1e6 });
 }
 
 describe('orders', () => {
@@ -82,7 +82,7 @@ describe('orders', () => {
       { kind: 'leave', atUs: 40e6, nodes },
       { kind: 'join', atUs: 55e6, nodes },
     ];
-    const simulation = new Simulation({ ...story, rollouts: [], orders });
+    const simulation = new Simulation({ ...scenario, rollouts: [], orders });
     const osaka = simulation.world.machines.find(({ spec }) => spec.name === nodes[0])!;
     const seen: string[] = [];
     for (let second = 1; second <= 65; second++) {
@@ -108,7 +108,7 @@ describe('orders', () => {
     ];
     const restart = { kind: 'restart', atUs: 25e6, nodes: ['japan/tokyo-1'] } as const;
     const heard = (seconds: number): boolean[] =>
-      simulate({ ...story, faults: [restart], orders }, { untilUs: seconds * 1e6 })
+      simulate({ ...scenario, faults: [restart], orders }, { untilUs: seconds * 1e6 })
         .world.machines.filter(({ node, spec }) => node.bridge !== null && spec.cluster !== 'us-east')
         .map(({ node, spec }) => {
           const other = spec.cluster === 'japan' ? 'europe' : 'japan';
@@ -132,23 +132,23 @@ describe('orders', () => {
       risePeerUs: 1e6,
       riseCommunityUs: 1e6,
     };
-    const nodes = story.nodes.map(({ name }) => name);
+    const nodes = scenario.nodes.map(({ name }) => name);
     const orders = [{ kind: 'set' as const, atUs: 12e6, nodes, parameters }];
     // A node misses the order if a fault hits it first, and forgets it with its disk.
-    const storm = drawStorm(story, 6);
-    const faults = storm.faults.filter((fault) => fault.atUs > 13e6 && !('nodes' in fault));
-    const stormy = underStorm(story, { ...storm, faults, malice: [], orders });
-    const { world, checker } = simulate(stormy, { untilUs: 60e6 });
+    const schedule = drawFaultSchedule(scenario, 6);
+    const faults = schedule.faults.filter((fault) => fault.atUs > 13e6 && !('nodes' in fault));
+    const faulty = underSchedule(scenario, { ...schedule, faults, malice: [], orders });
+    const { world, checker } = simulate(faulty, { untilUs: 60e6 });
     for (const { node } of world.machines) expect(node.config.parameters).to.include(parameters);
     const violated = Object.entries(checker.counts()).filter(([, counts]) => counts.violated > 0);
     expect(violated).to.deep.equal([]);
   });
 
   it('persist changed parameters once a full disk has room', () => {
-    const nodes = [story.nodes[0].name];
+    const nodes = [scenario.nodes[0].name];
     const faults = [{ kind: 'fullDisk' as const, atUs: 10e6, untilUs: 20e6, nodes }];
     const orders = [{ kind: 'set' as const, atUs: 12e6, nodes, parameters: { retries: 7 } }];
-    const { world, checker } = simulate({ ...story, faults, orders }, { untilUs: 40e6 });
+    const { world, checker } = simulate({ ...scenario, faults, orders }, { untilUs: 40e6 });
     expect(world.machines[0].platter.records.has('settings/changed')).to.equal(true);
     expect(checker.counts()['restarts-remembered']!.violated).to.equal(0);
   });
@@ -161,7 +161,7 @@ describe('orders', () => {
       encryptionRequired: false,
       retention: { maxDays: null, legalHold: false },
     };
-    const all = story.pods!.flatMap(({ people, each }) => Array(people * each).fill(0) as number[]);
+    const all = scenario.pods!.flatMap(({ people, each }) => Array(people * each).fill(0) as number[]);
     const orders: ResolvedOrder[] = [
       { kind: 'setPolicy', atUs: 60e6, pods: ['p1'], policy },
       { kind: 'deletePods', atUs: 60e6, pods: ['p3'] },
@@ -200,10 +200,10 @@ describe('orders', () => {
   }).timeout(20_000);
 
   it('of every kind appear in random fault schedules, repeatably for a seed', () => {
-    const storms = Array.from({ length: 100 }, (_, seed) => drawStorm(story, seed));
-    const kinds = new Set(storms.flatMap(({ orders }) => orders!.map(({ kind }) => kind)));
+    const schedules = Array.from({ length: 100 }, (_, seed) => drawFaultSchedule(scenario, seed));
+    const kinds = new Set(schedules.flatMap(({ orders }) => orders!.map(({ kind }) => kind)));
     // Operators decide on a reset during the run, which the mark `majority-reset` covers.
     expect([...kinds, 'resetMajority'].sort()).to.deep.equal([...ORDER_KINDS].sort());
-    expect(drawStorm(story, 7)).to.deep.equal(storms[7]);
+    expect(drawFaultSchedule(scenario, 7)).to.deep.equal(schedules[7]);
   });
 });

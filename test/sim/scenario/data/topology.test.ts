@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { findWeakPoints, routeLatencies } from '../../../../sim/base/routes.ts';
-import { drawStorm, underStorm } from '../../../../sim/generators/storm.ts';
+import { drawFaultSchedule, underSchedule } from '../../../../sim/generators/fault-schedule.ts';
 import { loadScenario, loadScenarioText } from '../../../../sim/run/load.ts';
-import { writeUnderStorm } from '../../../../sim/fuzz/shrinking/write-storm.ts';
+import { writeUnderSchedule } from '../../../../sim/fuzz/shrinking/write-schedule.ts';
 import { simulate, Simulation } from '../../../../sim/run/simulate.ts';
 import { readTopology } from '../../../../sim/scenario/data/read-topology.ts';
 import { formatScenarioYaml } from '../../../../sim/scenario/format-yaml.ts';
@@ -156,8 +156,11 @@ describe('a topology', () => {
 
   it('gets random link cuts, which a written scenario reproduces without the files', () => {
     const scenario = loadScenario(file);
-    const storms = [...Array(40).keys()].map((seed) => ({ seed, storm: drawStorm(scenario, seed) }));
-    const cutting = storms.filter(({ storm }) =>
+    const schedules = [...Array(40).keys()].map((seed) => ({
+      seed,
+      storm: drawFaultSchedule(scenario, seed),
+    }));
+    const cutting = schedules.filter(({ storm }) =>
       storm.faults.some(({ kind, atUs }) => kind === 'cutLink' && atUs % 1e6 > 0),
     );
     // A fault with several pairs of sides is written as several faults, which get other random samples.
@@ -165,9 +168,9 @@ describe('a topology', () => {
     expect(writable.length).to.be.at.least(2);
     for (const { seed, storm } of writable.slice(0, 2)) {
       const seeded = { ...scenario, seed };
-      const text = formatScenarioYaml(writeUnderStorm(readRawScenario(file)!, seeded, storm), '');
+      const text = formatScenarioYaml(writeUnderSchedule(readRawScenario(file)!, seeded, storm), '');
       const [drawn, written] = [
-        underStorm(seeded, storm),
+        underSchedule(seeded, storm),
         loadScenarioText(text, 'elsewhere/found.yaml'),
       ].map((one) => simulate(one).world);
       expect(written.digest(), `seed ${seed}`).to.equal(drawn.digest());

@@ -1,5 +1,5 @@
 /** Resolves a scenario from files in memory, and rejects scenarios that a browser cannot run. */
-import { withSwarm } from '../../../../sim/generators/storm.ts';
+import { withSwarm } from '../../../../sim/generators/fault-schedule.ts';
 import { resolveScenarioText } from '../../../../sim/scenario/resolve-text.ts';
 import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 import { ScenarioError } from '../../../../sim/scenario/scenario-error.ts';

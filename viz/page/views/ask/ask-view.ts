@@ -147,9 +147,9 @@ class AskPage {
     this.place.store.select(null);
     const requestId = await this.stream(signal);
     if (requestId === undefined) return;
-    const story = await this.awaitTrace(targets, requestId, signal);
-    if (story === null || signal.aborted) return;
-    this.place.store.select({ kind: 'request', name: story.id }, story);
+    const trace = await this.awaitTrace(targets, requestId, signal);
+    if (trace === null || signal.aborted) return;
+    this.place.store.select({ kind: 'request', name: trace.id }, trace);
     this.field('map').hidden = false;
   }
 
@@ -191,8 +191,8 @@ class AskPage {
     for (let tries = 0; tries < TRACE_TRIES && !signal.aborted; tries++) {
       await new Promise((resolve) => setTimeout(resolve, TRACE_PAUSE_MS));
       const id = await findTraceId(targets, requestId).catch(() => null);
-      const story = id === null ? null : await this.place.store.source.trace(id).catch(() => null);
-      if (story !== null) return story;
+      const trace = id === null ? null : await this.place.store.source.trace(id).catch(() => null);
+      if (trace !== null) return trace;
     }
     if (!signal.aborted) this.field('status').append(' Its route did not reach the dashboard.');
     return null;

@@ -78,7 +78,7 @@ export class WorldMap {
     store.onChange((changed) => {
       if (changed.has('options') && this.focus !== this.shownFocus) this.draw();
       if (changed.has('moment')) this.update();
-      if (changed.has('story')) this.showRoute();
+      if (changed.has('request-trace')) this.showRoute();
       if (changed.has('selection')) this.showSelection();
       if (changed.has('playback') || changed.has('moment')) this.speak();
     }, signal);
@@ -204,8 +204,8 @@ export class WorldMap {
 
   private showRoute(): void {
     if (this.layout === null) return;
-    this.svg.classed('has-route', this.store.story !== null);
-    drawRoute(this.route, this.store.story, this.store.header, this.layout);
+    this.svg.classed('has-route', this.store.trace !== null);
+    drawRoute(this.route, this.store.trace, this.store.header, this.layout);
   }
 
   /** Updates the summary for screen readers, except during playback, when it would change too often. */

@@ -12,22 +12,22 @@ interface Point {
 /** Draws a request's route on the map as numbered hops, including failed attempts. */
 export function drawRoute(
   parent: Selection<SVGGElement, unknown, null, undefined>,
-  story: RequestStory | null,
+  trace: RequestStory | null,
   header: FrameHeader,
   layout: MapLayout,
 ): void {
   parent.selectAll('*').remove();
-  if (story === null) return;
+  if (trace === null) return;
   const points = pointsOf(header, layout);
-  const hops = hopsOf(story).filter((hop) => points.has(hop.from) && points.has(hop.to));
-  for (const node of skippedNodes(story)) {
+  const hops = hopsOf(trace).filter((hop) => points.has(hop.from) && points.has(hop.to));
+  for (const node of skippedNodes(trace)) {
     const point = points.get(node);
     if (point !== undefined) drawRing(parent, point, 'struck', layout.scale);
   }
   hops.forEach((hop, i) => drawHop(parent, hop, i + 1, points, layout.scale));
-  const gateway = points.get(story.gateway);
+  const gateway = points.get(trace.gateway);
   if (gateway !== undefined) drawRing(parent, gateway, 'asked', layout.scale);
-  const server = points.get(story.server ?? '');
+  const server = points.get(trace.server ?? '');
   if (server !== undefined) drawRing(parent, server, 'served', layout.scale);
 }
 
@@ -90,6 +90,6 @@ function pointsOf(header: FrameHeader, layout: MapLayout): Map<string, Point> {
   return points;
 }
 
-function skippedNodes(story: RequestStory): Set<string> {
-  return new Set(story.steps.flatMap(({ struck }) => struck.map(({ node }) => node)));
+function skippedNodes(trace: RequestStory): Set<string> {
+  return new Set(trace.steps.flatMap(({ struck }) => struck.map(({ node }) => node)));
 }

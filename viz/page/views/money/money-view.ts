@@ -276,7 +276,7 @@ function listMonth(month: BillingMonth, cash: readonly Amount[]): HTMLTableEleme
 
 const QUINTILES = ['lowest', 'second', 'middle', 'fourth', 'highest'];
 
-function listQuintiles(fifths: readonly QuintileReport[], currency: string): HTMLTableElement {
+function listQuintiles(quintiles: readonly QuintileReport[], currency: string): HTMLTableElement {
   return tableOf(
     `Payments and service by income quintile, whole run, in ${currency}`,
     [
@@ -287,7 +287,7 @@ function listQuintiles(fifths: readonly QuintileReport[], currency: string): HTM
       { heading: 'Answers', isNumber: true },
       { heading: 'Skipped due to cost', isNumber: true },
     ],
-    fifths
+    quintiles
       .filter(({ people }) => people > 0)
       .map(({ fifth, people, incomeMicros, paidMicros, sharePpm, answered, forgone }) => [
         QUINTILES[fifth - 1],

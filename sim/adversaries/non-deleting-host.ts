@@ -1,0 +1,108 @@
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
+import * as kinds from '../../core/schema/kinds.ts';
+import { podIdOf } from '../../core/schema/pod-documents.ts';
+import type { PodPolicy } from '../../core/schema/pod-terms.ts';
+import type { Leased, PodMetadata } from '../../core/schema/pod-records.ts';
+import { NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './behaviour.ts';
+import { because } from '../../core/wording/reason.ts';
+
+/**
+ * A pod host that confirms a deletion but keeps the replica and its key. The adversary hides the deletion from its own
+ * core and tells readers that the pod is gone, so other nodes cannot detect it.
+ */
+export class NonDeletingHost implements MaliciousBehaviour {
+  readonly tickUs = 0;
+  /** Pods that this host keeps although they were deleted. */
+  private readonly kept = new Set<string>();
+
+  onOutgoing({ kind, body }: Envelope, scene: AdversaryContext): boolean {
+    // Never send a kept replica to another host.
+    if (kind === kinds.POD_OFFER || kind === kinds.POD_CHUNK) return !this.kept.has(body.pod);
+    if (kind === kinds.POD_COPY) return !this.kept.has(podOf(scene, body.policy));
+    return true;
+  }
+
+  onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
+    switch (envelope.kind) {
+      case kinds.POD_METADATA: {
+        const { law, seq } = envelope.body;
+        if (!this.keeps(law, scene)) return true;
+        const confirmed = {
+          pod: law.pod,
+          version: 0,
+          isDeleted: true,
+          seq,
+          circle: [],
+          inUseUs: 0,
+          majority: null,
+        };
+        answer(scene, envelope, kinds.POD_METADATA_STORED, confirmed);
+        return false;
+      }
+      case kinds.LEASED: {
+        const leased = envelope.body;
+        const metadata = leased.laws.filter((metadata) => !this.keeps(metadata, scene));
+        if (metadata.length < leased.laws.length)
+          envelope.body = { ...leased, laws: metadata } satisfies Leased;
+        return true;
+      }
+      case kinds.POD_KEPT: {
+        const kept = envelope.body;
+        if (kept.law !== null && this.keeps(kept.law, scene)) envelope.body = { ...kept, law: null };
+        return true;
+      }
+      case kinds.POD_DELETE: {
+        const { owner, number } = envelope.body.deletion;
+        // Drop the request. The gateway times out and asks another host, which issues the deletion certificate.
+        return !this.isOfIts(podIdOf(scene.pure, owner, number), scene);
+      }
+      case kinds.POD_READ: {
+        const { owner, number } = envelope.body;
+        return this.admits(podIdOf(scene.pure, owner, number), envelope, scene);
+      }
+      case kinds.POD_WRITE:
+      case kinds.POD_KEY:
+        return this.admits(podOf(scene, envelope.body.policy), envelope, scene);
+      default:
+        return true;
+    }
+  }
+
+  onTick(): void {
+    // This adversary only reacts to messages.
+  }
+
+  private admits(pod: string, envelope: Envelope, scene: AdversaryContext): boolean {
+    if (!this.kept.has(pod)) return true;
+    const detail = because('pod-deleted');
+    answer(scene, envelope, kinds.REFUSED, { code: NO_ELIGIBLE_NODE, retryAfterUs: 0, detail, struck: [] });
+    return false;
+  }
+
+  /** Returns true if the metadata deletes a pod that this host will keep, and records that pod. */
+  private keeps({ pod, deletion }: PodMetadata, scene: AdversaryContext): boolean {
+    if (deletion === null || !this.isOfIts(pod, scene)) return false;
+    if (!this.kept.has(pod)) scene.touch();
+    this.kept.add(pod);
+    return true;
+  }
+
+  private isOfIts(pod: string, scene: AdversaryContext): boolean {
+    return scene.isInShare(parseInt(pod.slice(0, 8), 16), 0);
+  }
+}
+
+function podOf({ pure }: AdversaryContext, { terms }: PodPolicy): string {
+  return podIdOf(pure, terms.owner, terms.number);
+}
+
+function answer<K extends Kind>(
+  scene: AdversaryContext,
+  { from, origin, originBoot, n, attempt }: Envelope,
+  kind: K,
+  body: BodyFor<K>,
+): void {
+  scene.send({ kind, from: scene.self, to: from, origin, originBoot, n, attempt, body });
+}
