@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { recordSources } from '../live/base/fresh-build.ts';
 import { buildAllPages, buildPlayground } from '../viz/build.ts';
 import { bundleMemberPage } from './bundle-member-page.ts';
+import { linkBodyTypes } from './bundle-types.ts';
 import { bundle } from './bundle.ts';
 
 const beganMs = Date.now();
@@ -11,5 +12,6 @@ const { status, error } = spawnSync('tsc -b tsconfig.build.json', { shell: true,
 if (error !== undefined) throw error;
 if (status !== 0) process.exit(status ?? 1);
 const dist = new URL('../dist/', import.meta.url);
-recordSources(dist, beganMs);
+linkBodyTypes(dist);
+recordSources(dist, beganMs, ['../viz/page/', '../live/member/']);
 await Promise.all([bundle(dist), bundleMemberPage(), buildAllPages(), buildPlayground()]);

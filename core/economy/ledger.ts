@@ -87,7 +87,7 @@ const submittedShape = record({ faults: list(reasonShape(256), MAX_PER_MESSAGE) 
 export type LedgerSubmitted = Readonly<Of<typeof submittedShape>>;
 /** `after` is the hash of the last document already read, or '' for the first page. */
 const queryShape = record({ after: text(128) });
-export type LedgerQuery = Readonly<Of<typeof queryShape>>;
+type LedgerQuery = Readonly<Of<typeof queryShape>>;
 const pageShape = record({
   documents: list(ledgerDocumentShape, MAX_PAGE),
   /** Cursor for the next page, or null on the last page. */

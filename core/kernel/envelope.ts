@@ -19,7 +19,7 @@ export class AnyEnvelope {
   body: unknown = null;
 }
 
-export interface TypedEnvelope<K extends number, Body> extends AnyEnvelope {
+interface TypedEnvelope<K extends number, Body> extends AnyEnvelope {
   readonly kind: K;
   body: Body;
 }

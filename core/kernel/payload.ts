@@ -1,7 +1,10 @@
 /** Ties each message kind to the type of its body. A kind is an ordinary number, whose exact value the compiler knows. */
 import { assert } from './assert.ts';
 
-/** The body of each kind. The file that defines a kind adds it here with `declare module`, as `core/settings/` does. */
+/**
+ * The body of each kind. The file that defines a kind adds it here with `declare module`, as `core/settings/` does.
+ * @public
+ */
 // oxlint-disable-next-line typescript/no-empty-object-type
 export interface Bodies {}
 

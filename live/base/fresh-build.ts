@@ -1,26 +1,37 @@
-/** When running from source, starts nodes and threads from an up-to-date build, which is three times faster. */
+/** Tells whether a checkout's build matches its source. Nodes and threads start from such a build, which is three times faster. */
 import { createHash } from 'node:crypto';
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 
 const BUILD = new URL('../../dist/', import.meta.url);
 
 /** The SHA-256 of each compiled source file, by path relative to the build. */
 type Sources = Readonly<Record<string, string>>;
 
+const UNSETTLED = 'changed while it was compiled';
 const NOTE = 'sources.json';
+/** Some file systems round timestamps to two seconds. */
+const TIMESTAMP_MS = 2_000;
 
-/** Records the source hashes of a new build. Files modified after `beganMs` are recorded as stale. */
-export function recordSources(build: URL, beganMs: number): void {
+/**
+ * Records the source hashes of a new build. Files modified after `beganMs` are recorded as stale. `bundled` lists the
+ * folders of the sources that the compiler does not read.
+ */
+export function recordSources(build: URL, beganMs: number, bundled: readonly string[] = []): void {
   const info = readFileSync(new URL('build.tsbuildinfo', build), 'utf8');
   const { fileNames } = JSON.parse(info) as { readonly fileNames: readonly string[] };
   const sources: Record<string, string> = {};
-  for (const name of fileNames) {
+  const others = bundled.flatMap((folder) =>
+    readdirSync(new URL(folder, build), { recursive: true, encoding: 'utf8' })
+      .filter((name) => /\.(ts|css|html)$/.test(name))
+      .map((name) => folder + name),
+  );
+  for (const name of [...fileNames, ...others]) {
     // Declaration files make up most of the list. They belong to packages and change only with the lock file.
     if (/\.d\.[cm]?ts$/.test(name)) continue;
     const file = new URL(name, build);
     // File timestamps lag by a few milliseconds.
     const isSettled = statSync(file).mtimeMs < beganMs - 20;
-    sources[name] = isSettled ? hashSource(file) : 'changed while it was compiled';
+    sources[name] = isSettled ? hashSource(file) : UNSETTLED;
   }
   writeFileSync(new URL(NOTE, build), JSON.stringify(sources));
 }
@@ -29,7 +40,12 @@ export function recordSources(build: URL, beganMs: number): void {
 export function isFresh(build: URL): boolean {
   try {
     const sources = JSON.parse(readFileSync(new URL(NOTE, build), 'utf8')) as Sources;
-    return Object.entries(sources).every(([name, hash]) => hashSource(new URL(name, build)) === hash);
+    const recordedMs = statSync(new URL(NOTE, build)).mtimeMs - TIMESTAMP_MS;
+    // Every command calls this, so it reads only the files that were touched since the build.
+    return Object.entries(sources).every(([name, hash]) => {
+      const file = new URL(name, build);
+      return hash !== UNSETTLED && (statSync(file).ctimeMs < recordedMs || hashSource(file) === hash);
+    });
   } catch {
     return false;
   }

@@ -5,7 +5,7 @@ import { describeCluster, type Cluster } from '../node/cluster-discovery.ts';
 import { trustCertificates } from '../base/http-client.ts';
 import { readIdentity, type Identity } from '../base/identity.ts';
 import type { AnswerJson } from '../devices/payloads.ts';
-import type { ListedModel } from '../http/models/models-http.ts';
+import type { ListedModel } from '../http/models/listed-models.ts';
 import { ApiKeyClient } from './api-keys.ts';
 import { Caller } from './caller.ts';
 import { GatewayCalls } from './gateway-calls.ts';

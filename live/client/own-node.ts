@@ -20,7 +20,7 @@ import { NodeModels, type ModelSync, type ModelVersion } from '../node/model-syn
 import { LiveIds } from '../base/identity.ts';
 import { fromJson, toJson } from '../base/json-shape.ts';
 import { callAdmin } from '../folder/admin-socket.ts';
-import type { ListedModel } from '../http/models/models-http.ts';
+import type { ListedModel } from '../http/models/listed-models.ts';
 import { rejection } from './caller.ts';
 import type { NodeManifest } from './node-manifest.ts';
 import { reasonOfJson } from '../../core/wording/released.ts';

@@ -25,7 +25,7 @@ import { pathOf } from '../net/content-fetch.ts';
 import { signUpload } from '../node/content-upload.ts';
 import { MAX_INLINE_BYTES, isOutOfBand } from '../net/content-transfer.ts';
 import { hashBytes, signHash, type Identity } from '../base/identity.ts';
-import type { ListedModel } from '../http/models/models-http.ts';
+import type { ListedModel } from '../http/models/listed-models.ts';
 import type { PackedModel } from '../models/model-files.ts';
 import { explain } from '../../core/wording/reason.ts';
 

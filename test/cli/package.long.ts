@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { KINDS } from '../../core/node/protocol.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { eventually, Hosts, must } from '../live/hosts.ts';
 import { writeModel } from '../live/support/model-cluster.ts';
@@ -45,6 +46,22 @@ describe('the package', function () {
     expect(stderr.replace(/\s+/g, ' ')).to.match(
       /^distributed runs need bullmq, .*`npm install bullmq ioredis`/,
     );
+  });
+
+  it('has types that compile strictly, and that know the bodies of all messages', () => {
+    const program = `
+      import type { Watcher } from 'watershed';
+      export * as live from 'watershed/live';
+      type Envelope = Parameters<Required<Watcher>['onSent']>[1];
+      export const kinds: Envelope['kind'][] = [${KINDS.flatMap((entry) => entry?.kind ?? []).join()}];
+    `;
+    writeFileSync(join(project, 'types.ts'), program);
+    const words = ['--strict', '--module', 'nodenext', '--target', 'es2023', '--types', 'node', 'types.ts'];
+    const { status, stdout } = spawnSync(join(HOME, 'node_modules/.bin/tsc'), words, {
+      cwd: project,
+      encoding: 'utf8',
+    });
+    expect(status, stdout).to.equal(0);
   });
 
   it('includes the dashboard', () => {
@@ -115,7 +132,7 @@ describe('the package', function () {
         console.log(JSON.stringify({ ...seen, whileOut }));
       `;
       writeFileSync(join(project, 'live.ts'), program);
-      const types = ['--typeRoots', join(HOME, 'node_modules/@types'), '--types', 'node', '--skipLibCheck'];
+      const types = ['--typeRoots', join(HOME, 'node_modules/@types'), '--types', 'node'];
       const tsc = [...types, '--strict', '--module', 'nodenext', '--target', 'es2023', 'live.ts'];
       const compiled = spawnSync(join(HOME, 'node_modules/.bin/tsc'), tsc, {
         cwd: project,

@@ -4,7 +4,7 @@ import { coversRegion, isRegionAllowed } from '../../../core/schema/regions.ts';
 import { INPUT_NAME } from '../../../live/devices/embedding-model.ts';
 import { exportCommand, type ModelDescription } from '../../../live/inference/model.ts';
 import { ModelFault } from '../../../live/models/file-names.ts';
-import type { ListedVersion } from '../../../live/http/models/models-http.ts';
+import type { ListedVersion } from '../../../live/http/models/listed-models.ts';
 import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import { MODEL, REGION } from '../../../formats/fields.ts';
 import { printError, formatNumber } from '../../terminal/lines.ts';

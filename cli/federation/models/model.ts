@@ -4,7 +4,7 @@ import { MODEL_ORDERS, type ModelOrder } from '../../../core/schema/model-bodies
 import { CallFailed, readCard } from '../../../live/client/caller.ts';
 import { AdminError } from '../../../live/folder/admin-socket.ts';
 import { KeyError } from '../../../live/base/identity.ts';
-import type { ListedModel, ListedVersion } from '../../../live/http/models/models-http.ts';
+import type { ListedModel, ListedVersion } from '../../../live/http/models/listed-models.ts';
 import { Publisher } from '../../../live/client/publisher.ts';
 import { ModelFault } from '../../../live/models/file-names.ts';
 import { HubFault, HubUnavailable } from '../../../live/models/hub-client.ts';

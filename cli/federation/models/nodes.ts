@@ -5,7 +5,7 @@ import { Caller, readCard } from '../../../live/client/caller.ts';
 import { listMembers } from '../../../live/client/members.ts';
 import { OwnNode } from '../../../live/client/own-node.ts';
 import { listModelsAt } from '../../../live/client/publisher.ts';
-import type { ListedModel } from '../../../live/http/models/models-http.ts';
+import type { ListedModel } from '../../../live/http/models/listed-models.ts';
 import { findRunningFederation, readNodes, type ListedNode } from '../../../live/pilot/federation-file.ts';
 import { PUBLISHER_FOLDER } from '../../../live/pilot/layout.ts';
 import { UsageError } from '../../terminal/usage.ts';

@@ -1,6 +1,6 @@
 /** Waits for a node to finish a model order, and reports what the node is waiting for. */
 import { CallFailed } from '../../../live/client/caller.ts';
-import type { ListedModel, ListedVersion } from '../../../live/http/models/models-http.ts';
+import type { ListedModel, ListedVersion } from '../../../live/http/models/listed-models.ts';
 
 export interface Wait {
   readonly what: string;

@@ -76,7 +76,7 @@ const MAX_KEYS = 20_000;
 const submittedShape = record({ fault: reasonShape(256), stored: integer, needed: integer });
 export type KeySubmitted = Readonly<Of<typeof submittedShape>>;
 const spendShape = record({ id: keyId, tokens: integer });
-export type KeySpend = Readonly<Of<typeof spendShape>>;
+type KeySpend = Readonly<Of<typeof spendShape>>;
 
 export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
   name: 'api-keys',

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { awaitOrder, describeWait, type Wait } from '../../../../cli/federation/models/wait.ts';
 import { CallFailed } from '../../../../live/client/caller.ts';
-import type { ListedModel, ListedVersion } from '../../../../live/http/models/models-http.ts';
+import type { ListedModel, ListedVersion } from '../../../../live/http/models/listed-models.ts';
 
 const PATIENCE = { lookMs: 2, stallMs: 40 };
 
