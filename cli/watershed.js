@@ -1,14 +1,15 @@
 #!/usr/bin/env node
-// Runs the compiled CLI. A checkout that has not been built is built first. An installed package has no sources to
-// build.
+// Runs the compiled CLI. A checkout that has not been built is built first, and an outdated build gets a note. An
+// installed package has no sources to build.
 import { existsSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 const home = fileURLToPath(new URL('..', import.meta.url));
 const built = new URL('../dist/bundle/start.js', import.meta.url);
+const isCheckout = existsSync(new URL('../tsconfig.build.json', import.meta.url));
 if (!existsSync(built)) {
-  if (!existsSync(new URL('../tsconfig.build.json', import.meta.url))) {
+  if (!isCheckout) {
     console.error(
       'watershed: this package was never built. Install it from git with --ignore-scripts=false,',
     );
@@ -22,5 +23,10 @@ if (!existsSync(built)) {
     console.error('watershed: the build failed; run `npm ci` in the checkout, then `npm run build`');
     process.exit(70);
   }
+} else if (isCheckout) {
+  const dist = new URL('../dist/', import.meta.url);
+  const { isFresh } = await import(new URL('live/base/fresh-build.js', dist).href);
+  if (!isFresh(dist))
+    console.error('note: the build is older than the source; update it with `npm run build`');
 }
 await import(built.href);

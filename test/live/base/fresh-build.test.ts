@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import { isFresh, recordSources } from '../../../live/base/fresh-build.ts';
+import { ROOT } from '../../support/repository.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 
 const COMPILER = fileURLToPath(import.meta.resolve('typescript/lib/tsc.js'));
@@ -31,5 +32,30 @@ describe('the build that live nodes run', function () {
     expect(isFresh(build), 'a source was changed').to.equal(false);
     writeFileSync(join(folder, 'part.ts'), 'export const part = 1;\n');
     expect(isFresh(build), 'the change was reverted').to.equal(true);
+  });
+
+  it('is reported by the command line once it is outdated, but only in a checkout', () => {
+    const home = join(folder, 'checkout');
+    for (const file of [
+      'package.json',
+      'tsconfig.build.json',
+      'cli/watershed.js',
+      'dist/live/base/fresh-build.js',
+    ])
+      cpSync(join(ROOT, file), join(home, file));
+    for (const name of ['dist/bundle', 'page']) mkdirSync(join(home, name));
+    writeFileSync(join(home, 'dist/bundle/start.js'), "console.log('started');");
+    writeFileSync(join(home, 'dist/build.tsbuildinfo'), '{ "fileNames": [] }');
+    writeFileSync(join(home, 'page/style.css'), '');
+    recordSources(pathToFileURL(join(home, 'dist/')), Date.now() + 1_000, ['../page/']);
+    const run = () => spawnSync(process.execPath, [join(home, 'cli/watershed.js')], { encoding: 'utf8' });
+    expect(run()).to.include({ stdout: 'started\n', stderr: '' });
+    writeFileSync(join(home, 'page/style.css'), 'p {}');
+    expect(run())
+      .to.include({ stdout: 'started\n' })
+      .and.have.property('stderr')
+      .match(/older than the source.*npm run build/);
+    rmSync(join(home, 'tsconfig.build.json'));
+    expect(run().stderr).to.equal('');
   });
 });
