@@ -22,7 +22,7 @@ function ppm(value: number, source: string, about: string): ParameterEntry {
 }
 
 /** All tunable protocol parameters. `source` is the rule that sets the default, or `own` if no rule does. */
-// prettier-ignore
+// oxfmt-ignore
 export const PARAMETERS = {
   heartbeatUs: us(SECOND_US, MINUTE_US, 'R5.2-2', 'interval between a node’s heartbeats to its index nodes'),
   silentAfterUs: us(5 * SECOND_US, 10 * MINUTE_US, 'own',

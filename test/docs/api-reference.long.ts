@@ -7,7 +7,7 @@ describe('the API reference', function () {
   this.timeout(120_000);
   const page = readFileSync(API_PAGE, 'utf8');
 
-  it('is up to date; `npm run pages` regenerates it', async () => {
+  it('is up to date; `npm run generate` regenerates it', async () => {
     expect(page).to.equal(await fillPage(page));
   });
 

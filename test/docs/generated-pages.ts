@@ -1,8 +1,8 @@
-/** Fills in the generated sections of the reference pages. `npm run pages` runs this file. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+/** Fills in the generated sections of the reference pages. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { format, resolveConfig } from 'prettier';
+import { formatAs } from './format.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { Lineage } from '../../sim/checks/lineage.ts';
 import { ASSERTED_INVARIANTS } from '../../core/kernel/check.ts';
@@ -59,7 +59,7 @@ export async function fillPage(text: string): Promise<string> {
     MADE,
     (_, begin: string, sort: string, name: string, end: string) => `${begin}\n${MAKERS[sort]!(name)}\n${end}`,
   );
-  return format(filled, { ...(await resolveConfig(RUN_FILES_PAGE)), parser: 'markdown' });
+  return formatAs('page.md', filled);
 }
 
 /** Lists the messages of one type by number. A question mark denotes an optional field. */
@@ -150,7 +150,3 @@ function tableOf(header: readonly string[], rows: readonly (readonly string[])[]
     .map((cells) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |\n`)
     .join('');
 }
-
-if (process.argv[1] === fileURLToPath(import.meta.url))
-  for (const page of [...GENERATED_PAGES, API_PAGE])
-    writeFileSync(page, await fillPage(readFileSync(page, 'utf8')));

@@ -7,7 +7,7 @@ import { fillPage, GENERATED_PAGES, RUN_FILES_PAGE } from './generated-pages.ts'
 
 describe('generated reference pages', () => {
   for (const path of GENERATED_PAGES)
-    it(`${basename(path)} is up to date; \`npm run pages\` regenerates it`, async () => {
+    it(`${basename(path)} is up to date; \`npm run generate\` regenerates it`, async () => {
       const page = readFileSync(path, 'utf8');
       expect(page).to.equal(await fillPage(page));
     });

@@ -1,70 +1,29 @@
-/** Runs the commands of docs/tutorial.md in order and compares their output with the page. */
 import { expect } from 'chai';
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readSource } from '../support/repository.ts';
+import { fillTutorial, refreshExcerpt } from './shown-output.ts';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const NUMBER = /\d[\d,]*(?:\.\d+)?/g;
-const END = '=== end of a command ===';
+describe('docs/tutorial.md', () => {
+  it('shows exactly what its commands print; `npm run generate` updates it', () => {
+    const page = readSource('docs/tutorial.md');
+    const withoutFigures = page.replace(/^Requests +\d+$/gm, 'Requests 0');
+    expect(withoutFigures).not.to.equal(page);
+    expect(fillTutorial(withoutFigures)).to.equal(page);
+  }).timeout(300_000);
+});
 
-/** Runs all steps in one process, because each new process takes two seconds to start. */
-const TYPIST = `
-  import { appendFileSync } from 'node:fs';
-  const { program } = await import(process.argv[1]);
-  for (const [language, text] of JSON.parse(process.argv[2])) {
-    if (language === 'yaml') appendFileSync('neighbours.yaml', text);
-    else {
-      await program.parseAsync(text.trim().split(' ').slice(2), { from: 'user' });
-      console.log('${END}');
-    }
-  }
-  process.exitCode = 0;`;
+describe('an excerpt of output', () => {
+  const output = 'sent 1,000\nlost 9\nverdict pass\n';
 
-const wordsOf = (line: string): string => line.replace(NUMBER, '#').replace(/\s+/g, ' ').trim();
-const numbersOf = (line: string): number[] =>
-  (line.match(NUMBER) ?? []).map((text) => Number(text.replaceAll(',', '')));
+  it('takes its figures from the output', () => {
+    expect(refreshExcerpt('sent   99\n…\nverdict pass\n', output)).to.equal('sent 1,000\n…\nverdict pass\n');
+  });
 
-/** Tolerates small changes in the figures, so that minor protocol changes need no edit to the page. */
-function isAsShown(said: string, shown: string): boolean {
-  const numbers = numbersOf(said);
-  return (
-    wordsOf(said) === wordsOf(shown) &&
-    numbersOf(shown).every((one, i) => Math.abs(one - numbers[i]!) <= 3 + one / 10)
-  );
-}
+  it('tells apart names that contain digits', () => {
+    expect(refreshExcerpt('p95 1\n', 'p50 2\np95 3\n')).to.equal('p95 3\n');
+  });
 
-describe('docs/tutorial.md', function () {
-  this.timeout(120_000);
-  const folder = mkdtempSync(join(tmpdir(), 'watershed-tutorial-'));
-  after(() => rmSync(folder, { recursive: true, force: true }));
-
-  it('shows the output that its commands print', () => {
-    const page = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
-    const blocks = [...page.matchAll(/^```(\w*)\n([^]*?)^```$/gm)].map(([, ...block]) => block);
-    const steps = blocks.filter(([language]) => language !== '');
-    const words = [
-      '--input-type=module',
-      '-e',
-      TYPIST,
-      join(ROOT, 'dist/cli/main.js'),
-      JSON.stringify(steps),
-    ];
-    const { status, stdout, stderr } = spawnSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
-    expect(status, stderr).to.equal(0);
-    const said = stdout.split(END).map((text) => text.split('\n'));
-    const shown = blocks.filter(([language]) => language === '');
-    expect(said).to.have.length(shown.length + 1);
-    for (const [i, [, text]] of shown.entries()) {
-      let from = 0;
-      for (const line of text!.trimEnd().split('\n')) {
-        if (line === '…') continue;
-        const at = said[i]!.findIndex((one, place) => place >= from && isAsShown(one, line));
-        expect(at, `“${line}” in\n${said[i]!.join('\n')}`).to.be.at.least(0);
-        from = at + 1;
-      }
-    }
+  it('is rejected if its words differ, or if it hides a line', () => {
+    expect(() => refreshExcerpt('verdict violated\n', output)).to.throw('“verdict violated”');
+    expect(() => refreshExcerpt('sent 1\nverdict pass\n', output)).to.throw('“verdict pass”');
   });
 });

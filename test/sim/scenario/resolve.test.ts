@@ -340,7 +340,7 @@ describe('the shipped files', () => {
   it('the committed editor schemas match the generated ones', () => {
     for (const file of Object.keys(SCHEMA_FILES) as (keyof typeof SCHEMA_FILES)[]) {
       const committed: unknown = JSON.parse(readFileSync(join(FOLDER, file), 'utf8'));
-      expect(committed, `watershed schema > scenarios/${file}`).to.deep.equal(
+      expect(committed, `\`npm run generate\` updates ${file}`).to.deep.equal(
         JSON.parse(jsonSchemaText(file)),
       );
     }

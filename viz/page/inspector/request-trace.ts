@@ -87,7 +87,7 @@ export class TracePanel {
     const byzantine = (header.byzantine ?? []).filter(
       (one) => involved.has(one.node) && isMisbehaving(one, trace.endedUs),
     );
-    title.dataset['test'] = 'story-outcome';
+    title.dataset['test'] = 'request-trace-outcome';
     title.dataset['outcome'] = trace.outcome;
     const from = formatClock(trace.askedUs - startUs, true);
     const until = formatClock(trace.endedUs - startUs, true);
