@@ -34,6 +34,22 @@ describe('§6.1 Reads from a replica that is behind', () => {
     expect(foundIn(look(ann)).copy.receipts).to.have.length(1);
   });
 
+  // The hosts reply in a fixed order, and only the last one can be overlooked.
+  for (const former of [1, 2, 3])
+    it(`a read waits for host-${former}, which took a fragile write under an earlier policy`, () => {
+      const { rig, ann } = startHosts([1, 2, 3].map((host) => (host === former ? 'eu/de' : 'eu/fr')));
+      ann.write(signPolicy(rig.cast, ann.peer, 1, 1, { allowedRegions: ['eu/de'] }, 'eu/de'), 'fragile');
+      rig.drops = ({ kind, from }) =>
+        from === rig.peer(`host-${former}`) && (kind === kinds.POD_COPY || kind === kinds.POD_OFFER);
+      const moved = signPolicy(rig.cast, ann.peer, 1, 2);
+      expect(ann.rule(moved, 10 * SECOND_US)?.kind).to.equal(kinds.POD_RULED);
+      ann.write(moved, 'concurrent');
+      const { drops } = rig;
+      rig.drops = (one) =>
+        drops(one) || (one.kind === kinds.POD_READ && one.to === rig.peer(`host-${former}`));
+      expect(seenIn(look(ann, { waitUs: 10 * SECOND_US }))).to.deep.equal(['concurrent', 'marked']);
+    });
+
   it('R6.1-8: the reply is marked if the hosts with the write are down', () => {
     const { rig, ann, others } = stage(3);
     for (const host of others) rig.crash(host);

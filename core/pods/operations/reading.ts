@@ -136,7 +136,8 @@ export function onVersions(
   const awaited = operation.silent.filter((host) => canReport(node, pods, host));
   if (awaited.length === 0) return endPoll(step, pods, operation);
   if (!hasHeardEnough(node, pods, now, operation)) return;
-  // The last host gets the time to reply if the policy allows it a replica, because it may have a fragile write.
+  // The last host gets the time to reply if it may have a fragile write, under this policy or an earlier one.
+  if ((entry.law.policy?.terms.version ?? 1) > 1) return;
   const rule = placementRuleOf(entry.law);
   const eligible = rule === null ? [] : eligibleHosts(node, pods.peerHosts, now, entry.pod, rule);
   if (eligible.every(({ peer }) => peer !== awaited[0])) endPoll(step, pods, operation);
