@@ -4,7 +4,7 @@ import type { World } from '../../world/world.ts';
 import { isHonest, ownPeerOf, SECOND_US, SUSPECT } from '../support/node-conditions.ts';
 import { isCovered } from '../support/invariant.ts';
 import { PEER } from '../support/constants.ts';
-import { ceilingAppliedBy } from '../trust/attested-trust.ts';
+import { ownLevelOf } from '../trust/attested-trust.ts';
 
 // Derives what a node should do from its own model catalog. `models-remembered` checks the catalog itself.
 
@@ -93,10 +93,7 @@ export function findDue(world: World, machine: Machine, model: string, running: 
 
 /** Returns true if the node's trust level certainly allows it to serve chunks (R8.1-2). */
 export function maySeed(world: World, machine: Machine): boolean {
-  if (ceilingAppliedBy(world, machine, machine.peer) < PEER) return false;
-  const { spec, node } = machine;
-  const isTold = world.stepper.clockOf(machine).monoUs < node.presence.toldUntilUs;
-  return Math.min(spec.claimedTrust, isTold ? node.presence.toldLevel : spec.attestedTrust) >= PEER;
+  return ownLevelOf(world, machine) >= PEER;
 }
 
 /** Returns the other cluster members of this type that the node considers alive or suspect. */

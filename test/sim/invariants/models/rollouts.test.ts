@@ -58,6 +58,15 @@ describe('rollout invariants', () => {
     expect(say(kinds.HOLDER, { id: one, isWhole: true }, US_COMPUTE)).to.match(/^wrongly offers/);
   });
 
+  it('copies-handed expects no copy from a node whose attestations are void', () => {
+    const { world, machine, one, say } = setScene(new ChunkServingCheck(new Lineage()));
+    Object.assign(world, { boards: {} });
+    machine.node.presence.toldUntilUs = 0;
+    expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.match(/^wrongly denies/);
+    machine.node.config = { ...machine.node.config, attestations: [] };
+    expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.equal('');
+  });
+
   it('versions-followed detects a node that hides its model, fails to upgrade or keeps a bad version', () => {
     const { models, other, one, say, wait, pointAtSecond } = setScene(new VersionUpgradeCheck(new Lineage()));
     expect(wait(5) + say(kinds.BEAT, { load: { installedModels: ['m'] } })).to.equal('');
