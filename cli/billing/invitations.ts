@@ -12,7 +12,6 @@ import { UsageError } from '../terminal/usage.ts';
 import { filterByName } from './account-names.ts';
 import { AGAIN } from './incomplete.ts';
 import { requireMemos, withLedger, type Session } from './ledger-entry.ts';
-import { invitationSubjectOf } from '../../core/economy/ledger/memos.ts';
 
 type Terms = Pick<Voucher, 'nonce' | 'invitee' | 'untilWallUs' | 'gateway'>;
 
@@ -28,7 +27,7 @@ export function invitationId({ nonce }: Terms): string {
 
 /** Lists an invitation in the ledger. The memo omits the voucher's signature, so it cannot be turned into a link. */
 export function recordInvitation({ treasurer, ids, log }: Session, terms: Terms): Promise<void> {
-  const subject = invitationSubjectOf(terms, ids);
+  const subject = `${terms.nonce} ${terms.untilWallUs} ${ids.idOf(terms.gateway)}`;
   return treasurer.bring(treasurer.signMemo('invitation', subject, log.wallUs, terms.invitee));
 }
 

@@ -33,16 +33,9 @@ export function validCertificateOf(board: Board, node: Peer | null): Certificate
 }
 
 /** Returns a text that changes whenever a node needs its documents again. */
-export function supplyKeyOf(board: Board, node: Node, hasLeft: boolean): string {
-  const { revision, authority, cards } = board;
+export function supplyKeyOf({ revision, authority, cards }: Board, node: Node, hasLeft: boolean): string {
   const removed = [...cards.keys()].filter((one) => isRemoved(authority, one));
-  const sinceWallUs = presentSinceWallUs(authority);
-  // The node must expel a member whose recorded admission ends, if former operators signed its later certificate.
-  const expired =
-    sinceWallUs === 0
-      ? []
-      : board.members.filter(({ grant }) => grant.certificate.untilWallUs <= board.wallUs);
-  return [revision, isStarted(node), hasLeft, sinceWallUs, removed, expired.length].join(' ');
+  return [revision, isStarted(node), hasLeft, presentSinceWallUs(authority), removed].join(' ');
 }
 
 export function departedOf({ cards }: BoardContents): Set<Peer> {
