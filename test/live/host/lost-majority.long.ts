@@ -1,6 +1,9 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { LiveIds } from '../../../live/base/identity.ts';
+import { readLog } from '../../../live/cluster/stored-authority.ts';
+import { isCounted } from '../../../sim/invariants/support/host-sets.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { cli, eventually, Hosts, must } from '../hosts.ts';
 
@@ -8,6 +11,14 @@ describe('a pilot that has lost two of three hosts', function () {
   this.timeout(240_000);
   const hosts = new Hosts();
   after(() => hosts.close());
+
+  /** Counts the pod hosts in a running node's majorities, from a copy of its record log. */
+  function countPodHosts(folder: string): number {
+    const copy = mkdtempSync(join(hosts.root, 'log-'));
+    cpSync(join(folder, 'records.log'), join(copy, 'records.log'));
+    const stored = readLog(copy, new LiveIds([]))?.records.get('pods')?.record;
+    return stored?.circle?.majority?.set?.disks.filter(isCounted).length ?? 0;
+  }
 
   it('serves owners, and confirms changes again after the order that status names', async () => {
     const nodes = [];
@@ -23,11 +34,13 @@ describe('a pilot that has lost two of three hosts', function () {
     writeFileSync(file, 'by the river');
     await asOwner('pod', 'create', 'note', '--home', 'eu/fr');
     await asOwner('pod', 'write', 'note', file);
+    // Until the third host counts, the first may keep a majority on its own.
+    await eventually('three counted hosts', () => countPodHosts(paris.folder) === 3);
     await asOwner('key', 'create', 'before', '--region', 'eu');
     await eventually('all replicas', async () => (await statusOf(lost[1].folder)).stop?.isSafe === true);
 
     for (const host of lost) await host.stop('SIGKILL');
-    await eventually('both errors', async () => (await lacking()).length === 2);
+    await eventually('both errors', async () => expect(await lacking()).to.have.length(2));
     for (const { message, remedy } of await lacking()) {
       expect(message).to.include('town/lyon').and.include('town/nice');
       expect(remedy).to.match(/may undo revocations.*: watershed node reset-majority DIR$/);
