@@ -8,6 +8,7 @@ import { isAlive, isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { isBeyondModel, keyHostsOf } from './revocation.ts';
 import { mayBeVoid } from '../../support/salvages.ts';
+import { isCounted } from '../../support/host-sets.ts';
 
 const KEY_SUBMIT = kindOf('REQUEST', 30);
 const KEY_SUBMITTED = kindOf('ANNOUNCE', 31);
@@ -52,8 +53,15 @@ export class KeyLimitsCheck extends InternalCheck {
     const holders = hosts.filter(
       (one) => one.diskLostUs >= 0 || world.orders.keyOwners.isRevokedOnDisk(one, key.id),
     );
-    // A leaving host stops counting before its peers see it go.
-    const counted = hosts.filter((one) => isAlive(world, gateway, one.peer) && world.operators.isMember(one));
+    // A live host does not count before it has caught up, or after it has retired (R6.1-11).
+    const disks = (gateway.node.features['api-keys'] as ApiKeys).majority.current.set?.disks.filter(
+      isCounted,
+    );
+    const counted = hosts.filter(
+      ({ peer }) =>
+        isAlive(world, gateway, peer) &&
+        (disks?.some(({ host }) => host === ownPeerOf(world, gateway, peer)) ?? true),
+    );
     if (holders.length < stored || 2 * stored <= counted.length)
       this.violate(
         world,
