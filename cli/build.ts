@@ -13,5 +13,6 @@ if (error !== undefined) throw error;
 if (status !== 0) process.exit(status ?? 1);
 const dist = new URL('../dist/', import.meta.url);
 linkBodyTypes(dist);
-recordSources(dist, beganMs, ['../viz/page/', '../live/member/']);
 await Promise.all([bundle(dist), bundleMemberPage(), buildAllPages(), buildPlayground()]);
+// This comes last, so that a failed or interrupted bundle still counts as outdated.
+recordSources(dist, beganMs, ['../viz/page/', '../live/member/']);

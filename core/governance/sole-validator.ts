@@ -42,7 +42,7 @@ export function awaitedMembersOf(node: Node, state: Governance, wallUs: number):
   );
 }
 
-/** Returns true after a salvage, while no other node has said how long the log was. A full restore needs no such witness. */
+/** Returns true if a node that has ever voided grants is recovering, and no other node has said how long the log was. */
 export function lacksWitness(node: Node, state: Governance): boolean {
   return (
     isRecoveringAlone(node, state) && node.config.voidedWallUs !== undefined && state.logLengths.size === 0
