@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { traceBack, type Traced } from '../../viz/data/trace.ts';
+import { traceBack, traceForward, type Traced } from '../../viz/data/trace.ts';
 import { ViewError } from '../../viz/data/view.ts';
+import { LOSS_REASONS } from '../../viz/words/faults.ts';
 import { at } from '../../viz/why/format.ts';
 import { refusesAggregateRun } from '../aggregate/refusal.ts';
 import { printError, printLine } from '../terminal/lines.ts';
@@ -24,11 +25,29 @@ export async function traceEvent(run: string, event: number, options: { json?: b
     console.log(JSON.stringify(chain));
     return 0;
   }
+  if (chain.length === 0) {
+    await printSent(run, event);
+    return 0;
+  }
   const [first] = chain;
   printLine(`The chain starts at ${first.from}, in event ${first.cause}, which no message caused.`);
-  for (const { event: number, timeUs, kind, from, to, account } of chain)
-    printLine(
-      `  ${at(timeUs)}  event ${number}  ${kind}  ${from} → ${to}${(account ?? null) === null ? '' : `, ${account}`}`,
-    );
+  for (const message of chain) printMessage(message, `event ${message.event}`);
   return 0;
+}
+
+async function printSent(run: string, event: number): Promise<void> {
+  const sent = await traceForward(run, event);
+  printLine(
+    `Event ${event} handled no message, so it has no causal chain. It may be a timer, a fault or a user's action.`,
+  );
+  printLine(sent.length === 0 ? 'The trace has no message that it sent.' : 'It sent:');
+  for (const message of sent)
+    printMessage(
+      message,
+      message.dropped === null ? `event ${message.event}` : `dropped (${LOSS_REASONS[message.dropped]})`,
+    );
+}
+
+function printMessage({ timeUs, kind, from, to, account = null }: Omit<Traced, 'event'>, fate: string): void {
+  printLine(`  ${at(timeUs)}  ${fate}  ${kind}  ${from} → ${to}${account === null ? '' : `, ${account}`}`);
 }

@@ -12,6 +12,7 @@ import { UsageError } from '../terminal/usage.ts';
 import { filterByName } from './account-names.ts';
 import { AGAIN } from './incomplete.ts';
 import { requireMemos, withLedger, type Session } from './ledger-entry.ts';
+import { invitationSubjectOf } from '../../core/economy/ledger/memos.ts';
 
 type Terms = Pick<Voucher, 'nonce' | 'invitee' | 'untilWallUs' | 'gateway'>;
 
@@ -27,7 +28,7 @@ export function invitationId({ nonce }: Terms): string {
 
 /** Lists an invitation in the ledger. The memo omits the voucher's signature, so it cannot be turned into a link. */
 export function recordInvitation({ treasurer, ids, log }: Session, terms: Terms): Promise<void> {
-  const subject = `${terms.nonce} ${terms.untilWallUs} ${ids.idOf(terms.gateway)}`;
+  const subject = invitationSubjectOf(terms, ids);
   return treasurer.bring(treasurer.signMemo('invitation', subject, log.wallUs, terms.invitee));
 }
 

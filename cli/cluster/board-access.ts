@@ -7,7 +7,7 @@ import { CallFailed, callSigned } from '../../live/client/caller.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
 import { hashRuling, rulingShape, type Ruling } from '../../core/rulings/ruling.ts';
 import type { Expiry } from '../../live/client/expiry.ts';
-import { RenewalAgenda } from '../../live/cluster/renewal.ts';
+import { RenewalAgenda } from '../../core/board/renewal.ts';
 import { detailOf } from '../../live/cluster/peer-calls.ts';
 import {
   batchShape,

@@ -7,7 +7,7 @@ import type { AgendaItem } from '../../core/board/agenda.ts';
 import type { Board } from '../../core/board/board.ts';
 import { relationsOf } from '../../core/board/relations.ts';
 import { fingerprintOf, PENDING_US, type Admission, type BatchTerms } from '../../core/board/shapes.ts';
-import { escapeControls, printLine } from '../terminal/lines.ts';
+import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import type { BoardView, DraftItem } from './board-access.ts';
 import { countNeeded } from '../../core/board/drafts.ts';
 import { nameOfDocument } from '../../core/economy/ledger/records.ts';
@@ -25,6 +25,7 @@ import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { describeExpiry } from '../../live/client/expiry.ts';
 import { RENEW } from '../../live/cluster/deadlines.ts';
+import { findBatchWarnings } from './batch-warnings.ts';
 
 const TITLES: Readonly<Record<AgendaItem['kind'], string>> = {
   admission: 'Admit a node',
@@ -57,7 +58,12 @@ export function printItem(view: BoardView, { kind, code, terms, signers }: Agend
     `${code}  ${agenda.isPeeringRenewal({ kind, code, terms, signers }) ? 'Renew a peering on the same terms' : TITLES[kind]}${reason === null ? '' : `, because ${reason}`}`,
   );
   for (const line of lines) printLine(`    ${escapeControls(line)}`);
-  if (kind !== 'renewal') return;
+  if (kind === 'renewal') printRenewalNotes(view, terms);
+  for (const warning of findBatchWarnings(agenda, terms)) printError(escapeControls(`warning: ${warning}`));
+}
+
+function printRenewalNotes(view: BoardView, terms: BatchTerms): void {
+  const { board } = view;
   for (const { left, right } of terms.peerings)
     printLine(
       `The operators of ${escapeControls((left.genesis === board.genesis ? right : left).cluster)} must sign the peering too.`,

@@ -11,6 +11,7 @@ import type { BoardView, Call, DraftItem } from './board-access.ts';
 import { chooseCharter, listCandidates } from './charter.ts';
 import { printDeadlines, printDraft, printItem } from './item-text.ts';
 import { draftCouncil, type CouncilChoices } from './council.ts';
+import { findBatchWarnings } from './batch-warnings.ts';
 
 export interface Choices extends CouncilChoices {
   readonly approve?: readonly string[];
@@ -192,6 +193,12 @@ export async function ask(
   printLine('Compare each fingerprint with the one that the other side sees.');
   printLine(`To sign, repeat this command with:\n  --key FOLDER --approve ${first.code}`);
   return { items, drafts };
+}
+
+/** Asks again if an item that --approve names has a warning, which the operator may not have seen before. */
+export async function confirmWarnings({ agenda }: BoardView, items: readonly AgendaItem[]): Promise<void> {
+  const isHarmful = items.some(({ terms }) => findBatchWarnings(agenda, terms).length > 0);
+  if (isHarmful && !(await confirm('Sign anyway'))) throw new ClusterError('nothing was signed');
 }
 
 async function confirm(question: string): Promise<boolean> {

@@ -17,7 +17,7 @@ import { readKey } from './operator-keys.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
 import { explain } from '../../core/wording/reason.ts';
 import { countNeeded, endorseDraft } from '../../core/board/drafts.ts';
-import { ask, readApprovals, select, type Choices } from './selection.ts';
+import { ask, confirmWarnings, readApprovals, select, type Choices } from './selection.ts';
 
 export interface SignOptions extends AccessOptions, Choices {
   readonly export?: string;
@@ -52,6 +52,7 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   const { items, drafts } = await (isApproving
     ? select(view!, self!, options, call)
     : ask(view!, self, options, call));
+  if (isApproving && isAsking) await confirmWarnings(view!, items);
   if (items.length > 0) view = await signItems(view!, items, key!, call);
   for (const draft of chartersLast(drafts)) view = await signDraft(view!, draft, key!, call);
   const target = options.export ?? (isOffline && items.length + drafts.length > 0 ? file : undefined);

@@ -49,6 +49,9 @@ import {
 } from './council-changes.ts';
 import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
+import { markRepeatedRemoval } from '../../core/governance/log/change-validation.ts';
+import { checkStoppedAppointee, findAppointee } from './appointee.ts';
+import { checkRemovals } from './removals.ts';
 
 interface ProposeOptions extends ClusterOptions, CouncilOptions, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
@@ -98,7 +101,9 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     const release = options.release?.replace(/^[^=]*$/, `$&=${log.genesis.region.split('/')[0]}`);
     const releases = release === undefined ? [] : await withHashes(release, url, at.reader, '--release');
     const replaced = withKeyReplacements(given, options.replaceKey ?? [], log);
-    const changes = withCouncilChanges(replaced, options, releases, log, identity);
+    const changes = withCouncilChanges(replaced, options, releases, log, identity).map((change) =>
+      markRepeatedRemoval(change, chain.rules),
+    );
     if (changes.length === 0)
       throw new UsageError(
         'the proposal changes nothing; watershed propose --help lists the possible changes',
@@ -117,6 +122,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     );
     if (known === undefined) checkOperatorChanges(log, changes);
     await checkAuditChanges({ at, url, log, identity }, changes);
+    await checkRemovals({ at, url, log, identity }, changes);
     const { name, proposal } =
       known === undefined
         ? await operator.propose(title, changes, wanted)
@@ -229,6 +235,7 @@ export function vote(word: string, typed: string, where: ClusterOptions): Promis
     if (cast && cast.choice.join() !== chosen.join())
       throw new CallFailed('you have already voted differently; a second vote would invalidate both');
     if (choice === 'yes') await checkAuditChanges({ at, url, log, identity }, proposal.changes);
+    if (choice === 'yes') await checkRemovals({ at, url, log, identity }, proposal.changes);
     if (choice === 'yes' && !log.isCouncil)
       await warnOfDemotions({ at, url, log, identity }, proposal.changes);
     const isNew = await operator.vote(name, chosen);
@@ -307,8 +314,9 @@ export function settle(word: string, where: ClusterOptions): Promise<number> {
 }
 
 export function appoint(node: string, where: ClusterOptions): Promise<number> {
-  return withOperator(where, async ({ at, log, operator }) => {
-    const card = await at.card(node);
+  return withOperator(where, async (session) => {
+    const { log, operator } = session;
+    const card = await findAppointee(session, node);
     if (card.cluster !== log.genesis.cluster)
       throw new UsageError(`${card.name} belongs to another cluster: ${card.cluster}`);
     const other = findOtherSeat(operator.chain, operator.peer, log.ids.peerOf(card.id));
@@ -319,6 +327,7 @@ export function appoint(node: string, where: ClusterOptions): Promise<number> {
     // In a council, a repeated appointment adds a log entry, which ends a new validator's recovery without a vote.
     if (!log.isCouncil && operator.hasAppointed(card))
       return printLine(`You have already appointed ${escapeControls(card.name)}.`);
+    await checkStoppedAppointee(session, operator.chain, card);
     await operator.appoint(card);
     printLine(
       `${escapeControls(card.name)} becomes your validator once the other validators have recorded the change.`,

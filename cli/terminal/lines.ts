@@ -1,5 +1,7 @@
 /** Formats and prints terminal output in 80 columns. */
 
+export { quoteForShell } from '../../formats/shell.ts';
+
 export const COLUMNS = 80;
 
 /** Wraps text at spaces. A word longer than `width` gets its own line. */
@@ -37,11 +39,6 @@ export function guardConsole(): void {
     const print = console[name].bind(console);
     console[name] = (...told: unknown[]) => print(...told.map(guard));
   }
-}
-
-/** Quotes a word for a POSIX shell if necessary, for commands that we print. */
-export function quoteForShell(word: string): string {
-  return /^[\w./:@+=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
 export function clip(text: string, width: number): string {

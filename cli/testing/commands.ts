@@ -1,4 +1,4 @@
-import { Option } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 import {
   JOBS_HELP,
   REDIS_HELP,
@@ -21,7 +21,7 @@ export function addTestingCommands(program: CliCommand): void {
     .option('--seeds <range>', 'seeds to run, e.g. 1..10000', '1..200')
     .option('--jobs <n>', JOBS_HELP, positiveNumber)
     .option('--redis <url>', REDIS_HELP)
-    .option('--minutes <n>', 'time limit, shared among the scenarios', positiveNumber)
+    .option('--minutes <n>', 'time limit, shared among the scenarios', parseMinutes)
     .addOption(checksOption())
     .option('--verbose', 'also list the internal checks, faults, adversaries and events')
     .option('--json', 'print failures and coverage as JSON')
@@ -46,7 +46,7 @@ export function addTestingCommands(program: CliCommand): void {
     .add(
       'shrink',
       'Minimise a failing scenario',
-      'The result is the smallest scenario found that fails in the same way.',
+      'The result is the smallest scenario found that fails in the same way. Each improvement is saved at once, so Ctrl-C loses nothing.',
     )
     .argument('[file]', 'scenario in YAML (default: the federation that `fuzz` generates for --seed)')
     .option(
@@ -60,8 +60,9 @@ export function addTestingCommands(program: CliCommand): void {
     )
     .addOption(checksOption())
     .option('--keep-federation', 'keep all clusters, nodes and links; shrink the faults, load and duration')
+    .option('--minutes <n>', 'time limit, after which no further run starts', parseMinutes)
     .option('--out <file>', 'output file (default: runs/found-<scenario>-<seed>.yaml and .json)')
-    .examples('shrink scenarios/small-world.yaml --seed 17', 'shrink --seed 17')
+    .examples('shrink scenarios/small-world.yaml --seed 17', 'shrink --seed 17 --minutes 5')
     .action(async (file: string | undefined, options: object) => {
       const { shrinkFinding, shrinkFederation } = await import('./shrink.ts');
       process.exitCode = await (file === undefined
@@ -126,4 +127,10 @@ export function addTestingCommands(program: CliCommand): void {
       const { replayJournalFile } = await import('./replay.ts');
       process.exitCode = await replayJournalFile(journal);
     });
+}
+
+function parseMinutes(text: string): number {
+  if (!/^\d*\.?\d+$/.test(text) || Number(text) === 0)
+    throw new InvalidArgumentError('Expected a positive number of minutes, e.g. 10 or 0.5.');
+  return Number(text);
 }

@@ -2,13 +2,12 @@ import { MARKS } from '../../core/kernel/marks.ts';
 import { BRANCHES } from '../../sim/checks/coverage.ts';
 import { describeExpectations, listUnchecked, type Expectation } from '../../sim/run/expectations.ts';
 import { expectationsUnderFaults } from '../../sim/generators/base/expectations.ts';
-import { DEVIATION_PREFIX, type Campaign, type Finding } from '../../sim/fuzz/fuzz.ts';
+import type { Campaign } from '../../sim/fuzz/fuzz.ts';
 import { swarmOf } from '../../sim/generators/independent.ts';
 import { resolveAlias } from '../../sim/invariants/aliases.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { extensionFlags } from '../terminal/extensions.ts';
-import { COLUMNS, counted, printLine, quoteForShell } from '../terminal/lines.ts';
-import { outsideDataFlag } from '../terminal/outside-data.ts';
+import { COLUMNS, counted, printLine } from '../terminal/lines.ts';
+import { printFinding, type FindingContext } from './finding-report.ts';
 
 /** The `file` of a campaign on generated federations. */
 export const GENERATED = '(generated federations)';
@@ -77,7 +76,7 @@ export function createReport(
 }
 
 /** Prints the verdict and the failures, and then how much a verdict of "nothing found" covers. */
-export function printReport(report: FuzzReport, wallMs: number): void {
+export function printReport(report: FuzzReport, scenario: FindingContext['scenario'], wallMs: number): void {
   const { file, seeds, completed, verdict, findings, unevaluated, guarantees } = report;
   if (completed === null) return printLine(`${file}: not run`);
   const found = findings.length === 0 ? 'nothing found' : counted(findings.length, 'distinct failure');
@@ -88,7 +87,7 @@ export function printReport(report: FuzzReport, wallMs: number): void {
     printLine(
       `  No seed evaluated ${unevaluated.join(', ')}, which expect.always requires. Run more seeds, or add the workload that is missing.`,
     );
-  for (const finding of findings) printFinding(finding, report);
+  for (const finding of findings) printFinding(finding, { seeds, checks: report.checks, scenario });
   printCounts(`Guarantees, by the number of seeds out of ${seeds} that evaluated them`, guarantees);
   const internal = Object.values(report.internalChecks);
   printLine(
@@ -97,22 +96,6 @@ export function printReport(report: FuzzReport, wallMs: number): void {
       : `Internal checks: ${internal.filter((count) => count > 0).length} of ${internal.length} evaluated`,
   );
   printUnchecked(report);
-}
-
-const TIER_LABELS = { guarantee: ' (a guarantee)', internal: ' (an internal check)' };
-
-function printFinding(
-  { file, failure, tier, seed, count, reasons }: Finding,
-  { seeds, checks }: FuzzReport,
-): void {
-  console.log();
-  printLine(`  ${failure}${tier === undefined ? '' : TIER_LABELS[tier]}`);
-  printLine(`    ${count} of ${seeds} seeds; first, seed ${seed}: ${reasons[0]}`);
-  const run = `${file === GENERATED ? '' : `${quoteForShell(file)} `}--seed ${seed}`;
-  const command = failure.startsWith(DEVIATION_PREFIX) ? `run ${run} --random-faults` : `shrink ${run}`;
-  const flags = `${checks === 'all' ? '' : ` --checks ${checks}`}${extensionFlags()}${outsideDataFlag()}`;
-  // Commands are not wrapped, so that they can be pasted.
-  console.log(`    npx watershed ${command}${flags}`);
 }
 
 function printUnchecked({ unchecked, witnesses }: FuzzReport): void {

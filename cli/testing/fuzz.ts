@@ -17,6 +17,7 @@ import { USAGE } from '../terminal/usage.ts';
 import { readBaseline, campaignFingerprint, baselinePath, writeBaseline } from './baseline-file.ts';
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import { GENERATED, createReport, printCoverage, printReport, type FuzzReport } from './fuzz-report.ts';
+import { describePlan, describeProgress } from './fuzz-progress.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 import { withFastMode } from '../../sim/base/fast-mode.ts';
 
@@ -60,6 +61,9 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
   if (scenarios.some(({ scenario }) => scenario === null || refusesAggregate('fuzz', scenario))) return USAGE;
   const stop = new Stop(options.minutes);
   const jobs = options.jobs ?? availableParallelism();
+  const total = seeds.to - seeds.from + 1;
+  if (isGenerated && exchange === null && options.json !== true)
+    printError(describePlan(total, jobs, options.minutes));
   let exit: number | null = null;
   const campaigns: (FuzzReport & { readonly usual: string })[] = [];
   for (const [i, { file, scenario: loaded }] of scenarios.entries()) {
@@ -71,7 +75,8 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
     const startMs = performance.now();
     const add = (result: SeedResult): void => {
       campaign.add(result);
-      showProgress(campaign, seeds, options, startMs);
+      if (options.json !== true)
+        showProgressLine(describeProgress(campaign, total, performance.now() - startMs, stop.leftMs));
     };
     const shouldStop = (): boolean => stop.isDue;
     let done: number;
@@ -93,7 +98,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
     campaigns.push({ ...report, usual });
     if (options.json === true) continue;
     if (i > 0) console.log();
-    printReport(report, performance.now() - startMs);
+    printReport(report, isGenerated ? null : loaded, performance.now() - startMs);
     if (done > 0 && options.verbose === true) printCoverage(report, scenario);
     if (baseline !== null) printLine(`\n${baseline}`);
   }
@@ -162,23 +167,15 @@ class Stop {
     this.dueMs = performance.now() + (this.endMs - performance.now()) / campaigns;
   }
 
+  get leftMs(): number {
+    return this.dueMs - performance.now();
+  }
+
   get isDue(): boolean {
-    return this.interrupt.isAsked || performance.now() >= this.dueMs;
+    return this.interrupt.isAsked || this.leftMs <= 0;
   }
 
   close(): void {
     this.interrupt.end();
   }
-}
-
-function showProgress(
-  { seeds: done, findings }: Campaign,
-  { from, to }: { from: number; to: number },
-  options: FuzzOptions,
-  startMs: number,
-): void {
-  if (!process.stderr.isTTY || options.json === true) return;
-  const rate = (done * 1000) / Math.max(1, performance.now() - startMs);
-  const found = findings.length === 0 ? 'nothing found' : `${findings.length} found`;
-  showProgressLine(`${done} of ${to - from + 1} seeds, ${rate.toFixed(0)} per second, ${found}`);
 }

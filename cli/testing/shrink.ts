@@ -6,7 +6,8 @@ import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import { listUnchecked } from '../../sim/run/expectations.ts';
 import { expectationsUnderFaults } from '../../sim/generators/base/expectations.ts';
 import { noteUnchecked } from '../terminal/unchecked.ts';
-import { federationFileOf, writeFederation } from '../../sim/fuzz/federations.ts';
+import { startTimeLimit } from '../../sim/fuzz/time-limit.ts';
+import { checkFlags, saveFederation } from './reproduction.ts';
 import { findFailure } from '../../sim/fuzz/first-failure.ts';
 import { shrinkScenario, type SmallestScenario } from '../../sim/fuzz/shrinking/shrink-scenario.ts';
 import { writeFaultSections, writeUnderSchedule } from '../../sim/fuzz/shrinking/write-schedule.ts';
@@ -32,6 +33,7 @@ export interface ShrinkFindingOptions {
   readonly storm?: boolean;
   readonly keepFederation?: boolean;
   readonly checks?: Checks;
+  readonly minutes?: number;
 }
 
 /** `watershed shrink` without a file: saves the seed's generated federation beside the output, and shrinks that file. */
@@ -43,24 +45,19 @@ export async function shrinkFederation(options: ShrinkFindingOptions): Promise<n
     );
     return USAGE;
   }
-  const file = join(out === undefined ? 'runs' : dirname(out), federationFileOf(seed));
   const faults = options.storm === false ? '' : ' --random-faults';
-  const command = `npx watershed run ${quoteForShell(file)} --seed ${seed}${faults}${flagsOf(options)}`;
-  writeFederation(seed, file, command);
+  const folder = out === undefined ? 'runs' : dirname(out);
+  const { file, command } = saveFederation(seed, folder, `${faults}${checkFlags(options.checks)}`);
   printLine(`saved the federation of seed ${seed}; to run it at its full size:`);
   console.log(`  ${command}`);
   return shrinkFinding(file, options);
 }
 
-/** Returns the flags that a printed command needs to check a run as this command does. */
-function flagsOf({ checks = 'all' }: ShrinkFindingOptions): string {
-  return `${checks === 'all' ? '' : ` --checks ${checks}`}${extensionFlags()}`;
-}
-
 /** `watershed shrink`: finds the smallest scenario with the same failure, and writes it to a file for `run`. */
 export async function shrinkFinding(file: string, options: ShrinkFindingOptions): Promise<number> {
   const { seed, storm = true, keepFederation = false, checks = 'all' } = options;
-  const flags = flagsOf(options);
+  const flags = checkFlags(checks);
+  const session = new Session(options);
   const isFaulty = seed !== undefined && storm;
   const scenario = loadToRun(file, isFaulty ? undefined : seed);
   if (scenario === null || refusesAggregate('shrink', scenario)) return USAGE;
@@ -69,7 +66,7 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
   if (isFaulty && (await isStopped(scenario, seed))) {
     printLine(`${what} exceeds the time or memory limit, so it cannot be shrunk. To see how it starts:`);
     console.log(
-      `  npx watershed run ${file} --seed ${seed} --random-faults --until 10s${extensionFlags()}${outsideDataFlag()}`,
+      `  npx watershed run ${quoteForShell(file)} --seed ${seed} --random-faults --until 10s${extensionFlags()}${outsideDataFlag()}`,
     );
     return EXIT_CODES.violated;
   }
@@ -79,7 +76,15 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
     const base = isFaulty
       ? writeUnderSchedule(written, seeded, drawFaultSchedule(scenario, seed))
       : withOwnFaults(inlineData(written, seeded), seeded);
+    const saveYaml = (smallest: SmallestScenario): void => {
+      // Scripts written for the first release read the resolved JSON at the default path.
+      if (options.out === undefined) writeResolved(smallest.scenario, `${usual}.json`);
+      const found = { ...smallest, reason: smallest.failure.reasons[0], file };
+      session.noteSaved(writeFound(found, options.out ?? `${usual}.yaml`, flags));
+    };
     const smallest = shrinkScenario(base, file, {
+      onImproved: saveYaml,
+      shouldStop: session.shouldStop,
       onRun: showProgress,
       keepFederation,
       checks,
@@ -87,15 +92,20 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
     });
     clearProgressLine();
     if (smallest !== null) {
-      // Scripts written for the first release read the resolved JSON at the default path.
-      if (options.out === undefined) writeResolved(smallest.scenario, `${usual}.json`);
-      reportYaml(smallest, file, options.out ?? `${usual}.yaml`, flags);
+      saveYaml(smallest);
+      reportYaml(smallest);
+      session.printNextSteps(smallest.failure.reasons);
       if (!keepFederation) hintAtFederation(base, smallest);
       return EXIT_CODES.violated;
     }
   }
   // If the failure cannot be expressed in YAML, shrink the resolved scenario instead.
-  const found = isFaulty ? shrinkRandomFaults(seeded) : shrinkOwnFaults(seeded);
+  const saveJson = (smallest: ResolvedScenario): void => {
+    const path = options.out ?? `${usual}.json`;
+    writeResolved(smallest, path);
+    session.noteSaved(path);
+  };
+  const found = (isFaulty ? shrinkRandomFaults : shrinkOwnFaults)(seeded, saveJson, session.shouldStop);
   if (found === null) {
     if (isFaulty)
       noteUnchecked(
@@ -110,11 +120,50 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
     );
     if (isFaulty)
       console.log(
-        `  npx watershed shrink ${file} --seed ${seed} --no-random-faults${flags}${outsideDataFlag()}`,
+        `  npx watershed shrink ${quoteForShell(file)} --seed ${seed} --no-random-faults${flags}${outsideDataFlag()}`,
       );
     return 0;
   }
-  return reportResolved(found, options.out ?? `${usual}.json`, flags);
+  reportResolved(found);
+  session.printNextSteps(found.reasons);
+  return EXIT_CODES.violated;
+}
+
+/**
+ * Tracks the time limit and the saved file. It does not handle Ctrl-C: the best result is always on disk, and the default
+ * action also ends a candidate that hangs.
+ */
+class Session {
+  private readonly options: ShrinkFindingOptions;
+  private readonly isOverdue: () => boolean;
+  private isCutShort = false;
+  private path = '';
+  readonly shouldStop = (): boolean => (this.isCutShort ||= this.isOverdue());
+
+  constructor(options: ShrinkFindingOptions) {
+    this.options = options;
+    this.isOverdue = startTimeLimit(options.minutes);
+  }
+
+  noteSaved(path: string): void {
+    if (path === this.path) return;
+    this.path = path;
+    clearProgressLine();
+    printError(`saving each improvement to ${path}; Ctrl-C keeps the smallest so far`);
+  }
+
+  printNextSteps(reasons: readonly string[]): void {
+    const { checks, keepFederation } = this.options;
+    const path = quoteForShell(this.path);
+    for (const reason of reasons.slice(0, 3)) printLine(`  → ${reason}`);
+    // Commands are not wrapped, so that they can be pasted.
+    console.log(`written ${this.path}`);
+    console.log(`run it  npx watershed run ${path} --trace${checkFlags(checks)}`);
+    if (!this.isCutShort) return;
+    const keep = keepFederation === true ? ' --keep-federation' : '';
+    printLine('stopped at the time limit; to shrink it further:');
+    console.log(`  npx watershed shrink ${path} --out ${path}${keep}${checkFlags(checks)}`);
+  }
 }
 
 /** Returns the scenario with its own faults. Faults generated by a `swarm` section are written out explicitly. */
@@ -129,20 +178,33 @@ interface Found {
   readonly reasons: readonly string[];
 }
 
-function shrinkRandomFaults(scenario: ResolvedScenario): Found | null {
-  const shrunk = shrinkSchedule(scenario, scenario.seed);
+function shrinkRandomFaults(
+  scenario: ResolvedScenario,
+  save: (smallest: ResolvedScenario) => void,
+  shouldStop: () => boolean,
+): Found | null {
+  const shrunk = shrinkSchedule(scenario, scenario.seed, {
+    onImproved: ({ storm }) => save(underSchedule(scenario, storm)),
+    shouldStop,
+  });
   if (shrunk === null) return null;
   const { storm, result } = shrunk;
   return { scenario: underSchedule(scenario, storm), failure: result.failure!, reasons: result.reasons };
 }
 
 /** Shrinks only the faults, adversaries and orders of a resolved scenario. Users and nodes stay unchanged. */
-function shrinkOwnFaults(scenario: ResolvedScenario): Found | null {
+function shrinkOwnFaults(
+  scenario: ResolvedScenario,
+  save: (smallest: ResolvedScenario) => void,
+  shouldStop: () => boolean,
+): Found | null {
   const found = findFailure(scenario);
   if (found === null) return null;
   let smallest = { scenario, ...found };
+  save(scenario);
   const { faults, malice = [], orders = [] } = scenario;
   shrinkWhile({ faults, malice, orders }, (schedule) => {
+    if (shouldStop()) return false;
     const smaller = {
       ...scenario,
       faults: schedule.faults,
@@ -152,30 +214,23 @@ function shrinkOwnFaults(scenario: ResolvedScenario): Found | null {
     const failure = findFailure(smaller);
     if (failure?.failure !== found.failure) return false;
     smallest = { scenario: smaller, ...failure };
+    save(smaller);
     return true;
   });
   return smallest;
 }
 
-function reportYaml(
-  { written, scenario, failure, runs }: SmallestScenario,
-  file: string,
-  out: string,
-  flags: string,
-): void {
+function reportYaml({ scenario, failure, runs }: SmallestScenario): void {
   const { nodes, clusters, faults, malice = [], orders = [] } = scenario;
-  const { reasons } = failure;
   const people = [...scenario.workloads.map(({ users }) => users)]
     .concat([...(scenario.agents ?? []), ...(scenario.pods ?? [])].map(({ people }) => people))
     .reduce((sum, count) => sum + count, 0);
-  const path = writeFound({ written, scenario, reason: reasons[0], file }, out, flags);
   printLine(failure.failure);
   printLine(
     `smallest scenario after ${counted(runs, 'run')}: ${counted(clusters.length, 'cluster')}, ${counted(nodes.length, 'node')}, ` +
       `${people === 1 ? '1 user' : `${people} users`}, ${scenario.durationUs / 1_000_000} s, ` +
       `${counted(faults.length, 'fault')}, ${counted(malice.length, 'adversary', 'adversaries')}, ${counted(orders.length, 'order')}`,
   );
-  printNextSteps(reasons, path, flags);
 }
 
 /** Warns if an extension's invariant is now violated without faults, which a federation that lacks nodes does trivially. */
@@ -191,9 +246,8 @@ function hintAtFederation(original: RawScenario, { scenario, failure }: Smallest
   );
 }
 
-function reportResolved({ scenario, failure, reasons }: Found, path: string, flags: string): number {
+function reportResolved({ scenario, failure }: Found): void {
   const { faults, malice = [], orders = [] } = scenario;
-  writeResolved(scenario, path);
   printLine(failure);
   const counts = [
     counted(faults.length, 'fault'),
@@ -202,15 +256,6 @@ function reportResolved({ scenario, failure, reasons }: Found, path: string, fla
   ];
   printLine(`smallest fault schedule found: ${counts.join(', ')}`);
   for (const fault of [...faults, ...malice, ...orders]) printLine(`  ${JSON.stringify(fault)}`);
-  printNextSteps(reasons, path, flags);
-  return EXIT_CODES.violated;
-}
-
-function printNextSteps(reasons: readonly string[], path: string, flags: string): void {
-  for (const reason of reasons.slice(0, 3)) printLine(`  → ${reason}`);
-  // Commands are not wrapped, so that they can be pasted.
-  console.log(`written ${path}`);
-  console.log(`run it  npx watershed run ${path} --trace${flags}`);
 }
 
 function showProgress({ runs, scenario }: SmallestScenario): void {

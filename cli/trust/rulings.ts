@@ -8,7 +8,7 @@ import { signHash } from '../../live/base/identity.ts';
 import { findNode } from '../../live/base/node-names.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import { findOperator } from '../../live/client/change-text.ts';
-import { appointedAttestors, effectsAt } from '../../live/client/expiry.ts';
+import { appointedAttestors, effectsAt } from '../../core/governance/rules/effects.ts';
 import type { NodeTrust, TrustView } from '../../live/client/trust-view.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';

@@ -33,9 +33,16 @@ export function validCertificateOf(board: Board, node: Peer | null): Certificate
 }
 
 /** Returns a text that changes whenever a node needs its documents again. */
-export function supplyKeyOf({ revision, authority, cards }: Board, node: Node, hasLeft: boolean): string {
+export function supplyKeyOf(board: Board, node: Node, hasLeft: boolean): string {
+  const { revision, authority, cards } = board;
   const removed = [...cards.keys()].filter((one) => isRemoved(authority, one));
-  return [revision, isStarted(node), hasLeft, presentSinceWallUs(authority), removed].join(' ');
+  const sinceWallUs = presentSinceWallUs(authority);
+  // The node must expel a member whose recorded admission ends, if former operators signed its later certificate.
+  const expired =
+    sinceWallUs === 0
+      ? []
+      : board.members.filter(({ grant }) => grant.certificate.untilWallUs <= board.wallUs);
+  return [revision, isStarted(node), hasLeft, sinceWallUs, removed, expired.length].join(' ');
 }
 
 export function departedOf({ cards }: BoardContents): Set<Peer> {

@@ -321,6 +321,12 @@ function resume(step: GovernanceStep): void {
   }
   // Assigning the state recomputes the node's configuration.
   step.state = { ...step.state };
+  // A decision may have begun or ended while the node was reading its disk.
+  for (const state of allOf(step)) {
+    const { chain } = state.archive;
+    if (!isOfRegion(chain.charter))
+      noteSettings(step, state, findActiveEffects(chain, now.wallUs - now.monoUs));
+  }
   revalidateAttestations(node);
   runDueWork(step);
 }

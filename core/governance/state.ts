@@ -182,3 +182,8 @@ export function findDocument({ archive }: Governance, name: string): GovernanceD
   if (height < 0) return null;
   return height === 0 ? documentOf({ charter }) : documentOf({ decision: decisions[height - 1] });
 }
+
+/** Returns the node's copy of its own cluster's log, or null without a charter. */
+export function clusterArchiveOf({ features }: Pick<GovernanceStep['node'], 'features'>): Archive | null {
+  return (features['governance'] as Scopes | null)?.scopes.get(CLUSTER)?.archive ?? null;
+}

@@ -6,7 +6,7 @@ import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { note } from '../base/send.ts';
 import { admit, isAdmitted } from '../trust/admission.ts';
 import type { Certificate } from '../schema/admission-documents.ts';
-import { isBackdated, isRemoved } from '../trust/genesis.ts';
+import { dependsOnBackdating, isBackdated, isRemoved } from '../trust/genesis.ts';
 import { certificateOf, adoptCertificate } from './affiliation.ts';
 import { isLiveState, LEFT, memberShape, type Member } from './member.ts';
 import { notifyMemberChange, endSuspicion, forget, accuserOf, spread } from './updates.ts';
@@ -31,13 +31,15 @@ export function expelRemoved(step: Step): void {
   expelWhere(step, membership, (row) => isRemoved(config.genesis, table.peerAt(row)));
 }
 
-/** Removes members whose certificates may be backdated: signed by former operators, but not recorded while in office. */
+/** Removes members that former operators have certified, unless an admission that was recorded in their term still lasts. */
 export function expelBackdated(step: Step): void {
   const { membership, config } = step.node;
   if (membership === null) return;
   expelWhere(step, membership, (row) => {
     const { certificate } = membership.table.saidAt(row);
-    return row > 0 && certificate !== null && isBackdated(config.genesis, certificate);
+    return (
+      row > 0 && certificate !== null && dependsOnBackdating(config.genesis, certificate, step.now.wallUs)
+    );
   });
 }
 
@@ -81,6 +83,8 @@ export function mergeRenewal(step: Step, membership: Membership, { peer, certifi
     countRefusal(node, REFUSAL_UNADMITTED);
     return;
   }
+  // A backdated certificate with a distant expiry must not displace the real renewals.
+  if (isBackdated(node.config.genesis, certificate)) return;
   // Other members may remember a renewal that this node's disk has lost.
   if (mark('renewal-relearnt', row === 0)) adoptCertificate(step, certificate);
   takeRenewal(node, membership, now, row, certificate);

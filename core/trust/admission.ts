@@ -12,7 +12,7 @@ import {
   type Certificate,
   type Genesis,
 } from '../schema/admission-documents.ts';
-import { genesisHash, isBackdated, isRemoved, termAt } from './genesis.ts';
+import { dependsOnBackdating, genesisHash, isRemoved, termAt } from './genesis.ts';
 import { countSigners } from './signatures.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
@@ -72,7 +72,7 @@ export function admit(
   if (now.wallUs < fromWallUs) return because('certificate-not-yet-valid');
   if (now.wallUs >= untilWallUs) return because('certificate-expired');
   if (isRemoved(genesis, subject)) return because('node-removed');
-  if (isBackdated(genesis, certificate)) return because('certificate-earlier-operators');
+  if (dependsOnBackdating(genesis, certificate, now.wallUs)) return because('certificate-earlier-operators');
   if (signers >= needed) return null;
   return because('certificate-signatures', signers, needed);
 }

@@ -51,6 +51,16 @@ export function isBackdated(genesis: Genesis, { subject, fromWallUs, untilWallUs
   return !recorded.some((one) => one.subject === subject && one.untilWallUs >= untilWallUs);
 }
 
+/**
+ * Returns true if only a certificate that may be backdated admits its subject. While a recorded admission lasts, such a
+ * certificate grants nothing new, and is probably a renewal that this node has missed.
+ */
+export function dependsOnBackdating(genesis: Genesis, certificate: Certificate, wallUs: number): boolean {
+  return (
+    isBackdated(genesis, certificate) && isBackdated(genesis, { ...certificate, untilWallUs: wallUs + 1 })
+  );
+}
+
 /** Returns the operators and the admission threshold at a given time. */
 export function termAt(genesis: Genesis, wallUs: number): Pick<Genesis, 'operators' | 'threshold'> {
   return successions.get(genesis)?.terms.findLast(({ fromWallUs }) => wallUs >= fromWallUs) ?? genesis;

@@ -2,8 +2,8 @@
 import { CHANGES, numberOfChange } from '../../core/governance/documents/changes.ts';
 import { mayDecide } from '../../core/governance/documents/tracks.ts';
 import type { Archive } from '../../core/governance/log/archive.ts';
-import { keyOf, rulesAt, type Effect } from '../../core/governance/rules/rules.ts';
-import type { Peer } from '../../core/kernel/peers.ts';
+import { keyOf, type Effect } from '../../core/governance/rules/rules.ts';
+import { effectsAt } from '../../core/governance/rules/effects.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 
 export const DAY_MS = 24 * 3_600_000;
@@ -58,18 +58,6 @@ function sentenceOf(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }
 
-export function effectsAt(archive: Archive | null, wallUs: number): Effect[] {
-  return archive === null ? [] : [...rulesAt(archive.chain, archive.chain.effects, wallUs).effects.values()];
-}
-
-/** Returns the attestors that decisions have appointed, either until a date or permanently. */
-export function appointedAttestors(effects: readonly Effect[], term: 'temporary' | 'permanent'): Peer[] {
-  return effects
-    .filter(({ change }) => CHANGES[change.what] === 'attestor' && change.value === 1)
-    .filter(({ untilWallUs }) => (untilWallUs === NEVER_US) === (term === 'permanent'))
-    .map(({ change }) => change.subject!);
-}
-
 /** Lists the decisions that end unless they are confirmed, and the removals that recently ended for that reason. */
 export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry[] {
   if (archive === null) return [];
@@ -88,20 +76,16 @@ export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry
   const [body, scope] = charter.council === null ? ['', ''] : [` of ${charter.scope}`, ' --scope council'];
   const byHeight = new Map([...temporary, ...lapsed].map((one) => [one.height, one]));
   return [...byHeight.values()].map(({ decision, height, fromWallUs, untilWallUs }) => {
-    const { title, changes, track: decidedOn } = decisions[height - 1]!.entry.proposal!;
+    const { title, track: decidedOn } = decisions[height - 1]!.entry.proposal!;
     const vote = [...archive.open].find(
       ([, { proposal }]) =>
         proposal?.changes.some(({ what, name }) => CHANGES[what] === 'confirm' && name === decision) &&
         Math.max(wallUs, proposal.wallUs + voteUs) < untilWallUs,
     );
-    // Proposals are validated against the operators as of the log's last vote.
-    const needsOtherVote =
-      chain.wallUs < untilWallUs && changes.some(({ what }) => CHANGES[what] === 'remove-operator');
-    const first = needsOtherVote ? 'complete any other vote after its expiry, then ' : '';
     const remedy =
       wallUs + voteUs < untilWallUs
         ? `to make it permanent, start a vote before ${dayOf((untilWallUs - voteUs) / 1_000)} with \`watershed propose "Confirm ${height}" --confirm ${height}${scope}\``
-        : `a new vote to confirm it would end too late. If it is still needed, ${first}repeat it with \`watershed propose --track ${decidedOn}${scope}\`, and confirm the new decision`;
+        : `a new vote to confirm it would end too late. If it is still needed, repeat it with \`watershed propose --track ${decidedOn}${scope}\`, and confirm the new decision`;
     return {
       what: `the unconfirmed decision ${height}${body} (${title})`,
       untilMs: Math.floor(untilWallUs / 1_000),

@@ -111,7 +111,7 @@ export class Operator {
   }
 
   /** Returns true if this operator's latest appointment, pending or in force, names this node and its current boot. */
-  hasAppointed({ id, bootNumber }: NodeCard): boolean {
+  hasAppointed({ id, bootNumber }: Pick<NodeCard, 'id' | 'bootNumber'>): boolean {
     const seat = this.chain.rules.seats.find(({ operator }) => operator === this.peer)!;
     const pending = this.all('appointment')
       .filter(({ operator }) => operator === this.peer)
@@ -121,7 +121,7 @@ export class Operator {
   }
 
   /** Appoints this operator's validator, effective from the next entry. */
-  async appoint({ id, bootNumber }: NodeCard): Promise<void> {
+  async appoint({ id, bootNumber }: Pick<NodeCard, 'id' | 'bootNumber'>): Promise<void> {
     const { appointed } = this.chain;
     const known = [...this.all('appointment'), ...appointed.values()].map(({ version }) => version);
     const terms = {

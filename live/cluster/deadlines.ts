@@ -8,8 +8,7 @@ import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import type { Scopes } from '../../core/governance/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Node } from '../../core/node/node-state.ts';
-import { resolveRulings, type Ruling } from '../../core/rulings/ruling.ts';
-import type { Rulings } from '../../core/rulings/state.ts';
+import { resolveRulings } from '../../core/rulings/ruling.ts';
 import type { Vouch } from '../../core/schema/standing-documents.ts';
 import { COMMUNITY, EXPERIMENTAL, TRUST_LEVELS, VERIFIED } from '../../core/trust/attestation.ts';
 import { isAttestor } from '../../core/trust/authority.ts';
@@ -24,7 +23,7 @@ import {
   type Expiry,
   type Validity,
 } from '../client/expiry.ts';
-import { offersSameTerms, RenewalAgenda } from './renewal.ts';
+import { agendaAt, offersSameTerms, rulingsOf, type RenewalAgenda } from '../../core/board/renewal.ts';
 
 export const RENEW_COMMAND = 'watershed cluster sign --approve renewal';
 export const RENEW = `the operators run \`${RENEW_COMMAND}\``;
@@ -32,18 +31,13 @@ const MAX_NAMED = 4;
 /** Stands for the names of the nodes in an entry's `what`, until similar entries are merged. */
 const NODES = '{nodes}';
 
-export function rulingsOf({ features }: Node): ReadonlyMap<Peer, readonly Ruling[]> {
-  return (features['rulings'] as Rulings | null)?.rulings ?? new Map();
-}
-
 /** Returns the deadlines, earliest first. The documents of `self` are listed apart, without a name. */
 export function listDeadlines(node: Node, board: Board, self: Peer | null): Expiry[] {
   const state = node.features['governance'] as Scopes | null;
   const [archive = null, council = null] = [CLUSTER, state && findJoinedCouncil(state)?.charter].map(
     (scope) => state?.scopes.get(scope ?? '')?.archive,
   );
-  const log = { genesis: node.given.genesis, archive };
-  const agenda = new RenewalAgenda(board, log, node.config.parameters.admissionUs, rulingsOf(node));
+  const agenda = agendaAt(node, board);
   const names = nodeNamesOf(board);
   const groups = new Map<string, { first: Expiry; names: string[] }>();
   for (const { grant } of board.members) {

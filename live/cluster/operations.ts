@@ -22,7 +22,8 @@ import { validCertificateOf, hasAddress, memberCardsOf } from '../../core/board/
 import { explain } from '../../core/wording/reason.ts';
 import { fetchBootNumber, listDraftStates, receiveDraft } from './drafts.ts';
 import { rulingShape } from '../../core/rulings/ruling.ts';
-import { listDeadlines, rulingsOf } from './deadlines.ts';
+import { listDeadlines } from './deadlines.ts';
+import { rulingsOf } from '../../core/board/renewal.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

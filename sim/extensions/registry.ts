@@ -6,6 +6,8 @@ import { KINDS, type Definitions, type Extension, type Kind } from './kinds.ts';
 
 /** An extension whose module has been evaluated. */
 export interface LoadedExtension extends ExtensionId {
+  /** The entry file. */
+  readonly path: string;
   readonly definitions: Extension;
   /** Evaluates the module again. It is absent if the module has a top-level `await`, because runs start synchronously. */
   readonly instantiate?: () => Extension;

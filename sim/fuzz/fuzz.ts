@@ -1,6 +1,7 @@
 /**
  * The fuzzer. `sim/generators/` turns a seed into a fault schedule (`Storm`), `runSeed` simulates it, `pool.ts` spreads
- * seeds over threads, and `Campaign` aggregates the results. `shrinking/` minimises a failure.
+ * seeds over threads, and `Campaign` aggregates the results. `explanation/` replays a failure, and `shrinking/`
+ * minimises it.
  */
 import type { Verdict } from '../checks/checker.ts';
 import { unseenBranches } from '../checks/coverage.ts';
@@ -21,6 +22,7 @@ import { MetricsRecorder, type Deviation, type Baseline } from './baseline.ts';
 import type { Watcher } from '../world/watcher.ts';
 import { isExtensionError } from '../extensions/extension-error.ts';
 import { MARKS, type Mark } from '../../core/kernel/marks.ts';
+import { explainFailure, type Explanation } from './explanation/explanation.ts';
 
 /** The result of one seed. It is plain data, because it is sent between threads. */
 export interface SeedResult {
@@ -47,6 +49,8 @@ export interface SeedResult {
   readonly marks: readonly Mark[];
   /** Set if the run exceeded a CPU or memory limit and its thread was stopped. */
   readonly isStopped?: true;
+  /** Set by `runAndExplain` if the run failed, and failed again when it was repeated. */
+  readonly explanation?: Explanation;
 }
 
 /** Runs a scenario under the seed's fault schedule, which replaces the planned faults but may include them. */
@@ -56,6 +60,20 @@ export function runSeed(
   watchers: readonly Watcher[] = [],
 ): SeedResult {
   return runUnder({ ...scenario, seed }, drawFaultSchedule(scenario, seed), watchers);
+}
+
+/** Like `runSeed`, but repeats a failed run to explain it. */
+export function runAndExplain(
+  scenario: ResolvedScenario,
+  seed: number,
+  watchers: readonly Watcher[] = [],
+): SeedResult {
+  const result = runSeed(scenario, seed, watchers);
+  if (result.failure === null) return result;
+  const createScenario = (): ResolvedScenario =>
+    underSchedule({ ...scenario, seed }, drawFaultSchedule(scenario, seed));
+  const explanation = explainFailure(createScenario, result.reasons[0], watchers);
+  return explanation === null ? result : { ...result, explanation };
 }
 
 export function runUnder(
@@ -143,7 +161,7 @@ export function normalizeReason(reason: string): string {
     .trim();
 }
 
-export interface Finding {
+export interface Finding extends Pick<SeedResult, 'explanation' | 'isStopped'> {
   readonly file: string;
   readonly failure: string;
   readonly tier?: Tier;
@@ -199,7 +217,7 @@ export class Campaign {
     });
     if (result.failure === null) return;
     const known = this.byFailure.get(result.failure);
-    const { failure, tier, seed, reasons } = result;
+    const { failure, tier, seed, reasons, explanation, isStopped } = result;
     if (known === undefined || seed < known.seed) {
       this.byFailure.set(failure, {
         file: this.file,
@@ -208,6 +226,8 @@ export class Campaign {
         seed,
         count: (known?.count ?? 0) + 1,
         reasons,
+        ...(explanation === undefined ? {} : { explanation }),
+        ...(isStopped === undefined ? {} : { isStopped }),
       });
     } else known.count++;
   }

@@ -1,5 +1,5 @@
 import { Piscina } from 'piscina';
-import { runSeed, type SeedResult } from './fuzz.ts';
+import { runAndExplain, type SeedResult } from './fuzz.ts';
 import type { SeedTask } from './pool.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { inheritExtensions } from '../run/extensions/evaluate.ts';
@@ -15,5 +15,5 @@ export default function work({ seed, scenario = usual, steps }: SeedTask): SeedR
     steps[0]++;
   };
   onStep();
-  return runSeed(scenario, seed, [{ onStep }]);
+  return runAndExplain(scenario, seed, [{ onStep }]);
 }

@@ -15,6 +15,7 @@ import { drawAccountKeepers, withGateways, type GatewayChanges } from './economy
 import { withAccomplices } from './adversaries/roles.ts';
 import { drawBilling, withBilling, type Economies } from './economy/billing.ts';
 import { drawPlannedFaults } from './faults/planned-faults.ts';
+import { drawSlowRepairs } from './faults/slow-repairs.ts';
 import { drawScripts } from './membership/event-scripts.ts';
 import { drawReleases } from './models/releases.ts';
 import { withTrade, type Trade } from './economy/trade.ts';
@@ -50,7 +51,7 @@ import {
   needsTariff,
 } from './episodes.ts';
 import { withOutdatedTicket } from './membership/outdated-tickets.ts';
-import { drawBacklog } from './workload/backlogs.ts';
+import { drawBacklog, drawDeepQueues } from './workload/backlogs.ts';
 import { drawLongRequests } from './workload/long-requests.ts';
 import { drawStreamFaults } from './workload/stream-faults.ts';
 
@@ -180,12 +181,9 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   if (uses(profile, 'membership')) addMembershipEpisodes(varied, draft);
 
   const scripted = [scripts.malice ?? [], planned.malice].find(({ length }) => length > 0);
+  const governed = { ...voters, ...withVotingBodies(voters, voting.deciding ?? {}) };
   const adversaries = profile.hasAdversaries
-    ? withForgers(
-        { ...voters, ...withVotingBodies(voters, voting.deciding ?? {}) },
-        window,
-        withAccomplices(varied, scripted ?? random.malice, seed),
-      )
+    ? withForgers(governed, window, withAccomplices(varied, scripted ?? random.malice, seed))
     : (scripted ?? []);
   const isStrained = !isQuiet && uses(profile, 'requests');
   const mayQueue = !isQuiet && !profile.isLong && uses(profile, 'requests', 'models');
@@ -204,6 +202,7 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
     ...transfers,
     ...drawProfileHabits(withExtraPods(scenario, morePods), draft),
     ...longRequests,
+    ...(isQuiet && !profile.isLong && queues.room === undefined ? drawDeepQueues(varied, seed) : {}),
     ...backlog,
     ...voting,
     ...money,
@@ -228,6 +227,7 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
     ? withAudits(voters, window, withOutdatedTicket(voters, window, boarded))
     : boarded;
   schedule.add(whole);
+  if (!isQuiet) schedule.add({ faults: drawSlowRepairs(governed, window, seed, schedule.faults) });
   return {
     ...whole,
     faults: byTime(limitClockFaults(schedule.faults)).filter(({ atUs }) => atUs < recoveryUs),

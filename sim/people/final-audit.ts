@@ -1,6 +1,7 @@
 /**
  * The final audit. Once every node has healed and the workload has stopped, the simulated people read every pod, fetch
- * every bill and ask for every model. They repeat whatever failed. The guarantee `final-audit` judges what they got.
+ * every bill and ask for every model. They also write, share and revoke one pod of each group of owners. They repeat
+ * whatever failed. The guarantee `final-audit` judges what they got.
  */
 import { RECEIPT } from '../../core/economy/usage/metering.ts';
 import { USES_PAGE, USES_QUERY, type UsesQuery } from '../../core/economy/usage/queries.ts';
@@ -13,6 +14,8 @@ import type { ResolvedAsk, ResolvedScenario } from '../scenario/resolved.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { OwnedPod, PodRequest } from './pods/owned-pod.ts';
+import { SharingAudit } from './pods/sharing-audit.ts';
+import { isGone } from './consent/pod-expiry.ts';
 import type { Actor } from './population.ts';
 import type { UserRequest } from './users/user-request.ts';
 import { drawKeyed } from '../engine/seeds.ts';
@@ -24,7 +27,7 @@ const APART_US = 20_000;
 /** Bounds of the interval between a task's attempts, which grows with the time since the first. */
 const MIN_GAP_US = 4 * SECOND_US;
 const MAX_GAP_US = 20 * SECOND_US;
-const QUEUE_POLL_US = 250_000;
+const POLL_US = 250_000;
 /** Requests are numbered from 1, so a reply with this number cannot be mistaken for the reply to one. */
 const NO_REQUEST = 0;
 
@@ -62,6 +65,8 @@ export class FinalAudit implements Actor {
   readonly models: ModelTask[] = [];
   readonly pods: PodTask[] = [];
   readonly bills: BillTask[] = [];
+  /** By group of owners. The other pods stay unchanged, because a write would hide a repair that is missing. */
+  readonly sharings = new Map<number, SharingAudit>();
   private tasks: readonly (ModelTask | PodTask | BillTask)[] = [];
   /** The reads that wait for room at their gateways, oldest first. */
   private readonly queue = new Set<PodTask>();
@@ -81,7 +86,7 @@ export class FinalAudit implements Actor {
     if (this.fromUs < Infinity) this.plan(this.fromUs, 0);
   }
 
-  /** Slot 0 lists the tasks. The other slots each attempt one task, until it has succeeded. */
+  /** Slot 0 lists the tasks. The next slots each attempt one task until it has succeeded, and the last advances the sharings. */
   act(slot: number): void {
     const { nowUs } = this.world;
     if (slot === 0) {
@@ -89,14 +94,43 @@ export class FinalAudit implements Actor {
       this.tasks = [...this.models, ...this.pods, ...this.bills];
       const apartUs = Math.min(APART_US, Math.ceil(MIN_GAP_US / this.tasks.length));
       for (let i = 1; i <= this.tasks.length; i++) this.plan(nowUs + i * apartUs, i);
+      if (this.pods.length > 0) this.plan(nowUs + POLL_US, this.tasks.length + 1);
+    } else if (slot > this.tasks.length) {
+      this.advanceSharings();
+      if (nowUs < this.untilUs) this.plan(nowUs + POLL_US, slot);
     } else if (this.mustWait(this.tasks[slot - 1])) {
-      if (nowUs < this.untilUs) this.plan(nowUs + QUEUE_POLL_US, slot);
+      if (nowUs < this.untilUs) this.plan(nowUs + POLL_US, slot);
     } else if (this.attempt(this.tasks[slot - 1])) {
       const gapUs = Math.min(Math.max(MIN_GAP_US, Math.floor((nowUs - this.fromUs) / 2)), MAX_GAP_US);
       // With equal gaps, a task would meet the same competitors for a gateway's slots at every attempt.
       const jitterUs = gapUs === MAX_GAP_US ? drawKeyed(slot, nowUs, 0) % (MAX_GAP_US / 2) : 0;
       if (nowUs + gapUs < this.untilUs) this.plan(nowUs + gapUs - jitterUs, slot);
     }
+  }
+
+  /** True while a sharing has yet to start, or is under way and has not failed. */
+  get isSharing(): boolean {
+    const isUnderWay = ({ step, wasRetried }: SharingAudit): boolean => step !== 'done' && !wasRetried;
+    return [...this.sharings.values()].some(isUnderWay) || this.findUnshared() !== undefined;
+  }
+
+  /** Returns a task that has read a pod in use, of a group whose sharing has yet to start. */
+  private findUnshared(): PodTask | undefined {
+    return this.pods.find(
+      ({ pod, last }) =>
+        last?.code === OK &&
+        !this.sharings.has(pod.group) &&
+        pod.open === null &&
+        pod.policies.at(-1)!.inForceUs < Infinity &&
+        !isGone(this.world, pod),
+    );
+  }
+
+  private advanceSharings(): void {
+    const { world, sharings } = this;
+    const task = this.findUnshared();
+    if (task !== undefined) sharings.set(task.pod.group, new SharingAudit(world, task.pod, task.offset));
+    for (const sharing of sharings.values()) sharing.advance((world.nowUs - this.fromUs) % MIN_GAP_US === 0);
   }
 
   /** Reads take turns at a full gateway. Those of lost pods last until their deadline, and would crowd out the others. */
@@ -121,7 +155,7 @@ export class FinalAudit implements Actor {
     }
     if (isOpen(task)) return true;
     if ('pod' in task ? this.isRead(task) : task.last?.code === OK) return false;
-    if ('pod' in task) task.last = podOwners.read(task.pod, task.offset);
+    if ('pod' in task) task.last = podOwners.probe(task.pod, 'read', task.offset);
     else task.last = users.probe(task.user, task.ask, task.offset);
     return true;
   }

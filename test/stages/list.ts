@@ -71,7 +71,7 @@ export const STAGES: readonly Stage[] = [
     name: 'simulations',
     isUntimed: true,
     patterns: [
-      'cli/{aggregate/*,bundle,experiments/study-report,terminal/extensions,testing/shrink-federation}.test.ts',
+      'cli/{aggregate/*,bundle,experiments/study-report,terminal/extensions,testing/shrink-*}.test.ts',
       'cli/simulation/{checks,fast,own-data,profile,report}.test.ts',
       'conformance/{compliance,timeouts}.test.ts',
       'core/{economy/*/properties,node/reachable-state-properties,requests/outcome-properties}.test.ts',

@@ -1,5 +1,8 @@
+import type { Summary } from '../../sim/record/summary.ts';
+import type { EnvelopeLine } from '../../sim/record/tracer.ts';
 import { readLines } from './line-file.ts';
 import { pathOf, type RunFiles } from './run-files.ts';
+import { readSummary } from './run-view.ts';
 import { ViewError } from './view.ts';
 import { countUpTo } from './trace-file.ts';
 
@@ -29,33 +32,49 @@ const HEAD = /^\{"event":(\d+),"cause":(\d+),/;
 
 /**
  * Returns an event's causal chain, oldest first. Each envelope was sent while handling the previous one.
- * @throws ViewError if the run has no trace, or the event handled no envelope
+ * The chain is empty if the event handled no envelope, as with a timer.
+ * @throws ViewError if the run has no trace, or ended before the event
  */
 export async function findCausalChain(files: RunFiles, event: number): Promise<Traced[]> {
   const run = files.label;
   if (!files.has(NAME)) throw new ViewError(`${run} has no trace.jsonl: run its scenario again with --trace`);
   const index: Index = { events: [], causes: [], offsets: [] };
+  let last = 0;
   for await (const { text, offset } of readLines(files, NAME)) {
     const head = HEAD.exec(text);
     if (head === null) continue;
-    const number = Number(head[1]);
-    if (number > event) break;
-    index.events.push(number);
+    last = Number(head[1]);
+    if (last > event) break;
+    index.events.push(last);
     index.causes.push(Number(head[2]));
     index.offsets.push(offset);
   }
+  // The last events of a run may be timers, which leave no line in the trace.
+  if (event > last) last = Math.max(last, await countEvents(files));
+  if (event > last) throw new ViewError(`${run} has no event ${event}; its last event is ${last}`);
   let row = index.events.lastIndexOf(event);
-  if (row < 0) {
-    const before = index.events.at(-1);
-    const nearest = before === undefined ? '' : `; the nearest earlier event is ${before}`;
-    throw new ViewError(`no envelope was handled in event ${event} of ${run}${nearest}`);
-  }
   const chain: Traced[] = [];
   while (row >= 0) {
     chain.unshift(await readAt(files, index.offsets[row]));
     row = findRow(index.events, index.causes[row]);
   }
   return chain;
+}
+
+/** Returns the envelopes that an event sent, including those that were dropped. */
+export async function findSent(files: RunFiles, event: number): Promise<EnvelopeLine[]> {
+  const sent: EnvelopeLine[] = [];
+  for await (const { text } of readLines(files, NAME)) {
+    if (!text.includes(`"cause":${event},`) && !text.includes(`"sentEvent":${event},`)) continue;
+    const line = JSON.parse(text) as EnvelopeLine;
+    if ((line.sentEvent ?? line.cause) === event) sent.push(line);
+  }
+  return sent;
+}
+
+/** Returns the number of events in the run, or 0 if it has no summary. */
+async function countEvents(files: RunFiles): Promise<number> {
+  return ((await readSummary(files)) as Partial<Summary> | null)?.events ?? 0;
 }
 
 async function readAt(files: RunFiles, offset: number): Promise<Traced> {

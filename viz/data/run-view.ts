@@ -255,7 +255,7 @@ async function readAll<T>(files: RunFiles, name: string): Promise<Recorded<T>> {
   return { items, isTorn };
 }
 
-async function readSummary(files: RunFiles): Promise<unknown> {
+export async function readSummary(files: RunFiles): Promise<unknown> {
   if (!files.has('summary.json')) return null;
   try {
     return JSON.parse(new TextDecoder().decode(await readBytes(files, 'summary.json')));

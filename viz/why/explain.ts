@@ -67,10 +67,12 @@ export async function explainIn(view: RunView, { subject, name, atUs, setting }:
   ];
   if (subject === 'pod') {
     const { copiesOfPods = 3 } = header;
-    const traces = (await view.podTraces()).filter(({ pod, endedUs }) => pod === name && endedUs <= untilUs);
+    const traces = (await view.podTraces()).filter(({ pod, askedUs }) => pod === name && askedUs <= untilUs);
     return {
       lines: [...title, ...explainPod(histories.pods.get(name), histories, copiesOfPods)],
-      asked: traces.slice(-MOST_ASKED).map((trace) => ({ id: trace.id, text: summarisePodRequest(trace) })),
+      asked: traces
+        .slice(-MOST_ASKED)
+        .map((trace) => ({ id: trace.id, text: summarisePodRequest(trace, untilUs) })),
     };
   }
   if (subject === 'agent') return { lines: [...title, ...explainAgent(histories.agents.get(name)!)] };

@@ -37,7 +37,9 @@ export function explainPodRequest(trace: PodTrace): string[] {
   ];
 }
 
-export function summarisePodRequest(trace: PodTrace): string {
+/** Describes a request as it stood at `atUs`. */
+export function summarisePodRequest(whole: PodTrace, atUs: number): string {
+  const trace = whole.endedUs > atUs ? { ...whole, outcome: OPEN, endedUs: atUs } : whole;
   const { askedUs, isOwner, outcome, reason } = trace;
   const what = NOUNS[trace.what];
   const failure = `${what} failed (${labelOfPodFailure(outcome, reason?.code)})`;

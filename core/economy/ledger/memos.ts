@@ -6,8 +6,9 @@
  * 0.2.0 replicate it, so the ledgers' checksums agree during an upgrade.
  */
 import type { Node } from '../../feature/node.ts';
-import { ENTRY_KINDS, type Reversal } from './documents.ts';
+import { ENTRY_KINDS, type Reversal, type Voucher } from './documents.ts';
 import { reversedNamesOf, type Ledger } from './state.ts';
+import type { Ids } from '../../kernel/peers.ts';
 
 /**
  * - `name`: the subject is an account's id, and the text is its name.
@@ -25,6 +26,13 @@ export function memoTerms(
 ): Omit<Reversal, 'genesis' | 'signatures'> {
   const sort = ENTRY_KINDS.indexOf('subscription');
   return { entry: `${topic} ${subject}`, sort, subscriber: null, wallUs, reason: text };
+}
+
+export function invitationSubjectOf(
+  { nonce, untilWallUs, gateway }: Pick<Voucher, 'nonce' | 'untilWallUs' | 'gateway'>,
+  ids: Ids,
+): string {
+  return `${nonce} ${untilWallUs} ${ids.idOf(gateway)}`;
 }
 
 export function isMemo({ entry }: Reversal): boolean {

@@ -3,7 +3,7 @@ import { PARAMETERS, type ParameterName } from '../../schema/parameters.ts';
 import { CHANGES, type Change, type ChangeName } from '../documents/changes.ts';
 import { releaseOf } from '../councils/model-reviews.ts';
 import { clusterOf } from '../councils/rfcs.ts';
-import type { Rules } from '../rules/rules.ts';
+import { keyOf, type Effect, type Rules } from '../rules/rules.ts';
 import {
   controllerOfSeat,
   decisionOfSeat,
@@ -15,11 +15,29 @@ import { METHODS } from '../voting/seats.ts';
 import { changeTrack, mayDecide, findTrackFault, MEMBERSHIP_TRACK, type Track } from '../documents/tracks.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 import { findHolderFault, findMinorityFault } from '../rules/appointed-council.ts';
+import { NEVER_US } from '../../kernel/time.ts';
 
 export function findChangeFault(change: Change, track: Track, rules: Rules): Reason | null {
   const name = CHANGES[change.what];
   if (!mayDecide(track, change.what)) return because('wrong-track', track.name, name);
   return FAULTS[name](change, rules, track.name);
+}
+
+/**
+ * If a change repeats an operator's temporary removal, sets its value to the height of that decision.
+ *
+ * Changes are validated against the rules as of the last entry, in which a lapsed removal still applies. Releases up to
+ * 0.4.0 skip a second removal, so only a marked one is valid, and stored logs keep their meaning.
+ */
+export function markRepeatedRemoval(change: Change, rules: Rules): Change {
+  const earlier =
+    CHANGES[change.what] === 'remove-operator' ? findTemporaryRemoval(change, rules) : undefined;
+  return earlier === undefined ? change : { ...change, value: earlier.height };
+}
+
+function findTemporaryRemoval(removal: Change, { effects }: Rules): Effect | undefined {
+  const last = effects.get(keyOf(removal));
+  return last?.change.what === removal.what && last.untilWallUs !== NEVER_US ? last : undefined;
 }
 
 /** Returns the allowed range for a limit such as `retries.most`, or null if the name is invalid. */
@@ -70,8 +88,11 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
     if (seats.some((seat) => seat.teller === teller)) return because('validator-taken');
     return seats.some(({ operator }) => operator === subject) ? because('already-operator') : null;
   },
-  'remove-operator'({ subject }, { seats }) {
-    return seats.some(({ operator }) => operator === subject) ? null : because('not-an-operator');
+  'remove-operator'(change, rules) {
+    if (change.value === findTemporaryRemoval(change, rules)?.height) return null;
+    return rules.seats.some(({ operator }) => operator === change.subject)
+      ? null
+      : because('not-an-operator');
   },
   node: ({ subject, value }) =>
     subject !== null && (value === 0 || value === 1) ? null : because('expected-node-and-flag'),

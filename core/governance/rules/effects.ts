@@ -17,8 +17,9 @@ import type { NodeConfig } from '../../schema/config.ts';
 import { PARAMETERS, type ParameterName } from '../../schema/parameters.ts';
 import type { Chain } from '../log/chain.ts';
 import { CHANGES, type ChangeName } from '../documents/changes.ts';
-import { rulesAt } from './rules.ts';
+import { rulesAt, type Effect } from './rules.ts';
 import { type Peer } from '../../kernel/peers.ts';
+import { NEVER_US } from '../../kernel/time.ts';
 
 /** Maximum settings that decisions can have in force at once. */
 const MAX_SETTLED = 1_024;
@@ -86,6 +87,18 @@ export function findActiveEffects(chain: Chain, wallUs: number): ActiveEffects {
     roles: roles.length === 0 ? null : roles,
     removals: removals.length === 0 ? null : removals.slice(-MAX_SETTLED),
   };
+}
+
+export function effectsAt(archive: { readonly chain: Chain } | null, wallUs: number): Effect[] {
+  return archive === null ? [] : [...rulesAt(archive.chain, archive.chain.effects, wallUs).effects.values()];
+}
+
+/** Returns the attestors that decisions have appointed, either until a date or permanently. */
+export function appointedAttestors(effects: readonly Effect[], term: 'temporary' | 'permanent'): Peer[] {
+  return effects
+    .filter(({ change }) => CHANGES[change.what] === 'attestor' && change.value === 1)
+    .filter(({ untilWallUs }) => (untilWallUs === NEVER_US) === (term === 'permanent'))
+    .map(({ change }) => change.subject!);
 }
 
 const OF_TERMS: readonly ChangeName[] = ['admit-operator', 'remove-operator', 'threshold'];

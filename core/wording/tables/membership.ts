@@ -63,6 +63,8 @@ export const MEMBERSHIP = {
   'restores-bridge': (node: string) => `it would list the former member ${node} as a bridge`,
   'restores-peering': (cluster: string) => `it would undo the end of the peering with ${cluster}`,
   'restores-terms': (cluster: string) => `it would restore earlier terms of the peering with ${cluster}`,
+  'renews-other-level': (node: string) => `the trust level of ${node} has changed`,
+  'predates-audits': 'the cluster now requires audits',
   'misses-peering': (cluster: string) => `it would leave the newer peering with ${cluster} in force`,
   'validator-unadmitted': (node: string) =>
     `the validator ${node} is not admitted; admit it, and then approve the charter again`,

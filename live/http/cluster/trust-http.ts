@@ -13,6 +13,7 @@ import type { Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
 import { isInForce } from '../../../core/trust/standing.ts';
 import { rosterOf } from '../../node/roster.ts';
+import { knowsHostSets } from '../../net/greeting.ts';
 
 export interface NodeTrustReport {
   readonly id: string;
@@ -41,6 +42,8 @@ export interface TrustReport {
   readonly attestors: readonly string[];
   readonly publishers: readonly string[];
   readonly nodes: readonly NodeTrustReport[];
+  /** The members that would ignore an operator's repeated removal. Absent up to 0.4.0, whose nodes all do. */
+  readonly ignoringRepeatedRemovals?: readonly string[];
   /** Absent in version 0.2.0. */
   readonly auditing?: {
     readonly auditors: readonly string[];
@@ -85,6 +88,7 @@ function describeTrust(live: LiveNode): TrustReport {
     attestors: idsOf(attestors.filter((key) => isAttestor(config, key))),
     publishers: idsOf(publishers.filter((key) => isPublisher(config, key))),
     nodes: [...peers].map((peer) => describeNode(live, peer, members.get(peer) ?? [])),
+    ignoringRepeatedRemovals: listLegacyMembers(live, (greeting) => !knowsHostSets(greeting)),
     auditing: {
       auditors: idsOf([...(decided?.auditors?.keys() ?? [])].filter((key) => isAuditor(config, key))),
       requiredSinceWallUs: decided?.auditsSinceWallUs ?? null,

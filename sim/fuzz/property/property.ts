@@ -5,10 +5,11 @@ import type { FaultKind } from '../../generators/fault-schedule.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { upgradeScenario } from '../../scenario/upgrade.ts';
 import { shrinkWhile } from '../shrinking/shrink-schedule.ts';
+import { startTimeLimit } from '../time-limit.ts';
 import { applyStorm, withScripted, type Storm } from './apply-schedule.ts';
 import { arbitraries, hasSameDuration } from './arbitraries.ts';
 import { decodeReplay, describeSchedule, encodeReplay } from './report.ts';
-import { saveCounterexample } from './save-counterexample.ts';
+import { saveCounterexample, type Counterexample } from './save-counterexample.ts';
 import { runTrial, type Failure, type Outcome, type Property } from './trial.ts';
 
 const MAX_SHRINKING_RUNS = 400;
@@ -16,6 +17,8 @@ const MAX_SHRINKING_RUNS = 400;
 export interface CheckOptions {
   /** Number of runs. Default 100. */
   readonly runs?: number;
+  /** Time limit for searching and shrinking together, e.g. 0.5. At least one run is made. Default: none. */
+  readonly minutes?: number;
   /** The same seed produces the same runs. Default 1. */
   readonly seed?: number;
   /** Kinds of fault to generate. Default: the scenario's `swarm.kinds`, or all. */
@@ -32,12 +35,13 @@ export interface CheckOptions {
   readonly failOn?: Checks;
   /** The token from a failure's message. Repeats that one run instead of generating any. */
   readonly replay?: string;
-  /** A .yaml or .json file to which the smallest failing scenario is written, for `watershed run`. Default: none. */
+  /** A .yaml or .json file to which the smallest failing scenario is written after each improvement, for `watershed run`. Default: none. */
   readonly out?: string;
 }
 
 const OPTIONS: readonly string[] = [
   'runs',
+  'minutes',
   'seed',
   'kinds',
   'adversaries',
@@ -74,35 +78,52 @@ export function checkProperty(
   const replay = options.replay === undefined ? null : decodeReplay(options.replay, scenario);
   const failOn = options.failOn ?? replay?.failOn;
   const trial: Trial = (schedule) => runTrial(applyStorm(scenario, schedule), property, failOn);
-  const found =
-    replay === null ? search(schedulesFor(scenario, options), trial, options) : repeat(replay.storm, trial);
-  if (found === null) return;
+  const isOverdue = startTimeLimit(options.minutes);
+  const first =
+    replay === null
+      ? search(schedulesFor(scenario, options), trial, options, isOverdue)
+      : repeat(replay.storm, trial);
+  if (first === null) return;
 
+  const save = ({ storm, failure }: Found, shouldStop = (): boolean => true): string[] => {
+    if (options.out === undefined) return [];
+    const example: Counterexample = {
+      scenario,
+      seed: storm.seed!,
+      storm: withScripted(scenario, storm),
+      reason: reasonOf(failure),
+      isOfProperty: failure.isOfProperty,
+      fails: (saved) => failsAlike(runTrial(saved, property, failOn), failure),
+      shouldStop,
+    };
+    return saveCounterexample(example, options.out);
+  };
+  const found = replay === null ? shrink(first, trial, isOverdue, save) : first;
   const { storm, failure, steps } = found;
-  const { cause, isOfProperty } = failure;
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  const seed = storm.seed!;
+  const limit = isOverdue() ? ', stopped at the time limit' : '';
   const title =
-    replay === null ? `smallest storm (fault schedule) after ${steps} shrinking steps` : 'replayed storm';
+    replay === null
+      ? `smallest storm (fault schedule) after ${steps} shrinking steps${limit}`
+      : 'replayed storm';
   const lines = [
-    `${scenario.name} fails under seed ${seed}: ${reason}`,
+    `${scenario.name} fails under seed ${storm.seed!}: ${reasonOf(failure)}`,
     `${title}:`,
     ...describeSchedule(scenario, storm),
     'to repeat this run, add this option to checkProperty:',
     `  replay: '${encodeReplay(scenario, storm, failOn)}'`,
+    ...save(found, isOverdue),
   ];
-  if (options.out !== undefined) {
-    const fails = (saved: ResolvedScenario): boolean =>
-      failsAlike(runTrial(saved, property, failOn), failure);
-    const example = { scenario, seed, storm: withScripted(scenario, storm), reason, isOfProperty, fails };
-    lines.push(...saveCounterexample(example, options.out));
-  }
-  throw new Error(lines.join('\n'), { cause });
+  throw new Error(lines.join('\n'), { cause: failure.cause });
+}
+
+function reasonOf({ cause }: Failure): string {
+  return cause instanceof Error ? cause.message : String(cause);
 }
 
 function checkOptions({ isFast, calm }: ResolvedScenario, options: CheckOptions): void {
-  const { runs = 1, generators = 'faults', failOn, scripted, recovery } = options;
+  const { runs = 1, minutes = 1, generators = 'faults', failOn, scripted, recovery } = options;
   if (!(runs >= 1)) throw new RangeError(`runs must be at least 1, but is ${runs}`);
+  if (!(minutes > 0)) throw new RangeError(`minutes must be a positive number, but is ${minutes}`);
   if (!['faults', 'fuzz'].includes(generators))
     throw new RangeError(`generators must be 'faults' or 'fuzz', but is ${generators}`);
   if (failOn !== undefined && !['guarantees', 'all'].includes(failOn))
@@ -136,44 +157,54 @@ function schedulesFor(scenario: ResolvedScenario, options: CheckOptions): fc.Arb
   }));
 }
 
-/** Returns the first failure after shrinking it, or null if all runs pass. */
+/** Returns the first failure, or null if all runs pass. */
 function search(
   schedules: fc.Arbitrary<Storm>,
   trial: Trial,
   { runs = 100, seed = 1 }: CheckOptions,
+  isOverdue: () => boolean,
 ): Found | null {
   let failure: Failure | undefined;
+  let trials = 0;
   const passes = (schedule: Storm): boolean => {
+    // With `true`, fast-check ends the search instead of skipping one run.
+    if (trials++ > 0 && isOverdue()) throw new fc.PreconditionFailure(true);
     const outcome = trial(schedule);
     fc.pre(outcome !== 'skipped');
     if (outcome !== 'passed') failure = outcome;
     return outcome === 'passed';
   };
   const details = fc.check(fc.property(schedules, passes), { numRuns: runs, seed, endOnFailure: true });
+  if (details.interrupted)
+    process.emitWarning(`checkProperty reached its time limit after ${details.numRuns} of ${runs} runs`);
   if (!details.failed) return null;
   if (details.counterexample === null)
     throw new Error(
       `only ${details.numRuns} of ${runs} runs were checked, and fc.pre skipped ${details.numSkips}; weaken the precondition`,
     );
   if (failure === undefined) throw details.errorInstance;
-  return shrink(details.counterexample[0], failure, trial);
+  return { storm: details.counterexample[0], failure, steps: 0 };
 }
 
-function shrink(first: Storm, failure: Failure, trial: Trial): Found {
+/** Calls `save` with the first failure, and with each improvement. */
+function shrink(first: Found, trial: Trial, shouldStop: () => boolean, save: (found: Found) => void): Found {
   let left = MAX_SHRINKING_RUNS;
-  const { storm, steps } = shrinkWhile(first, (smaller) => {
-    if (!hasSameDuration(smaller, first) || left-- <= 0) return false;
+  let smallest = first;
+  save(first);
+  shrinkWhile(first.storm, (storm) => {
+    if (!hasSameDuration(storm, first.storm) || left-- <= 0 || shouldStop()) return false;
     try {
-      const outcome = trial(smaller);
-      if (!failsAlike(outcome, failure)) return false;
-      failure = outcome;
-      return true;
+      const outcome = trial(storm);
+      if (!failsAlike(outcome, first.failure)) return false;
+      smallest = { storm, failure: outcome, steps: smallest.steps + 1 };
     } catch {
       // The candidate cannot be applied, because it has lost a part that another part refers to.
       return false;
     }
+    save(smallest);
+    return true;
   });
-  return { storm, failure, steps };
+  return smallest;
 }
 
 function repeat(schedule: Storm, trial: Trial): Found | null {

@@ -25,6 +25,10 @@ export interface ShrinkOptions {
   /** The invariants that each candidate is checked against. Default: `all`. */
   readonly checks?: Checks;
   readonly onRun?: (smallest: SmallestScenario) => void;
+  /** Called with the original scenario once it has failed, and then with each improvement. */
+  readonly onImproved?: (smallest: SmallestScenario) => void;
+  /** Called before each candidate. Once it returns true, the search returns its best result. */
+  readonly shouldStop?: () => boolean;
 }
 
 /**
@@ -52,6 +56,8 @@ class Search {
   private readonly checks: Checks;
   private readonly mostRuns: number;
   private readonly onRun: (smallest: SmallestScenario) => void;
+  private readonly onImproved: (smallest: SmallestScenario) => void;
+  private readonly shouldStop: () => boolean;
   private readonly triedTexts = new Set<string>();
   private readonly triedRuns = new Set<string>();
   /** The federation that every candidate must have, or null if it may shrink. */
@@ -61,7 +67,15 @@ class Search {
   constructor(
     first: SmallestScenario,
     path: string,
-    { mostRuns = 600, load = {}, keepFederation = false, checks = 'all', onRun }: ShrinkOptions,
+    {
+      mostRuns = 600,
+      load = {},
+      keepFederation = false,
+      checks = 'all',
+      onRun,
+      onImproved,
+      shouldStop,
+    }: ShrinkOptions,
   ) {
     this.federation = keepFederation ? federationOf(first.scenario) : null;
     this.smallest = first;
@@ -70,9 +84,12 @@ class Search {
     this.checks = checks;
     this.mostRuns = mostRuns;
     this.onRun = onRun ?? (() => undefined);
+    this.onImproved = onImproved ?? (() => undefined);
+    this.shouldStop = shouldStop ?? (() => false);
   }
 
   run(): void {
+    this.onImproved(this.smallest);
     // Events after the failure cannot have caused it.
     this.tryCandidate(shorten(this.smallest.written, this.smallest.failure.shownUs));
     let isChanged = true;
@@ -95,6 +112,11 @@ class Search {
       this.smallest = { written: named, scenario: resolved, failure, runs: this.runs };
   }
 
+  private adopt(smaller: SmallestScenario): void {
+    this.smallest = smaller;
+    this.onImproved(smaller);
+  }
+
   private findOne(candidates: Iterable<RawScenario>): boolean {
     for (const written of candidates) if (this.tryCandidate(written)) return true;
     return false;
@@ -102,6 +124,7 @@ class Search {
 
   /** Adopts the candidate and returns true if it fails in the same way. */
   private tryCandidate(written: RawScenario): boolean {
+    if (this.shouldStop()) return false;
     const text = JSON.stringify(written);
     if (this.triedTexts.has(text)) return false;
     this.triedTexts.add(text);
@@ -111,7 +134,7 @@ class Search {
     const run = runOf(scenario);
     // The candidate resolves to the same scenario, so it needs no run.
     if (run === runOf(this.smallest.scenario)) {
-      this.smallest = { ...this.smallest, written, scenario };
+      this.adopt({ ...this.smallest, written, scenario });
       return true;
     }
     if (this.triedRuns.has(run) || this.runs >= this.mostRuns) return false;
@@ -119,7 +142,7 @@ class Search {
     this.runs++;
     const failure = findFailure(withChecks(scenario, this.checks));
     const isSameFailure = failure?.failure === this.smallest.failure.failure;
-    if (isSameFailure) this.smallest = { written, scenario, failure: failure!, runs: this.runs };
+    if (isSameFailure) this.adopt({ written, scenario, failure: failure!, runs: this.runs });
     this.onRun({ ...this.smallest, runs: this.runs });
     return isSameFailure;
   }

@@ -10,24 +10,34 @@ export interface ShrunkSchedule {
   readonly runs: number;
 }
 
-/** Shrinks a seed's fault schedule while it fails in the same way, for at most `mostRuns` runs. Null if the seed passes. */
+interface ScheduleShrinkOptions {
+  /** Called with the original schedule once it has failed, and then with each improvement. */
+  readonly onImproved?: (smallest: ShrunkSchedule) => void;
+  readonly shouldStop?: () => boolean;
+}
+
+const MAX_RUNS = 400;
+
+/** Shrinks a seed's fault schedule while it fails in the same way. Returns null if the seed passes. */
 export function shrinkSchedule(
   scenario: ResolvedScenario,
   seed: number,
-  mostRuns = 400,
+  { onImproved, shouldStop }: ScheduleShrinkOptions = {},
 ): ShrunkSchedule | null {
   const seeded = { ...scenario, seed };
   const first = drawFaultSchedule(scenario, seed);
   const found = runUnder(seeded, first);
   if (found.failure === null) return null;
   let smallest: ShrunkSchedule = { storm: first, result: found, runs: 1 };
+  onImproved?.(smallest);
   let runs = 1;
   const { storm } = shrinkWhile(first, (smaller) => {
-    if (runs >= mostRuns) return false;
+    if (runs >= MAX_RUNS || shouldStop?.() === true) return false;
     const result = runUnder(seeded, smaller);
     runs++;
     if (result.failure !== found.failure) return false;
     smallest = { storm: smaller, result, runs };
+    onImproved?.(smallest);
     return true;
   });
   return { ...smallest, storm, runs };

@@ -1,10 +1,11 @@
 /** Writes a failing scenario to a file for `watershed run`. */
-import { writeFileSync } from 'node:fs';
+import { lstatSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { makeFolder } from '../../record/files.ts';
 import { formatScenarioYaml, rebaseIncludes } from '../../scenario/format-yaml.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { MAX_FILE_BYTES } from '../../../formats/read-text.ts';
+import { quoteForShell } from '../../../formats/shell.ts';
 import { wrapResolved } from '../../scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 
@@ -33,17 +34,16 @@ export function writeFound(
     ...rebaseIncludes(written, file, path),
     // A file that names an extension's invariant fails to load without --extension, instead of passing.
     ...(violated === undefined || isListed ? {} : { invariants: [...listed, violated] }),
-    scenario: `found-${scenario.name}`.slice(0, 64),
+    scenario: `found-${scenario.name.replace(/^found-/, '')}`.slice(0, 64),
     about: `${reason}. Found in ${basename(file)}.`,
   };
-  const text = formatScenarioYaml(found, `npx watershed run ${path} --trace${flags}`);
+  const text = formatScenarioYaml(found, `npx watershed run ${quoteForShell(path)} --trace${flags}`);
   // The remaining rows of a trace can exceed the size limit of a YAML scenario.
   if (path.endsWith('.json') || Buffer.byteLength(text) > MAX_FILE_BYTES) {
     writeResolved(scenario, jsonPathOf(path));
     return jsonPathOf(path);
   }
-  makeFolder(dirname(path));
-  writeFileSync(path, text);
+  replaceFile(path, text);
   return path;
 }
 
@@ -57,6 +57,15 @@ export function jsonPathOf(path: string): string {
 }
 
 export function writeResolved(scenario: ResolvedScenario, path: string): void {
+  replaceFile(path, `${JSON.stringify(wrapResolved(scenario), null, 1)}\n`);
+}
+
+/** Replaces a file atomically, so that Ctrl-C leaves either the previous result or the new one. */
+function replaceFile(path: string, text: string): void {
   makeFolder(dirname(path));
-  writeFileSync(path, `${JSON.stringify(wrapResolved(scenario), null, 1)}\n`);
+  // Renaming would replace a link or a device instead of writing to it.
+  if (lstatSync(path, { throwIfNoEntry: false })?.isFile() === false) return writeFileSync(path, text);
+  const partial = `${path}.${process.pid}.partial`;
+  writeFileSync(partial, text);
+  renameSync(partial, path);
 }

@@ -89,6 +89,9 @@ export const STREAM_KEYS = {
   unacknowledgedWrites: 993,
   unreachedClusters: 995,
   restartLoops: 996,
+  slowRepairs: 1701,
+  extraChunks: 1702,
+  deepQueues: 1703,
 } as const;
 
 /** Returns a generator's random stream for a seed. Each call of the stream returns a whole number from 0 to `most`. */

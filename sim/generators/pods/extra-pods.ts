@@ -2,7 +2,7 @@ import { findPolicyFault, type DataLocationPolicy } from '../../../core/schema/l
 import type { RunSetup } from '../run-length.ts';
 import { randomStream } from '../base/random-streams.ts';
 import { NODE_DEFAULTS } from '../../scenario/places/resolve-nodes.ts';
-import type { ResolvedPods } from '../../scenario/pods/resolved-pods.ts';
+import type { PodTransfers, ResolvedPods } from '../../scenario/pods/resolved-pods.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts';
 
 /** Additional pod owners and an additional pod host, in the first cluster that has pods. */
@@ -48,7 +48,9 @@ export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, s
   const ofOwners = randomStream(seed, 'moreOwners');
   const ofHost = randomStream(seed, 'oddHost');
   const extra = {
-    ...(ofOwners(2) > 0 ? { owners: drawOwners(name, region, regions, beginning, ofOwners) } : {}),
+    ...(ofOwners(2) > 0
+      ? { owners: { ...drawOwners(name, region, regions, beginning, ofOwners), ...drawUploads(seed) } }
+      : {}),
     ...(ofHost(4) < 2
       ? { host: drawHost(pods[0], hosts, beginning, ofHost) }
       : drawLateHost(hosts, beginning, seed)),
@@ -57,6 +59,13 @@ export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, s
   return owners !== undefined && host !== undefined && ofOwners(2) === 0
     ? withGreedyOwner(owners, host)
     : extra;
+}
+
+/** Two thirds of the extra owners upload in chunks, and abandon many uploads. Models can still read the other pods. */
+function drawUploads(seed: number): Partial<PodTransfers> {
+  const draw = randomStream(seed, 'extraChunks');
+  if (draw(2) === 0) return {};
+  return { chunkBytes: Math.ceil(SIZE_BYTES / (2 + draw(2))), abandonedPpm: (10 + draw(20)) * PERCENT_PPM };
 }
 
 /** Samples a host like one of the others, which joins late enough for host-changes.ts to prepare a partition. */

@@ -1,5 +1,6 @@
 import { MS_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { VERIFIED } from '../../../core/trust/attestation.ts';
+import { podReadersOf } from '../../base/pod-sizes.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';
 import type { BoundedSchedule, Episode } from '../base/bounds.ts';
 import { randomStream } from '../base/random-streams.ts';
@@ -10,6 +11,10 @@ const DEADLINE_US = 8 * SECOND_US;
 const LASTS_US = 15 * SECOND_US;
 /** Each group of users gets a higher request rate, so many groups would make the run slow. */
 const MAX_GROUPS = 3;
+/** The mean gap between the requests of all groups during a flood. */
+const FLOOD_GAP_US = 80 * MS_US;
+/** Longer runs would be slow under a flood. */
+const MAX_FLOOD_US = 120 * SECOND_US;
 
 /**
  * In a sixth of the seeds, a cluster's accelerators suddenly slow down, so that jobs queue up. While they wait, one node
@@ -50,4 +55,17 @@ export function drawBacklog(
   if (!schedule.add({ faults: [{ kind: 'slowAccelerator', ...slow }, ...faults], orders })) return {};
   const meanGapUs = Math.min(400 * MS_US, ...workloads.map((one) => one.meanGapUs));
   return { room: { slots: 1, queueLimit: 4 }, askHabits: { meanGapUs, deadlineUs: DEADLINE_US } };
+}
+
+/** In half of the seeds, users flood nodes with several slots and long queues, which then only deadlines limit. */
+export function drawDeepQueues(scenario: ResolvedScenario, seed: number): Partial<Storm> {
+  const { workloads, durationUs } = scenario;
+  const draw = randomStream(seed, 'deepQueues');
+  const isCheap =
+    workloads.length <= MAX_GROUPS && durationUs <= MAX_FLOOD_US && podReadersOf(scenario).length === 0;
+  if (workloads.length === 0 || !isCheap || draw(1) > 0) return {};
+  return {
+    room: { slots: 4, queueLimit: 64 },
+    askHabits: { meanGapUs: FLOOD_GAP_US * workloads.length, deadlineUs: 30 * SECOND_US },
+  };
 }

@@ -1,4 +1,4 @@
-import { ASK, AGENT, CROSS, REFUSED, RUN } from '../../../core/schema/kinds.ts';
+import { ASK, AGENT, CROSS, INFER, INFERRED, REFUSED, RUN } from '../../../core/schema/kinds.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -17,11 +17,14 @@ import {
   NEWS_US,
 } from '../support/undisturbed.ts';
 import { surelyHasTrust } from '../trust/attested-trust.ts';
+import { JobTimes } from './job-times.ts';
 
 /** Wire codes of candidates that timed out, were unreachable or were ejected by a circuit breaker. */
 const FAILED_CANDIDATES = [7, 9, 12];
 /** The reasons that `rates-kept` and `debtors-warned` check, and a failure of the device. */
 const CHECKED_ELSEWHERE = ['peer-rate-limit', 'unpaid-bills', 'accelerator-error'];
+/** The reasons that rest on the node's own observations alone, so that no fault makes them untrue. */
+const ALWAYS_TRUE = ['load-shed', 'queue-too-slow'];
 const SERVICE_CHANGES = [...AUTHORITY_CHANGES, 'export', 'peering', 'model', 'release', 'audits'] as const;
 
 interface Overload {
@@ -33,9 +36,10 @@ interface Overload {
 export class SpareCapacityCheck extends Guarantee {
   readonly name = 'capacity-used';
   readonly promise =
-    'in undisturbed clusters, a node cites a queue or quota only if it is used up, and no request is refused while a node that may serve it, at home or at a peer, has had room for longer than the age of a load report';
+    'a node calls its queue too slow only if the durations of its jobs support that; in undisturbed clusters, a node cites a queue or quota only if it is used up, and no request is refused while a node that may serve it, at home or at a peer, has had room for longer than the age of a load report';
   readonly watches = WORK_WATCHES;
   private readonly work = new OpenWork();
+  private readonly times = new PerBoot(() => new JobTimes());
   /** When each node's queue was last full, by node index. */
   private readonly fullUs: number[] = [];
   /** The requests that a gateway has received, and those that it has refused for overload, with their retry times. */
@@ -48,6 +52,8 @@ export class SpareCapacityCheck extends Guarantee {
     if (machine === undefined) return;
     if (envelope.kind === ASK || envelope.kind === AGENT) this.gateways.of(machine).asked++;
     if (this.isFull(machine)) this.fullUs[machine.index] = world.nowUs;
+    if (envelope.kind === INFERRED && envelope.from < 0)
+      this.times.of(machine).onEnded(envelope.n, envelope.body.generatedTokens, world.nowUs);
     this.work.onHandled(world, envelope);
   }
 
@@ -57,6 +63,8 @@ export class SpareCapacityCheck extends Guarantee {
     const jobs = isRefusal ? this.work.countJobs(by) : 0;
     if (isRefusal && this.isFull(by)) this.fullUs[by.index] = world.nowUs;
     const call = this.work.onSent(world, envelope);
+    if (envelope.kind === INFER && call?.kind === RUN)
+      this.times.of(by).onStarted(envelope.n, call, world.nowUs);
     const request = isRefusal ? world.users.requestOf(envelope) : null;
     if (!isRefusal || request === null || call === undefined) return;
     const { code, detail, struck, retryAfterUs } = envelope.body;
@@ -77,9 +85,8 @@ export class SpareCapacityCheck extends Guarantee {
     const isFinal = call.kind === ASK && !excused.some((one) => one.by === by && one.isRouter);
     if (isFinal) excused.push({ by, isRouter });
     if (isTrue === null && !isFinal) return;
-    // No fault justifies shedding a request that is unlike the overloaded ones.
-    const isWronglyShed = reason === 'load-shed' && isTrue === false && by.adversary === null;
-    if (!isWronglyShed && !isUndisturbed(world, by.cluster, request.askedUs)) return;
+    const isInexcusable = ALWAYS_TRUE.includes(reason) && isTrue === false && by.adversary === null;
+    if (!isInexcusable && !isUndisturbed(world, by.cluster, request.askedUs)) return;
     this.checked++;
     const complain = (what: string): void =>
       this.violate(world, `${labelOf(request)}: ${by.spec.name} refuses it ${what}`, request);
@@ -103,15 +110,20 @@ export class SpareCapacityCheck extends Guarantee {
     call: Call,
     reason: string,
     jobs: number,
-    { want }: UserRequest,
+    { want, askedUs }: UserRequest,
   ): boolean | null {
     const { slots, queueLimit, cluster } = by.spec;
     const [least] = parameterRangesOf(world);
-    const { routed } = this.work.of(by);
+    const { routed, queued } = this.work.of(by);
     switch (reason) {
       case 'queue-full':
         return jobs >= slots + queueLimit;
-      case 'queue-too-slow':
+      case 'queue-too-slow': {
+        if (call.kind !== RUN) return null;
+        // The job may have waited at this node for as long as its request is old.
+        const leftUs = call.body.timeLeftUs - (world.nowUs - askedUs);
+        return jobs > 0 && this.times.of(by).longestDelayUs(call, queued, slots) > leftUs;
+      }
       case 'queue-outranked':
         return jobs > 0;
       case 'too-many-requests':

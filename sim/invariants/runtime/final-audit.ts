@@ -1,13 +1,18 @@
+import { POD_WRITE } from '../../../core/schema/kinds.ts';
 import type { CodedReason } from '../../../core/wording/reason.ts';
 import type { BillTask, ModelTask, PodTask } from '../../people/final-audit.ts';
+import type { SharingAudit } from '../../people/pods/sharing-audit.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hasConsentRoom, isDue } from '../pods/replication/expected-service.ts';
 import { allows, applicablePolicies } from '../pods/support/policies.ts';
 import { mayBeExpired } from '../pods/support/retention-period.ts';
 import { podHostsOf } from '../pods/support/record-order.ts';
 import { canRead, hasLostChunk } from '../pods/support/stored-data.ts';
+import { mayLackMajority } from '../support/confirmed-changes.ts';
 import { COMMUNITY, PEER } from '../support/constants.ts';
 import { Guarantee, isCovered, OK } from '../support/invariant.ts';
+import { isUndisturbed } from '../support/undisturbed.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
 import { surelyHasTrust } from '../trust/attested-trust.ts';
 
@@ -18,23 +23,25 @@ const REJECTED_REFUSED = 8;
 export class FinalAuditCheck extends Guarantee {
   readonly name = 'final-audit';
   readonly promise =
-    'within five minutes after every fault has ended, each gateway serves every model and pod that it may, the gateways that keep an account list all its receipts, and no reply is marked as stale or incomplete';
+    'within five minutes after every fault has ended, each gateway serves every model and pod that it may, owners can write, share and revoke, the gateways that keep an account list all its receipts, and no reply is marked as stale or incomplete';
   readonly watches = { ticks: true } as const;
   /** True until every task is done or excused, or the deadline has passed. */
   isWaiting = false;
   private isOver = false;
 
   override onTick(world: World): void {
-    const { fromUs, untilUs, models, pods, bills } = world.finalAudit;
+    const { fromUs, untilUs, models, pods, bills, sharings } = world.finalAudit;
     this.isWaiting = fromUs < Infinity && !this.isOver;
     if (!this.isWaiting || world.nowUs < fromUs) return;
     const faults = [
       ...models.map((task) => findModelFault(world, task)),
       ...pods.map((task) => findPodFault(world, task)),
       ...bills.map((task) => findBillFault(world, task)),
+      ...[...sharings.values()].map((sharing) => findSharingFault(world, sharing)),
     ];
     const open = faults.filter((fault) => typeof fault === 'string');
-    if (open.length > 0 && world.nowUs < untilUs) return;
+    const isPending = open.length > 0 || world.finalAudit.isSharing;
+    if (isPending && world.nowUs < untilUs) return;
     this.isOver = true;
     this.isWaiting = false;
     this.checked += faults.filter((fault) => fault !== undefined).length;
@@ -164,6 +171,36 @@ function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
   const outcome = last?.code === OK ? 'an older version' : `error ${last?.code}`;
   return `pod ${pod.name} cannot be read ${through}, although ${holder.spec.name} has its last write (${outcome})`;
 }
+
+function findSharingFault(world: World, { pod, offset, step, write, flow, visit }: SharingAudit): Fault {
+  if (step === 'done') return null;
+  if (step === 'revisit' && visit!.code === OK) return `pod ${pod.name} is read under a revoked grant`;
+  const { nowUs, podOwners, client, machines, finalAudit } = world;
+  const cluster = podOwners.clusterOf(pod.owner);
+  const gateway = client.gatewayOf(pod.owner, cluster, offset);
+  const up = podHostsOf(world, cluster);
+  const gateways = machines.filter((one) => one.cluster === cluster && one.spec.types.includes('gateway'));
+  // Every step stores something on the hosts, so it is due only where a write is.
+  const operation = { gateway, pod, kind: POD_WRITE, origin: pod.owner, body: write!.body, atUs: nowUs };
+  const isPossible =
+    up.every((host) => isAble(world, host, 1)) &&
+    gateways.every((one) => isAble(world, one, COMMUNITY)) &&
+    !mayLackMajority(world, cluster) &&
+    isDue(world, operation, { up, isWhole: true }) &&
+    (flow === null || hasConsentRoom(world, pod, [flow.proposer]));
+  if (!isPossible || (nowUs >= finalAudit.untilUs && !isUndisturbed(world, cluster, nowUs))) return undefined;
+  const failed = pod.requests.findLast(({ code, askedUs }) => code > OK && askedUs >= finalAudit.fromUs);
+  const cause = failed === undefined ? '' : ` (last error: ${failed.code})`;
+  return `pod ${pod.name} ${SHARING_FAULTS[step]}${cause}`;
+}
+
+const SHARING_FAULTS = {
+  write: 'cannot be written',
+  share: 'cannot be shared',
+  visit: 'is shared, but the reader does not get its last write',
+  revoke: 'has a grant that cannot be revoked',
+  revisit: 'has a revoked grant, but the reader is not told so',
+};
 
 function findBillFault(world: World, { gateway, user, missing, isKeeper, isMarked }: BillTask): Fault {
   if (!isAble(world, gateway, 1)) return undefined;

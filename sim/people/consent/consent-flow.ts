@@ -45,7 +45,8 @@ export interface ConsentFlow {
   readonly vetoesAfterUs: number;
   /** Lifetime of the authorisation. Infinity means as long as requested. */
   readonly lastsUs: number;
-  readonly begunUs: number;
+  /** When the proposer began, or began again after a timeout. */
+  begunUs: number;
   readonly rounds: ConsentRound[];
   state: 'open' | 'permitted' | 'refused';
   permission: Permission | null;

@@ -119,6 +119,15 @@ export class ConsentFlows implements Actor {
     return flow;
   }
 
+  /** Repeats an advance authorisation that has timed out. A new flow would take more room in the pod's consent log. */
+  resume(flow: ConsentFlow): void {
+    flow.state = 'open';
+    flow.begunUs = this.world.nowUs;
+    this.open++;
+    this.propose(flow, false);
+    this.allow(flow);
+  }
+
   act(slot: number): void {
     if ((slot & 1) === 1) {
       const unanswered = this.requests.lookAfter(slot >> 1);
@@ -380,7 +389,8 @@ export class ConsentFlows implements Actor {
     });
   }
 
-  private withdraw(flow: ConsentFlow): void {
+  /** Withdraws one consent, and retries until that is confirmed. */
+  withdraw(flow: ConsentFlow): void {
     if (flow.withdrawnUs < Infinity) return;
     const { identities, nowUs } = this.world;
     const { pod, rounds } = flow;

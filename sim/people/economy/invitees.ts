@@ -1,6 +1,6 @@
 import { LEDGER_SUBMIT } from '../../../core/economy/ledger.ts';
 import type { LedgerDocument, Voucher } from '../../../core/economy/ledger/documents.ts';
-import { memoTerms } from '../../../core/economy/ledger/memos.ts';
+import { invitationSubjectOf, memoTerms } from '../../../core/economy/ledger/memos.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { REDEEM } from '../../../core/economy/ledger/vouchers.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
@@ -11,12 +11,15 @@ import { hadNodeFault } from '../../invariants/support/exemptions.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { signMoney } from './signed-money.ts';
+import { drawKeyed } from '../../engine/seeds.ts';
 
 /** A withdrawal or closure precedes the first attempt. In a race, the withdrawal follows it at once. */
 type Obstacle = '' | 'withdrawal' | 'closure' | 'race';
 /** Each order signs one voucher per obstacle. */
 export const OBSTACLES = { inviteMember: [''], refuseMember: ['withdrawal', 'closure', 'race'] } as const;
 
+const BLANK = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
+const PREPAID_TOKENS = 5_000;
 const KEYS = 3;
 const LIFETIME_US = 15 * SECOND_US;
 /** The attempts continue after the voucher has expired. */
@@ -48,6 +51,7 @@ export class Invitees {
     if (hadNodeFault(world, gateway.spec.name, ['lostWrite', 'bitRot', 'tornWrite'])) return;
     const voucher = (this.voucher ??= this.sign());
     const turn = this.attempts++;
+    if (turn === 0) this.record(voucher);
     if (turn === 0 && (obstacle === 'withdrawal' || obstacle === 'closure')) return this.obstruct(voucher);
     const any = client.gatewayOf(voucher.operator, gateway.cluster, turn);
     for (const [i, machine] of [gateway, gateway, any].entries()) {
@@ -58,9 +62,22 @@ export class Invitees {
     if (turn === 0 && obstacle === 'race') this.obstruct(voucher);
   }
 
+  /** Lists the invitation in the ledger, as the command line does. */
+  private record(voucher: Voucher): void {
+    const { identities, operators, nowUs } = this.world;
+    const { genesis, operator, invitee } = voucher;
+    const memo = memoTerms(
+      'invitation',
+      invitationSubjectOf(voucher, identities),
+      WALL_EPOCH_US + nowUs,
+      invitee,
+    );
+    const reversal = signMoney(identities, 'reversal', { genesis, ...memo }, [operator]);
+    operators.order(this.gateway, LEDGER_SUBMIT, { documents: [{ ...BLANK, reversal }] }, null);
+  }
+
   private obstruct({ genesis, operator, nonce }: Voucher): void {
     const { identities, operators } = this.world;
-    const blank = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
     const memo = { genesis, ...memoTerms('withdrawal', nonce, WALL_EPOCH_US) };
     // The closure is older than any account that a key opens before it arrives, so it never ends that account.
     const closure = {
@@ -72,25 +89,26 @@ export class Invitees {
     const documents: LedgerDocument[] =
       this.obstacle === 'closure'
         ? this.keys.map((subscriber) => ({
-            ...blank,
+            ...BLANK,
             subscription: signMoney(identities, 'subscription', { ...closure, subscriber }, [operator]),
           }))
-        : [{ ...blank, reversal: signMoney(identities, 'reversal', memo, [operator]) }];
+        : [{ ...BLANK, reversal: signMoney(identities, 'reversal', memo, [operator]) }];
     operators.order(this.gateway, LEDGER_SUBMIT, { documents }, null);
   }
 
   private sign(): Voucher {
     const { gateway, nonce } = this;
-    const { identities, operators, nowUs } = this.world;
+    const { identities, operators, nowUs, roots } = this.world;
+    const hasOptions = drawKeyed(roots.users, this.world.keyOf(this.keys[0]), 0) % 2 === 0;
     const terms = {
       genesis: genesisHash(identities, operators.genesisOf(gateway)),
       operator: operators.operatorOf(gateway),
       gateway: gateway.peer,
       epoch: gateway.node.epoch,
       nonce,
-      invitee: '',
+      invitee: hasOptions ? `Zoë ${nonce}` : '',
       untilWallUs: WALL_EPOCH_US + nowUs + LIFETIME_US,
-      prepaidTokens: 0,
+      prepaidTokens: hasOptions ? PREPAID_TOKENS : 0,
     };
     return { ...terms, signature: identities.mint(terms.operator, nameOf(identities, 'voucher', terms)) };
   }

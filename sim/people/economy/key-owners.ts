@@ -15,11 +15,11 @@ const TRIES_PER_GATEWAY = 4;
 const TOKENS_PER_USE = 100;
 /** A key is used once per second, at each gateway in turn, this many times. */
 const USES = 12;
-/** A cluster's keys take these limits in turn: none, a quota that the uses reach, and a short lifetime. */
+/** A cluster's keys take these limits in turn: none, a quota that the uses reach, and a short lifetime with a larger quota. */
 const LIMITS = [
   { quotaTokens: null, lastsUs: DAY_US },
   { quotaTokens: (USES / 2) * TOKENS_PER_USE, lastsUs: DAY_US },
-  { quotaTokens: null, lastsUs: 10_000_000 },
+  { quotaTokens: 2 * USES * TOKENS_PER_USE, lastsUs: 10_000_000 },
 ];
 
 export interface OwnedKey {

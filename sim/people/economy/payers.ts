@@ -3,7 +3,7 @@ import { minorUnitOf } from '../../../core/economy/billing/currencies.ts';
 import { nameOfRequest, nameOfStream } from '../../../core/economy/ledger/names.ts';
 import { findTariff, type TariffInForce } from '../../../core/economy/ledger/tariffs.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { READY } from '../../../core/node/node-state.ts';
+import { READY, type Node } from '../../../core/node/node-state.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { EXPONENTIAL_PPM } from '../../engine/exponential.ts';
@@ -14,6 +14,11 @@ import type { World } from '../../world/world.ts';
 import { incomesOf } from './incomes.ts';
 import { Payer, type PaymentBehaviour } from './payer.ts';
 import type { UserRequest } from '../users/user-request.ts';
+import { collectRecords } from '../../../core/economy/ledger/records.ts';
+import type { Ledger } from '../../../core/economy/ledger/state.ts';
+import { CLUSTER } from '../../../core/governance/documents/documents.ts';
+import { configure, findActiveEffects } from '../../../core/governance/rules/effects.ts';
+import type { Scopes } from '../../../core/governance/state.ts';
 
 /** Salts for random sampling. */
 const ACCOUNT = 1;
@@ -160,10 +165,21 @@ export class Payers {
     const { client } = this.world;
     for (let i = 0; i < client.countGateways(cluster); i++) {
       const { isUp, node } = client.gatewayOf(person, cluster, i);
-      const tariffs = tariffsOf(node);
       // A booting gateway answers nobody, and has not applied the decisions on its tariffs yet.
-      if (isUp && node.phase === READY && tariffs.length > 0) return (this.tariffs[cluster] = tariffs);
+      if (!isUp || node.phase !== READY) continue;
+      const tariffs = readTariffs(node, WALL_EPOCH_US + this.world.nowUs);
+      if (tariffs.length > 0) return (this.tariffs[cluster] = tariffs);
     }
     return this.tariffs[cluster];
   }
+}
+
+/** Derives the tariffs from a gateway's ledger and decisions by the reader's clock, because the gateway's may be late. */
+function readTariffs(node: Node, wallUs: number): readonly TariffInForce[] {
+  const state = (node.features['governance'] as Scopes | null)?.scopes.get(CLUSTER);
+  const ledger = node.features['ledger'] as Ledger | null;
+  if (state === undefined || ledger === null || wallUs < state.inForce.untilWallUs) return tariffsOf(node);
+  const { chain, charter } = state.archive;
+  const { decided } = configure(findActiveEffects(chain, wallUs), node.given, charter.wallUs);
+  return collectRecords(node.pure, ledger.documents.values(), [], decided!.tariffs).tariffs;
 }

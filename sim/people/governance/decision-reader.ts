@@ -1,8 +1,16 @@
-import { nameOfDocument } from '../../../core/governance/log/archive.ts';
-import { beginChain, extendChain, isCounted, type Chain } from '../../../core/governance/log/chain.ts';
-import type { Entry, Proposal } from '../../../core/governance/documents/documents.ts';
+import { nameOfDocument, type Archive } from '../../../core/governance/log/archive.ts';
+import { isCounted, type Chain } from '../../../core/governance/log/chain.ts';
+import { rivalsOf } from '../../../core/governance/log/decisions.ts';
+import { verifyLog } from '../../../core/governance/log/exported-log.ts';
+import type { GovernanceDocument, Proposal } from '../../../core/governance/documents/documents.ts';
+import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import type { Page } from '../../../core/governance/governance.ts';
+import { isOfCluster } from '../../../core/governance/rules/scopes.ts';
 import type { Pure } from '../../../core/kernel/peers.ts';
+import type { Genesis } from '../../../core/schema/admission-documents.ts';
+
+/** Verified logs, by the hashes of their documents. Operators share them, because most reads return the same log. */
+export type VerifiedLogs = Map<string, Archive | null>;
 
 class PendingDocuments {
   /** Hashes of all the documents. */
@@ -12,7 +20,7 @@ class PendingDocuments {
   fork: { readonly height: number; readonly rivals: readonly string[] } | null = null;
 }
 
-/** An operator's copy of a decision log, read from nodes page by page. */
+/** An operator's copy of a decision log, which is read whole and verified, as by `watershed decisions`. */
 export class DecisionReader {
   /** Null until a node has returned the charter. */
   chain: Chain | null = null;
@@ -20,58 +28,53 @@ export class DecisionReader {
   open = new PendingDocuments();
   /** The hash of the latest entry for each proposal title. */
   readonly entries = new Map<string, string>();
-  /** True if each read starts at the charter. A resumed read can skip one of a fork's two entries. */
-  expectsFork = false;
   private readonly pure: Pure;
-  /** The threshold in the cluster's genesis record. */
-  private readonly threshold: number;
-  private reading = new PendingDocuments();
+  private readonly genesis: Genesis;
+  private readonly verified: VerifiedLogs;
+  private received: GovernanceDocument[] = [];
 
-  constructor(pure: Pure, threshold: number) {
+  constructor(pure: Pure, genesis: Genesis, verified: VerifiedLogs) {
     this.pure = pure;
-    this.threshold = threshold;
+    this.genesis = genesis;
+    this.verified = verified;
   }
 
-  /** Starts a read and returns its offset. It rereads the last known entry, to detect that it was replaced. */
-  begin(): number {
-    this.reading = new PendingDocuments();
-    if (this.expectsFork) this.chain = null;
-    return this.chain?.height ?? 0;
+  begin(): void {
+    this.received = [];
   }
 
-  /** Processes a page. Returns the next offset, or null at the end. */
-  take(from: number, { documents, next }: Page): number | null {
-    const { pure, reading } = this;
-    const isFirst = this.chain !== null && from === this.chain.height;
-    if (isFirst && (documents.length === 0 || nameOfDocument(pure, documents[0]) !== this.chain!.head)) {
-      // The last entry was replaced or this node is behind, so start again.
-      this.chain = null;
-      return this.begin();
-    }
-    for (const document of documents) {
-      const { charter, decision, proposal } = document;
+  /** Adds a page. The last page completes the read. */
+  take({ documents, next }: Page, wallUs: number): void {
+    this.received.push(...documents);
+    if (next !== null) return;
+    const { pure } = this;
+    const decided = new Map<string, GovernanceDocument>();
+    this.open = new PendingDocuments();
+    for (const document of this.received) {
       const name = nameOfDocument(pure, document);
-      if (name === this.chain?.head) continue;
-      if (charter !== null) this.chain = beginChain(pure, { threshold: this.threshold }, charter);
-      else if (decision !== null && decision.entry.before === this.chain?.head) {
-        this.chain = extendChain(pure, this.chain, decision);
-        this.entries.set(decision.entry.proposal?.title ?? '', name);
-      } else {
-        reading.names.add(name);
-        if (proposal !== null) reading.proposals.set(name, proposal);
-        if (decision !== null) this.noteFork(name, decision.entry);
-      }
+      if (document.charter !== null || document.decision !== null) decided.set(name, document);
+      else this.open.names.add(name);
+      if (document.proposal !== null) this.open.proposals.set(name, document.proposal);
     }
-    if (next !== null) return next;
-    this.open = reading;
-    return null;
+    const archive = this.verify(decided, wallUs);
+    this.chain = archive?.chain ?? null;
+    if (archive === null) return;
+    const { chain, decisions } = archive;
+    for (const { entry } of decisions)
+      this.entries.set(entry.proposal?.title ?? '', chain.names[entry.height]);
+    const rivals = rivalsOf(archive).map(({ entry }) => nameOf(pure, 'entry', entry));
+    if (rivals.length > 1) this.open.fork = { height: chain.height + 1, rivals };
   }
 
-  /** Open decisions arrive in hash order, so the reader may have followed one branch beyond the fork already. */
-  private noteFork(name: string, { height, before }: Entry): void {
-    const names = this.chain?.names ?? [];
-    if (height < names.length && names[height - 1] === before && names[height] !== name)
-      this.reading.fork = { height, rivals: [names[height], name] };
+  private verify(decided: ReadonlyMap<string, GovernanceDocument>, wallUs: number): Archive | null {
+    const { pure, genesis, verified } = this;
+    const key = [genesis.threshold, ...decided.keys()].join();
+    if (!verified.has(key)) {
+      const documents = [...decided.values()];
+      const isCouncil = documents.some(({ charter }) => charter !== null && !isOfCluster(charter));
+      verified.set(key, verifyLog(pure, genesis, documents, wallUs, isCouncil).archive);
+    }
+    return verified.get(key)!;
   }
 
   isDecided(proposal: string): boolean {

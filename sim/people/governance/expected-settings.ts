@@ -8,6 +8,7 @@ import { MAX_OPERATORS } from '../../../core/schema/admission-documents.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Scope } from './scopes.ts';
+import { NEVER_US } from '../../../core/kernel/time.ts';
 
 export interface Effect {
   readonly what: number;
@@ -290,7 +291,12 @@ function readChain(
         (appointed.get(one) ?? own) === idOf(teller!);
       // Skip changes that another entry has invalidated since they were proposed.
       if (what === ADMIT && seats.some((seat) => seat.whom === whom || isCounting(seat))) continue;
-      if (what === REMOVE && !seats.some((seat) => seat.whom === whom)) continue;
+      if (
+        what === REMOVE &&
+        value !== findTemporaryRemoval(effects, whom, judgedUs)?.height &&
+        !seats.some((seat) => seat.whom === whom)
+      )
+        continue;
       if (what === THRESHOLD && value! > seats.length) continue;
       if (what === CONFIRM) {
         for (const one of effects)
@@ -335,6 +341,12 @@ function readChain(
       return { operators, threshold: Math.min(decided ?? threshold, operators.length), sinceWallUs };
     },
   };
+}
+
+/** Returns the unconfirmed decision that keeps an operator out at `wallUs`. A proposal may repeat it by its height. */
+function findTemporaryRemoval(effects: readonly Effect[], whom: string, wallUs: number): Effect | undefined {
+  const last = effects.findLast((one) => one.what === REMOVE && one.whom === whom && isOn(one, wallUs));
+  return last !== undefined && last.untilWallUs < NEVER_US ? last : undefined;
 }
 
 type Seat = Voter & Pick<Effect, 'votesFromWallUs'>;

@@ -12,6 +12,7 @@ import { isStanding, receiptFrom, type Receipt } from '../base/receipt.ts';
 import type { DecisionReader } from './decision-reader.ts';
 import type { SignedDocument } from './signed-governance.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
+import { WALL_EPOCH_US } from '../../base/clocks.ts';
 
 /** Timeout after which an operator tries another node. */
 const FAILOVER_US = 5 * SECOND_US;
@@ -47,7 +48,6 @@ export class Messenger {
   private n = 0;
   private place = 0;
   private askedN = 0;
-  private askedFrom = 0;
   /** When the oldest unanswered request was sent, or null. */
   private waitsSinceUs: number | null = null;
 
@@ -95,14 +95,14 @@ export class Messenger {
     }
     if (nowUs >= this.lookUs) {
       this.lookUs = nowUs + this.everyUs;
-      said.push(this.askFrom(this.read.begin()));
+      this.read.begin();
+      said.push(this.askFrom(0));
     }
     if (said.length > 0) this.waitsSinceUs ??= nowUs;
     return said;
   }
 
   private askFrom(from: number): OutgoingMessage {
-    this.askedFrom = from;
     this.askedN = ++this.n;
     return { kind: GOVERNANCE_QUERY, n: this.n, place: this.place, body: { from, chain: this.chain } };
   }
@@ -122,8 +122,12 @@ export class Messenger {
     }
     if (kind !== GOVERNANCE_PAGE || n !== this.askedN) return false;
     this.waitsSinceUs = null;
-    const next = this.read.take(this.askedFrom, body);
-    if (next !== null) return this.askFrom(next);
+    this.read.take(body, WALL_EPOCH_US + nowUs);
+    if (body.next !== null) {
+      // The next poll must not interrupt a long read.
+      this.lookUs = nowUs + this.everyUs;
+      return this.askFrom(body.next);
+    }
     this.deliveries = this.deliveries.filter(({ paper }) => !this.isIn(paper));
     return true;
   }

@@ -80,8 +80,9 @@ export class Voter {
     const { opinions, scope } = deciding;
     this.opinions = opinions;
     const { fromUs, lookUs } = scope.governance;
-    const { operators } = voters.world.scenario.clusters[who.cluster];
-    this.read = new DecisionReader(voters.world.identities, operators?.threshold ?? 1);
+    const { identities, machines, operators } = voters.world;
+    const genesis = operators.genesisOf(machines.find(({ cluster }) => cluster === who.cluster)!);
+    this.read = new DecisionReader(identities, genesis, voters.verifiedLogs);
     const firstUs = fromUs + this.draw(lookUs, FIRST_LOOK, 0);
     // The random first poll staggers the operators.
     this.messenger = new Messenger(this.read, scope.charter?.name ?? null, firstUs, lookUs);
@@ -277,7 +278,6 @@ export class Voter {
     this.waitingPolls = isWaiting ? this.waitingPolls + 1 : 0;
     if (!isWaiting || this.waitingPolls % PATIENCE_POLLS !== 0) return;
     this.appoint(machine);
-    this.read.expectsFork = true;
   }
 
   private appoint(validator: Machine): void {

@@ -14,6 +14,8 @@ import { Opinions } from './opinions.ts';
 import type { Population } from '../population.ts';
 import type { Scope } from './scopes.ts';
 import { Voter } from './voter.ts';
+import type { VerifiedLogs } from './decision-reader.ts';
+import { markRepeatedRemoval } from '../../../core/governance/log/change-validation.ts';
 
 /** A voter's tasks. Proposal `i` uses `PROPOSE + i`. */
 const ACT = 0;
@@ -36,6 +38,7 @@ export class Voters implements Population {
   readonly world: World;
   readonly list: readonly Voter[];
   readonly deciding: readonly VotingBody[];
+  readonly verifiedLogs: VerifiedLogs = new Map();
   /** The author of each implementation, by program name. */
   private readonly makers: ReadonlyMap<string, Peer>;
 
@@ -226,12 +229,13 @@ export class Voters implements Population {
     untilUs: number,
   ): string {
     const { identities, nowUs } = this.world;
+    const rules = voter.read.chain?.rules;
     const paper = signProposal(identities, {
       chain: voter.deciding.charter!.name,
       author: voter.operator,
       track,
       title: name,
-      changes: [...changes],
+      changes: changes.map((change) => (rules === undefined ? change : markRepeatedRemoval(change, rules))),
       wallUs: WALL_EPOCH_US + nowUs,
     });
     voter.messenger.bring(paper, nowUs, untilUs);

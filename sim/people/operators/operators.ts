@@ -337,13 +337,24 @@ export class Operators implements Population {
     const untilWallUs =
       WALL_EPOCH_US + (this.termUsOf(machine) === null ? YEAR_US : nowUs + this.termUsOf(machine)!);
     this.admitUntil(machine, untilWallUs);
-    const { genesis } = machine.node.config;
-    // The operators known to the node sign the certificate, which is valid from the start of their term of office.
+    const { node } = this.findBestInformed(machine);
+    const { genesis } = node.config;
+    // The operators in office sign the certificate, which is valid from the start of their term of office.
     const fromWallUs = presentSinceWallUs(genesis);
-    const signers = this.inWorld(machine.node, genesis.operators.slice(0, genesis.threshold));
+    const signers = this.inWorld(node, genesis.operators.slice(0, genesis.threshold));
     const terms = { subject: machine.peer, fromWallUs, untilWallUs };
     const sign = (signer: Peer, hash: string): string => identities.mint(signer, hash);
     return certify(identities, this.genesisOf(machine), terms, sign, signers);
+  }
+
+  /** Returns a node of the same cluster that knows the latest change of operators. A joining node may know none. */
+  private findBestInformed(machine: Machine): Machine {
+    const { machines, nowUs, scenario } = this.world;
+    if (scenario.clusters[machine.cluster].governance === undefined) return machine;
+    const sinceOf = ({ node }: Machine): number => presentSinceWallUs(node.config.genesis);
+    return machines
+      .filter((one) => one.cluster === machine.cluster && sinceOf(one) <= WALL_EPOCH_US + nowUs)
+      .reduce((best, one) => (sinceOf(one) > sinceOf(best) ? one : best), machine);
   }
 
   private nextNumber(operator: Peer): number {

@@ -99,9 +99,12 @@ export class Orders implements Actor {
       case 'supplyDocuments':
         // A node with a board always has its documents.
         if (world.boards !== null) return;
-        // A node does not store its documents, so its owner supplies them once after each boot.
+        // A node does not store its documents, so its owner supplies them after each boot and each admission.
         for (const machine of this.among(order.nodes, cluster)) {
-          const key = `${slot} ${machine.index}`;
+          const admitted = world.machines.filter(
+            (one) => one.cluster === cluster && operators.hasAdmitted(one.index),
+          );
+          const key = `${slot} ${machine.index} ${admitted.length}`;
           if (!machine.isUp || machine.node.phase !== READY || isStanding(this.receipts.get(key))) continue;
           this.receipts.set(key, receiptFrom(machine));
           supplyDocuments(world, machine, registrarOf(world));

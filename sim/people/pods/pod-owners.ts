@@ -147,6 +147,12 @@ export class PodOwners implements Population {
     return others.findLast((one) => one !== proposer) ?? owner;
   }
 
+  /** Returns the person who reads this pod: the next owner in its group. */
+  visitorOf({ owner, group }: OwnedPod): Peer {
+    const { owners } = this.groups[group];
+    return owners[(owners.indexOf(owner) + 1) % owners.length];
+  }
+
   /** Returns true if the pod is in this cluster and has been written successfully. */
   isFilled({ owner, requests }: OwnedPod, cluster: number): boolean {
     return (
@@ -221,7 +227,7 @@ export class PodOwners implements Population {
     if (pod.open !== null) return;
     const act = chooseAction(pods, pod, (draw(WHAT) * 1_000_000) / 4294967296);
     if (act === 'visit' || act === 'intrude') {
-      const visitor = owners[(owners.indexOf(pod.owner) + 1) % owners.length];
+      const visitor = this.visitorOf(pod);
       if (act === 'visit' && pods.consent !== undefined) this.visit(pod, visitor, pods.consent);
       else this.ask(pod, 'read', visitor, act === 'visit');
     } else this.ask(pod, act, pod.owner, true);
@@ -252,12 +258,12 @@ export class PodOwners implements Population {
     return true;
   }
 
-  /** Reads a pod as its owner, through the gateway at this offset. */
-  read(pod: OwnedPod, gateway: number): PodRequest {
+  /** Sends a request of the final audit through the gateway at this offset: as the owner, or under a visitor's consent. */
+  probe(pod: OwnedPod, act: 'read' | 'write', gateway: number, flow: ConsentFlow | null = null): PodRequest {
     const { open } = pod;
-    this.ask(pod, 'read', pod.owner, true, null, gateway);
+    this.ask(pod, act, flow?.proposer ?? pod.owner, true, flow, gateway);
     const request = pod.open!;
-    // The read does not hold up a deletion or a policy change.
+    // The request does not hold up a deletion or a policy change.
     pod.open = open;
     return request;
   }
@@ -281,6 +287,7 @@ export class PodOwners implements Population {
     const group = this.groups[pod.group];
     const own = this.ofPerson[person - this.firstPeer];
     const personKey = this.world.keyOf(person);
+    const isProbe = gateway !== undefined;
     if (aim === 'rule' && pod.policies[pod.policies.length - 1].inForceUs < Infinity) {
       const { policies } = group.pods;
       this.addPolicy(pod, policies[pod.policies.length % policies.length]);
@@ -309,7 +316,7 @@ export class PodOwners implements Population {
     if (act === 'write') {
       fillWrite(request, group.pods);
       request.parents = pod.latest[request.device];
-      if (aim === 'write')
+      if (aim === 'write' && !isProbe)
         request.abandonsAt = drawAbandonment(group, personKey, request.n, request.chunks.length);
     } else if (act === 'delete') pod.deletedUs = Math.min(pod.deletedUs, nowUs);
     const { region } = this.world.scenario.clusters[group.cluster];
@@ -324,6 +331,7 @@ export class PodOwners implements Population {
     this.scheduleLook(request, RETRY_US);
     if (
       act === 'read' &&
+      !isProbe &&
       isConsented &&
       person !== pod.owner &&
       hasConcurrentWrite(group, personKey, request.n)

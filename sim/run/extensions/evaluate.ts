@@ -59,7 +59,7 @@ export async function evaluateExtension(compiled: CompiledExtension): Promise<Lo
   const instantiate = (): Extension => checkExtension(name, evaluate());
   const first = evaluate();
   const definitions = checkExtension(name, isAsync ? await (first as Promise<unknown>).catch(fail) : first);
-  const extension = { name, hash, definitions, locate, ...(!isAsync && { instantiate }) };
+  const extension = { name, hash, path: paths[0], definitions, locate, ...(!isAsync && { instantiate }) };
   registerExtension(extension);
   setEnvironmentData(SHARED, [...sharedExtensions().filter((other) => other.hash !== hash), compiled]);
   return extension;

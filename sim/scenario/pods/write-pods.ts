@@ -78,11 +78,13 @@ export function writeAgentWorkload({
 /** Converts a group of owners to a `pods` entry. `writePodWorkload` supplies the remaining optional fields. */
 export function writeOwners(owners: ResolvedPods): object {
   const [policy, ...policies] = owners.policies.map(writePolicy);
+  const { chunkBytes, abandonedPpm = 0 } = owners;
   return {
     in: owners.cluster,
     people: owners.people,
     each: owners.each,
     size: writeSize(owners.sizeBytes),
+    ...(chunkBytes === undefined ? {} : writePodTransfers({ chunkBytes, abandonedPpm })),
     rate: `${HOUR_US / owners.meanGapUs}/h`,
     from: writeDuration(owners.fromUs),
     until: writeDuration(owners.untilUs),

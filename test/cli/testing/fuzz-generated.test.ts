@@ -1,15 +1,12 @@
 import { expect } from 'chai';
-import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { FuzzReport } from '../../../cli/testing/fuzz-report.ts';
 import { loadFederation } from '../../../sim/fuzz/federations.ts';
 import { runSeed } from '../../../sim/fuzz/fuzz.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import { hashScenario } from '../../../sim/scenario/hash.ts';
 import { useFolders } from '../../sim/extensions/support.ts';
-
-const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
+import { runInShell } from './printed-commands.ts';
 
 /** The seeds of two of the smallest federations. */
 const SEED = 67;
@@ -24,14 +21,7 @@ describe('fuzz without a scenario file', function () {
     cwd = dirname(write({ 'fails.ts': `export default { invariants: ${invariant} };` }));
   });
 
-  function watershed(command: string) {
-    const { status, stdout, stderr } = spawnSync(process.execPath, [CLI, ...command.split(' ')], {
-      cwd,
-      encoding: 'utf8',
-    });
-    const commands = [...stdout.matchAll(/npx watershed (.*)/g)].map(([, printed]) => printed);
-    return { status, stdout, commands, text: `${stdout}${stderr}`.replace(/\s+/g, ' ') };
-  }
+  const watershed = (command: string) => runInShell(cwd, command);
 
   it("runs each seed on that seed's federation", () => {
     const { status, stdout, text } = watershed(`fuzz --seeds ${SEED}..${OTHER_SEED} --jobs 2 --json`);
@@ -45,7 +35,15 @@ describe('fuzz without a scenario file', function () {
     const flags = '--checks guarantees --extension fails.ts';
     const fuzzed = watershed(`fuzz --seeds ${SEED}..${SEED} --verbose ${flags}`);
     expect(fuzzed.status, fuzzed.text).to.equal(1);
-    expect(fuzzed.commands).to.deep.equal([`shrink --seed ${SEED} ${flags}`]);
+    expect(fuzzed.text).to.match(
+      /Detected at \d\S+s\..* Last decisions and refusals of .* Faults and orders/,
+    );
+    expect(fuzzed.text).to.match(/Fuzzing 1 generated federation .* should take \d/);
+    expect(fuzzed.commands).to.have.length(3);
+    expect(fuzzed.commands[0]).to.equal(`shrink --seed ${SEED} ${flags}`);
+    const [position] = /\(at \d+ µs, event \d+\)/.exec(fuzzed.text)!;
+    expect(watershed(fuzzed.commands[1]).text).to.include(position);
+    expect(watershed(fuzzed.commands[2]).text).to.include('It violated unanswered');
     const shrunk = watershed(fuzzed.commands[0]);
     expect(shrunk.text).to.match(/smallest scenario .* 1 user, .* written runs\/found-federation-\d+\.yaml/);
     expect(shrunk.commands).to.have.length(2);

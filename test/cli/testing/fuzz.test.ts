@@ -102,6 +102,12 @@ describe('watershed fuzz', function () {
     expect(fuzzed.stdout).to.match(/\((a\s+guarantee|an\s+internal\s+check)\)/);
     for (const line of fuzzed.stdout.split('\n'))
       if (!line.includes('npx ')) expect(line.length, line).to.be.at.most(80);
+    const [, run, why, trace] = [...fuzzed.stdout.matchAll(/npx watershed (.*)/g)].map(([, one]) =>
+      one.split(' '),
+    );
+    expect(
+      [run, why, trace].map((command) => `${command[0]} ${sick.watershed(...command).status}`),
+    ).to.deep.equal(['run 1', 'why 0', 'trace 0']);
     const line = /npx watershed (shrink .*)/.exec(fuzzed.stdout);
     expect(line, fuzzed.stdout).not.to.equal(null);
     const shrunk = sick.watershed(...line![1].split(' '));

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { checkProperty, loadExtensions, loadScenario, simulate } from '../../../sim/index.ts';
@@ -38,11 +38,24 @@ describe('shrinking for your own invariant', function () {
   itLong('writes short YAML from checkProperty', async () => {
     const extensions = await loadExtensions([at('up.ts')]);
     const scenario = loadScenario(at('calm.yaml'), { extensions });
-    expect(() => checkProperty(scenario, () => true, options())).to.throw(/x\.yaml --extension up\.ts$/);
+    expect(() => checkProperty(scenario, () => true, options())).to.throw(
+      `x.yaml --extension ${relative('.', at('up.ts'))}`,
+    );
     expect(readFileSync(at('found/x.yaml'), 'utf8').split('\n').length).to.be.below(40);
     const found = loadScenario(at('found/x.yaml'), { extensions });
     expect([found.nodes.length, found.faults.length]).to.deep.equal([4, 1]);
     expect(simulate(found).verdict().reasons[0]).to.match(/^up: /);
+  });
+
+  it('saves each improvement of checkProperty before the next run', () => {
+    const out = at('found.json');
+    const saved = new Set<string>();
+    const fails = ({ world }: ReturnType<typeof simulate>) => {
+      if (existsSync(out)) saved.add(readFileSync(out, 'utf8'));
+      return world.scenario.faults.length === 0;
+    };
+    expect(() => checkProperty(loadScenario(at('calm.yaml')), fails, { ...options(), out })).to.throw();
+    expect(saved.size).to.be.above(1);
   });
 
   it('writes YAML for a failed property, or JSON and the reason', () => {

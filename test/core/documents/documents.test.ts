@@ -176,16 +176,23 @@ describe('documents that an owner supplies at run time', () => {
     const changed = withOperatorTerms(genesis, terms, []);
     const until = fc.integer({ min: 3_000, max: 3_010 });
     fc.assert(
-      fc.property(fc.nat(1_999), until, until, fc.boolean(), (from, claimed, recorded, isListed) => {
-        const subject = rig.peer(isListed ? 'front' : 'compute-1');
-        const authority = withRecordedAdmissions(changed, [{ subject, untilWallUs: recorded }]);
-        const certificate = certify(rig, 'front', from, claimed);
-        const fault = admit(rig.cast, authority, certificate, rig.peer('front'), {
-          monoUs: 0,
-          wallUs: 2_000,
-        });
-        expect(fault === null).to.equal(from < 1_000 && isListed && claimed <= recorded);
-      }),
+      fc.property(
+        fc.nat(1_999),
+        until,
+        until,
+        until,
+        fc.boolean(),
+        (from, claimed, recorded, wallUs, isListed) => {
+          const subject = rig.peer(isListed ? 'front' : 'compute-1');
+          const authority = withRecordedAdmissions(changed, [{ subject, untilWallUs: recorded }]);
+          const certificate = certify(rig, 'front', from, claimed);
+          const fault = admit(rig.cast, authority, certificate, rig.peer('front'), {
+            monoUs: 0,
+            wallUs,
+          });
+          expect(fault === null).to.equal(from < 1_000 && isListed && wallUs < Math.min(claimed, recorded));
+        },
+      ),
       { seed: 49, numRuns: 300 },
     );
   });

@@ -20,9 +20,10 @@ import {
 } from '../../../core/board/shapes.ts';
 import { nodeNamesOf } from '../../../core/board/supply.ts';
 import { liveBoard, signerOf, wallUs } from '../../../live/cluster/live-board.ts';
-import { RenewalAgenda } from '../../../live/cluster/renewal.ts';
+import { RenewalAgenda } from '../../../core/board/renewal.ts';
 import type { Ruling } from '../../../core/rulings/ruling.ts';
 import { inEnglish } from '../../support/reasons.ts';
+import { findBatchWarnings } from '../../../cli/cluster/batch-warnings.ts';
 
 const CHOICES = { trust: 3, runBy: '' };
 const ids = new LiveIds([]);
@@ -469,6 +470,18 @@ describe('a cluster’s board', () => {
       absent.merge(france.board.contents);
       expect(relationsOf(absent)[0]!.revocation).not.to.equal(null);
       expect(france.waiting).to.deep.equal([]);
+    });
+
+    it('warns of a record that drops the last bridge', () => {
+      france.sign(france.offer(brazil));
+      exchange();
+      signWaiting(brazil);
+      exchange();
+      const { board, founding, bridge } = france;
+      const agenda = new RenewalAgenda(board, { genesis: founding, archive: null }, DAY_US, new Map());
+      expect(findBatchWarnings(agenda, agenda.draftRecord())).to.deep.equal([]);
+      board.updateCard({ ...board.cards.get(peerOf(bridge))!, hasLeft: true }, signerOf(bridge, ids));
+      expect(findBatchWarnings(agenda, agenda.draftRecord()).join()).to.contain('off from brazil');
     });
 
     it('ignores an offer with too few signatures', () => {

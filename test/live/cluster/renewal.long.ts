@@ -186,12 +186,10 @@ describe('deadlines and renewals on shifted clocks', function () {
 
   it('reports a removal that has lapsed, until it is repeated and confirmed', async () => {
     await goToDay(222);
-    await expectProblems([
-      /^warning: The unconfirmed decision 2 .* expired.*any other vote.*--track emergency/,
-    ]);
-    await decide(4, '--threshold 2');
-    await decide(5, '--remove 3 --track emergency');
-    await decide(6, '--confirm 5');
+    await expectProblems([/^warning: The unconfirmed decision 2 .* expired.*--track emergency/]);
+    await decide(4, '--remove 3 --track emergency');
+    await decide(5, '--threshold 2');
+    await decide(6, '--confirm 4');
     await expectProblems([]);
   });
 

@@ -15,7 +15,7 @@ let registered = 0;
 
 function runWith(definitions: Extension, section: string) {
   const id = { name: 'own.ts', hash: `aggregate-${++registered}` };
-  registerExtension({ ...id, definitions, locate: () => '' });
+  registerExtension({ ...id, definitions, path: '', locate: () => '' });
   return simulateAggregate(loadScenarioText(TOWN + section, 'town.yaml', { extensions: [id] }));
 }
 

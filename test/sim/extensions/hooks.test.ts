@@ -203,7 +203,7 @@ describe('extensions in a run', () => {
     const out = join(dirname(write({ empty: '' })), 'found/smallest.json');
     const scenario = loadScenarioText(TOWN, 't.yaml', { extensions });
     expect(() => checkProperty(scenario, () => true, { runs: 10, kinds: ['crash'], out })).to.throw(
-      /fails under seed \d+: all-up: [^]*smallest\.json --extension mine\.ts$/,
+      /fails under seed \d+: all-up: [^]*smallest\.json --extension \S+\/mine\.ts$/,
     );
     const smallest = loadScenario(out, { extensions });
     expect(smallest.faults).to.have.length(1);

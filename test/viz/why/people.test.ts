@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runScenario } from '../../../cli/simulation/run.ts';
 import type { Fact, PodTrace, RequestStory } from '../../../sim/record/frame.ts';
-import { traceBack } from '../../../viz/data/trace.ts';
+import { traceBack, traceForward } from '../../../viz/data/trace.ts';
 import { ViewError } from '../../../viz/data/view.ts';
 import { explain, type Reasons, type Subject } from '../../../viz/why/why.ts';
 
@@ -65,6 +65,16 @@ describe('explanations of requests, agents and events', function () {
     );
   });
 
+  it('a pod’s explanation lists a request that was open at the given time', async () => {
+    const { id, pod, askedUs } = linesOf<PodTrace>('pod-requests.jsonl').find(
+      ({ outcome }) => outcome === 'written',
+    )!;
+    const reasons = await explain({ run, subject: 'pod', name: pod, atUs: askedUs + 1 });
+    expect('asked' in reasons && reasons.asked?.find((one) => one.id === id)?.text).to.include(
+      'write, still open',
+    );
+  });
+
   it('a node’s explanation states whether an index node lists it', async () => {
     const facts = linesOf<Fact>('facts.jsonl');
     const { subject, node } = facts.find(({ what }) => what === 'joined')!;
@@ -81,6 +91,8 @@ describe('explanations of requests, agents and events', function () {
       lines.some(({ event }) => event === chain[0].cause),
       'the first event has no recorded cause',
     ).to.equal(false);
+    expect(await traceBack(run, chain[0].cause), 'an event without a message').to.deep.equal([]);
+    expect(await traceForward(run, chain[0].cause)).to.deep.include(chain[0]);
     const error: unknown = await traceBack(run, 1e9).catch((caught: unknown) => caught);
     expect(error).to.be.instanceOf(ViewError);
   });

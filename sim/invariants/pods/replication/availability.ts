@@ -1,4 +1,6 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
+import type { PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf, POD_REPLIES } from '../support/envelopes.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
@@ -7,13 +9,18 @@ import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.t
 import { damagedUsOn } from '../support/stored-data.ts';
 import { nameOf } from '../support/policies.ts';
 import { canReachHosts, findStableHosts, type StableHosts } from './stable-hosts.ts';
-import { DEADLINE_EXCEEDED, OVERLOADED, TRUST_TOO_LOW, UNKNOWN_OUTCOME } from '../../support/constants.ts';
+import {
+  CANCELLED,
+  DEADLINE_EXCEEDED,
+  OVERLOADED,
+  TRUST_TOO_LOW,
+  UNKNOWN_OUTCOME,
+} from '../../support/constants.ts';
+import { isUndisturbed } from '../../support/undisturbed.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 
-/** Time for earlier messages to arrive or be lost. */
-const SETTLED_US = 3 * SECOND_US;
-/** With all nodes up and no packet loss, a request on a pod of up to `SMALL_BYTES` takes less than `PROMPT_US`. */
+/** With all nodes up and no packet loss, a call on a pod of up to `SMALL_BYTES` takes less than `PROMPT_US`. */
 const PROMPT_US = 3 * SECOND_US;
 const SMALL_BYTES = 1_000_000;
 /** A request with a shorter deadline may legitimately time out. */
@@ -29,12 +36,22 @@ const DOES: Readonly<Record<number, string>> = {
   [kinds.POD_CONSENT]: 'a consent change',
 };
 
-/** Checks availability, because rejecting every request would satisfy all other pod invariants (R3-1, R6.1-6, R6.2). */
+interface Failure {
+  readonly operation: PodOperation;
+  readonly what: string;
+}
+
+/**
+ * Checks availability, because rejecting every request would satisfy all other pod invariants (R3-1, R6.1-6, R6.2).
+ *
+ * Each operation is judged once. An upload or a download consists of many calls, which can all succeed without completing
+ * it, so it ends only with a refusal or with the result that the person gets.
+ */
 export class PodAvailabilityCheck extends Guarantee {
   readonly name = 'pods-served';
   override readonly subject = 'pods';
   readonly promise =
-    'while a majority of pod hosts are up and connected, every pod request that policy, consent, trust levels and capacity allow succeeds, and promptly if all nodes are up';
+    'in an undisturbed cluster, every pod operation that policy, consent, trust levels and capacity allow completes promptly, with all its chunks';
   readonly watches = { handled: kinds.POD_REQUESTS, sent: POD_REPLIES, ticks: true } as const;
   /** Keyed by cluster. */
   private readonly stable = new Map<number, StableHosts>();
@@ -43,21 +60,27 @@ export class PodAvailabilityCheck extends Guarantee {
   /** Keyed by request. Null if the request went to several gateways, because a host replies only to the last gateway. */
   private readonly operations = new Map<string, PodOperation | null>();
   /** Failures since the last tick. They are reported only if the cluster is still stable at the next tick. */
-  private failed: { readonly operation: PodOperation; readonly what: string }[] = [];
+  private failed: Failure[] = [];
+  /** The uploads and downloads among the operations, by the same key. */
+  private readonly transfers = new Map<string, PodRequest>();
 
   override onHandled(world: World, envelope: Handled<PodAvailabilityCheck>): void {
     const { kind, from, to, origin, attempt, body } = envelope;
     if (this.stable.size === 0 || (from < world.machines.length && !isWithinNode(envelope))) return;
     const gateway = world.machines[to];
     const stable = this.stable.get(gateway.cluster);
-    if (stable === undefined || world.nowUs < stable.sinceUs + SETTLED_US) return;
-    const key = keyOf(envelope);
+    if (stable === undefined || world.nowUs < stable.sinceUs) return;
+    const key = operationKeyOf(world, envelope);
     const known = this.operations.get(key);
-    if (known !== undefined || attempt > 0) {
-      if (known?.gateway === gateway) return;
-      this.operations.set(key, null);
+    if (known?.gateway === gateway) {
+      this.operations.set(key, { ...known, body });
+      return;
+    }
+    const request = world.podOwners.requestOf(envelope);
+    const isUnderWay = attempt > 0 || (request?.transfer?.sinceUs ?? 0) > (request?.askedUs ?? 0);
+    if (known !== undefined || isUnderWay) {
       // The first gateway may never get a reply now, but any delay so far is still checked.
-      if (known !== undefined && known !== null) this.check(world, known, OK);
+      this.finish(world, key, OK);
       return;
     }
     const named =
@@ -74,24 +97,32 @@ export class PodAvailabilityCheck extends Guarantee {
   override onSent(world: World, envelope: Sent<PodAvailabilityCheck>): void {
     const { kind, from, to, body } = envelope;
     if (this.operations.size === 0 || (to < world.machines.length && !isWithinNode(envelope))) return;
-    const key = keyOf(envelope);
-    const operation = this.operations.get(key);
-    if (operation?.gateway.peer !== from) return;
-    // A later duplicate of the request is not checked.
-    this.operations.set(key, null);
+    const key = operationKeyOf(world, envelope);
+    if (this.operations.get(key)?.gateway.peer !== from) return;
+    const request = world.podOwners.requestOf(envelope);
+    const isTransfer = request?.transfer || (kind === kinds.POD_FOUND && body.listed);
+    if (request !== null && isTransfer && kind !== kinds.REFUSED) {
+      this.transfers.set(key, request);
+      return;
+    }
     const isUncertified = kind === kinds.POD_DELETED && !body.isCertified;
     const code = kind === kinds.REFUSED ? causeOf(body) : isUncertified ? UNKNOWN_OUTCOME : OK;
     // A download cannot continue once its version has been overwritten.
-    if (kind !== kinds.REFUSED || codeOf(body.detail) !== 'version-overwritten')
-      this.check(world, operation, code);
+    if (kind === kinds.REFUSED && codeOf(body.detail) === 'version-overwritten')
+      this.operations.set(key, null);
+    else this.finish(world, key, code);
   }
 
-  private check(world: World, operation: PodOperation, code: number): void {
+  private finish(world: World, key: string, code: number, endedUs = world.nowUs): void {
+    const operation = this.operations.get(key);
+    // A later duplicate of the request is not checked.
+    this.operations.set(key, null);
+    if (!operation) return;
     this.checked++;
-    const tookUs = world.nowUs - operation.atUs;
+    const tookUs = endedUs - operation.atUs;
+    const calls = 1 + (this.transfers.get(key)?.transfer?.calls ?? 0);
     const stable = this.stable.get(operation.gateway.cluster);
-    if ((code === OK && tookUs < PROMPT_US) || stable === undefined) return;
-    if (!canReachHosts(world, operation.gateway)) return;
+    if ((code === OK && tookUs < calls * PROMPT_US) || stable === undefined) return;
     if (isExcused(world, operation, stable, code) || !isDue(world, operation, stable)) return;
     const what =
       code === OK
@@ -101,6 +132,12 @@ export class PodAvailabilityCheck extends Guarantee {
   }
 
   override onTick(world: World): void {
+    for (const [key, { code, endedUs }] of this.transfers) {
+      if (code < 0) continue;
+      // Owners abandon some uploads by choice.
+      this.finish(world, key, code === CANCELLED ? OK : code, endedUs);
+      this.transfers.delete(key);
+    }
     for (const { cluster: name } of world.scenario.pods ?? []) {
       const cluster = world.scenario.clusters.findIndex((one) => one.name === name);
       if (this.lookedUs.get(cluster) === world.nowUs) continue;
@@ -112,7 +149,9 @@ export class PodAvailabilityCheck extends Guarantee {
     if (this.stable.size === 0) this.operations.clear();
     for (const { operation, what } of this.failed) {
       const { gateway, pod, atUs } = operation;
-      if ((this.stable.get(gateway.cluster)?.sinceUs ?? Infinity) + SETTLED_US <= atUs)
+      const wasStable = (this.stable.get(gateway.cluster)?.sinceUs ?? Infinity) <= atUs;
+      // The gateway is examined here, because it counts as busy during the step in which it replies.
+      if (wasStable && isUndisturbed(world, gateway.cluster, atUs) && canReachHosts(world, gateway))
         this.violate(
           world,
           `${nameOf(pod)}: ${gateway.spec.name} ${what}, requested at ${atUs} µs in a healthy cluster`,
@@ -120,6 +159,12 @@ export class PodAvailabilityCheck extends Guarantee {
     }
     this.failed = [];
   }
+}
+
+/** The calls of a transfer have the key of their read or write. */
+function operationKeyOf({ podOwners }: World, envelope: Envelope): string {
+  const request = podOwners.requestOf(envelope);
+  return keyOf(request === null ? envelope : { origin: request.person, originBoot: 0, n: request.n });
 }
 
 /** Returns a refusal's error code. A displaced request failed because of overload, even if its outcome is unknown. */

@@ -39,7 +39,7 @@ export interface PodOperation {
 }
 
 /** Returns true if the request must succeed unless the hosts have a bug. */
-export function isDue(world: World, operation: PodOperation, stable: StableHosts): boolean {
+export function isDue(world: World, operation: PodOperation, stable: Omit<StableHosts, 'sinceUs'>): boolean {
   const { pod, kind, atUs } = operation;
   const { policies } = pod;
   if (kind === POD_DELETE) return stable.isWhole && !policies.some(isHold);
@@ -185,14 +185,18 @@ function isConsentDue(world: World, operation: PodOperation, up: readonly Machin
   const isProposing =
     matters.length > 0 && matters.every(({ proposal }) => proposal.terms.proposer === origin);
   if (origin !== pod.owner && !isProposing) return false;
+  const proposers = matters.map(({ proposal }) => proposal.terms.proposer);
+  return up.every((host) => policiesOn(host, pod.id) !== null) && hasConsentRoom(world, pod, proposers);
+}
+
+/** Returns true if a pod's consent log has room for a withdrawal, and for a proposal from each of these people. */
+export function hasConsentRoom(world: World, pod: OwnedPod, proposers: readonly number[]): boolean {
   const flows = world.consentFlows.all.filter((flow) => flow.pod === pod);
   const open = flows.filter(({ wanted }) => wanted.untilWallUs + KEPT_US > WALL_EPOCH_US + world.nowUs);
-  const isMany = matters.some(
-    ({ proposal }) =>
-      open.filter(({ proposer }) => proposer === proposal.terms.proposer).length > MOST_OF_ONE,
+  const isMany = proposers.some(
+    (one) => open.filter(({ proposer }) => proposer === one).length > MOST_OF_ONE,
   );
-  const isKnownToAll = up.every((host) => policiesOn(host, pod.id) !== null);
-  return isKnownToAll && !isMany && open.length <= MOST_MATTERS && flows.length <= MOST_WITHDRAWALS;
+  return !isMany && open.length <= MOST_MATTERS && flows.length <= MOST_WITHDRAWALS;
 }
 
 /** Returns true if a change may have to wait for the leases of hosts that are down, or of models that were served the pod. */

@@ -24,9 +24,10 @@ describe('governance commands', function () {
 
   before(async () => {
     folder = makeFolder();
-    const pilot = pilotOf(
-      ['one', 'two', 'three'].map((name) => pilotNode(`france/${name}`, 'eu/fr', ['gateway', 'index'])),
-    );
+    const pilot = pilotOf([
+      ...['one', 'two', 'three'].map((name) => pilotNode(`france/${name}`, 'eu/fr', ['gateway', 'index'])),
+      pilotNode('france/spare', 'eu/fr', ['bridge']),
+    ]);
     const clusters = pilot.clusters.map((one) => ({ ...one, operators: { count: 3, threshold: 2 } }));
     federation = await startFederation({ ...pilot, clusters }, { folder });
     const draft = await type('charter ~/charter --rule policy.passes=2/3 --rule policy.quorum=100%');
@@ -72,5 +73,18 @@ describe('governance commands', function () {
   it('report how many votes a proposed rule would require', async () => {
     const said = await type('propose Stricter --rule policy.passes=66.67%');
     expect(said).to.contain('it needs 3 yes').and.to.contain('write 2/3');
+  });
+
+  it('warn before signing the removal of the last bridge', async () => {
+    expect(await type('propose Other --remove-node france/two')).not.to.contain('bridge');
+    for (const line of ['propose Bridge --remove-node france/spare', 'vote Bridge yes'])
+      expect(await type(line)).to.match(/^warning: removing france\/spare leaves no bridge/);
+  });
+
+  it('appoint a stopped node only if the other validators are a quorum', async () => {
+    await federation.kill('france/spare');
+    await federation.kill('france/three');
+    expect(await type('appoint france/spare --key 2', 1)).to.contain('would block all decisions');
+    expect(await type('appoint france/spare --key 3')).to.match(/does not answer.*becomes your validator/);
   });
 });

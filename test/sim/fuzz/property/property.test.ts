@@ -48,6 +48,16 @@ function runsOf(scenario: ResolvedScenario, options: CheckOptions): ResolvedScen
 describe('checkProperty', function () {
   this.timeout(120_000);
 
+  it('stops searching and shrinking at the time limit', async () => {
+    const options = { minutes: 1e-9, kinds: ['crash' as const] };
+    expect(runsOf(town(), options)).to.have.length(1);
+    expect(String(await once(process, 'warning'))).to.include('time limit after 1 of 3 runs');
+    expect(messageOf(town(), () => false, options)).to.include(
+      'after 0 shrinking steps, stopped at the time limit',
+    );
+    expect(messageOf(town(), () => true, { minutes: 0 })).to.include('minutes must be a positive number');
+  });
+
   it('adds adversaries to the given kinds of fault only on request', () => {
     const adversariesOf = (more: string, options: CheckOptions = {}) =>
       runsOf(town(more), { kinds: ['duplicate'], ...options }).flatMap(({ malice }) => malice!);

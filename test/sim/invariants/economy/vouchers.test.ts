@@ -27,7 +27,7 @@ describe('voucher-single-use', () => {
     expect(checker.breaches()).to.deep.equal([]);
     for (const { node } of world.machines.filter(({ cluster }) => cluster === 0)) {
       const ledger = node.features['ledger'] as Ledger;
-      expect(ledger.documents.size).to.equal(1);
+      expect(ledger.documents.size, 'the invitation and the account').to.equal(2);
       Object.assign(ledger, { documents: new Map(), names: null, records: null });
     }
     world.run(20e6);

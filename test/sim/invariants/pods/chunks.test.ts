@@ -42,7 +42,7 @@ describe('invariants of chunked pods', () => {
 
   it('reads-fresh detects an overwritten version in a read that is not marked', () => {
     const { world, lineage, pod, copy, version, say } = setUp();
-    const { n } = world.podOwners.read(pod, 0);
+    const { n } = world.podOwners.probe(pod, 'read', 0);
     const read = (listed: Version, mayBeStale: true | null): string => {
       const invariant = new FreshReadsCheck(lineage);
       const body = { copy: { ...copy, versions: [] }, listed: [listed], mayBeStale };

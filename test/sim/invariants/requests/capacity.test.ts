@@ -50,6 +50,20 @@ users:
     expect(violationsOf(widen, scenario)).to.contain('untrue reason load-shed');
   });
 
+  it('detects a node that overestimates the wait in its queue', () => {
+    const scenario = loadWithBundled(`
+duration: 40s
+clusters: { small: { region: eu/fr, nodes: { gateway: 1, index: 1, helper: { count: 1, slots: 4, queue: 99 } } } }
+users:
+  - { in: small, people: 4, rate: 8/s, from: 2s, until: 20s, deadline: 20s, demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1 }] }
+`);
+    const exaggerate = ({ compute }: Node): void => {
+      for (const times of compute?.times ?? []) times.paceNs = 1_000_000;
+    };
+    expect(violationsOf(() => {}, scenario)).to.equal('');
+    expect(violationsOf(exaggerate, scenario)).to.contain('untrue reason queue-too-slow');
+  });
+
   it('detects a queue and a quota that are reported as full too early', () => {
     expect(violationsOf((node) => override(node, 'queueLimit', 0))).to.contain('untrue reason queue-full');
     const parameters = { ...overflowScenario().parameters, maxSearches: 2 };

@@ -2,6 +2,8 @@ import { expect } from 'chai';
 import { planRecoveryPhase } from '../../../../sim/generators/base/recovery-phase.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
+import { Client } from '../../../../sim/people/client.ts';
+import type { World } from '../../../../sim/world/world.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';
 
@@ -14,10 +16,15 @@ duration: 30s
 ${TOWN}users: [{ in: france, people: 2, rate: 30/min, until: 20s, deadline: 5s, demand: steady, asks: [{ model: lifeos/a-v1 }] }]
 ${more}`);
 
-/** Heals every node after 5 s. The recovery phase does not know of `hidden`, so those faults act like protocol bugs. */
-function audit(scenario: ResolvedScenario, ...hidden: ResolvedFault[]) {
+/** Heals every node after 5 s. */
+function healed(scenario: ResolvedScenario): ResolvedScenario {
   const recovery = { fromUs: 5 * SECOND_US, withinUs: 20 * SECOND_US, clusters: null, settled: null };
-  const planned = planRecoveryPhase({ ...scenario, calm: { ...recovery, isWhole: true } });
+  return planRecoveryPhase({ ...scenario, calm: { ...recovery, isWhole: true } });
+}
+
+/** The recovery phase does not know of `hidden`, so those faults act like protocol bugs. */
+function audit(scenario: ResolvedScenario, ...hidden: ResolvedFault[]) {
+  const planned = healed(scenario);
   const simulation = simulate({ ...planned, faults: [...planned.faults, ...hidden] });
   const { checked, breaches } = simulation.checker.invariants.find(({ name }) => name === 'final-audit')!;
   return { world: simulation.world, checked, faults: breaches.map(({ what }) => what) };
@@ -71,11 +78,36 @@ describe('final-audit', () => {
 
   it('detects a pod that its owner cannot read', () => {
     const healthy = audit(podScenario());
-    expect([healthy.checked, healthy.faults]).to.deep.equal([2, []]);
+    expect([healthy.checked, healthy.faults]).to.deep.equal([3, []]);
+    expect(healthy.world.finalAudit.sharings.get(0)!.step).to.equal('done');
     const { faults } = audit(podScenario(), lose(['REQUEST/pod-read'], 60));
     expect(faults).to.have.length(2);
     expect(faults[0]).to.match(/cannot be read through france\/front, although \S+ has its last write/);
   });
+
+  for (const [step, fault] of [
+    ['write', 'cannot be written'],
+    ['share', 'cannot be shared'],
+    ['revoke', 'cannot be revoked'],
+  ])
+    it(`detects an owner who cannot ${step}`, () => {
+      // A fault would excuse the failure, so the people's messages vanish without one during this step.
+      const onStep = ({ finalAudit, client }: World): void => {
+        if (finalAudit.sharings.size > 0) return;
+        client.sendTo = (...message) => {
+          if (finalAudit.sharings.get(0)?.step !== step) Client.prototype.sendTo.apply(client, message);
+        };
+        // Five minutes of retries would only slow the test.
+        Object.assign(finalAudit, { untilUs: finalAudit.fromUs + 15 * SECOND_US });
+      };
+      const { checker } = simulate(healed(podScenario()), { watchers: [{ onStep }] });
+      expect(
+        checker
+          .breaches()
+          .map(({ what }) => what)
+          .join(),
+      ).to.contain(fault);
+    });
 
   it('detects a keeper whose bill stays incomplete after it has lost its disk', () => {
     const scenario = town('economy: { lifeline: 20 }');

@@ -1,0 +1,50 @@
+/** Checks the removals in a proposal, before an operator signs it or votes for it. */
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
+import { isRemoved } from '../../core/trust/genesis.ts';
+import { CallFailed } from '../../live/client/caller.ts';
+import { readTrustReport } from '../../live/client/trust-view.ts';
+import { warn } from '../trust/rulings.ts';
+import type { TrustContext } from '../trust/session.ts';
+
+export async function checkRemovals(context: TrustContext, changes: readonly Change[]): Promise<void> {
+  if (context.log.isCouncil) return;
+  if (changes.some(({ what, value }) => CHANGES[what] === 'remove-operator' && value !== null))
+    await checkRepeatedRemoval(context);
+  await warnOfLastBridge(context, changes).catch((error: unknown) => {
+    // A failed check must not delay an emergency vote.
+    if (!(error instanceof CallFailed)) throw error;
+    warn(`could not check whether this removes the last bridge: ${error.message}`);
+  });
+}
+
+async function checkRepeatedRemoval({ url, identity, log }: TrustContext): Promise<void> {
+  const { ignoringRepeatedRemovals: outdated = [log.node], nodes } = await readTrustReport(url, identity);
+  const alternative =
+    'complete any other vote after the first removal has lapsed, and then propose this again';
+  if (outdated.length > 0)
+    throw new CallFailed(
+      `releases up to 0.4.0 ignore a repeated removal; upgrade ${outdated.join(', ')}, or ${alternative}`,
+    );
+  if (nodes.some(({ types }) => types.includes('bridge')))
+    warn(
+      `partner clusters on releases up to 0.4.0 cannot verify a repeated removal. If you have one, ${alternative}.`,
+    );
+}
+
+async function warnOfLastBridge(
+  { url, identity, log }: TrustContext,
+  changes: readonly Change[],
+): Promise<void> {
+  const removed = changes.flatMap(({ what, subject, value }) =>
+    CHANGES[what] === 'node' && value === 0 ? log.ids.idOf(subject!) : [],
+  );
+  if (removed.length === 0) return;
+  const { nodes } = await readTrustReport(url, identity);
+  const bridges = nodes.filter(
+    ({ id, types }) => types.includes('bridge') && !isRemoved(log.authority, log.ids.peerOf(id)),
+  );
+  if (bridges.length > 0 && bridges.every(({ id }) => removed.includes(id)))
+    warn(
+      `removing ${bridges.map(({ name }) => name).join(', ')} leaves no bridge. The cluster would be cut off from its partners, possibly even after the removal ends. If you can, admit another bridge first.`,
+    );
+}
