@@ -2,7 +2,8 @@
  * A cluster's board: the cards of its nodes, the batches and drafts that its operators sign, and the reports of its partners.
  *
  * Boards merge in any order. A merge verifies every signature, and takes an operator's signature only while that
- * operator is in office. A batch that was complete stays complete when its signers leave office.
+ * operator is in office. A batch that was complete stays complete when its signers leave office, and a node that
+ * has missed it accepts it once the current operators confirm it (missed-batches.ts).
  */
 import { MAX_ADMITTED } from '../documents/documents.ts';
 import type { Peer, Pure } from '../kernel/peers.ts';
@@ -37,6 +38,7 @@ import {
 } from './shapes.ts';
 import { because, type Reason } from '../wording/reason.ts';
 import { draftHash, isDraftEndorsed, isDraftFor, signersOf } from './drafts.ts';
+import { verifyMissedBatch, type ValidatorSeat } from './missed-batches.ts';
 
 /** An expired admission can be renewed for this long. After that the node needs a new invitation. */
 const RENEWABLE_US = 365 * DAY_US;
@@ -54,6 +56,8 @@ export interface BoardContext {
   /** Returns the genesis record as amended by the decisions so far. */
   authority(): Genesis;
   wallUs(): number;
+  /** Returns the current operators' validators. Only a running node needs them. */
+  seats?(): readonly ValidatorSeat[];
 }
 
 /** Values that are computed from a board on first use. They hold for one revision and one set of operators. */
@@ -80,6 +84,8 @@ export class Board<Ids extends Pure = Pure> {
   /** Incremented on every change. */
   revision = 0;
   private readonly context: BoardContext;
+  /** By validator: the hashes of the missed batches that it last showed as complete. */
+  private readonly witnessed = new Map<Peer, ReadonlySet<string>>();
   private cache: Derived | null = null;
 
   constructor(ids: Ids, context: BoardContext) {
@@ -119,12 +125,38 @@ export class Board<Ids extends Pure = Pure> {
     return this;
   }
 
-  /** Merges another copy of the board, and skips whatever in it is invalid. */
-  merge({ cards, batches, partners, drafts }: BoardContents): void {
+  /** Merges another copy of the board, and skips whatever in it is invalid. `sender` must be authenticated. */
+  merge({ cards, batches, partners, drafts }: BoardContents, sender: Peer | null = null): void {
     for (const draft of drafts ?? []) this.mergeDraft(draft);
     for (const batch of batches) this.mergeBatch(batch);
+    if (sender !== null) this.mergeMissed(batches, sender);
     for (const card of cards) this.mergeCard(card);
     for (const { report } of partners) this.tryReport(report);
+  }
+
+  private mergeMissed(batches: readonly Batch[], sender: Peer): void {
+    const { ids, authority, witnessed } = this;
+    const missed = batches.filter(
+      ({ terms, isComplete }) =>
+        isComplete &&
+        terms.genesis === this.genesis &&
+        terms.fromWallUs < presentSinceWallUs(authority) &&
+        this.batches.get(batchHash(terms, ids))?.isComplete !== true,
+    );
+    if (missed.length === 0) return;
+    const seats = this.context.seats?.() ?? [];
+    if (seats.some(({ teller }) => teller === sender))
+      witnessed.set(sender, new Set(missed.map(({ terms }) => batchHash(terms, ids))));
+    for (const batch of missed) {
+      const hash = batchHash(batch.terms, ids);
+      const witnesses = seats.flatMap(({ operator, teller }) =>
+        witnessed.get(teller)?.has(hash) ? operator : [],
+      );
+      const verified = verifyMissedBatch(batch, authority, witnesses, ids);
+      if (verified === null || this.isObsolete(verified) || this.batches.size >= MAX_BATCHES) continue;
+      this.batches.set(hash, verified);
+      this.revision++;
+    }
   }
 
   /** Merges a report, and returns false if it is invalid. */
@@ -142,9 +174,9 @@ export class Board<Ids extends Pure = Pure> {
    * Merges the board that comes with a node's admission. Returns false if it was taken unverified: a new node has no
    * decision log yet, so it relies on the sponsor that its invitation pins.
    */
-  mergeFromSponsor(contents: BoardContents): boolean {
+  mergeFromSponsor(contents: BoardContents, sponsor: Peer): boolean {
     const hasHistory = this.complete.length > 0;
-    if (hasHistory) this.merge(contents);
+    if (hasHistory) this.merge(contents, sponsor);
     else this.adopt(contents);
     return hasHistory;
   }

@@ -32,6 +32,7 @@ import { explainReceived } from '../../core/wording/released.ts';
 import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
 import type { UserListener } from '../http/access/user-listener.ts';
 import { submitCouncilCharter } from './drafts.ts';
+import { seatsKnownTo } from '../../core/board/missed-batches.ts';
 
 /** Interval for passing the documents to the core again, in case an index node missed their announcement. */
 const RESUPPLY_MS = 600_000;
@@ -80,7 +81,11 @@ export class BoardReplica {
     this.live = live;
     this.console = console;
     this.log = log;
-    this.board = liveBoard(live.ids, () => live.driver.node.config.genesis).adopt(state.board);
+    this.board = liveBoard(
+      live.ids,
+      () => live.driver.node.config.genesis,
+      () => seatsKnownTo(live.driver.node, this.board.wallUs),
+    ).adopt(state.board);
     this.storedRevision = this.board.revision;
     this.invitations = state.invitations;
     this.hasLeft = state.hasLeft;

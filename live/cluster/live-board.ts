@@ -3,6 +3,7 @@ import { Board } from '../../core/board/board.ts';
 import type { Signer } from '../../core/board/shapes.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
 import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
+import type { ValidatorSeat } from '../../core/board/missed-batches.ts';
 
 /** The longest wait for a departure. The core's own time limits end it sooner. */
 export const LEAVE_MS = 24 * 3_600_000;
@@ -13,8 +14,12 @@ export function wallUs(): number {
 
 export type LiveBoard = Board<LiveIds>;
 
-export function liveBoard(ids: LiveIds, authority: () => Genesis): LiveBoard {
-  return new Board(ids, { authority, wallUs });
+export function liveBoard(
+  ids: LiveIds,
+  authority: () => Genesis,
+  seats: () => readonly ValidatorSeat[] = () => [],
+): LiveBoard {
+  return new Board(ids, { authority, wallUs, seats });
 }
 
 export function signerOf(key: Identity, ids: LiveIds): Signer {

@@ -136,13 +136,13 @@ export function admission({ live, board }: BoardReplica, _body: Fields, id: stri
 }
 
 /** For a member: merges its board, or returns this node's board if the digests differ. */
-export function sync(replica: BoardReplica, body: Fields): object {
+export function sync(replica: BoardReplica, body: Fields, id: string): object {
   const { board, live } = replica;
   if (body['board'] === undefined) {
     const { digest } = board;
     return body['digest'] === digest ? { digest } : { digest, board: board.toJson() };
   }
-  board.merge(fromJson(boardShape, body['board'], live.ids, 'board'));
+  board.merge(fromJson(boardShape, body['board'], live.ids, 'board'), live.ids.find(id));
   return {};
 }
 

@@ -60,7 +60,7 @@ export class Sync {
     });
     this.noteRefusal(false);
     if (answer['digest'] === board.digest || answer['board'] === undefined) return;
-    board.merge(fromJson(boardShape, answer['board'], live.ids, 'board'));
+    board.merge(fromJson(boardShape, answer['board'], live.ids, 'board'), live.ids.peerOf(contact.id));
     if (answer['digest'] !== board.digest)
       await callPeer(live.identity, contact, 'sync', { board: board.toJson() });
   }
@@ -104,7 +104,7 @@ export class Sync {
     const answer = await callPeer(live.identity, contact, 'admission', {});
     if (answer['certificate'] === undefined || !replica.isRunning) return;
     const contents = fromJson(boardShape, answer['board'], live.ids, 'board');
-    if (board.mergeFromSponsor(contents))
+    if (board.mergeFromSponsor(contents, live.ids.peerOf(contact.id)))
       replica.join(fromJson(certificateShape, answer['certificate'], live.ids, 'certificate'));
   }
 

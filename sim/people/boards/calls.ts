@@ -159,7 +159,7 @@ function receive({ from, to, message }: Flight): Message | boolean {
     }
     case 'pull':
     case 'push':
-      board.merge(to.translate(boardShape, message.board));
+      board.merge(to.translate(boardShape, message.board), sender);
       return message.kind !== 'pull' || message.digest === board.digest || { kind: 'push', board: own() };
     case 'apply': {
       if (isStarted(node)) board.merge(to.translate(boardShape, message.board));
@@ -173,7 +173,7 @@ function receive({ from, to, message }: Flight): Message | boolean {
       );
     }
     case 'admit':
-      if (board.mergeFromSponsor(to.translate(boardShape, message.board)))
+      if (board.mergeFromSponsor(to.translate(boardShape, message.board), sender))
         to.join(to.translate(certificateShape, message.certificate));
       return true;
     case 'report':

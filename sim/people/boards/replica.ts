@@ -25,6 +25,7 @@ import { renumber } from '../../base/wire.ts';
 import { drawKeyed } from '../../engine/seeds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { seatsKnownTo, type ValidatorSeat } from '../../../core/board/missed-batches.ts';
 
 export function signerOf({ identities }: World, ids: Pure, peer: Peer): Signer {
   return { ids, peer, sign: (hash) => identities.mint(identities.peerOf(ids.idOf(peer)), hash) };
@@ -84,6 +85,10 @@ export class Replica implements BoardContext {
 
   wallUs(): number {
     return this.world.stepper.clockOf(this.machine).wallUs;
+  }
+
+  seats(): readonly ValidatorSeat[] {
+    return seatsKnownTo(this.machine.node, this.wallUs());
   }
 
   pick(count: number): number {

@@ -155,6 +155,37 @@ describe('merging boards', () => {
     );
   });
 
+  describe('with a batch that the node missed until an operator was removed', () => {
+    const [subject, ofSecond, ofThird] = nodes;
+    const seats = () => [
+      { operator: second, teller: ofSecond },
+      { operator: third, teller: ofThird },
+    ];
+    function isAccepted(signers: number[], senders: number[], forged: number[] = []): boolean {
+      const batches = signers.flatMap(
+        (operator) =>
+          contentsOf({ subject, operator, atUs: REMOVED_US - 1, isForged: forged.includes(operator) })
+            .batches,
+      );
+      const batch = { ...batches[0], endorsements: batches.flatMap((one) => one.endorsements) };
+      const board = new Board(ids, { authority: () => withoutFirst, wallUs: () => 10, seats });
+      for (const sender of senders)
+        board.merge({ cards: [], batches: [batch], partners: [], drafts: null }, sender);
+      return board.grants.has(subject);
+    }
+
+    it('accepts it if the current operators confirm it by signature or through their validators', () => {
+      expect(isAccepted([second, third], [stranger])).to.equal(true);
+      expect(isAccepted([first, second], [ofThird])).to.equal(true);
+    });
+
+    it('refuses it if only a minority confirms it, or if it lacked a quorum in its own term', () => {
+      expect(isAccepted([first, second], [stranger, subject, ofSecond])).to.equal(false);
+      expect(isAccepted([first, first, stranger], [ofSecond, ofThird])).to.equal(false);
+      expect(isAccepted([first, second], [ofSecond, ofThird], [second])).to.equal(false);
+    });
+  });
+
   it('keeps exactly the valid signatures of current operators on a draft', () => {
     fc.assert(
       fc.property(acts, (list) => {
