@@ -1,4 +1,4 @@
-import { Agenda, type AdmissionChoices } from '../../../core/board/agenda.ts';
+import type { Agenda, AdmissionChoices } from '../../../core/board/agenda.ts';
 import { batchHash, endorse } from '../../../core/board/batches.ts';
 import type { Board } from '../../../core/board/board.ts';
 import { relationsOf } from '../../../core/board/relations.ts';
@@ -20,6 +20,8 @@ import { signerOf, type Replica } from './replica.ts';
 import { draftHash, endorseDraft } from '../../../core/board/drafts.ts';
 import { isStarted } from '../../../core/membership/members.ts';
 import { hadLinkFault, hadNodeFault } from '../../invariants/support/exemptions.ts';
+import { agendaAt, type RenewalAgenda } from '../../../core/board/renewal.ts';
+import { commissionAudit } from '../operators/rulings.ts';
 
 /** One visit in this many also brings a batch that no node may complete. */
 const ROGUE_ODDS = 32;
@@ -115,7 +117,7 @@ export class Signers implements Actor {
     const { board, machine } = replica;
     const { operators, threshold } = board.authority;
     const operator = operators[turn % operators.length];
-    const agenda = new Agenda(board, machine.node.given.genesis, machine.node.config.parameters.admissionUs);
+    const agenda = agendaAt(machine.node, board);
     const isHonest = ({ admissions }: BatchTerms): boolean =>
       admissions.every((one) => this.replicaOf(replica, one.subject) !== undefined);
     const begun = board.pending
@@ -136,6 +138,7 @@ export class Signers implements Actor {
       // If this node shows the earlier batch, a draft on the same topic is a new item, such as the next renewal.
       const isRepeat = earlier !== undefined && !(isDraft && board.batches.has(earlier.hash));
       if (isRepeat && !this.mayHaveFailed(earlier, board)) continue;
+      if (!this.heedAuditWarning(replica, agenda, terms)) continue;
       this.sign(board, terms, operator);
       const signature = board.batches.get(hash)?.endorsements.find((one) => one.operator === operator)
         ?.signatures[0];
@@ -153,6 +156,27 @@ export class Signers implements Actor {
       if (replica.pick(ROGUE_ODDS) === 0) this.signAsRogues(replica, agenda);
     }
     replica.apply();
+  }
+
+  /**
+   * Reacts to the warning that pod hosts would lose their level, and returns true if the operator signs now. A renewal
+   * waits until an admission is in its last quarter or has no signer in office. The operators then order the audits.
+   */
+  private heedAuditWarning(at: Replica, agenda: RenewalAgenda, terms: BatchTerms): boolean {
+    const hosts = agenda.findAuditGap(terms)?.hosts ?? [];
+    if (hosts.length === 0) return true;
+    const { members, wallUs } = at.board;
+    const marginUs = (terms.untilWallUs - terms.fromWallUs) / 4;
+    const canWait = members.every(
+      ({ grant }) => agenda.hasCurrentSigner(grant) && wallUs + marginUs < grant.certificate.untilWallUs,
+    );
+    if (canWait) return false;
+    for (const { subject } of hosts) {
+      const auditor = agenda.auditors.find((one) => one !== subject);
+      if (auditor !== undefined)
+        commissionAudit(this.world, this.replicaOf(at, subject)!.machine, at.translate(peer, auditor));
+    }
+    return true;
   }
 
   /** Operators notice a change of operators, and that the node they used has had a fault or is no longer a member. */
@@ -211,7 +235,7 @@ export class Signers implements Actor {
     });
   }
 
-  /** Renews as the agenda does, but at the scenario's times, and without the nodes and peerings that should expire. */
+  /** Returns the agenda's renewal at the scenario's times. It omits only the documents that the scenario overrides. */
   private draftRenewal(at: Replica, agenda: Agenda): BatchTerms[] {
     const { board, machine } = at;
     const beforeUs = this.world.scenario.clusters[machine.cluster].operators?.renewBeforeUs ?? 0;
@@ -229,9 +253,19 @@ export class Signers implements Actor {
       {
         ...draft,
         admissions: draft.admissions.filter(isRenewed),
-        peerings: draft.peerings.filter((one) => peerings.includes(one)),
+        peerings: draft.peerings.filter((one) => peerings.includes(one) || !this.awaitsNewTerms(at, one)),
       },
     ];
+  }
+
+  /** Returns true if a `peer` order will replace the peering. An extension would outrank that order's version. */
+  private awaitsNewTerms({ board, machine }: Replica, { left, right }: PeeringTerms): boolean {
+    const { name, peering } = relationsOf(board).find(({ genesis }) =>
+      [left.genesis, right.genesis].includes(genesis),
+    )!;
+    return (
+      peering?.version !== this.world.peerings.latestOf(machine.spec.cluster, Infinity).get(name)?.version
+    );
   }
 
   /** The first cluster of a peering offers it, and the second signs once the offer has arrived. */

@@ -1,18 +1,30 @@
 import { hashRuling, MAX_GRANT_US, type RulingTerms } from '../../../core/rulings/ruling.ts';
 import { RULE } from '../../../core/rulings/rulings.ts';
-import { COMMUNITY, VERIFIED } from '../../../core/trust/attestation.ts';
+import { COMMUNITY, EXPERIMENTAL, VERIFIED } from '../../../core/trust/attestation.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { ResolvedOrder } from '../../scenario/orders/resolved-orders.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
 
 /** The number of members that receive a ruling from the operator. The other members must learn of it from these. */
 const CONTACTS = 2;
+const FINDINGS = { report: 'report', disclosure: 'accounts' };
 
 /** Has an operator sign a ruling that limits a node to a level. */
 export function demote(world: World, subject: Machine, ceiling: number): void {
-  submitRuling(world, subject, { ceiling });
+  const { attestedTrust, runBy = '' } = subject.spec;
+  // A renewal on a board lowers the attestation too, so lifting the ceiling alone would not restore the level.
+  const level = Math.max(EXPERIMENTAL, Math.min(ceiling, attestedTrust));
+  submitRuling(world, subject, world.boards === null ? { ceiling } : { ceiling, level, runBy });
+}
+
+/** Has an accredited auditor audit a node for as long as the cluster allows. */
+export function commissionAudit(world: World, subject: Machine, issuer: Peer): void {
+  const { auditUs, auditPledgePpm } = subject.node.config.parameters;
+  const untilWallUs = WALL_EPOCH_US + world.nowUs + Math.min(auditUs, MAX_GRANT_US);
+  submitRuling(world, subject, { untilWallUs, issuer, audit: { ...FINDINGS, promisedPpm: auditPledgePpm } });
 }
 
 /** Has an auditor audit a node, or an operator attest it as verified. */
@@ -23,7 +35,7 @@ export function verify(
 ): void {
   const untilWallUs = WALL_EPOCH_US + world.nowUs + order.forUs;
   const issuer = world.machines.find(({ spec }) => spec.name === order.auditor)?.peer;
-  const audit = { report: 'report', disclosure: 'accounts', promisedPpm: order.uptimePpm };
+  const audit = { ...FINDINGS, promisedPpm: order.uptimePpm };
   if (issuer !== undefined) submitRuling(world, subject, { untilWallUs, issuer, audit });
   else if (subject.spec.attestedTrust >= COMMUNITY)
     submitRuling(world, subject, { untilWallUs, level: VERIFIED, runBy: subject.spec.runBy ?? '' });
