@@ -44,7 +44,9 @@ export class BoardSignaturesCheck extends Guarantee {
       this.checked++;
       const isHistory = this.applicants.has(machine) && this.completed.has(hash);
       const isSigned = (term: Term): boolean =>
-        terms.fromWallUs >= term.sinceWallUs && isQuorum(term, batchSigners.get(hash));
+        terms.fromWallUs >= term.sinceWallUs
+          ? isQuorum(term, batchSigners.get(hash))
+          : this.isConfirmed(machine, hash, term, batchSigners.get(hash));
       if (isHistory || currentTerms(world, machine).some(isSigned)) this.completed.add(hash);
       else
         this.violate(
@@ -72,6 +74,14 @@ export class BoardSignaturesCheck extends Guarantee {
           );
       }
     this.checkDocuments(world, machine, body, complete);
+  }
+
+  /** Returns true if another node rightly completed an earlier term's batch, and the operators can have confirmed it. */
+  private isConfirmed(at: Machine, hash: string, term: Term, signers?: ReadonlySet<string>): boolean {
+    if (!this.completed.has(hash)) return false;
+    const holders = [...this.accepted].filter(([one, held]) => one !== at && held.has(hash)).length;
+    const count = holders + term.operators.filter((id) => signers?.has(id)).length;
+    return isQuorum(term, signers) || (count >= term.threshold && 2 * count > term.operators.length);
   }
 
   /** Checks that the documents for the node come from the batches and offers that it has accepted. */

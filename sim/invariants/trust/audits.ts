@@ -96,5 +96,13 @@ function hasEarned(world: World, index: Machine, subject: Machine, wallUs: numbe
   const isGranted = latest?.level === VERIFIED && wallUs < latest.untilWallUs && (isExempt || isAudited);
   // The scenario's attestations predate every decision.
   const isAttested = subject.spec.attestedTrust >= (isAudited ? COMMUNITY : VERIFIED);
-  return (isGranted || isAttested) && ceilingKnownTo(world, index, subject.peer, wallUs) === VERIFIED;
+  // A renewal turns a promotion into an attestation.
+  const isRenewed = (world.boards?.replicas[subject.index].written.batches ?? []).some(
+    ({ isComplete, terms }) =>
+      isComplete &&
+      (required?.value !== 1 || terms.fromWallUs < required.fromWallUs) &&
+      terms.admissions.some((one) => one.subject === subject.node.self && one.trust === VERIFIED),
+  );
+  const isEarned = isGranted || isAttested || isRenewed;
+  return isEarned && ceilingKnownTo(world, index, subject.peer, wallUs) === VERIFIED;
 }
