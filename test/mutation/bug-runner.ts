@@ -14,6 +14,8 @@ import type { BugTask, CheckedSeed } from './seed-worker.ts';
 export interface Search {
   /** CPU time after which no further seed starts. The first seed always runs. */
   readonly seconds: number;
+  /** If set, this number of seeds replaces the time limit. */
+  readonly seeds?: number | undefined;
   /** A seed to try before seeds 1, 2, 3 and so on. */
   readonly firstSeed?: number | undefined;
   /** Checks whose failures do not count. */
@@ -43,7 +45,7 @@ export class BugRunner {
   }
 
   /** Searches for a seed that fails with the bug and passes without it. Throws if the bug cannot be tested. */
-  async run(bug: Bug, { seconds, firstSeed, without }: Search): Promise<Outcome> {
+  async run(bug: Bug, { seconds, seeds, firstSeed, without }: Search): Promise<Outcome> {
     const first =
       bug.scenario === GENERATED ? loadFederation(1) : loadScenario(join(ROOT, 'scenarios', bug.scenario));
     const isShared = this.switchable.some(({ id }) => id === bug.id);
@@ -73,7 +75,7 @@ export class BugRunner {
           }
           warnings.push(`seed ${seed} of ${bug.scenario} also fails without the bug`);
         }
-        if (usedSeconds >= seconds) break;
+        if (seeds === undefined ? usedSeconds >= seconds : count >= seeds) break;
       }
       return { status: 'missed', details: [`${bug.scenario} (${effort()})`, ...warnings] };
     } finally {

@@ -13,6 +13,7 @@ interface Options {
   readonly without?: string[];
   readonly page?: string;
   readonly seconds: number;
+  readonly seeds?: number;
   readonly jobs: number;
   readonly fresh?: true;
   readonly generated?: true;
@@ -38,6 +39,11 @@ const command: Command = new Command('npm run test:mutation --')
   .option('--without <names>', 'ignore failures of these checks', parseList)
   .option('--page <file>', 'read bugs from this file instead of the catalogue')
   .option('--seconds <n>', 'CPU seconds per bug; 0 runs one seed', integerFrom(0), 90)
+  .addOption(
+    new Option('--seeds <n>', 'run seeds 1 to n, with no time limit')
+      .argParser(integerFrom(1))
+      .conflicts('seconds'),
+  )
   .option('--jobs <n>', 'mutants to run at once', integerFrom(1), availableParallelism())
   .option('--fresh', 'start each bug at seed 1 in a new worker, as fuzz does')
   .option('--generated', "fuzz generated federations instead of each bug's scenario")
@@ -62,15 +68,15 @@ function select(): Mutant[] {
 }
 
 function runIn(job: ChildProcess, mutant: Mutant, shared: Task['shared']): Promise<Outcome> {
-  const { seconds, without = [] } = options;
-  const firstSeed = options.fresh || options.generated ? undefined : mutant.recorded?.seed;
+  const { seconds, seeds, without = [] } = options;
+  const firstSeed = options.fresh || options.generated || seeds ? undefined : mutant.recorded?.seed;
   return new Promise((resolve) => {
     const onCrash = (): void => resolve({ status: 'error', details: ['the test process crashed'] });
     job.once('disconnect', onCrash).once('message', (outcome: Outcome) => {
       job.off('disconnect', onCrash);
       resolve(outcome);
     });
-    job.send({ mutant, shared, search: { seconds, firstSeed, without } } satisfies Task);
+    job.send({ mutant, shared, search: { seconds, seeds, firstSeed, without } } satisfies Task);
   });
 }
 
