@@ -258,6 +258,20 @@ describe('§8.1 Earned trust', () => {
       expect([levelAt(rig), asked(rig, 1, 2)]).to.deep.equal([1, 'TRUST_TOO_LOW']);
     });
 
+    it('a node that vouched for too many while it was unlisted has the lowest level as soon as it is listed', () => {
+      const subjects = ['front', 'ann', 'ben', 'mallory', 'auditor', 'attestor of france'];
+      const rig = new Rig([
+        front,
+        steward('compute-1', 'north', ...subjects.map((subject) => ({ subject }))),
+      ]);
+      rig.drops = ({ kind }) => kind === kinds.MANIFEST;
+      rig.start();
+      const voucher = rig.peer('compute-1');
+      expect(rig.node('front').index!.directory.has(voucher)).to.equal(false);
+      rig.deliver(rig.sent.findLast(({ kind, from }) => kind === kinds.MANIFEST && from === voucher)!);
+      expect(levelAt(rig)).to.equal(1);
+    });
+
     it('R8.1-3: uptime observations survive a restart of the only index node', () => {
       const often = { ...parameters, conductSaveUs: 2 * SECOND_US };
       const slow = [front, steward('steward', 'north', { subject: 'compute-1' }), newcomer];

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { Agenda } from '../../../core/board/agenda.ts';
 import { endorse } from '../../../core/board/batches.ts';
 import { Board, signCard } from '../../../core/board/board.ts';
 import type { BoardContents, Signer } from '../../../core/board/shapes.ts';
@@ -209,5 +210,18 @@ describe('merging boards', () => {
     expect(board.grants.size).to.equal(0);
     board.merge(by(third));
     expect(board.grants.size).to.equal(1);
+  });
+
+  it('lists a batch for renewal if a removed operator completed it before the node heard of the removal', () => {
+    const by = (operator: number, subject: number): BoardContents =>
+      contentsOf({ subject, operator, atUs: REMOVED_US, isForged: false });
+    let authority = founding;
+    const board = merged(
+      [by(first, nodes[0]), by(second, nodes[0]), by(second, nodes[1]), by(third, nodes[1])],
+      () => authority,
+    );
+    authority = withoutFirst;
+    const { admissions } = new Agenda(board, founding, 100).inherited;
+    expect(admissions.map(({ subject }) => subject)).to.deep.equal([nodes[0]]);
   });
 });

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { Outbox } from '../../../core/kernel/envelope.ts';
 import { hasKind } from '../../../core/kernel/payload.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
+import { deleteLocalCopy } from '../../../core/models/local-copies.ts';
 import { notifyWaiters } from '../../../core/models/relay.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { EntryTerms } from '../../../core/schema/model-documents.ts';
@@ -127,6 +128,25 @@ describe('model transfer between clusters', () => {
       sendModelNews(rig, name, { entries: [first.entry], channels: [pointChannelTo(rig, first, 1)] });
     rig.advance(60 * SECOND_US);
     expect(versionAt(rig, 'brazil-front')).to.equal(1);
+  });
+
+  it('a bridge restarts a download if its partial copy is deleted', () => {
+    const { rig } = start();
+    const station = rig.station('brazil-front');
+    const { node } = station;
+    rig.drops = ({ kind, to }) => kind === kinds.CHUNK && to === node.self;
+    const second = release(rig, 2, 2, { regions: ['eu', 'americas'] });
+    rig.crash('france-1');
+    putOnDisk(rig, 'france-1', second, true);
+    rig.boot('france-1');
+    rig.pump();
+    sendModelNews(rig, 'france-1', { entries: [second.entry], channels: [pointChannelTo(rig, second, 2)] });
+    for (let i = 0; node.models?.pull?.id !== second.id && i < 180; i++) rig.advance(SECOND_US);
+    expect(node.models!.pull?.id).to.equal(second.id);
+    rig.step(station, (now, out) => deleteLocalCopy({ node, now, out }, node.models!, second.id));
+    rig.drops = () => false;
+    rig.advance(180 * SECOND_US);
+    expect(versionAt(rig, 'brazil-1')).to.equal(2);
   });
 
   it('R7.2-1: a model is not sent to a disallowed region or over a peering that does not export it', () => {

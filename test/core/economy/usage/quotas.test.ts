@@ -82,6 +82,21 @@ describe('the priority of a request', () => {
     expect(found).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
   });
 
+  it('counts a request once if keepers with full disks acknowledge only an earlier record', () => {
+    const rig = startMetered();
+    const keepers = findKeepers(rig.node('front'), rig.peer('ann'));
+    const gateway = GATEWAYS.find((name) => !keepers.includes(rig.peer(name)))!;
+    rig.drops = ({ kind }) => kind === USES_ACK;
+    priorityOf(rig, 'ann', gateway, 1);
+    rig.advance(1.5 * SECOND_US);
+    rig.failsToStore = ({ from }) => (keepers.includes(from) ? DISK_FULL : null);
+    priorityOf(rig, 'ann', gateway, 2);
+    rig.advance(1.5 * SECOND_US);
+    rig.drops = () => false;
+    rig.advance(20 * SECOND_US);
+    expect([3, 4].map((n) => priorityOf(rig, 'ann', gateway, n))).to.deep.equal(['lifeline', 'paid']);
+  });
+
   it('R2-5: counts concurrent retries once each after a gateway crash', () => {
     const rig = startMetered();
     const [keeper] = findKeepers(rig.node('front'), rig.peer('ann'));

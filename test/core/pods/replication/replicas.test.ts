@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import { EMPTY_CONSENT_LOG } from '../../../../core/schema/consent-documents.ts';
 import type { PodCopied, PodKept, PodWritten } from '../../../../core/schema/pod-records.ts';
+import { leave, setStorage, startHosts } from '../../../support/large-pods.ts';
 import { holdersOf, podCluster, PodOwner, signPolicy } from '../../../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../../support/rig.ts';
 
@@ -51,6 +52,19 @@ describe('a pod host that drops a replica', () => {
     }
   });
 
+  it('waits for a new confirmation from every holder, because one may have lost its disk', () => {
+    const { rig, ann, home, hosts } = startHosts(Array(3).fill('eu/fr'));
+    ann.write(home, 'letter');
+    rig.advance(10 * SECOND_US);
+    rig.drops = ({ kind, from }) => kind === kinds.POD_KEPT && from === rig.peer('host-2');
+    leave(rig, 'host-3');
+    rig.advance(10 * SECOND_US);
+    expect(holdersOf(rig, ann.podId())).to.deep.equal(hosts);
+    rig.drops = () => false;
+    rig.advance(20 * SECOND_US);
+    expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-1', 'host-2']);
+  });
+
   it('R6.2-2: discards pending writes after the owner deletes the pod', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'])).start();
     const ann = new PodOwner(rig);
@@ -72,6 +86,40 @@ describe('a pod host that drops a replica', () => {
       .flatMap(({ body }) => (body as kinds.Store).writes)
       .filter(({ key }) => key === `pod/${ann.podId()}`);
     expect(written.map(({ record }) => record)).to.deep.equal([null]);
+  });
+});
+
+describe('a holder that accepts a pod’s key but has no space for the replica', () => {
+  it('gets a substitute, however often it acknowledges the key', () => {
+    // The test does not know which three hosts are the holders, but one of any two hosts is among them.
+    for (const full of ['host-1', 'host-2']) {
+      const { rig, ann, home, hosts } = startHosts(Array(4).fill('eu/fr'), { encryptionRequired: true });
+      setStorage(rig, full, 1);
+      ann.write(home, 'letter');
+      const keyAck: PodKept = {
+        pod: ann.podId(),
+        revision: 0,
+        keeping: KEPT,
+        keys: [],
+        law: null,
+        isVerified: null,
+      };
+      for (let i = 0; i < 18; i++) {
+        for (const holder of holdersOf(rig, ann.podId())) {
+          const { self, bootCount, nextN, pods } = rig.node(holder);
+          const body = { ...keyAck, keys: [...pods!.entries.get(ann.podId())!.keys] };
+          rig.deliver(
+            envelopeOf(kinds.POD_KEPT, rig.peer(full), self, body, {
+              origin: self,
+              originBoot: bootCount,
+              n: nextN - 1,
+            }),
+          );
+        }
+        rig.advance(5 * SECOND_US);
+      }
+      expect(holdersOf(rig, ann.podId())).to.deep.equal(hosts.filter((host) => host !== full));
+    }
   });
 });
 
