@@ -1,54 +1,45 @@
-import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect } from 'chai';
-import { runUnder } from '../../sim/fuzz/fuzz.ts';
-import type { Storm } from '../../sim/generators/fault-schedule.ts';
+import type { runUnder } from '../../sim/fuzz/fuzz.ts';
 import { loadScenario } from '../../sim/run/load.ts';
-import { usersStopUs } from '../../sim/scenario/places/workload-context.ts';
-import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/run/simulate.ts';
 import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
+import { bundleSources, OUTDATED_PATCH } from '../mutation/bug-runner.ts';
+import { combineBugs } from '../mutation/schemata.ts';
+import { createScratch } from '../mutation/scratch.ts';
 import { itLong } from '../support/long.ts';
-import type { Mark } from '../../core/kernel/marks.ts';
+import { ROOT } from '../support/repository.ts';
+import { REGRESSIONS, RESTORED_BUGS } from './stored-schedules.ts';
 
-/** A failure found by fuzzing. The fault schedule is stored, because a seed's schedule changes with the generator. */
-interface Regression {
-  readonly about: string;
-  /** Path relative to `scenarios/`. */
-  readonly file: string;
-  /** Shortens the scenario to this duration. */
-  readonly lastsUs?: number;
-  /** If set, the case runs only under `npm run test:long`. */
-  readonly isLong?: true;
-  /** The coverage mark of the bug's situation. The case fails once its schedule no longer reaches it. */
-  readonly mark?: Mark;
-  readonly seed: number;
-  readonly storm: Storm;
-}
-
-const REGRESSIONS = JSON.parse(
-  readFileSync(new URL('./regressions.json', import.meta.url), 'utf8'),
-) as Regression[];
-
-function endAt(scenario: ResolvedScenario, durationUs: number): ResolvedScenario {
-  const workloads = scenario.workloads.map((users) => {
-    const untilUs = Math.min(users.untilUs, usersStopUs(durationUs, users.deadlineUs));
-    return { ...users, untilUs };
-  });
-  return { ...scenario, durationUs, workloads };
-}
+const STALE = 'the schedule no longer exposes its bug; replace it with a direct test or a new schedule';
 
 describe('fault schedules that once exposed a bug', function () {
   this.timeout(120_000);
+  /** A copy of the simulator in which `globalThis.activeBug` restores one bug. */
+  let simulator: { runUnder: typeof runUnder };
 
-  for (const { about, file, lastsUs, isLong, mark, seed, storm } of REGRESSIONS) {
+  before(async () => {
+    const outfile = join(createScratch(), 'simulator.mjs');
+    await bundleSources('sim/fuzz/fuzz.ts', outfile, combineBugs(RESTORED_BUGS));
+    simulator = (await import(pathToFileURL(outfile).href)) as typeof simulator;
+  });
+
+  afterEach(() => {
+    Reflect.deleteProperty(globalThis, 'activeBug');
+  });
+
+  for (const { about, bug, mark, isLong, file, seed, storm } of REGRESSIONS) {
     (isLong ? itLong : it)(`pass: ${about}`, () => {
-      const shipped = loadScenario(fileURLToPath(new URL(`../../scenarios/${file}`, import.meta.url)));
-      const scenario = lastsUs === undefined ? shipped : endAt(shipped, lastsUs);
-      const { failure, reasons, kinds, roles, marks } = runUnder({ ...scenario, seed }, storm);
-      expect(failure, reasons.join('\n')).to.equal(null);
-      expect(kinds.length + roles.length, 'at least one fault or adversary took effect').to.be.greaterThan(0);
-      if (mark !== undefined) expect(marks, 'the marks that the run reached').to.include(mark);
+      const scenario = { ...loadScenario(join(ROOT, 'scenarios', file)), seed };
+      const fixed = simulator.runUnder(scenario, storm);
+      expect(fixed.failure, fixed.reasons.join('\n')).to.equal(null);
+      if (mark !== undefined) expect(fixed.marks, STALE).to.include(mark);
+      if (bug === undefined) return;
+      Object.assign(globalThis, { activeBug: about });
+      const broken = simulator.runUnder(scenario, storm);
+      expect(broken.failure, STALE).not.to.equal(null);
+      expect(broken.reasons[0], 'the patch is outdated').not.to.match(OUTDATED_PATCH);
     });
   }
 });

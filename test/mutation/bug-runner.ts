@@ -23,7 +23,7 @@ export interface Search {
 }
 
 /** Errors from a patch that uses a name that no longer exists. The compiler would reject such a bug. */
-const OUTDATED_PATCH = /is not (defined|a function|a constructor)/;
+export const OUTDATED_PATCH = /is not (defined|a function|a constructor)/;
 
 /** Fuzzes one bug at a time. It measures the CPU time of the whole process, so each process has one runner. */
 export class BugRunner {
@@ -99,25 +99,34 @@ export class BugRunner {
     return (this.sharedPool ??= await this.openPool(scenario, combineBugs(this.switchable)));
   }
 
-  /** Bundles the worker from the sources, with the options of `cli/bundle.ts`, and starts it. */
+  /** Bundles the worker from the sources and starts it. */
   private async openPool(
     scenario: ResolvedScenario,
     replaced: ReadonlyMap<string, string>,
   ): Promise<Piscina> {
     const outfile = join(this.scratch, `worker-${this.bundles++}.mjs`);
-    await build({
-      entryPoints: [join(ROOT, 'test/mutation/seed-worker.ts')],
-      outfile,
-      bundle: true,
-      packages: 'external',
-      format: 'esm',
-      platform: 'node',
-      minifySyntax: true,
-      logLevel: 'silent',
-      plugins: [...replaced].map(([file, source]) => replaceFile(file, source)),
-    });
+    await bundleSources('test/mutation/seed-worker.ts', outfile, replaced);
     return openSeedPool(1, scenario, undefined, outfile);
   }
+}
+
+/** Bundles a module with the options of `cli/bundle.ts`, replacing the contents of the given files. */
+export async function bundleSources(
+  entry: string,
+  outfile: string,
+  replaced: ReadonlyMap<string, string>,
+): Promise<void> {
+  await build({
+    entryPoints: [join(ROOT, entry)],
+    outfile,
+    bundle: true,
+    packages: 'external',
+    format: 'esm',
+    platform: 'node',
+    minifySyntax: true,
+    logLevel: 'silent',
+    plugins: [...replaced].map(([file, source]) => replaceFile(file, source)),
+  });
 }
 
 function replaceFile(file: string, contents: string): Plugin {

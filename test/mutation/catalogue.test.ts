@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { REGRESSIONS, RESTORED_BUGS } from '../fuzz/stored-schedules.ts';
 import { ROOT } from '../support/repository.ts';
-import { mutateSources } from './schemata.ts';
+import { isSwitchable, mutateSources } from './schemata.ts';
 import { GENERATED, parseBugs } from './bugs.ts';
 import { readCatalogue, selectMutants } from './catalogue.ts';
 import { readDetections } from './detections.ts';
@@ -47,5 +48,16 @@ describe('the mutation catalogue', () => {
 
   it('rejects an incomplete bug with its line number', () => {
     expect(() => parseBugs('# Bugs\n### A1 Name\nScenario: `chat.yaml`')).to.throw('line 2: a bug needs');
+  });
+});
+
+describe('the stored fault schedules', () => {
+  it('each have a bug or a mark', () => {
+    const unproven = REGRESSIONS.filter(({ bug, mark }) => bug === undefined && mark === undefined);
+    expect(unproven.map(({ about }) => about)).to.deep.equal([]);
+  });
+
+  it('have only bugs that apply to top-level functions of the current source', () => {
+    expect(RESTORED_BUGS.filter((bug) => !isSwitchable(bug)).map(({ id }) => id)).to.deep.equal([]);
   });
 });
