@@ -237,6 +237,15 @@ const SIM_IO = [
   ),
 ];
 
+const PRIVATE_EXCUSES = [
+  'Identifier[name=/^(hadNodeFault|isHarmed|lossKinds|disruptions)$/]',
+  'MemberExpression[property.name="faults"]:not([object.type="ThisExpression"])',
+  'ObjectPattern > Property[key.name="faults"]',
+].map((selector) => ({
+  selector,
+  message: 'A check may learn of faults only from sim/invariants/fault-model/.',
+}));
+
 const HTTP_CLIENT = 'live/base/http-client.ts';
 const USE_HTTP_CLIENT = `Send HTTP requests with ${HTTP_CLIENT}.`;
 
@@ -281,6 +290,12 @@ export default tseslint.config(
         message: 'The simulated world may use only the packages seedrandom and graphology.',
       }),
     },
+  },
+  {
+    files: ['sim/invariants/**/*.ts'],
+    // The checks of partitions test the fault injector itself.
+    ignores: ['sim/invariants/fault-model/*.ts', 'sim/invariants/runtime/*partitions.ts'],
+    rules: { 'no-restricted-syntax': ['error', ...NONDETERMINISTIC_SYNTAX, ...PRIVATE_EXCUSES] },
   },
   {
     files: ['live/**/*.ts', 'cli/**/*.ts'],

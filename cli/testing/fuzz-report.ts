@@ -18,6 +18,8 @@ export interface FuzzReport extends Pick<
   | 'file'
   | 'seeds'
   | 'events'
+  | 'seedsBeyondModel'
+  | 'progress'
   | 'findings'
   | 'guarantees'
   | 'internalChecks'
@@ -60,6 +62,8 @@ export function createReport(
     seeds,
     completed,
     events,
+    seedsBeyondModel: campaign.seedsBeyondModel,
+    progress: campaign.progress,
     findings,
     checks,
     unevaluated,
@@ -95,7 +99,17 @@ export function printReport(report: FuzzReport, scenario: FindingContext['scenar
       ? 'Internal checks: skipped'
       : `Internal checks: ${internal.filter((count) => count > 0).length} of ${internal.length} evaluated`,
   );
+  printFaultModel(report);
   printUnchecked(report);
+}
+
+function printFaultModel({ seeds, seedsBeyondModel, progress }: FuzzReport): void {
+  if (progress.all === 0) return;
+  const share = (seconds: number): string => `${Math.round((100 * seconds) / progress.all)} %`;
+  printLine(`Within the fault model: ${seeds - seedsBeyondModel} of ${counted(seeds, 'seed')}`);
+  printLine(
+    `Simulated time with progress rules: ${share(progress.settled)} settled, ${share(progress.recovering)} recovering`,
+  );
 }
 
 function printUnchecked({ unchecked, witnesses }: FuzzReport): void {

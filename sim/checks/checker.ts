@@ -6,6 +6,7 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK } from '../../core/schema/outcomes.ts';
 import { DetectorAccuracy } from './detector-accuracy.ts';
+import { countProgressSecond, type ProgressSeconds } from './progress-coverage.ts';
 import { describeUncounted } from './proposals.ts';
 import type { Mark } from '../../core/kernel/marks.ts';
 import { Coverage } from './coverage.ts';
@@ -20,7 +21,6 @@ import { createInvariants } from '../invariants/all.ts';
 import { AssertedInvariant } from '../invariants/support/asserted.ts';
 import type { Violation, Invariant, Tier } from '../invariants/support/invariant.ts';
 import { FinalAuditCheck } from '../invariants/runtime/final-audit.ts';
-import { sampleHealth } from '../invariants/support/node-conditions.ts';
 import { Lineage } from './lineage.ts';
 import { UsageTotalsCheck } from './usage-totals.ts';
 import { RestartConsistency } from './restart-determinism.ts';
@@ -33,7 +33,6 @@ import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { isSuspended } from './suspensions.ts';
 import { createExtensionInvariants } from './extension-invariants.ts';
-import { sampleAttestations } from '../invariants/support/void-attestations.ts';
 import { DiskTraffic } from './disk-traffic.ts';
 import { hostViews } from '../invariants/pods/support/host-views.ts';
 
@@ -104,6 +103,8 @@ export class Checker implements Watcher {
   readonly lineage = new Lineage();
   readonly accuracy = new DetectorAccuracy();
   readonly coverage = new Coverage();
+  /** Counted only in runs with a recovery phase. */
+  readonly progress: ProgressSeconds = { all: 0, settled: 0, recovering: 0 };
   private readonly disks = new DiskTraffic();
   private readonly faultless: RecoveryWatch;
   private readonly audit: FinalAuditCheck | undefined;
@@ -183,8 +184,8 @@ export class Checker implements Watcher {
 
   /** Runs the periodic checks. Call it once per simulated second. */
   onTick(world: World): void {
-    sampleHealth(world);
-    sampleAttestations(world);
+    world.faultModel.onTick();
+    countProgressSecond(world, this.progress);
     world.orders.keyOwners.tryRevoked();
     this.dispatch.tick(this.checks, world);
     this.goals.onTick(world);
@@ -299,10 +300,10 @@ export class Checker implements Watcher {
     const open = world.users
       .openRequests()
       .filter(({ cluster }) => this.faultless.isWatched(world.scenario.clusters[cluster].name));
-    const isUndisturbed = world.scenario.calm !== undefined;
+    const hasRecoveryPhase = world.scenario.calm !== undefined;
     const late = this.faultless.late().map((what) => `did not recover: ${what}`);
     // In a recovery phase, clients send requests until the end, so only overdue requests count.
-    const waiting = isUndisturbed
+    const waiting = hasRecoveryPhase
       ? []
       : open
           .filter((request) => world.users.isStalled(request))

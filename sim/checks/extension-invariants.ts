@@ -5,6 +5,7 @@ import type { InvariantContext, InvariantResult } from '../extensions/invariant.
 import { KeyedRandom, randomRoot } from '../extensions/random.ts';
 import { findInvariant, type Found } from '../extensions/registry.ts';
 import { RunViews } from '../extensions/run-view.ts';
+import { ALWAYS } from '../invariants/fault-model/limits.ts';
 import { Guarantee, type Invariant } from '../invariants/support/invariant.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -21,6 +22,7 @@ export function createExtensionInvariants(scenario: ResolvedScenario, lineage: L
 class ExtensionInvariant extends Guarantee {
   readonly name: string;
   readonly promise: string;
+  readonly holds = ALWAYS;
   readonly watches = { ticks: true } as const;
   /** It is looked up at the first tick, because the run's module instances belong to its world. */
   private found: Found<'invariants'> | null = null;
@@ -51,7 +53,7 @@ class ExtensionInvariant extends Guarantee {
       const view = this.views.request(world, request);
       const what = this.check(world, request.endedUs, (context) => definition.onRequest!(view, context));
       if (what !== null)
-        this.violate(
+        this.violateAlways(
           { nowUs: request.endedUs, events: world.events },
           `request ${view.id}: ${what}`,
           request,

@@ -1,4 +1,5 @@
 import { DEADLINE_EXCEEDED, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
+import { onceSettled, NEWS_US } from '../invariants/fault-model/limits.ts';
 import { conditionsOf, type Condition } from './recovery-conditions.ts';
 import { isCovered } from '../invariants/support/invariant.ts';
 import type { Machine } from '../world/machine.ts';
@@ -55,6 +56,10 @@ export class RecoveryWatch {
     const dueUs = this.lookedUs + (this.isPending ? POLL_US : IDLE_POLL_US);
     if (world.nowUs < this.fromUs || world.nowUs < dueUs || this.core.size === 0) return;
     this.lookedUs = world.nowUs;
+    if (world.faultModel.isExceeded(onceSettled().limits)) {
+      this.isPending = false;
+      return;
+    }
     for (const machine of world.machines) {
       const { node, spec } = machine;
       const { withheldModels = [], suspendedClusters = [] } = node.config.decided ?? {};
@@ -88,8 +93,7 @@ export class RecoveryWatch {
 
   private conditions(world: World): Condition[] {
     const machines = world.machines.filter(
-      (one) =>
-        this.core.has(one.spec.name) && !world.autoscaler.hasInterrupted(one, this.fromUs - SETTLED_US),
+      (one) => this.core.has(one.spec.name) && !world.autoscaler.hasInterrupted(one, this.fromUs - NEWS_US),
     );
     const down = machines.filter(({ isUp, pauses }: Machine) => !isUp || pauses > 0);
     // Exclude overloaded nodes, and nodes on a shared computer, where latency depends on the other nodes' load.
@@ -116,10 +120,10 @@ export class RecoveryWatch {
         !world.payers.mayLackAccount(request.user, request.cluster),
     );
     if (asked.length === 0 && world.nowUs >= untilUs) return [];
-    // A cluster that has lost all its disks has lost its accounts.
-    const { economy } = world.scenario.clusters.find(({ name }) => name === cluster)!;
+
+    if (world.faultModel.isExceeded(['accounts'], { by: cluster })) return [];
     const own = world.machines.filter(({ spec }) => spec.cluster === cluster);
-    if (economy !== undefined && own.every(({ diskLostUs }) => diskLostUs >= 0)) return [];
+
     const lastUs = asked[asked.length - 1]?.askedUs ?? Infinity;
     const middlemen = world.machines.filter(({ spec }) =>
       spec.types.some((type) => ROUTING_ROLES.includes(type)),
@@ -134,7 +138,7 @@ export class RecoveryWatch {
       one.isUp && one.spec.installedModels.includes(model) && !core.includes(one);
     if (asked.length > 0 && asked.length < probes.length && isLate && own.some(isUnfit)) return [];
     const isSuspended = (by: string, what: string): boolean =>
-      this.suspendedUs.size > 0 && (this.suspendedUs.get(`${by} ${what}`) ?? -Infinity) + SETTLED_US > lastUs;
+      this.suspendedUs.size > 0 && (this.suspendedUs.get(`${by} ${what}`) ?? -Infinity) + NEWS_US > lastUs;
     const near = core.filter(({ spec: { name, region, cluster: other } }) => {
       if (wasChanged(world, name, lastUs)) return false;
       const isAway = isSuspended(other, model) || isSuspended(other, cluster) || isSuspended(cluster, other);
@@ -146,15 +150,12 @@ export class RecoveryWatch {
   }
 }
 
-/** Time for a rejoined node or a restored export to become known everywhere. */
-const SETTLED_US = 10_000_000;
-
 /** Returns true if a node was ordered to join or leave after `askedUs`, or shortly before. */
 function wasChanged({ scenario }: World, name: string, askedUs: number): boolean {
   return (scenario.orders ?? []).some(
     (order) =>
       (order.kind === 'join' || order.kind === 'leave') &&
-      order.atUs + SETTLED_US > askedUs &&
+      order.atUs + NEWS_US > askedUs &&
       order.nodes.includes(name),
   );
 }

@@ -8,8 +8,11 @@ import { LOAD, SIGN, SIGNED, STORE, STORED } from '../../core/schema/kinds.ts';
 import { DISK_FINE } from '../../core/schema/disk-conditions.ts';
 import { SET } from '../../core/settings/settings.ts';
 import { load } from '../devices/disk.ts';
-import { CLOCKS_APART_US, healthyForUs } from '../invariants/support/node-conditions.ts';
-import { hadFullDisk, InternalCheck, mayLoseData } from '../invariants/support/invariant.ts';
+import { hasLostPart, hadFullDisk } from '../invariants/fault-model/history.ts';
+import { onceSettled } from '../invariants/fault-model/limits.ts';
+import { healthyForUs } from '../invariants/fault-model/settled.ts';
+import { CLOCKS_APART_US } from '../invariants/support/node-conditions.ts';
+import { InternalCheck } from '../invariants/support/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { persistentFacts, PARTLY_DOWNLOADED } from './persistent-facts.ts';
@@ -30,6 +33,7 @@ const MAX_WORDS = 6;
  */
 export class RestartConsistency extends InternalCheck {
   readonly name = 'restarts-alike';
+  readonly holds = onceSettled();
   readonly promise =
     'a node restarted from its disk has the same persistent state, except for pending writes';
   readonly watches = { handled: [SET], ticks: true } as const;
@@ -86,11 +90,11 @@ function isShutOut(world: World, machine: Machine, again: Node): boolean {
 }
 
 function isQuiescent(world: World, machine: Machine): boolean {
-  const { node, platter, wire, adversary, spec } = machine;
+  const { node, platter, wire, adversary } = machine;
   if (wire !== null || adversary !== null || node.phase !== READY || healthyForUs(world, machine) < FLUSH_US)
     return false;
   if (platter.writes.length > 0 || platter.hasRotten || platter.records.size > MAX_RECORDS) return false;
-  return node.features.writes === null && !mayLoseData(world, spec.name) && !hadFullDisk(world, spec.name);
+  return node.features.writes === null && !hasLostPart(machine) && !hadFullDisk(world, machine);
 }
 
 /** Returns null if the node does not become ready. */

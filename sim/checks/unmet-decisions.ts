@@ -1,15 +1,14 @@
 import type { Proposal } from '../../core/governance/documents/documents.ts';
 import type { Governance } from '../../core/governance/state.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
+import { hasLostData, hadFullDisk } from '../invariants/fault-model/history.ts';
 import {
   decisionsOf,
   isAppointed,
-  exceedsFaultBound,
   IS_READY,
   SEATED,
   UNSEATED,
 } from '../invariants/governance/decision-logs.ts';
-import { hadFullDisk, mayLoseData } from '../invariants/support/invariant.ts';
 import { reachableClusters } from './reachable-clusters.ts';
 import type { Scope } from '../people/governance/scopes.ts';
 import type { Machine } from '../world/machine.ts';
@@ -57,7 +56,7 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
   if (ahead === undefined && isGone) return [];
   // The founding validators lost their disks before the charter reached a disk that survived.
   const isLost = own.every(
-    (one) => decisionsOf(one, scope) === null && (one.diskLostUs >= 0 || !tellers.includes(one.spec.name)),
+    (one) => decisionsOf(one, scope) === null && (hasLostData(one) || !tellers.includes(one.spec.name)),
   );
   if (isLost) return [];
   // With too many faulty validators, the log may have forked permanently.
@@ -65,7 +64,8 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
     const { head, height } = decisionsOf(one, scope)?.archive.chain ?? { head: '', height: -1 };
     return height >= 0 && decisionsOf(ahead!, scope)!.archive.chain.names[height] !== head;
   };
-  if (own.some(isOther) && exceedsFaultBound(world, scope, 0)) return [];
+  if (own.some(isOther) && world.faultModel.isExceeded(['decisions'], { by: cluster ?? scope.name }))
+    return [];
   const isQuorum = ahead !== undefined && hasValidatorQuorum(world, scope, ahead, own);
   const agreedUs = cluster === null ? AGREED_REMOTE_US : AGREED_US;
   return flatMap(own, (machine) => {
@@ -118,7 +118,7 @@ function mayHaveAmnesia(world: World, scope: Scope, machine: Machine): boolean {
   const hasLeft = (world.scenario.orders ?? []).some(
     (order) => order.kind === 'leave' && order.nodes.includes(name),
   );
-  if (hasLeft || hadFullDisk(world, name) || machine.diskLostUs >= 0 || mayLoseData(world, name)) return true;
+  if (hasLeft || hadFullDisk(world, machine) || hasLostData(machine)) return true;
   const held = decisionsOf(machine, scope);
   if (held !== null && wasAppointedEarlier(machine, held)) return true;
   const height = held?.archive.chain.height ?? 0;

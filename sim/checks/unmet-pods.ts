@@ -3,6 +3,7 @@ import { SECOND_US, type Now } from '../../core/kernel/time.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { readClock, WALL_EPOCH_US } from '../base/clocks.ts';
 import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
+import { hasLostData } from '../invariants/fault-model/history.ts';
 import { parameterRangesOf, CLOCKS_APART_US } from '../invariants/support/node-conditions.ts';
 import {
   mayLackPolicies,
@@ -65,7 +66,7 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     const hosts = hostsOf(world, pod);
     // A pod whose replicas are all lost cannot be encrypted.
     const isGone = hosts.every((host) => copyOn(host, pod.id) === null);
-    if (isGone && document.terms.policy.encryptionRequired && hosts.some(({ diskLostUs }) => diskLostUs >= 0))
+    if (isGone && document.terms.policy.encryptionRequired && hosts.some((one) => hasLostData(one)))
       return [];
     if (
       document.terms.policy.encryptionRequired &&
@@ -84,7 +85,7 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     const there = hosts.filter((host) => isAvailable(world, host, machines));
     if (2 * there.length <= hosts.length || !hosts.some((host) => mayHold(host, pod))) return [];
     // A host that lost its disk may still be waiting for the policies from an unavailable host.
-    const knowing = there.filter(({ diskLostUs }) => diskLostUs < 0);
+    const knowing = there.filter((host) => !hasLostData(host));
     if (2 * knowing.length <= hosts.length && mayLackPolicies(world, hosts[0].cluster, there)) return [];
     const isPrimary = (host: Machine): boolean =>
       mayHold(host, pod) && mayBePrimary(pod.policies.at(-1)!, host);

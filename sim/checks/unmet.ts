@@ -1,5 +1,6 @@
 import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
-import { isCovered, mayRegress } from '../invariants/support/invariant.ts';
+import { wasRolledBack } from '../invariants/fault-model/history.ts';
+import { isCovered } from '../invariants/support/invariant.ts';
 import {
   countAhead,
   findDue,
@@ -246,7 +247,7 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       if (rollouts.sequenceOf(name) > 1 && !membersOf(world, machines).some(isTold)) return [];
       const current = node.models?.currents.get(name);
       // A restored backup may date from between the model's removal and the order to reinstall it.
-      if (current?.isWanted === false && mayRegress(world, spec.name)) return [];
+      if (current?.isWanted === false && wasRolledBack(machine)) return [];
       const id = current?.id ?? '';
       const runs = library.find(id);
       const mayRun = world.settlements.mayRun(machine, name, pointed.id, nowUs);

@@ -10,9 +10,12 @@ import { keyRangeBetween, END_US } from '../../core/economy/usage/tables.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { usesAt, KnownAccounts, tokensOf, debtOf } from '../invariants/economy/support/accounts.ts';
 import { entriesInForce } from '../invariants/economy/support/ledger-index.ts';
+import { onceSettled } from '../invariants/fault-model/limits.ts';
+import { healthyForUs } from '../invariants/fault-model/settled.ts';
+import { lastDecisionUs } from '../invariants/fault-model/votes.ts';
 import { InternalCheck } from '../invariants/support/invariant.ts';
 import { flatten } from '../invariants/support/lists.ts';
-import { READY } from '../invariants/support/node-conditions.ts';
+import { READY, LATE_US } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
@@ -22,6 +25,7 @@ const EVERY = 10;
 /** Compares each node's derived billing state with its documents (R2-11). Unlike `sim/invariants/`, it runs the core. */
 export class UsageTotalsCheck extends InternalCheck {
   readonly name = 'totals-true';
+  readonly holds = onceSettled();
   readonly promise =
     'every stored receipt can be listed, and a node’s bills and balances follow from its receipts and unreversed ledger entries';
   readonly watches = { ticks: true } as const;
@@ -65,6 +69,9 @@ export class UsageTotalsCheck extends InternalCheck {
       .tariffsOf(world, machine)
       .findLast(({ fromWallUs }) => fromWallUs <= wallUs)?.tariff;
     if (billingDayUs === 0 || billingMonthUs === 0 || tariff === undefined) return null;
+    // A voted tariff applies only once the node has handled its timer.
+    if (Math.min(healthyForUs(world, machine), world.nowUs - lastDecisionUs(world, machine)) < LATE_US)
+      return null;
     const uses = [...usesAt(machine.node, subscriber).values()];
     const today = uses.filter(
       (use) =>

@@ -278,7 +278,7 @@ function repairChunks(platter: SimulatedDisk, key: string, chunks: readonly Ref[
 /** Applies a power loss: unsynced and falsely synced writes are lost, and a write in progress may be torn. */
 export function losePower(machine: Machine, nowUs: number): void {
   const { platter } = machine;
-  if (platter.unflushed.size > 0 || platter.unflushedKeys.size > 0) machine.loseDisk(nowUs, false);
+  if (platter.unflushed.size > 0 || platter.unflushedKeys.size > 0) machine.loseDisk(nowUs, 'lost-writes');
   for (const [key, { record, isRotten }] of platter.unflushed) put(platter, key, record, isRotten);
   platter.unflushed.clear();
   for (const [keyId, pod] of platter.unflushedKeys) {
@@ -290,7 +290,7 @@ export function losePower(machine: Machine, nowUs: number): void {
   for (const fault of torn === undefined ? [] : activeFaults(machine, 'tornWrite')) {
     // A torn write leaves a corrupt record.
     for (const { key, record } of torn.writes) if (record !== null) put(platter, key, record, true);
-    machine.loseDisk(nowUs, false);
+    machine.loseDisk(nowUs, 'corruption');
     fault.affected++;
   }
   platter.writes = NONE;

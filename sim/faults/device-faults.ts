@@ -48,7 +48,7 @@ export const DEVICE_HANDLERS: FaultHandlers<DeviceFault> = {
       for (const machine of machinesOf(world, armed.fault)) {
         const { platter } = machine;
         if (platter.records.size === 0) continue;
-        machine.loseDisk(world.nowUs, false);
+        machine.loseDisk(world.nowUs, 'corruption');
         armed.affected++;
         for (const key of platter.records.keys()) platter.rotten.add(key);
       }

@@ -27,7 +27,7 @@ export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
       for (const machine of machinesOf(world, armed.fault)) {
         powerOff(world, machine, armed);
         wipeDisk(machine);
-        machine.loseDisk(world.nowUs, true);
+        machine.loseDisk(world.nowUs, 'wipe');
       }
     },
     end: powerOn,
@@ -42,7 +42,7 @@ export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
         if (machine.isUp) world.stepper.crash(machine);
         restoreBackup(machine, armed);
         if (armed.fault.isSalvage === true) salvageDisk(world, machine);
-        machine.loseDisk(world.nowUs, true);
+        machine.loseDisk(world.nowUs, 'restore');
         armed.affected++;
         if (machine.offBy.size === 0) world.stepper.boot(machine);
       }

@@ -5,6 +5,7 @@
  */
 import type { Verdict } from '../checks/checker.ts';
 import { unseenBranches } from '../checks/coverage.ts';
+import type { ProgressSeconds } from '../checks/progress-coverage.ts';
 import { collectRunMetrics, type RunMetrics } from '../record/figures.ts';
 import {
   drawFaultSchedule,
@@ -47,6 +48,9 @@ export interface SeedResult {
   readonly branches: readonly number[];
   /** The coverage marks that the run reached. */
   readonly marks: readonly Mark[];
+  /** The limits of the fault model that the run exceeded. This and `progress` are absent if it was aborted. */
+  readonly exceeded?: readonly string[];
+  readonly progress?: ProgressSeconds;
   /** Set if the run exceeded a CPU or memory limit and its thread was stopped. */
   readonly isStopped?: true;
   /** Set by `runAndExplain` if the run failed, and failed again when it was repeated. */
@@ -108,6 +112,8 @@ export function runUnder(
     figures: collectRunMetrics(world, witnesses),
     branches: simulation.checker.coverage.taken(world),
     marks: [...simulation.checker.coverage.marks],
+    exceeded: namesOf(world.faultModel.excesses.map(({ limit }) => limit)),
+    progress: simulation.checker.progress,
   };
 }
 
@@ -186,6 +192,9 @@ export class Campaign {
   readonly file: string;
   seeds = 0;
   events = 0;
+  /** The number of runs that exceeded a limit of the fault model. */
+  seedsBeyondModel = 0;
+  readonly progress: ProgressSeconds = { all: 0, settled: 0, recovering: 0 };
   readonly figures = new MetricsRecorder();
   private readonly branches = new Set<number>();
   private readonly reached = new Map(Object.keys(MARKS).map((name) => [name, 0]));
@@ -203,6 +212,9 @@ export class Campaign {
   add(result: SeedResult): void {
     this.seeds++;
     this.events += result.events;
+    if ((result.exceeded?.length ?? 0) > 0) this.seedsBeyondModel++;
+    for (const key of ['all', 'settled', 'recovering'] as const)
+      this.progress[key] += result.progress?.[key] ?? 0;
     this.figures.add(result.seed, result.figures);
     for (const branch of result.branches) this.branches.add(branch);
     for (const name of result.marks) count(this.reached, name);

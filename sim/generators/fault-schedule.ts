@@ -4,6 +4,7 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { planRecoveryPhase } from './base/recovery-phase.ts';
 import { expectationsUnderFaults } from './base/expectations.ts';
+import { keepWithinModel } from './faults/within-model.ts';
 import { drawRunSetup, type RunSetup } from './run-length.ts';
 import { withCatalogue, type Catalogue } from './models/catalogues.ts';
 import type { GovernanceByScope } from './governance/governance.ts';
@@ -37,7 +38,7 @@ import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.
 import { drawTransfers } from './pods/transfers.ts';
 import type { PodTransfers } from '../scenario/pods/resolved-pods.ts';
 import { BoundedSchedule, namedBounds, withoutSwarm } from './base/bounds.ts';
-import { drawUntil, profileOf, uses, type FuzzFeature } from './profiles.ts';
+import { drawUntil, profileOf, uses, type FuzzFeature, isUnbounded } from './profiles.ts';
 import { withAudits } from './audits.ts';
 import { withBoards } from './boards.ts';
 import { drawIndependent, limitClockFaults, swarmOf } from './independent.ts';
@@ -228,11 +229,14 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
     : boarded;
   schedule.add(whole);
   if (!isQuiet) schedule.add({ faults: drawSlowRepairs(governed, window, seed, schedule.faults) });
-  return {
+  const drawn = {
     ...whole,
     faults: byTime(limitClockFaults(schedule.faults)).filter(({ atUs }) => atUs < recoveryUs),
     orders: byTime([...(varied.orders ?? []), ...schedule.orders]),
   };
+  if (isUnbounded(seed)) return drawn;
+  const applied = underSchedule(loaded, { ...drawn, skipsRecovery: true });
+  return { ...drawn, faults: keepWithinModel(applied, drawn.faults, random.faults) };
 }
 
 /** Moves a window before a recovery phase whose time the scenario sets. */

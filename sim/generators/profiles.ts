@@ -42,6 +42,11 @@ const CYCLE = [
   'mixed',
 ];
 
+/** Returns true for the three mixed seeds of each cycle whose random faults may exceed the fault model. */
+export function isUnbounded(seed: number): boolean {
+  return [5, 11, 17].includes(seed % CYCLE.length);
+}
+
 /** Keys of the random streams. */
 const PROFILE = 303;
 const RETRIES = 304;

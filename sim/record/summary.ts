@@ -2,6 +2,7 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
+import { findBeyondModel, type BeyondModel, describeBeyondModel } from '../checks/beyond-model.ts';
 import { checksOf, type Checks } from '../checks/suspensions.ts';
 import { findChecker } from '../checks/checker-first.ts';
 import type { DiscoveryReport, MembershipReport } from '../checks/detector-accuracy.ts';
@@ -63,6 +64,8 @@ export interface Summary {
   readonly reasons: readonly string[];
   /** Problems that may make the results misleading. Absent if there are none. */
   readonly warnings?: readonly string[];
+  /** Set if the run exceeded the fault model. `warnings` says the same in words. */
+  readonly beyondModel?: BeyondModel;
   /** Which invariants were checked: `all`, or only the `guarantees`. Absent in runs recorded by earlier releases. */
   readonly checks?: Checks;
   /** Present if the run used fast mode, which checks only some of the guarantees. */
@@ -216,7 +219,9 @@ export function summarize(
   for (const entry of KINDS) {
     if (entry !== undefined && tally.sent[entry.kind] > 0) messages[entry.name] = tally.sent[entry.kind];
   }
+  const beyondModel = findBeyondModel(world, checker?.invariants ?? []);
   const warnings = [
+    ...(beyondModel === undefined ? [] : describeBeyondModel(beyondModel)),
     ...listRoutingWarnings(world),
     ...listPieceWarnings(scenario),
     ...listUnappliedTariffs(world),
@@ -230,6 +235,7 @@ export function summarize(
     reasons,
     ...(checker === null ? {} : { checks: checksOf(scenario) }),
     ...(warnings.length > 0 ? { warnings } : {}),
+    ...(beyondModel === undefined ? {} : { beyondModel }),
     ...reportFastMode(scenario),
     ...reportPieces(scenario),
     events: world.events,

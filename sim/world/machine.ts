@@ -13,6 +13,9 @@ import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.
 import type { Wire } from '../base/wire.ts';
 import type { ResolvedCosts, ResolvedNode } from '../scenario/resolved.ts';
 
+type LossKind = 'wipe' | 'restore' | 'corruption' | 'lost-writes';
+const NO_LOSSES: readonly LossKind[] = [];
+
 /** Layout of a machine's hot fields: eight 8-byte numbers, or one cache line. `CHAIN` holds the two words of its running hash. */
 const BUSY_UNTIL = 0;
 const ALARM_AT = 1;
@@ -73,6 +76,7 @@ class RareState {
   wallOffsetUs = 0;
   diskLosses = 0;
   diskLostUs = -1;
+  lossKinds = NO_LOSSES;
   costs = NO_COSTS;
   computer: Computer | null = null;
 }
@@ -299,10 +303,15 @@ export class Machine implements Clock {
     return this.odd === null ? -1 : this.odd.diskLostUs;
   }
 
-  /** Records a data loss. `isAll` is true for a wipe or a restore from backup. */
-  loseDisk(nowUs: number, isAll: boolean): void {
+  /** The ways in which the disk has lost data. */
+  get lossKinds(): readonly LossKind[] {
+    return this.odd === null ? NO_LOSSES : this.odd.lossKinds;
+  }
+
+  loseDisk(nowUs: number, kind: LossKind): void {
     this.oddities.diskLostUs = nowUs;
-    if (isAll) this.oddities.diskLosses++;
+    if (!this.lossKinds.includes(kind)) this.oddities.lossKinds = [...this.lossKinds, kind];
+    if (kind === 'wipe' || kind === 'restore') this.oddities.diskLosses++;
   }
 
   /** True if the machine has any rare state, such as an adversary, a fault or a skewed clock. */

@@ -6,6 +6,7 @@ import { assert } from '../../core/kernel/assert.ts';
 import { PIECE } from '../../core/schema/kinds.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import { FaultModel } from '../invariants/fault-model/fault-model.ts';
 import { createMachines } from './create-machines.ts';
 import { EventLoop } from './event-loop.ts';
 import { FAULT, FAULT_SOURCE, handleEvent, PLAN, scheduleFirstEvents } from './events.ts';
@@ -110,6 +111,8 @@ export class World extends EventLoop {
   /** All peerings between clusters. */
   readonly peerings: Peerings;
   readonly faults: Faults;
+  /** Says whether the faults so far are ones that the protocol must survive. */
+  readonly faultModel: FaultModel = new FaultModel(this);
   readonly adversaries: readonly Adversary[];
   /** Counts of the envelopes sent, handled and dropped. */
   readonly tally: EnvelopeCounts;

@@ -87,13 +87,14 @@ function listInvariants(tier: string): string {
     const source = file.endsWith('.ts') ? readFileSync(pathOf(`sim/invariants/${file}`), 'utf8') : '';
     return invariants
       .filter(({ name }) => source.includes(`readonly name = '${name}'`))
-      .map(({ name, promise }) => [
+      .map(({ name, promise, holds }) => [
         `[\`${name}\`](../../sim/invariants/${file})`,
         dirname(file),
+        holds.when === 'within the model' ? `within the model (${holds.limits.join(', ')})` : holds.when,
         asSentence(promise),
       ]);
   });
-  return tableOf(['Name', 'Feature', 'Statement'], rows);
+  return tableOf(['Name', 'Feature', 'Holds', 'Statement'], rows);
 }
 
 function asSentence(statement: string): string {

@@ -10,7 +10,16 @@ const MEMORY = ['node', 'board', 'settlements'];
 /** The fields of a node that its driver supplies, and `phase`, which tells the driver that it has booted. */
 const DRIVER_FIELDS = ['self', 'pure', 'given', 'archive', 'phase'];
 /** The folders whose objects a guarantee can reach from the world. */
-const WORLD_FOLDERS = ['base', 'checks', 'devices', 'faults', 'adversaries', 'people', 'world'];
+const WORLD_FOLDERS = [
+  'base',
+  'checks',
+  'devices',
+  'faults',
+  'adversaries',
+  'people',
+  'world',
+  'invariants/fault-model',
+];
 const BUILT_INS = [Array, Map, Set, String].map(({ prototype }) => prototype);
 
 const modules = new Map();

@@ -30,6 +30,8 @@ export interface RunSummary
         Summary,
         | 'invariants'
         | 'breaches'
+        | 'warnings'
+        | 'beyondModel'
         | 'malice'
         | 'refused'
         | 'agents'

@@ -1,10 +1,12 @@
 import { INFER } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee, labelOf, type Sent } from '../support/invariant.ts';
 
 /** Checks that agents run only with their owners' consent (R4-6, R6.2-4). */
 export class AgentConsentCheck extends Guarantee {
   readonly name = 'agents-consented';
+  readonly holds = ALWAYS;
   override readonly subject = 'agents';
   readonly promise = 'no agent step runs without the owner’s consent';
   readonly watches = { sent: [INFER] };

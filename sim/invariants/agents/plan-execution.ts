@@ -4,8 +4,9 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { World } from '../../world/world.ts';
+import { withinModel } from '../fault-model/limits.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
-import { Guarantee, labelOf, losesSyncedWrites, type Sent } from '../support/invariant.ts';
+import { Guarantee, labelOf, type Sent } from '../support/invariant.ts';
 import { BEGUN, FAILED, SKEW_US, RETRYABLE } from '../support/constants.ts';
 
 /** Tolerance for time charged to an agent but not used, which covers step overhead and clock readings. */
@@ -24,6 +25,7 @@ interface TimeBudget {
 /** Checks execution against the signed plan and the checkpoints on the host's disk (R4-6). */
 export class AgentPlanExecutionCheck extends Guarantee {
   readonly name = 'agent-plans-kept';
+  readonly holds = withinModel('agents');
   override readonly subject = 'agents';
   readonly promise =
     'an agent runs the steps of its plan in order, on one host, within its token and time budgets, and is never started twice';
@@ -142,7 +144,7 @@ export class AgentPlanExecutionCheck extends Guarantee {
         world,
         `${label}: ${machine.spec.name} fails the agent after only ${runs} attempts at a step`,
       );
-    if (before !== null && !losesSyncedWrites(world, machine.spec.name)) {
+    if (before !== null) {
       const isKept = before.results.every(({ answer }, i) => record.results[i]?.answer.hash === answer.hash);
       const isOver = before.state !== BEGUN;
       const isMore = record.state !== before.state || record.results.length > before.results.length;

@@ -5,11 +5,12 @@ import type { ConsentFlow } from '../../people/consent/consent-flow.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { CLOCKS_APART_US, ownPeerOf } from '../support/node-conditions.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
 import { InternalCheck, labelOf, type Sent } from '../support/invariant.ts';
 import { BEGUN, CONSENT_REQUIRED, FAILED } from '../support/constants.ts';
-import { mayBeVoid } from '../support/salvages.ts';
+import { mayBeVoid } from '../fault-model/salvages.ts';
 
 /** Agent states, as encoded on the wire. */
 const DONE = 1;
@@ -21,6 +22,7 @@ const MOST_LISTED = 64;
 /** Checks a host's reports about an agent against its disk and the owner's requests (R4-6). */
 export class AgentStatusReportsCheck extends InternalCheck {
   readonly name = 'agents-told-true';
+  readonly holds = ALWAYS;
   override readonly subject = 'agents';
   readonly promise =
     'a host reports an agent’s state and results completely and only once they are on disk, also after a restart, and every final state has a cause';

@@ -1,6 +1,7 @@
 import { AGENT, STEP_RESULT } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, losesSyncedWrites, labelOf, type Sent, type Handled } from '../support/invariant.ts';
+import { withinModel } from '../fault-model/limits.ts';
+import { Guarantee, labelOf, type Sent, type Handled } from '../support/invariant.ts';
 
 interface Released {
   readonly hash: string;
@@ -10,6 +11,7 @@ interface Released {
 /** A step takes effect once despite crashes: every delivery of its result is identical (R4-6, R5.3-2). */
 export class AgentStepResultsCheck extends Guarantee {
   readonly name = 'agent-steps-once';
+  readonly holds = withinModel('agents');
   override readonly subject = 'agents';
   readonly promise =
     'an owner receives one result per agent step, from one host, computed from the agent’s input';
@@ -35,8 +37,7 @@ export class AgentStepResultsCheck extends Guarantee {
     const agent = world.owners.agentOf(envelope);
     if (agent === null || envelope.to < world.machines.length) return;
     const { host, step, answer } = envelope.body;
-    // A disk that loses synced writes can make the host repeat a step.
-    if (losesSyncedWrites(world, world.machines[host]?.spec.name ?? '')) return;
+
     const isByAdversary = [host, envelope.from].some(
       (node) => (world.machines[node]?.adversary ?? null) !== null,
     );

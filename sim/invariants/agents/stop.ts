@@ -1,10 +1,11 @@
 import { AGENT_STATE, AGENT_STOP, INFER, STORE, type Store } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf, losesSyncedWrites, type Handled, type Sent } from '../support/invariant.ts';
+import { hadAdversary } from '../fault-model/history.ts';
+import { withinModel } from '../fault-model/limits.ts';
+import { isSettled, isInService } from '../fault-model/settled.ts';
+import { Guarantee, labelOf, type Handled, type Sent } from '../support/invariant.ts';
 import { BEGUN } from '../support/constants.ts';
-import { hadAdversary } from '../support/exemptions.ts';
-import { isInService, isUndisturbed } from '../support/undisturbed.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
 
 /** A request to stop an agent at one host. It binds the host for one boot, or forever once the host reports the agent's end. */
@@ -19,6 +20,7 @@ interface Stop {
 /** A stop takes effect before the next step (R4-6). */
 export class AgentStopCheck extends Guarantee {
   readonly name = 'agents-stopped';
+  readonly holds = withinModel('agents');
   override readonly subject = 'agents';
   readonly promise =
     'a host never answers a stop request with a running agent, and no step starts after it has accepted the request or reported the agent’s end';
@@ -37,7 +39,7 @@ export class AgentStopCheck extends Guarantee {
     // A host rejects a stop from a node that it does not know as a member. Otherwise its next checkpoint shows acceptance.
     const isAccepted =
       recordOn(machine, keyOf(world, agent)) !== null &&
-      isUndisturbed(world, machine.cluster, world.nowUs) &&
+      isSettled(world, machine.cluster, world.nowUs) &&
       [machine, world.machines[envelope.from]].every(
         (one) => isInService(world, one) && one.cluster === machine.cluster,
       ) &&
@@ -65,8 +67,7 @@ export class AgentStopCheck extends Guarantee {
       if (state === BEGUN) return;
       const stop = this.stopOf(agent.index * world.machines.length + from);
       stop.life = machine.lives;
-      // After a crash, a disk that loses synced writes may forget that the agent ended.
-      stop.isSaid = !losesSyncedWrites(world, machine.spec.name);
+      stop.isSaid = true;
       return;
     }
     for (const asked of this.lineage.requestsOf(body.prompt.hash)) {

@@ -3,6 +3,7 @@ import type { DirectoryPart } from '../../../core/schema/registry-bodies.ts';
 import type { TestimonySum } from '../../../core/schema/standing-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
@@ -22,6 +23,7 @@ interface Due {
 /** Checks that index nodes repair each other's directories, including entries for unreachable nodes (R3-2, R4-3). */
 export class DirectoryAntiEntropyCheck extends InternalCheck {
   readonly name = 'directories-compared';
+  readonly holds = ALWAYS;
   readonly promise =
     'index nodes detect differences in their directories and trust testimonies by checksum, then exchange newer entries and proofs of equivocation';
   readonly watches = {

@@ -11,12 +11,14 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { acceptsFrom, ownPeerOf, READY, versionListed } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled } from '../support/invariant.ts';
 
 /** A directory is the CRDT merge of all the announcements that its index node has received (R3-2). */
 export class DirectoryMergeCheck extends InternalCheck {
   readonly name = 'directories-joined';
+  readonly holds = ALWAYS;
   readonly promise =
     'an index node lists every received announcement in that version or a later one, keeps last-heard times accurate, requests the manifest of an unknown sender, and quarantines exactly the nodes against which it has proof';
   readonly watches = {

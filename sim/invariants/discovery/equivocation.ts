@@ -2,6 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee, type Sent, type Handled } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
@@ -10,6 +11,7 @@ import { Announced } from './manifest-authenticity.ts';
 /** Checks that an index node stops listing a node that signed two manifests with one version (R4-3). */
 export class EquivocationCheck extends Guarantee {
   readonly name = 'quarantine-holds';
+  readonly holds = ALWAYS;
   readonly promise =
     'an index node never returns a node that it has seen equivocate, and quarantines no other node';
   readonly watches = {

@@ -5,14 +5,16 @@ import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import { MAX_DRIFT_PPM, readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { onceSettled, NEWS_US } from '../fault-model/limits.ts';
+import { quietForUs } from '../fault-model/settled.ts';
 import { DEAD, isAlive, isDraining, LEFT } from '../support/node-conditions.ts';
 import { deleteKeysBelow, InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { NOT_READY } from '../support/constants.ts';
 import { wasDemoted } from '../trust/attested-trust.ts';
 
-/** Slack for timing checks. Faults are observed only once a second, and a node runs late for a while after a fault. */
+/** Slack for timing checks.  */
 const LATE_US = 1_100_000;
-const AFTERMATH_US = 5_000_000;
+
 /** A cache smaller than this may have evicted the result that is needed. */
 const MANY = 32;
 
@@ -33,30 +35,20 @@ interface Memory {
 /** Checks how gateways and bridges query index nodes and cache the results (R3-1). */
 export class LookupCacheCheck extends InternalCheck {
   readonly name = 'recalled-true';
+  readonly holds = onceSettled();
   readonly promise =
     'when an index node times out, a caller skips it for a while, tries the others, then falls back on unexpired cached results, excluding nodes that have left or died';
   readonly watches = {
     handled: [kinds.FOUND, kinds.REFUSED, kinds.DIALLED, kinds.CANCEL],
     sent: [kinds.FIND, kinds.RUN, kinds.AGENT, kinds.CROSS],
     notes: [kinds.NOTE_OUTCOME],
-    ticks: true,
   } as const;
   private readonly memories = new WeakMap<Searcher, Memory>();
   /** Searches that have a lookup result or have already contacted a compute node or bridge. */
   private readonly settled = new WeakSet<Search>();
-  /** Time of the last observed fault, by node index. */
-  private readonly faultUs: number[] = [];
 
   /** Keyed by request and gateway: the index nodes known at the first lookup (`all`), and those queried so far (`asked`). */
   private readonly rounds = new Map<number, { readonly all: readonly Peer[]; readonly asked: Peer[] }>();
-
-  override onTick({ machines, nowUs }: World): void {
-    for (const { index, isUp, pauses, isHarmed, computer } of machines) {
-      // A slowed node also delays the nodes that share its cores.
-      const isHeldUp = computer !== null && machines.some((one) => one.computer === computer && one.isHarmed);
-      if (!isUp || pauses > 0 || isHarmed || isHeldUp) this.faultUs[index] = nowUs;
-    }
-  }
 
   override onHandled(world: World, envelope: Handled<LookupCacheCheck>): void {
     const { kind, from, attempt } = envelope;
@@ -229,7 +221,7 @@ export class LookupCacheCheck extends InternalCheck {
     if (before === undefined || before.untilUs < silentUs + LATE_US) return;
     const isSilent = nowUs > silentUs + LATE_US && nowUs < silentUs + indexRestUs - LATE_US / 10;
     const toldUs = memory.toldUs.get(search.want.model) ?? -Infinity;
-    const isAffected = nowUs - (this.faultUs[machine.index] ?? -Infinity) < AFTERMATH_US;
+    const isAffected = quietForUs(world, [machine]) < NEWS_US;
     const isHeard = (memory.answeredUs.get(index) ?? -Infinity) >= before.atUs;
     if (!isSilent || isHeard || isAffected || nowUs - toldUs > recallUs / 2 || maxRecalled < MANY) return;
     this.checked++;

@@ -5,11 +5,12 @@ import type { Offered } from '../../../core/schema/border-bodies.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hadAdversary } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { hasFixedTrust, surelyHasTrust, trustOf } from '../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
-import { hadAdversary } from '../support/exemptions.ts';
 
 /** Maximum numbers of compute nodes and bridges in one lookup result. */
 const MOST_NODES = 32;
@@ -36,6 +37,7 @@ interface HeartbeatLog {
 /** Checks the candidates that index nodes return for a lookup (R3-3, R3-4). */
 export class LookupResultsCheck extends InternalCheck {
   readonly name = 'discovery-true';
+  readonly holds = ALWAYS;
   readonly promise =
     'lookup results match each node’s last heartbeat and include every eligible node, and an index node removes only nodes that are gone';
   readonly watches = {

@@ -3,8 +3,9 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { FOUND, MANIFEST, ROWS, type Found } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { losesSyncedWrites, Guarantee, type Sent } from '../support/invariant.ts';
-import { hadNodeFault } from '../support/exemptions.ts';
+import { hadWrongClock, hasLostSyncedWrites } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
+import { Guarantee, type Sent } from '../support/invariant.ts';
 
 /** Epochs have a resolution of one second. */
 const EPOCH_US = 1_000_000;
@@ -12,6 +13,7 @@ const EPOCH_US = 1_000_000;
 /** Checks manifests against those that their nodes announced, because a node signs no others (R4-3). */
 export class ManifestAuthenticityCheck extends Guarantee {
   readonly name = 'manifests-authentic';
+  readonly holds = ALWAYS;
   readonly promise =
     'an index node offers and passes on only manifests that their nodes announced, and every changed manifest has a new version';
   readonly watches = { sent: [MANIFEST, ROWS, FOUND] } as const;
@@ -47,22 +49,18 @@ export class ManifestAuthenticityCheck extends Guarantee {
   }
 
   /** The first version after a restart must exceed all earlier ones, even if the disk was lost (R3-2). */
-  private checkOrder(
-    world: World,
-    { index, lives, spec, adversary }: Machine,
-    version: ManifestVersion,
-  ): void {
+  private checkOrder(world: World, machine: Machine, version: ManifestVersion): void {
+    const { index, lives, spec, adversary } = machine;
     const last = this.last[index];
     if (last?.life === lives) {
       if (isAbove(version, last.version)) last.version = version;
       return;
     }
-    this.last[index] = { life: lives, atUs: world.nowUs, version };
-    const isClockTrue = !hadNodeFault(world, spec.name, ['clock']);
-    if (last === undefined || adversary !== null || !isClockTrue || losesSyncedWrites(world, spec.name))
-      return;
+    this.last[index] = { life: lives, atUs: machine.anchorUs, version };
+    const isClockTrue = !hadWrongClock(world, machine);
+    if (last === undefined || adversary !== null || !isClockTrue || hasLostSyncedWrites(machine)) return;
     // A node with an empty disk takes its epoch from the wall clock, so two disk losses within a second share an epoch.
-    if (version.version === 1 && world.nowUs - last.atUs < EPOCH_US) return;
+    if (version.version === 1 && machine.anchorUs - last.atUs < EPOCH_US) return;
     this.checked++;
     if (!isAbove(version, last.version))
       this.violate(

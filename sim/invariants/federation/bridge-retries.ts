@@ -4,6 +4,8 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hadAdversary } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { isHonest } from '../support/node-conditions.ts';
 import {
   deleteKeysBelow,
@@ -15,7 +17,6 @@ import {
 } from '../support/invariant.ts';
 import { PEER, NO_ELIGIBLE_NODE } from '../support/constants.ts';
 import { wasDemoted } from '../trust/attested-trust.ts';
-import { hadAdversary } from '../support/exemptions.ts';
 
 /** `NOBODY` lists the error codes that mean there was no node to call. `NOBODY_ASKED` adds those that a called node returns. */
 const NOBODY: readonly number[] = [1, NO_ELIGIBLE_NODE, 5];
@@ -35,6 +36,7 @@ interface Outward {
 /** Checks how bridges forward and retry requests between clusters (R5.2-4, R5.3-1, R5.3-2). */
 export class BridgeRetriesCheck extends InternalCheck {
   readonly name = 'crossings-tried';
+  readonly holds = ALWAYS;
   readonly promise =
     'a bridge tries every reachable peer bridge that it may before it fails a request, accepts requests for exported models from any bridge of a peer, and never restarts an answered request';
   readonly watches = { handled: [CROSS], sent: [CROSS, WORKING, ANSWER, REFUSED], ticks: true } as const;

@@ -3,7 +3,9 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { ConditionTimers, PerBoot } from '../support/per-boot.ts';
 import { findTableFault } from './session-table.ts';
@@ -22,6 +24,7 @@ interface Heard {
 /** Checks the sessions between bridges, and the cluster records that they exchange (R5.1-5, R5.2-4). */
 export class BridgeSessionsCheck extends InternalCheck {
   readonly name = 'borders-told';
+  readonly holds = onceSettled();
   readonly promise =
     'bridges report the correct age and hop count of cluster records, keep exactly the records and sessions that their peerings need, track which are up, use only live sessions, and enforce a peering’s concurrency limit exactly';
   readonly watches = {

@@ -3,15 +3,18 @@ import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
 import { CLUSTER_NEWS, SESSION } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
+import { isSettled, isInService } from '../fault-model/settled.ts';
+import { hasDecided, AUTHORITY_CHANGES } from '../fault-model/votes.ts';
 import { findInForce, PEERED } from '../governance/decision-logs.ts';
 import { Guarantee, type Sent } from '../support/invariant.ts';
 import { LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
-import { AUTHORITY_CHANGES, hasProposed, isInService, isUndisturbed } from '../support/undisturbed.ts';
 import { presentTimes } from '../trust/written-rulings.ts';
 
 /** Checks the cluster records and session heartbeats that bridges send against what operators signed (R5.1-5, R5.2-4). */
 export class ClusterRecordsCheck extends Guarantee {
   readonly name = 'records-authentic';
+  readonly holds = ALWAYS;
   readonly promise =
     'a bridge passes on each cluster’s record as its operators signed it, and has sessions with exactly the bridges of peered clusters';
   readonly watches = { sent: [CLUSTER_NEWS, SESSION], handled: [SESSION] } as const;
@@ -38,9 +41,9 @@ export class ClusterRecordsCheck extends Guarantee {
     const bridge = machines[to];
     if (sender === undefined || bridge === undefined) return;
     const isSteady = (one: Machine): boolean =>
-      isUndisturbed(world, one.cluster, sinceUs) &&
+      isSettled(world, one.cluster, sinceUs) &&
       isInService(world, one) &&
-      !hasProposed(world, one.cluster, [...AUTHORITY_CHANGES, 'peering']);
+      !hasDecided(world, one.cluster, [...AUTHORITY_CHANGES, 'peering']);
     const isPeered = [0, nowUs + LATE_US].every(
       (atUs) => peerings.inForce(sender.spec.cluster, bridge.spec.cluster, atUs)?.version === 1,
     );

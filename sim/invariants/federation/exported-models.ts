@@ -1,11 +1,13 @@
 import { PEERING, RUN } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee, labelOf, type Handled } from '../support/invariant.ts';
 import { KnownPeerings } from './peering-history.ts';
 
 /** Checks cross-cluster requests against the peerings that operators signed, regardless of what bridges believe (R5.2-4). */
 export class ExportedModelsCheck extends Guarantee {
   readonly name = 'exports-honoured';
+  readonly holds = ALWAYS;
   readonly promise =
     'another cluster computes a request only if a peering in force exports the model to the user’s home cluster';
   readonly watches = { handled: [RUN, PEERING] };

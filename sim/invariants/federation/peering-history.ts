@@ -3,8 +3,8 @@ import type { PEERING } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { SignedPeering } from '../../base/peerings.ts';
 import type { World } from '../../world/world.ts';
+import { hadWrongClock } from '../fault-model/history.ts';
 import { SKEW_US } from '../support/constants.ts';
-import { hadNodeFault } from '../support/exemptions.ts';
 import { longestDeadlineUs } from '../support/node-conditions.ts';
 
 /** A peering update that operators sent to a bridge during one boot. */
@@ -33,7 +33,7 @@ export class KnownPeerings {
 
   /** Returns true if the bridge's cluster may still run `model` for cluster `to`. */
   isExported(world: World, bridge: Machine, to: string, model: string): boolean {
-    const slackUs = hadNodeFault(world, bridge.spec.name, ['clock']) ? SKEW_US : 0;
+    const slackUs = hadWrongClock(world, bridge) ? SKEW_US : 0;
     // A request that crossed under a valid peering may run until its deadline.
     const requestUs = longestDeadlineUs(world);
     const own = bridge.spec.cluster;

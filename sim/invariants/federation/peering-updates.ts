@@ -4,14 +4,16 @@ import type { Agreement } from '../../../core/peering/agreements.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hadAdversary } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { acceptsFrom, READY } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
-import { hadAdversary } from '../support/exemptions.ts';
 
 /** Checks that bridges apply and pass on changes to peerings and export lists (R5.2-4). */
 export class PeeringUpdatesCheck extends InternalCheck {
   readonly name = 'peerings-kept';
+  readonly holds = ALWAYS;
   readonly promise =
     'a bridge applies the latest signed peering on receipt, forwards it to bridges with an older one, and announces its cluster’s exports with a new version for each change';
   readonly watches = {

@@ -1,10 +1,12 @@
 import { ANSWER, CROSS, FIND, RUN, WORKING } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee, labelOf, type Handled, type Sent } from '../support/invariant.ts';
 
 /** Checks that a request crosses at most one border between clusters (R5.2-4). */
 export class SingleCrossingCheck extends Guarantee {
   readonly name = 'one-crossing';
+  readonly holds = ALWAYS;
   readonly promise =
     'a request crosses at most one border, from a bridge of the user’s home cluster to another bridge';
   readonly watches = { handled: [CROSS], sent: [ANSWER, FIND, RUN, WORKING] };

@@ -1,6 +1,6 @@
 import type { World } from '../../world/world.ts';
-import { SECOND_US } from '../support/node-conditions.ts';
-import { writtenLogs, exceedsFaultBound, type WrittenLog } from './decision-logs.ts';
+import { withinModel } from '../fault-model/limits.ts';
+import { writtenLogs, type WrittenLog } from './decision-logs.ts';
 import { Guarantee } from '../support/invariant.ts';
 
 /** The first entry seen after a given predecessor, and the node that held it. */
@@ -12,12 +12,13 @@ interface First {
 /** Nodes agree on the decision log even across a network partition (R8.2-5). */
 export class DecisionAgreementCheck extends Guarantee {
   readonly name = 'one-decision';
+  readonly holds = withinModel('decisions');
   override readonly subject = 'decisions';
   readonly promise = 'nodes never hold different decisions at the same position of a decision log';
   readonly watches = { ticks: true } as const;
   /** Keyed by scope and preceding entry, so that a fork is reported once and not at every later height. */
   private readonly firsts = new Map<string, First>();
-  private readonly seenUs = new Map<string, number>();
+
   /** The height and head up to which each log has been checked, by node and scope. */
   private readonly seen = new Map<string, { readonly height: number; readonly head: string }>();
 
@@ -41,23 +42,16 @@ export class DecisionAgreementCheck extends Guarantee {
     const before = names[height - 1] ?? '';
     const entry = names[height];
     const node = machine.spec.name;
-    if (!this.seenUs.has(entry)) this.seenUs.set(entry, world.nowUs);
+
     const first = this.firsts.get(`${scope.name} ${before}`);
     if (first === undefined) {
       this.firsts.set(`${scope.name} ${before}`, { entry, by: node });
       return;
     }
     this.checked++;
-    // Faults from before the preceding entry was decided cannot excuse this fork.
-    const sinceUs = Math.max(0, (this.seenUs.get(before) ?? 0) - SECOND_US);
     if (first.entry === entry) return;
-    // Operators may have moved their validators since the founding.
-    const voters = world.writtenDecisions.votersOn(machine, scope, height);
-    const validators = world.machines
-      .filter(({ peer }) => voters.some(({ teller }) => teller === world.identities.idOf(peer)))
-      .map(({ spec }) => spec.name);
-    if (exceedsFaultBound(world, scope, sinceUs, height === 0 ? undefined : validators)) return;
-    this.violate(
+    this.violateFor(
+      { by: scope.cluster ?? scope.name },
       world,
       `${node} and ${first.by} hold different decisions at height ${height} of ${scope.name}`,
     );

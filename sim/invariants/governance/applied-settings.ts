@@ -3,7 +3,8 @@ import type { ParameterName } from '../../../core/schema/parameters.ts';
 import type { Effect, DecidedEffects } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
 import {
   APPROVED,
   CHANGED_PARAMETER,
@@ -37,6 +38,7 @@ const ROLES = [
 /** Checks that each node's configuration follows the decisions in force (R8.2-3, R8.2-4, R8.2-6, R8.2-7). */
 export class AppliedSettingsCheck extends InternalCheck {
   readonly name = 'decisions-applied';
+  readonly holds = onceSettled();
   override readonly subject = 'decisions';
   readonly promise =
     'a node’s voting rules follow from its decision logs, and its configuration from its cluster’s decisions, then its council’s, then its operator’s settings';

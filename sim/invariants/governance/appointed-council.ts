@@ -2,9 +2,10 @@ import type { Entry } from '../../../core/governance/documents/documents.ts';
 import type { Effect } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
 import { NEVER_US } from '../support/constants.ts';
 import { Guarantee } from '../support/invariant.ts';
-import { healthyForUs } from '../support/node-conditions.ts';
 import { writtenBy } from '../support/written-records.ts';
 import { DECLARED, JOINED, PASSED, SEATED, UNSEATED, writtenLogs, type WrittenLog } from './decision-logs.ts';
 
@@ -15,6 +16,7 @@ const LEFT = 'left';
 /** Checks the seats and majorities of a council in which each cluster appoints one seat (R8.2-11). */
 export class AppointedCouncilCheck extends Guarantee {
   readonly name = 'seats-appointed';
+  readonly holds = ALWAYS;
   override readonly subject = 'decisions';
   readonly promise =
     'an appointed council decides only with more than half of all seats, or of a model’s reviewers; a cluster’s seat follows that cluster’s own decisions to appoint and to leave';

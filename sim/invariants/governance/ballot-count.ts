@@ -2,6 +2,7 @@ import type { Ballot, Decision, Entry, Proposal } from '../../../core/governance
 import type { Track } from '../../../core/governance/documents/tracks.ts';
 import type { Ids, Peer } from '../../../core/kernel/peers.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import {
   GOVERNANCE_SUBMIT,
   CONFIRMED,
@@ -26,6 +27,7 @@ const REVIEWERS = 5;
 /** Recounts each decision from the ballots that operators really cast (R8.2-1, R8.2-2, R8.2-5, R8.2-8, R8.2-9). */
 export class BallotCountCheck extends Guarantee {
   readonly name = 'ballots-counted';
+  readonly holds = ALWAYS;
   override readonly subject = 'decisions';
   readonly promise =
     'a decision counts each ballot that a quorum of validators received in time exactly once, includes those ballots, and carries the validators’ median date';

@@ -3,6 +3,7 @@ import type { Track } from '../../../core/governance/documents/tracks.ts';
 import type { Ids } from '../../../core/kernel/peers.ts';
 import type { DecidedSettings } from '../../people/governance/expected-settings.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { newlyReadLogs, type ReadLog } from './decision-logs.ts';
 import { Guarantee } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
@@ -30,6 +31,7 @@ const NAMES = new Map<number, ChangeName>([
  */
 export class CharterRulesCheck extends Guarantee {
   readonly name = 'rules-followed';
+  readonly holds = ALWAYS;
   override readonly subject = 'decisions';
   readonly promise =
     'the electorate, the validators, the voting rules and each decision’s period of validity follow from the charter and the decision log';

@@ -2,6 +2,7 @@ import type { Change } from '../../../core/governance/documents/changes.ts';
 import type { Entry } from '../../../core/governance/documents/documents.ts';
 import type { Effect } from '../../../core/governance/rules/rules.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { ELECTED, newlyReadLogs, PASSED, SEATED, UNSEATED, type ReadLog } from './decision-logs.ts';
 import { Guarantee } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
@@ -16,6 +17,7 @@ const RULED = 15;
 /** Checks the seats, terms and recalls that operators see in a region's log against the ballots that nodes stored (R8.2-9). */
 export class CouncilSeatsCheck extends Guarantee {
   readonly name = 'seats-filled';
+  readonly holds = ALWAYS;
   override readonly subject = 'decisions';
   readonly promise =
     'a region fills all its council seats while candidates remain, each for the correct term, with the candidates that its ballots elect';

@@ -3,7 +3,9 @@ import type { Governance } from '../../../core/governance/state.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, isHonest, acceptsFrom, SECOND_US } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { isHonest, acceptsFrom, SECOND_US } from '../support/node-conditions.ts';
 import {
   GOVERNANCE_SUBMIT,
   decidingNodes,
@@ -41,6 +43,7 @@ interface Owed {
 /** Checks the gossip of governance documents. A ballot that reaches the validators late is not counted (R8.2-2, R8.2-5). */
 export class DecisionGossipCheck extends InternalCheck {
   readonly name = 'decisions-told';
+  readonly holds = onceSettled();
   override readonly subject = 'decisions';
   readonly promise =
     'nodes forward governance documents and repair the differences that anti-entropy reveals; across clusters, they compare only regional and council decisions';

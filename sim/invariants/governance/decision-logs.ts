@@ -8,7 +8,6 @@ import type { Voters } from '../../people/governance/voters.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
-import { losesSyncedWrites, mayLoseData } from '../support/invariant.ts';
 import { writtenLogOf } from '../support/written-records.ts';
 import type { DecisionLog, Effect } from '../../people/governance/expected-settings.ts';
 import { flatMap } from '../support/lists.ts';
@@ -116,38 +115,6 @@ export function findInForce(
   wallUs: number,
 ): Effect | undefined {
   return effects.findLast((one) => one.what === what && one.name + one.whom === name && isOn(one, wallUs));
-}
-
-/**
- * Returns true if validator faults since `sinceUs` exceed what consensus tolerates (R8.2-5). Byzantine validators and
- * lost disks both count. Up to three validators tolerate one lost disk and no Byzantine node. `tellers` names the
- * validators, by default the founding ones.
- */
-export function exceedsFaultBound(
-  world: World,
-  scope: Scope,
-  sinceUs: number,
-  validators: readonly string[] = scope.governance.tellers,
-): boolean {
-  // Removing operators lowers the number of faults that the others tolerate.
-  const size = Math.min(
-    validators.length,
-    ...world.own.map((one) => {
-      const next = writtenLogOf(one, scope)?.chain.names.length;
-      return next === undefined ? Infinity : world.writtenDecisions.votersOn(one, scope, next).length;
-    }),
-  );
-  const machines = world.machines.filter(({ spec }) => validators.includes(spec.name));
-  const adversaries = machines.filter(({ adversary }) => adversary !== null).length;
-  const forgetful = machines.filter((one) => one.adversary === null && one.diskLostUs >= sinceUs).length;
-  // A single validator loses its state with any disk fault.
-  if (size === 1) return adversaries + forgetful > 0 || validators.some((name) => mayLoseData(world, name));
-  // In a set of up to three, validators trust their disks, so a validator whose disk lost synced writes may sign twice.
-  const isMisled = machines.some(
-    ({ spec, diskLostUs }) => diskLostUs >= sinceUs && losesSyncedWrites(world, spec.name),
-  );
-  if (size <= 3) return adversaries > 0 || isMisled || forgetful > 1;
-  return 3 * (adversaries + forgetful) >= size;
 }
 
 /**

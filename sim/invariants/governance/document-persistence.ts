@@ -4,6 +4,8 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hasLostPart, hadFullDisk } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { acceptsFrom, READY } from '../support/node-conditions.ts';
 import {
   APPROVED,
@@ -18,7 +20,7 @@ import {
   GOVERNANCE_GOSSIP,
   type Holding,
 } from './decision-logs.ts';
-import { hadFullDisk, InternalCheck, mayLoseData, type Handled } from '../support/invariant.ts';
+import { InternalCheck, type Handled } from '../support/invariant.ts';
 
 /** Limits per operator: open proposals, and conflicting versions of any other document. */
 const MOST_PROPOSALS = 8;
@@ -50,6 +52,7 @@ interface Received {
 /** Checks that nodes keep proposals and ballots until they are decided, or else votes would be lost (R8.2-2, R8.2-5). */
 export class DocumentPersistenceCheck extends InternalCheck {
   readonly name = 'documents-kept';
+  readonly holds = ALWAYS;
   override readonly subject = 'decisions';
   readonly promise =
     'a node keeps each document about an open proposal until the proposal is decided, and then keeps the decision, across restarts';
@@ -130,7 +133,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
     else if (chain.names.includes(before.head)) this.lookForStale(world, machine, held);
     else return;
     const isSame = before.boot === bootCount;
-    if (!isSame && (!before.isCharterStored || mayLoseData(world, machine.spec.name))) return;
+    if (!isSame && (!before.isCharterStored || hasLostPart(machine))) return;
     const there = new Sorted(open);
     for (const [name, document] of before.open) {
       if (open.has(name) || !(isOfHead || outlastsEntries(held, name, document))) continue;
@@ -149,9 +152,10 @@ export class DocumentPersistenceCheck extends InternalCheck {
   }
 
   /** Checks that a node drops decided documents, because they take space that undecided documents need. */
-  private lookForStale(world: World, { spec, platter }: Machine, { archive }: Governance): void {
+  private lookForStale(world: World, machine: Machine, { archive }: Governance): void {
+    const { spec, platter } = machine;
     const { chain, open } = archive;
-    if (mayLoseData(world, spec.name) || hadFullDisk(world, spec.name) || platter.writes.length > 0) return;
+    if (hasLostPart(machine) || hadFullDisk(world, machine) || platter.writes.length > 0) return;
     for (const [name, { proposal, ballot, poll, offer, vote }] of open) {
       const outcome = chain.outcomes.get(proposal === null ? ((ballot ?? poll)?.proposal ?? '') : name);
       const isCounted = outcome !== undefined && (outcome !== EXTENDED || poll?.isEarly === true);
@@ -163,7 +167,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
   /** Checks that the latest decision is on disk, unless a write is pending. */
   private lookForDecision(world: World, machine: Machine, { key, name: of }: Scope, height: number): void {
     const { spec, node, platter } = machine;
-    if (height === 0 || node.features.writes !== null || mayLoseData(world, spec.name)) return;
+    if (height === 0 || node.features.writes !== null || hasLostPart(machine)) return;
     this.checked++;
     if (!platter.records.has(`governance/${key}/decision/${String(height).padStart(6, '0')}`))
       this.violate(world, `${spec.name} applies decision ${height} of ${of}, which is not on its disk`);

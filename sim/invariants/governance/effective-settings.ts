@@ -6,9 +6,11 @@ import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { DecidedEffects } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadNodeFault } from '../support/exemptions.ts';
+import { hadWrongClock } from '../fault-model/history.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
 import { Guarantee } from '../support/invariant.ts';
-import { healthyForUs, isHonest, LATE_US } from '../support/node-conditions.ts';
+import { isHonest, LATE_US } from '../support/node-conditions.ts';
 import { ConditionTimers, PerBoot } from '../support/per-boot.ts';
 import { CHANGED_PARAMETER, EXPORTED, findInForce, JOINED, LIMITED, PEERED } from './decision-logs.ts';
 
@@ -23,6 +25,7 @@ const PREFIXES = new Map([
 /** Compares the settings that nodes report with the decisions that they have written (R8.2-3, R8.2-4, R8.2-6, R8.2-7). */
 export class EffectiveSettingsCheck extends Guarantee {
   readonly name = 'decisions-act';
+  readonly holds = onceSettled();
   override readonly subject = 'decisions';
   readonly promise =
     'a node puts its cluster’s decisions on parameters, limits, exports and peerings into force, before its council’s, each for exactly its period of validity, and reports each change';
@@ -44,7 +47,7 @@ export class EffectiveSettingsCheck extends Guarantee {
       if (effects.own.length === 0 || !isHonest(machine)) continue;
       // Setting a clock back neither suspends a decision nor revives an expired one.
       const isSteady =
-        healthyForUs(world, machine) > LATE_US && !hadNodeFault(world, name, ['clock'], machine.anchorUs);
+        healthyForUs(world, machine) > LATE_US && !hadWrongClock(world, machine, machine.anchorUs);
       const fault = isSteady ? this.findFault(machine, effects, wallUs) : '';
       if (this.wrong.lastUs(world, name, fault) >= LATE_US) this.violate(world, `${name} ${fault}`);
     }

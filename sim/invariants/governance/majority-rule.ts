@@ -1,5 +1,6 @@
 import type { Change } from '../../../core/governance/documents/changes.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee } from '../support/invariant.ts';
 import {
   APPROVED,
@@ -19,6 +20,7 @@ const ROUTINE: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVE
 /** Checks that no track of a charter with `safeguards` lets a minority take control (R8.2-1). */
 export class MajorityRuleCheck extends Guarantee {
   readonly name = 'majority-rule';
+  readonly holds = ALWAYS;
   override readonly subject = 'decisions';
   readonly promise =
     'under a charter with safeguards, a change of who controls the cluster passes only with yes votes from more than half of all operators';

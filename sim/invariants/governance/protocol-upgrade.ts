@@ -1,7 +1,8 @@
 import type { Change } from '../../../core/governance/documents/changes.ts';
 import type { Rfc } from '../../../core/governance/councils/rfcs.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
 import {
   ASKED_CLUSTER,
   CHANGED_PROTOCOL,
@@ -30,6 +31,7 @@ interface Since {
 /** Checks when protocol upgrades take effect, by replaying the council's log (R8.2-1). */
 export class ProtocolUpgradeCheck extends InternalCheck {
   readonly name = 'protocol-agreed';
+  readonly holds = onceSettled();
   override readonly subject = 'decisions';
   readonly promise =
     'nodes enable a protocol change once the council has approved it, no objection remains, enough implementations exist and four fifths of the clusters are ready';

@@ -1,14 +1,15 @@
 import type { Appointment, Proposal } from '../../../core/governance/documents/documents.ts';
 import type { World } from '../../world/world.ts';
-import { hadNodeFault } from '../support/exemptions.ts';
-import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
+import { hadWrongClock } from '../fault-model/history.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs, isSettled } from '../fault-model/settled.ts';
+import { SECOND_US } from '../support/node-conditions.ts';
 import { decidingNodes, EXTENDED, isAppointed, isFollowedBy, type Holding } from './decision-logs.ts';
 import { InternalCheck } from '../support/invariant.ts';
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { isQuorum, delegationKeyOf, ballotKeyOf } from './recount.ts';
 import { findList, findStep, overOf, UNVOTED, type Duty } from './validator-duties.ts';
 import { flatMap } from '../support/lists.ts';
-import { isUndisturbed } from '../support/undisturbed.ts';
 
 /** Time to store and sign a vote, and time to wait for another validator's proposed entry. */
 const PROMPT_US = 2 * SECOND_US;
@@ -17,6 +18,7 @@ const OFFER_US = 2 * SECOND_US;
 /** Checks that validators take each consensus step in time (R8.2-5). */
 export class ValidatorLivenessCheck extends InternalCheck {
   readonly name = 'tellers-prompt';
+  readonly holds = onceSettled();
   override readonly subject = 'decisions';
   readonly promise =
     'a validator lists ballots on time, votes within seconds of having everything that a decision needs, and advances through steps and rounds until it is made';
@@ -37,13 +39,13 @@ export class ValidatorLivenessCheck extends InternalCheck {
         // A fork halts consensus until operators resolve it.
         documents.every(({ decision }) => decision?.entry.before !== chain.head);
       // A validator that is waiting for a date does not notice a clock jump immediately.
-      const isOff = hadNodeFault(world, machine.spec.name, ['clock']);
+      const isOff = hadWrongClock(world, machine);
       this.check(world, holding, 'list', isAble && !isOff ? findList(world, holding, seat.operator) : null);
       // A sole validator that has lost its state must first hear from every member.
       const mayWait =
         chain.electorate.length === 1 &&
         held.closing?.wholeFrom === null &&
-        !isUndisturbed(world, machine.cluster, world.nowUs);
+        !isSettled(world, machine.cluster, world.nowUs);
       const what =
         isAble && !mayWait && machine.node.features.writes === null ? findDue(world, holding) : null;
       const hasVoted = documents.some(({ vote }) => vote?.operator === seat.operator);

@@ -10,15 +10,10 @@ import { SIGN, STORE, type Store } from '../../../core/schema/kinds.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadNodeFault } from '../support/exemptions.ts';
-import {
-  DECLARED,
-  decidingNodes,
-  EXTENDED,
-  exceedsFaultBound,
-  NONE,
-  GOVERNANCE_GOSSIP,
-} from './decision-logs.ts';
+import { hadWrongClock } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
+import { exceedsValidatorLimit } from '../fault-model/validators.ts';
+import { DECLARED, decidingNodes, EXTENDED, NONE, GOVERNANCE_GOSSIP } from './decision-logs.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { isQuorum } from './recount.ts';
 
@@ -55,6 +50,7 @@ interface ValidatorState {
 /** Checks the rules that each validator must follow for consensus to be safe (R8.2-5). */
 export class ValidatorSafetyCheck extends InternalCheck {
   readonly name = 'tellers-true';
+  readonly holds = ALWAYS;
   override readonly subject = 'decisions';
   readonly promise =
     'a validator lists all its ballots after voting closes, with the current date, and votes for one entry per step, respecting locks and writing each vote to disk first';
@@ -218,7 +214,10 @@ export class ValidatorSafetyCheck extends InternalCheck {
     if (validator.isUnsure) return 'votes for an entry while it may have forgotten its earlier votes';
     const { votes, forgotten, sinceUs } = validator;
     const isSmall = held.archive.chain.electorate.length <= 3;
-    const known = isSmall || exceedsFaultBound(world, scope, sinceUs) ? votes : [...forgotten, ...votes];
+    const known =
+      isSmall || exceedsValidatorLimit(world, scope.cluster ?? scope.name, sinceUs)
+        ? votes
+        : [...forgotten, ...votes];
     const isOther = (one: Vote): boolean => isOfStep(one, vote) && one.entry !== vote.entry;
     const fault = known.some(isOther) ? 'votes for two entries at once' : findUnlocked(vote, votes, held);
     votes.push(vote);
@@ -264,7 +263,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
     // The node has just started and had the proposal on disk.
     if (!heard.has(ballotOf(held, name)) && seenBoot !== machine.bootCount) return null;
     const heardUs = heard.get(ballotOf(held, name)) ?? world.nowUs;
-    const isOff = hadNodeFault(world, machine.spec.name, ['clock']);
+    const isOff = hadWrongClock(world, machine);
     const openUs = wasExtended ? extensionUs : wholeUs;
     const owedUs = Math.max(openUs / 2, openUs - NEWS_US) - LOOK_US;
     return isOff || world.nowUs >= heardUs + owedUs ? null : 'closes a vote that it has only just learned of';

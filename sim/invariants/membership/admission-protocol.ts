@@ -5,14 +5,13 @@ import type { Join } from '../../../core/membership/affiliation-bodies.ts';
 import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hadInnerLinkFault } from '../fault-model/history.ts';
+import { onceSettled, REPAIR_US, NEWS_US } from '../fault-model/limits.ts';
+import { quietForUs } from '../fault-model/settled.ts';
 import { isAdmissionValidAt, isHonest } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { SKEW_US } from '../support/constants.ts';
-
-/** Time for a renewal to spread in a healthy cluster, and time for the effects of a fault to pass. */
-const NEWS_US = 15_000_000;
-const AFTERMATH_US = 60_000_000;
 
 /** A ticket that a sponsor issued to an applicant during one boot. */
 interface Ticket {
@@ -29,6 +28,7 @@ interface Ticket {
 /** Checks applications, admission tickets and renewals (R5.1-2). */
 export class AdmissionProtocolCheck extends InternalCheck {
   readonly name = 'admissions-told';
+  readonly holds = onceSettled();
   readonly promise =
     'applicants show their tickets to operators, a sponsor keeps tickets for the signing period and admits an applicant once enough have signed, and renewals reach members in time';
   readonly watches = {
@@ -45,9 +45,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
   private approved: { readonly event: number; readonly by: Peer; readonly ticket: string } | null = null;
   /** For each node: when its own admission ends, and since when it has known that. */
   private readonly terms: { readonly untilWallUs: number; readonly sinceUs: number }[] = [];
-  /** Time of the last observed fault, by node. `linkFaultUs` has the same for each cluster's links. */
-  private readonly faultUs: number[] = [];
-  private readonly linkFaultUs: number[] = [];
+  /** When each node was last outside its cluster. */
+  private readonly outsideUs: number[] = [];
 
   private readonly owed = new PendingReplies();
   /** The event in which a member receives an application that it must accept. */
@@ -167,12 +166,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
     }
     const { clusters } = world.scenario;
     if (clusters.every(({ operators }) => operators?.termUs === undefined)) return;
-    clusters.forEach((_, i) => {
-      if (world.network.link(i, i).harms.length > 0) this.linkFaultUs[i] = world.nowUs;
-    });
-    for (const { index, node, isUp, pauses, isHarmed, adversary } of world.machines) {
-      if (!isUp || pauses > 0 || isHarmed || adversary !== null || node.membership === null)
-        this.faultUs[index] = world.nowUs;
+    for (const { index, node } of world.machines) {
+      if (node.membership === null) this.outsideUs[index] = world.nowUs;
       const certificates = [node.affiliation?.certificate, node.config.certificate];
       const untilWallUs = Math.max(...certificates.map((one) => one?.untilWallUs ?? 0));
       if (this.terms[index]?.untilWallUs !== untilWallUs)
@@ -186,11 +181,15 @@ export class AdmissionProtocolCheck extends InternalCheck {
     const about = world.machines[chosen];
     const term = this.terms[chosen];
     if (chosen === from || about === undefined || term === undefined) return;
-    const isAffected = [by, about].some((one) => this.hadRecentFault(world, one));
+    const sinceUs = world.nowUs - REPAIR_US;
+    const isAffected =
+      quietForUs(world, [by, about]) < REPAIR_US ||
+      hadInnerLinkFault(world, by.spec.cluster, sinceUs) ||
+      [by, about].some(({ index }) => this.outsideUs[index] > sinceUs);
     if (isAffected || world.nowUs - term.sinceUs < NEWS_US) return;
     // Operators voted to remove the node. Allow for fast clocks.
     if ([0, SKEW_US].some((us) => world.settlements.isRemoved(about, world.nowUs + us))) return;
-    if (missedRenewal(world, by, about)) return;
+
     this.checked++;
     const wallUs = world.stepper.clockOf(by).wallUs;
     const hasNews = world.nowUs - term.sinceUs >= NEWS_US + by.node.config.parameters.syncUs;
@@ -203,11 +202,6 @@ export class AdmissionProtocolCheck extends InternalCheck {
 
   private termOf({ settlements, nowUs }: World, machine: Machine): string {
     return JSON.stringify(settlements.termAt(machine, WALL_EPOCH_US + nowUs));
-  }
-
-  private hadRecentFault({ nowUs }: World, { index, cluster }: Machine): boolean {
-    const lastUs = Math.max(this.faultUs[index] ?? -Infinity, this.linkFaultUs[cluster] ?? -Infinity);
-    return nowUs - lastUs < AFTERMATH_US;
   }
 }
 
@@ -236,17 +230,4 @@ function isOpen({ machines, nowUs }: World, { sponsor, life, untilUs }: Ticket):
 
 function isSigned({ machines, scenario }: World, { sponsor, signers }: Ticket): boolean {
   return signers.size >= (scenario.clusters[machines[sponsor].cluster].operators?.threshold ?? 1);
-}
-
-/** Returns true if former operators renewed a member, and a node's board lacks that batch. The node must assume backdating. */
-function missedRenewal({ boards, settlements, stepper }: World, by: Machine, about: Machine): boolean {
-  const certificate = about.node.affiliation?.certificate;
-  if (boards === null || !certificate) return false;
-  const sinceWallUs = settlements.termAt(by, stepper.clockOf(by).wallUs)?.sinceWallUs ?? 0;
-  return (
-    certificate.fromWallUs < sinceWallUs &&
-    !boards.replicas[by.index].board.complete.some(
-      ({ terms }) => terms.untilWallUs === certificate.untilWallUs,
-    )
-  );
 }

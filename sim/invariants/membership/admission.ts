@@ -5,7 +5,9 @@ import { codeOf } from '../../../core/wording/reason.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadFullDisk, Guarantee, type Handled, type Sent } from '../support/invariant.ts';
+import { hasLostData, hadFullDisk } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
+import { Guarantee, type Handled, type Sent } from '../support/invariant.ts';
 import { NOT_ADMITTED, SKEW_US } from '../support/constants.ts';
 import { longestDeadlineUs, parameterRangesOf } from '../support/node-conditions.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
@@ -27,6 +29,7 @@ const MOST_OFF_US = SKEW_US / 2;
 /** Checks membership against the simulator's own record of which nodes operators have admitted, and until when (R5.1-2). */
 export class MemberAdmissionCheck extends Guarantee {
   readonly name = 'admission-honoured';
+  readonly holds = ALWAYS;
   readonly promise =
     'only a node with a current admission from the cluster’s operators is treated as a member or serves requests, and a new admission is valid everywhere at once';
   readonly watches = {
@@ -169,7 +172,7 @@ export class MemberAdmissionCheck extends Guarantee {
     const [{ warmUs, forgetUs }] = parameterRangesOf(world);
     // A node that has lost its member list and hears nothing during warm-up assumes that it is alone.
     const isLong = world.nowUs > machine.anchorUs + warmUs;
-    if (isLong && (machine.diskLostUs >= 0 || hadFullDisk(world, machine.spec.name))) return;
+    if (isLong && (hasLostData(machine) || hadFullDisk(world, machine))) return;
     // A seed may have met all members individually, and forgotten one after a long absence.
     if (world.nowUs > machine.anchorUs + forgetUs) return;
     if (this.taught.get(machine.index) !== machine.lives)

@@ -5,10 +5,11 @@ import { kindOf } from '../../../core/schema/kinds.ts';
 import type { Term } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hadWrongClock } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { SKEW_US } from '../support/constants.ts';
 import { Guarantee, type Sent } from '../support/invariant.ts';
 import { worldPeerOf } from '../support/node-conditions.ts';
-import { hadNodeFault } from '../support/exemptions.ts';
 import { termAt } from '../support/written-membership.ts';
 
 const DOCUMENTS = kindOf('ANNOUNCE', 23);
@@ -18,6 +19,7 @@ const LATE_US = 1_000_000;
 /** Checks each node's stored board and the documents supplied from it against the simulator's record of the operators' signatures (R8.2-3). */
 export class BoardSignaturesCheck extends Guarantee {
   readonly name = 'boards-signed';
+  readonly holds = ALWAYS;
   readonly promise =
     'an admission, a peering or its end takes effect on a node only if enough operators have signed it, not counting those whose removal the node knows';
   readonly watches = { sent: [DOCUMENTS] };
@@ -125,7 +127,7 @@ function isQuorum({ operators, threshold }: Term, signers: ReadonlySet<string> |
 /** Returns the terms that the node may regard as current. After a clock jump, it may be early or late by the skew. */
 function currentTerms(world: World, machine: Machine): Term[] {
   const { wallUs } = world.stepper.clockOf(machine);
-  const skewUs = hadNodeFault(world, machine.spec.name, ['clock']) ? SKEW_US : 0;
+  const skewUs = hadWrongClock(world, machine) ? SKEW_US : 0;
   const terms = [termAt(world, machine, wallUs + skewUs)];
   while (terms[0].sinceWallUs > wallUs - skewUs - LATE_US)
     terms.unshift(termAt(world, machine, terms[0].sinceWallUs - 1));

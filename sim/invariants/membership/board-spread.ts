@@ -1,8 +1,10 @@
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { isSettled, isInService } from '../fault-model/settled.ts';
+import { hasDecided, AUTHORITY_CHANGES } from '../fault-model/votes.ts';
 import { Guarantee } from '../support/invariant.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
-import { AUTHORITY_CHANGES, hasProposed, isInService, isUndisturbed } from '../support/undisturbed.ts';
 
 /** The deadlines for a second disk and for all disks. */
 const DEADLINES_US = [5 * SECOND_US, 120 * SECOND_US];
@@ -10,8 +12,9 @@ const DEADLINES_US = [5 * SECOND_US, 120 * SECOND_US];
 /** Compares the signatures that operators have given with the boards on the members' disks (R5.1-2). */
 export class BoardSpreadCheck extends Guarantee {
   readonly name = 'signatures-spread';
+  readonly holds = onceSettled();
   readonly promise =
-    'in an undisturbed cluster, an operator’s signature of an admission, renewal or peering is on a second node’s disk within five seconds, and on every member’s within two minutes';
+    'in a settled cluster, an operator’s signature of an admission, renewal or peering is on a second node’s disk within five seconds, and on every member’s within two minutes';
   readonly watches = { ticks: true } as const;
   /** The number of signatures that have been checked against each deadline. */
   private readonly done = [0, 0];
@@ -24,7 +27,7 @@ export class BoardSpreadCheck extends Guarantee {
       while ((given.at(this.done[stage])?.atUs ?? Infinity) + withinUs <= nowUs) {
         const { machine, signature, atUs } = given[this.done[stage]++];
         const { cluster, spec } = machine;
-        if (!isUndisturbed(world, cluster, atUs) || hasProposed(world, cluster, AUTHORITY_CHANGES)) continue;
+        if (!isSettled(world, cluster, atUs) || hasDecided(world, cluster, AUTHORITY_CHANGES)) continue;
         const others = world.machines.filter((one) => one.cluster === cluster && one !== machine);
         const members = others.filter((one) => isInService(world, one));
         if (members.length === 0 || !isInService(world, machine)) continue;

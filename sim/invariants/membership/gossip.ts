@@ -5,6 +5,7 @@ import type { Membership } from '../../../core/membership/membership-state.ts';
 import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING, STORE } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { DEAD, isAdmissionValidAt, SUSPECT, updatesOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
@@ -22,6 +23,7 @@ const UNKNOWN = -1;
 /** A member table is the CRDT merge of all updates received (R5.2-2, R3-2). */
 export class MemberGossipCheck extends InternalCheck {
   readonly name = 'news-taken';
+  readonly holds = ALWAYS;
   readonly promise =
     'a member keeps and gossips the latest update about each other member, sends its table when checksums differ, and stores the members that it knows';
   readonly watches = {

@@ -5,6 +5,7 @@ import type { Node } from '../../../core/node/node-state.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { READY, isDraining, LEFT as HAS_LEFT, searchersOf, updatesOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Sent } from '../support/invariant.ts';
 
@@ -14,6 +15,7 @@ const DRAINING = 0;
 /** Checks that a leaving node drains its work and announces its departure (R5.1-3). */
 export class GracefulLeaveCheck extends InternalCheck {
   readonly name = 'leaving-done';
+  readonly holds = ALWAYS;
   readonly promise =
     'a leaving node accepts no new work, announces its departure in at least retransmitMult messages, and goes once it has drained its requests and pods or timed out';
   readonly watches = {

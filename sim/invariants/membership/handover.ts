@@ -3,7 +3,9 @@ import { JOIN, LEAVE, LEFT, STORE } from '../../../core/schema/kinds.ts';
 import { codeOf, type ReasonCode } from '../../../core/wording/reason.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, mayLoseData, type Sent } from '../support/invariant.ts';
+import { hasLostPart, hasLostData } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
+import { Guarantee, type Sent } from '../support/invariant.ts';
 
 /** The disk keys of records that are never deleted everywhere, and the reason with which a node reports each kind. */
 const KINDS: readonly (readonly [RegExp, ReasonCode])[] = [
@@ -25,6 +27,7 @@ interface Order {
 /** Compares the disk of a node that has left with the disks of the other members (R5.1-3). */
 export class HandoverCheck extends Guarantee {
   readonly name = 'state-handed-over';
+  readonly holds = ALWAYS;
   readonly promise =
     'when a node has left, a node that has not left stores its usage records, ledger, API keys, decisions, settlements and pod policies, unless they were reported as remaining';
   readonly watches = { handled: [JOIN, LEAVE], sent: [LEFT, STORE] } as const;
@@ -62,9 +65,9 @@ export class HandoverCheck extends Guarantee {
     if (order?.life !== leaver.lives || this.orderEvent === world.events) return;
     this.gone.set(leaver, { atUs: world.nowUs, reported: (body.remaining ?? []).map(codeOf) });
     const cluster = world.machines.filter((one) => one.cluster === leaver.cluster);
-    if (leaver.adversary !== null || mayLoseData(world, leaver.spec.name)) return;
+    if (leaver.adversary !== null || hasLostPart(leaver)) return;
     // A member may have confirmed a record and then lost its disk.
-    if (cluster.some(({ diskLostUs }) => diskLostUs >= order.atUs)) return;
+    if (cluster.some((one) => hasLostData(one, order.atUs))) return;
     for (const [pattern, code] of KINDS) {
       // A node that has left since the order accounts for a record only by reporting it.
       const heirs = cluster.filter((one) => {
@@ -72,7 +75,7 @@ export class HandoverCheck extends Guarantee {
         return (
           left === undefined ||
           (left.atUs >= order.atUs && left.reported.includes(code)) ||
-          one.diskLostUs > left.atUs
+          hasLostData(one, left.atUs)
         );
       });
       if (heirs.includes(leaver)) continue;

@@ -1,12 +1,15 @@
 import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hasLostPart } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { ALIVE, updatesOf } from '../support/node-conditions.ts';
-import { InternalCheck, mayLoseData, type Handled, type Sent } from '../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 
 /** Checks how members raise their incarnation numbers and refute suspicions (R5.2-2). */
 export class IncarnationsCheck extends InternalCheck {
   readonly name = 'incarnation-own';
+  readonly holds = ALWAYS;
   readonly promise =
     'only a member itself raises its incarnation, which increases across restarts, and a suspected member refutes the suspicion in its reply';
   readonly watches = { handled: [PING], sent: [PING, ACK, GOSSIP, MEMBERS, FIND_MEMBERS] } as const;
@@ -72,7 +75,7 @@ export class IncarnationsCheck extends InternalCheck {
     if (this.boots[index]?.life !== lives) this.boots[index] = { life: lives, beforeIt: before };
     const { beforeIt } = this.boots[index];
     if (incarnation > beforeIt || beforeIt === 0 || adversary !== null || diskLosses > 0) return;
-    if (!mayLoseData(world, spec.name))
+    if (!hasLostPart(machine))
       this.violate(
         world,
         `${spec.name} has restarted and announces incarnation ${incarnation} after ${beforeIt}`,

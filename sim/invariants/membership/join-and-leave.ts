@@ -12,7 +12,9 @@ import {
 import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, GONE, isAdmissionValidAt, isHonest, LATE_US } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { GONE, isAdmissionValidAt, isHonest, LATE_US } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { CLUSTER_UNREACHABLE, NOT_READY } from '../support/constants.ts';
@@ -33,6 +35,7 @@ interface Application {
 /** Checks that nodes follow their operators' orders to join and leave (R5.1-2, R5.1-3). */
 export class JoinAndLeaveCheck extends InternalCheck {
   readonly name = 'orders-followed';
+  readonly holds = onceSettled();
   readonly promise =
     'a node follows its latest order to join or leave, tries sponsors in turn until one answers, and is a member whenever it has a valid admission and has not left';
   readonly watches = {

@@ -4,7 +4,9 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { ALIVE, healthyForUs, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { ALIVE, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled } from '../support/invariant.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
 
@@ -47,6 +49,7 @@ interface Due {
 /** Checks SWIM with the Lifeguard extensions against the messages that members send (R5.2-2). */
 export class ProbingCheck extends InternalCheck {
   readonly name = 'probes-kept';
+  readonly holds = onceSettled();
   readonly promise =
     'members probe each other in turn, answer probes immediately, probe an unresponsive member through relays, and suspect it if that fails';
   readonly watches = {

@@ -2,7 +2,9 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { FIND_MEMBERS } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { DEAD, healthyForUs, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { DEAD, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
 /** An isolated node contacts this many nodes at once. Its backoff grows by a factor of at most `LONGEST_REST`. */
@@ -12,6 +14,7 @@ const LONGEST_REST = 8;
 /** A partitioned cluster heals only if members keep contacting the nodes that they lost (R5.2-2, R3-2). */
 export class ReconnectionCheck extends InternalCheck {
   readonly name = 'lost-sought';
+  readonly holds = onceSettled();
   readonly promise =
     'in each anti-entropy round a member also contacts a dead or missing member, and an isolated member tries all its contacts in turn';
   readonly watches = { sent: [FIND_MEMBERS], ticks: true } as const;

@@ -4,6 +4,7 @@ import { ACK, CROSS, PING, RUN, SESSION, WORKING } from '../../../core/schema/ki
 import type { Searcher } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { InternalCheck, type Sent, type Handled } from '../support/invariant.ts';
 import { callsIn } from '../support/open-work.ts';
 
@@ -79,6 +80,7 @@ class Line {
 /** Checks round-trip estimates, which affect routing because nearby nodes are tried first (R3-4, R5.2-4). */
 export class RoundTripEstimateCheck extends InternalCheck {
   readonly name = 'round-trips-true';
+  readonly holds = ALWAYS;
   readonly promise =
     'a node’s round-trip estimate for a peer lies between the shortest and longest actual round trips';
   readonly watches = {

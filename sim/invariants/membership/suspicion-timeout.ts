@@ -3,9 +3,10 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
+import { hadAdversary } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { ALIVE, isHonest, parameterRangesOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Sent } from '../support/invariant.ts';
-import { hadAdversary } from '../support/exemptions.ts';
 
 /** The core truncates logarithms to thousandths and times to milliseconds. */
 const ROUNDING_US = 30_000;
@@ -24,6 +25,7 @@ interface Suspicion {
 /** The suspicion timeout depends on the number of members and of confirmations (R5.2-2). */
 export class SuspicionTimeoutCheck extends InternalCheck {
   readonly name = 'suspicions-timed';
+  readonly holds = ALWAYS;
   readonly promise =
     'a suspect is notified, and is declared dead neither before nor after its suspicion timeout';
   readonly watches = {

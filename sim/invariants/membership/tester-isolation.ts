@@ -4,6 +4,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { Testers } from '../../people/operators/testers.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee } from '../support/invariant.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
 
@@ -24,6 +25,7 @@ const IMPERSONAL: readonly Kind[] = [
 /** Checks what the testers of `inviteTester` orders receive, and the lists of members and pod hosts on the nodes' disks (R9-2). */
 export class TesterIsolationCheck extends Guarantee {
   readonly name = 'tester-isolated';
+  readonly holds = ALWAYS;
   readonly promise = 'a conformance tester counts towards no majority and receives no users’ data';
   readonly watches = { ticks: true } as const;
   private seen = 0;

@@ -1,11 +1,13 @@
 import { INFER, INFERRED, STORE } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee, type Handled, type Sent } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
 /** Compares the good verdicts that nodes store with the jobs that their cluster's accelerators have answered (R7.2-4). */
 export class CanaryEvidenceCheck extends Guarantee {
   readonly name = 'canary-evidence';
+  readonly holds = ALWAYS;
   override readonly subject = 'releases';
   readonly promise = 'a model version passes a cluster’s canary trial only after it has answered a job there';
   readonly watches = { handled: [INFERRED], sent: [INFER, STORE] };

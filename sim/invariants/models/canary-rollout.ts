@@ -17,7 +17,9 @@ import type { Canary } from '../../../core/schema/model-bodies.ts';
 import type { CurrentRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, isDraining, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { isDraining, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import {
   liveMembersOf,
@@ -72,6 +74,7 @@ class RolloutActivity {
 /** Checks rollouts against the nodes' messages and disk writes (R7.2-1, R7.2-2). */
 export class CanaryRolloutCheck extends InternalCheck {
   readonly name = 'versions-tried';
+  readonly holds = onceSettled();
   override readonly subject = 'releases';
   readonly promise =
     'one node tries a new model version first and promptly publishes its verdict; nodes adopt only due versions, keep good ones, and keep copies that others rely on';

@@ -3,8 +3,11 @@ import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import type { ModelRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { DEAD, healthyForUs, ownPeerOf, READY } from '../support/node-conditions.ts';
-import { hadFullDisk, InternalCheck, mayLoseData, type Handled } from '../support/invariant.ts';
+import { hasLostPart, hadFullDisk } from '../fault-model/history.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { DEAD, ownPeerOf, READY } from '../support/node-conditions.ts';
+import { InternalCheck, type Handled } from '../support/invariant.ts';
 
 /** Matches the disk key of a version's chunks. */
 const HELD = /^model\/held\/([^/]+)\//;
@@ -17,6 +20,7 @@ const KEPT_US = 5_000_000;
 /** Checks that after a crash a node would still know its version, the trial verdicts and the due version (R7.2-1, R7.2-2). */
 export class CatalogPersistenceCheck extends InternalCheck {
   readonly name = 'models-remembered';
+  readonly holds = onceSettled();
   override readonly subject = 'releases';
   readonly promise =
     'a node applies every model catalog update that it receives, and stores the catalog and its running versions on disk';
@@ -71,9 +75,9 @@ export class CatalogPersistenceCheck extends InternalCheck {
     for (const machine of world.machines) {
       const { index, node, platter, diskLosses, spec } = machine;
       if (node.models === null || (index + this.turn) % ROUND !== 0 || platter.writes.length > 0) continue;
-      if (diskLosses > 0 || healthyForUs(world, machine) < KEPT_US || mayLoseData(world, spec.name)) continue;
+      if (diskLosses > 0 || healthyForUs(world, machine) < KEPT_US || hasLostPart(machine)) continue;
       // Writes that failed on a full disk are not retried.
-      if (hadFullDisk(world, spec.name)) continue;
+      if (hadFullDisk(world, machine)) continue;
       this.checked++;
       this.checkRollbackCopy(world, machine);
       const lost = findLost(machine);

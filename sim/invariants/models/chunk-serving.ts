@@ -1,7 +1,9 @@
 import { CHUNK, FIND_HOLDERS, HOLDER } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, acceptsFrom, ownPeerOf, parameterRangesOf } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { acceptsFrom, ownPeerOf, parameterRangesOf } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import { bordersOf, isExportedBy, type Border } from '../federation/session-terms.ts';
 import { isCompleteAt, labelOfVersion, REVIEW_US, mayHold, maySeed, modelsOf } from './expected-versions.ts';
@@ -18,6 +20,7 @@ interface RelayRequest {
 /** Checks how nodes serve model chunks, and how bridges fetch and cache versions (R7.2-1, R5.2-4). */
 export class ChunkServingCheck extends InternalCheck {
   readonly name = 'copies-handed';
+  readonly holds = onceSettled();
   override readonly subject = 'releases';
   readonly promise =
     'a node serves a model version to exactly the nodes that may have it; a bridge fetches and caches requested versions, from other clusters only for its own';

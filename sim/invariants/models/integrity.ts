@@ -17,6 +17,7 @@ import {
 import type { ChunkReply, LoadModel, ModelState } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
 import { Guarantee, type Handled, type Sent } from '../support/invariant.ts';
 import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
@@ -24,6 +25,7 @@ import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
 /** Checks against the simulator's own chunks that an incomplete model is never used or offered (R7.2-1). */
 export class ModelIntegrityCheck extends Guarantee {
   readonly name = 'models-whole';
+  readonly holds = ALWAYS;
   override readonly subject = 'releases';
   readonly promise =
     'a model version is loaded or offered only with every signed chunk on disk, unsigned chunks are never kept or run, and a node that sends one is not asked again';

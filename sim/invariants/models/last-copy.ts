@@ -2,11 +2,14 @@ import { FIND_HOLDERS } from '../../../core/schema/kinds.ts';
 import type { ModelCatalogue } from '../../base/model-catalogue.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, isCovered, mayLoseData, type Handled } from '../support/invariant.ts';
+import { hasLostPart } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
+import { Guarantee, isCovered, type Handled } from '../support/invariant.ts';
 
 /** Checks that nodes never remove the last copy in a region that must keep one (R7.2-1). Lost or corrupt disks are exempt. */
 export class LastCopyCheck extends Guarantee {
   readonly name = 'last-copy-kept';
+  readonly holds = ALWAYS;
   override readonly subject = 'releases';
   readonly promise = 'a region that is promised a copy of a model never removes its last one';
   readonly watches = { handled: [FIND_HOLDERS], ticks: true } as const;
@@ -58,7 +61,7 @@ export class LastCopyCheck extends Guarantee {
     if (before.size > 0) this.checked++;
     if (isThere || removed.length === 0) return;
     const isWithdrawn = [...world.rollouts.withdrawn.keys()].some((id) => library.find(id)?.model === model);
-    const isRotten = removed.some(([index]) => mayLoseData(world, world.machines[index].spec.name));
+    const isRotten = removed.some(([index]) => hasLostPart(world.machines[index]));
     // A node that claims to be in another region keeps no copy for its true region.
     const isAdversary = removed.some(
       ([index]) => world.machines[index].node.given.manifest.region !== world.machines[index].spec.region,

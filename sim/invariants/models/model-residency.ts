@@ -1,11 +1,13 @@
 import { CHUNK, PEERING } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee, isCovered, type Handled } from '../support/invariant.ts';
 import { KnownPeerings } from '../federation/peering-history.ts';
 
 /** Checks where model chunks go against the publisher's regions and the signed peerings (R7.2-1, R5.2-4). */
 export class ModelResidencyCheck extends Guarantee {
   readonly name = 'copies-allowed';
+  readonly holds = ALWAYS;
   override readonly subject = 'releases';
   readonly promise =
     'model chunks reach only regions that the publisher allows, and cross a border only between bridges whose peering exports the model';

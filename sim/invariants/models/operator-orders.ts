@@ -2,7 +2,9 @@ import { FIND_HOLDERS, HOLDER, MODEL, MODEL_STATE, REFUSED } from '../../../core
 import type { Holder, ModelOrder, ModelState } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { SECOND_US } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import {
   CHECK,
@@ -50,6 +52,7 @@ class OrderActivity {
 /** Checks that nodes carry out operators' orders to pull, update and remove models (R7.2-1). */
 export class ModelOperatorOrdersCheck extends InternalCheck {
   readonly name = 'model-orders-kept';
+  readonly holds = onceSettled();
   override readonly subject = 'releases';
   readonly promise =
     'a node carries out and confirms model orders, rejects them only with cause, and removes a copy only once another node in each promised region keeps one';

@@ -1,6 +1,7 @@
 import { BEAT, INFER, MODEL_NEWS, type Beat } from '../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { READY } from '../support/node-conditions.ts';
 import { Guarantee, type Handled, type Sent } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
@@ -9,6 +10,7 @@ import { isWholeOn } from './last-copy.ts';
 /** Checks that a node that has received a withdrawal obeys its deadline, by the node's own clock (R7.2-2). */
 export class ModelRevocationCheck extends Guarantee {
   readonly name = 'revoked-not-served';
+  readonly holds = ALWAYS;
   override readonly subject = 'releases';
   readonly promise =
     'a node that has received a version’s withdrawal neither runs nor offers it after the deadline';

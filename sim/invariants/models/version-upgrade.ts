@@ -2,7 +2,9 @@ import type { ActiveVersion } from '../../../core/models/model-state.ts';
 import { BEAT, CANARY_WAITING, MODEL_LOADED } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import {
   countAhead,
@@ -44,6 +46,7 @@ class UpgradeActivity {
 /** Checks upgrades against each node's own catalog, so that the check also holds in a network partition (R7.2-1, R7.2-2). */
 export class VersionUpgradeCheck extends InternalCheck {
   readonly name = 'versions-followed';
+  readonly holds = onceSettled();
   override readonly subject = 'releases';
   readonly promise =
     'a node fetches, loads, offers and runs the due version as soon as it is its turn and there is room, and drops bad, withdrawn and replaced versions';

@@ -1,9 +1,11 @@
 import { ANSWER } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee, labelOf, type Handled } from '../support/invariant.ts';
 
 export class AnswerProvenanceCheck extends Guarantee {
   readonly name = 'answers-derived';
+  readonly holds = ALWAYS;
   readonly promise =
     'every answer was computed from the prompt of its own request, by the node that it names';
   readonly watches = { handled: [ANSWER] };

@@ -2,13 +2,12 @@ import { RUN, CROSS, CANCEL } from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
+import { hadLinkFault } from '../fault-model/history.ts';
+import { onceSettled, NEWS_US } from '../fault-model/limits.ts';
+import { quietForUs } from '../fault-model/settled.ts';
+import { SECOND_US } from '../support/node-conditions.ts';
 import { Guarantee, labelOf, type Sent, type Handled } from '../support/invariant.ts';
-import { hadLinkFault, hadNodeFault } from '../support/exemptions.ts';
 import { OpenWork, WORK_WATCHES } from '../support/open-work.ts';
-
-/** Time for the queues that a link fault has filled to drain. */
-const AFTER_FAULT_US = 10 * SECOND_US;
 
 type Hop = readonly [caller: Machine, callee: Machine];
 
@@ -18,6 +17,7 @@ type Hop = readonly [caller: Machine, callee: Machine];
  */
 export class CancellationCheck extends Guarantee {
   readonly name = 'cancels-obeyed';
+  readonly holds = onceSettled();
   readonly promise =
     'a second after a gateway has received a cancellation, the request has no job at any compute node';
   readonly watches = {
@@ -75,13 +75,10 @@ export class CancellationCheck extends Guarantee {
 }
 
 function wasDisturbed(world: World, [caller, callee]: Hop, sinceUs: number): boolean {
-  const wasUnhealthy = (machine: Machine): boolean =>
-    healthyForUs(world, machine) < world.nowUs - sinceUs ||
-    hadNodeFault(world, machine.spec.name, undefined, sinceUs);
   return (
     world.scenario.network.lossPpm > 0 ||
-    [caller, callee].some(wasUnhealthy) ||
-    hadLinkFault(world, caller, callee, undefined, sinceUs - AFTER_FAULT_US) ||
-    hadLinkFault(world, callee, caller, undefined, sinceUs - AFTER_FAULT_US)
+    quietForUs(world, [caller, callee]) < world.nowUs - sinceUs ||
+    hadLinkFault(world, caller, callee, sinceUs - NEWS_US) ||
+    hadLinkFault(world, callee, caller, sinceUs - NEWS_US)
   );
 }

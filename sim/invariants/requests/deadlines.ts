@@ -3,6 +3,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
+import { withinModel } from '../fault-model/limits.ts';
 import { deleteKeysBelow, Guarantee, labelOf, OK, type Handled, type Sent } from '../support/invariant.ts';
 import { DEADLINE_EXCEEDED, SKEW_US } from '../support/constants.ts';
 
@@ -24,6 +25,7 @@ interface Given {
 /** Checks a request's two deadlines: a wall time, and the time left, which runs even while a gateway is frozen (R5.3-3). */
 export class DeadlinesCheck extends Guarantee {
   readonly name = 'deadlines-kept';
+  readonly holds = withinModel('clocks');
   readonly promise =
     'no answer is released more than 30 s after its deadline or after the gateway’s own timer has expired, and no node reports a deadline as exceeded early';
   readonly watches = {

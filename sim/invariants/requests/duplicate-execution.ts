@@ -2,6 +2,7 @@ import { CANCEL, INFER, INFERRED, RUN } from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { deleteKeysBelow, InternalCheck, labelOf, type Handled, type Sent } from '../support/invariant.ts';
 import { LEAST_REMEMBERED } from './single-outcome.ts';
 
@@ -21,6 +22,7 @@ interface Work {
  */
 export class DuplicateExecutionCheck extends InternalCheck {
   readonly name = 'work-once';
+  readonly holds = ALWAYS;
   readonly promise =
     'a node runs a model at most once per attempt, however often the message arrives, and only before the deadline';
   readonly watches = { handled: [RUN, INFERRED], sent: [INFER, CANCEL] };

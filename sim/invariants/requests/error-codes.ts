@@ -4,6 +4,8 @@ import type { Search } from '../../../core/requests/search-state.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
+import { hadAdversary } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { hasFixedTrust, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
 import {
   deleteKeysBelow,
@@ -27,7 +29,6 @@ import {
   TRUST_TOO_LOW,
 } from '../support/constants.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
-import { hadAdversary } from '../support/exemptions.ts';
 
 /** Maps the reasons for skipping candidates to error codes. The first row that matches decides. */
 const BY_REASON: readonly (readonly [code: number, reasons: readonly number[]])[] = [
@@ -49,6 +50,7 @@ const ENGINE_QUEUE_JOBS = 4;
 /** Checks that each rejection has the right error code, reasons and retry delay (R5.3-1). */
 export class RejectionCodesCheck extends InternalCheck {
   readonly name = 'refusals-true';
+  readonly holds = ALWAYS;
   readonly promise =
     'an error’s code follows from its stated reasons, each reason is true, and a retry delay is given exactly when a retry may help';
   readonly watches = { handled: [RUN, REFUSED], sent: [REFUSED] } as const;

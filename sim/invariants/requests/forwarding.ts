@@ -5,9 +5,11 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import type { World } from '../../world/world.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
 import { callsIn } from '../support/open-work.ts';
 import { OVERLOADED } from '../support/constants.ts';
-import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
+import { LATE_US, parameterRangesOf, hasClusterPolicy } from '../support/node-conditions.ts';
 import {
   deleteKeysBelow,
   InternalCheck,
@@ -16,7 +18,6 @@ import {
   type Handled,
   type Sent,
 } from '../support/invariant.ts';
-import { hasClusterPolicy } from '../support/exemptions.ts';
 
 /** The roles in which a node holds a request: routing it, forwarding it to another cluster, or computing it. */
 const SEARCHING = 0;
@@ -62,6 +63,7 @@ interface Holding {
 /** Checks what each hop of a request owes to its caller (R5.3-1, R5.3-3). */
 export class ForwardingCheck extends InternalCheck {
   readonly name = 'requests-relayed';
+  readonly holds = onceSettled();
   readonly promise =
     'a node forwards a request and its answer unchanged, with the remaining time, once per target and within the retry limit, sends keep-alives, and answers by the deadline';
   readonly watches = {

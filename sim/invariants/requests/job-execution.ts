@@ -10,6 +10,7 @@ import {
 import type { PodFound } from '../../../core/schema/pod-records.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { isWithinNode } from '../pods/support/envelopes.ts';
 import { worldPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
@@ -28,6 +29,7 @@ interface Work {
 /** Checks the requests to accelerators and their replies (R3-4, R6.2-4). */
 export class JobExecutionCheck extends InternalCheck {
   readonly name = 'jobs-run';
+  readonly holds = ALWAYS;
   readonly promise =
     'a node never exceeds its slots, runs equal-priority jobs in order with the requested inputs, and reports accurately how and where each answer was computed';
   readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED, POD_FOUND] } as const;

@@ -4,6 +4,7 @@ import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { InternalCheck, labelOf, type Sent } from '../support/invariant.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 import { NO_ACCOUNT } from '../support/constants.ts';
@@ -28,6 +29,7 @@ interface Bounds {
 /** Checks the choice of a compute node (R3-4, R3-6, R6.1-7). The chosen node is never the worst of all. */
 export class LoadBalancingCheck extends InternalCheck {
   readonly name = 'choices-better';
+  readonly holds = ALWAYS;
   readonly promise =
     'a request never goes to the node that is expected to be slowest, a conversation stays on its node unless that is slower, and other clusters are asked before a long wait';
   readonly watches = { sent: [RUN] } as const;

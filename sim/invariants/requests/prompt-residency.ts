@@ -6,7 +6,8 @@ import type { ContentOrigin } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { refsIn } from '../../base/contents.ts';
-import { findExemptRole } from '../support/exemptions.ts';
+import { findExemptRole } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee, isCovered, labelOf } from '../support/invariant.ts';
 
 /** Network messages that can refer to a blob. */
@@ -17,6 +18,7 @@ const CARRIERS: readonly Kind[] = KINDS.flatMap((entry) =>
 /** Checks that prompts are neither processed nor even briefly held in a forbidden region, by true location (R6.1-2). */
 export class PromptResidencyCheck extends Guarantee {
   readonly name = 'regions-honoured';
+  readonly holds = ALWAYS;
   readonly promise =
     'a prompt and data derived from it reach only allowed regions and the user’s home cluster, and are computed on only in allowed regions';
   readonly watches = { handled: CARRIERS };

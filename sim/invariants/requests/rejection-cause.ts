@@ -3,7 +3,8 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
 import type { Machine } from '../../world/machine.ts';
-import { DEAD, LEFT, ownPeerOf } from '../support/node-conditions.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
+import { DEAD, LEFT, ownPeerOf, hasClusterPolicy } from '../support/node-conditions.ts';
 import {
   deleteKeysBelow,
   InternalCheck,
@@ -15,7 +16,6 @@ import {
 } from '../support/invariant.ts';
 import { NOT_READY, UNKNOWN_MODEL, NO_NODE_CODES } from '../support/constants.ts';
 import { ceilingAppliedBy, wasDemoted } from '../trust/attested-trust.ts';
-import { hasClusterPolicy } from '../support/exemptions.ts';
 
 /** Errors that concern one bridge and not the clusters behind it: CLUSTER_UNREACHABLE and NOT_READY. */
 const OF_ONE_BRIDGE: readonly number[] = [5, NOT_READY];
@@ -46,6 +46,7 @@ interface RoutingState {
 /** Checks that a node tries the eligible candidates before it rejects a request (R5.3-1, R3-4). */
 export class RejectionCauseCheck extends InternalCheck {
   readonly name = 'refused-for-cause';
+  readonly holds = ALWAYS;
   readonly promise =
     'a node tries an eligible candidate before it rejects a request or sends it to another cluster, and keeps trying while attempts and candidates remain';
   readonly watches = {

@@ -3,6 +3,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { deleteKeysBelow, Guarantee, labelOf, OK, type Sent } from '../support/invariant.ts';
 import { NOT_ACCEPTED, SKEW_US } from '../support/constants.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
@@ -13,6 +14,7 @@ export const LEAST_REMEMBERED = 10_000;
 /** Checks that each request has one final outcome and at most one answer (R5.3-2). */
 export class SingleOutcomeCheck extends Guarantee {
   readonly name = 'one-outcome';
+  readonly holds = ALWAYS;
   readonly promise =
     'each request has one final outcome, at most one answer is released, and a rejected request is not processed again';
   readonly watches = { sent: [kinds.ANSWER, kinds.REFUSED], notes: [kinds.NOTE_OPENED, kinds.NOTE_OUTCOME] };

@@ -3,19 +3,14 @@ import { codeOf } from '../../../core/wording/reason.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { onceSettled, NEWS_US } from '../fault-model/limits.ts';
+import { isSettled, isInService } from '../fault-model/settled.ts';
+import { AUTHORITY_CHANGES, hasDecided } from '../fault-model/votes.ts';
 import { NO_NODE_CODES, OVERLOADED, PEER, COMMUNITY } from '../support/constants.ts';
-import { hasClusterPolicy } from '../support/exemptions.ts';
 import { Guarantee, isCovered, labelOf, type Handled, type Sent } from '../support/invariant.ts';
-import { parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { parameterRangesOf, SECOND_US, hasClusterPolicy } from '../support/node-conditions.ts';
 import { OpenWork, WORK_WATCHES, type Call } from '../support/open-work.ts';
 import { PerBoot } from '../support/per-boot.ts';
-import {
-  AUTHORITY_CHANGES,
-  hasProposed,
-  isInService,
-  isUndisturbed,
-  NEWS_US,
-} from '../support/undisturbed.ts';
 import { surelyHasTrust } from '../trust/attested-trust.ts';
 import { JobTimes } from './job-times.ts';
 
@@ -35,8 +30,9 @@ interface Overload {
 /** Compares refusals with the true queues and quotas (R3-6). */
 export class SpareCapacityCheck extends Guarantee {
   readonly name = 'capacity-used';
+  readonly holds = onceSettled();
   readonly promise =
-    'a node calls its queue too slow only if the durations of its jobs support that; in undisturbed clusters, a node cites a queue or quota only if it is used up, and no request is refused while a node that may serve it, at home or at a peer, has had room for longer than the age of a load report';
+    'a node calls its queue too slow only if the durations of its jobs support that; in settled clusters, a node cites a queue or quota only if it is used up, and no request is refused while a node that may serve it, at home or at a peer, has had room for longer than the age of a load report';
   readonly watches = WORK_WATCHES;
   private readonly work = new OpenWork();
   private readonly times = new PerBoot(() => new JobTimes());
@@ -86,7 +82,7 @@ export class SpareCapacityCheck extends Guarantee {
     if (isFinal) excused.push({ by, isRouter });
     if (isTrue === null && !isFinal) return;
     const isInexcusable = ALWAYS_TRUE.includes(reason) && isTrue === false && by.adversary === null;
-    if (!isInexcusable && !isUndisturbed(world, by.cluster, request.askedUs)) return;
+    if (!isInexcusable && !isSettled(world, by.cluster, request.askedUs)) return;
     this.checked++;
     const complain = (what: string): void =>
       this.violate(world, `${labelOf(request)}: ${by.spec.name} refuses it ${what}`, request);
@@ -171,8 +167,8 @@ export class SpareCapacityCheck extends Guarantee {
     };
     const isOpen = (cluster: number): boolean =>
       hasAll(cluster, 'index') &&
-      isUndisturbed(world, cluster, askedUs) &&
-      !hasProposed(world, cluster, SERVICE_CHANGES);
+      isSettled(world, cluster, askedUs) &&
+      !hasDecided(world, cluster, SERVICE_CHANGES);
     const isInReach = ({ cluster, spec }: Machine): boolean =>
       !hasClusterPolicy(gateway) &&
       !excused.some(({ isRouter }) => isRouter) &&

@@ -2,6 +2,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { Payload } from '../../../core/kernel/payload.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { deleteKeysBelow, Guarantee, labelOf, type Sent } from '../support/invariant.ts';
 import { RECEIPT } from '../economy/support/accounts.ts';
 import { CANCELLED, NO_NODE_CODES, NOT_ACCEPTED } from '../support/constants.ts';
@@ -21,6 +22,7 @@ interface SentPieces {
 /** Checks that the pieces of a streamed answer reach the user in order, each once (R5.3-5, R5.3-6). */
 export class StreamOrderCheck extends Guarantee {
   readonly name = 'streams-whole';
+  readonly holds = ALWAYS;
   readonly promise =
     'a user is sent the pieces of one answer in order, each once; a stream that has begun is not retried, is cut short only by an error or a cancellation, and is not billed after an error';
   readonly watches = {

@@ -7,6 +7,7 @@ import { CANCEL, PIECE, REFUSED, RESEND, WORKING, type Piece } from '../../../co
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { InternalCheck, labelOf, type Handled, type Sent } from '../support/invariant.ts';
 import { isHonest, searchersOf, SECOND_US } from '../support/node-conditions.ts';
 import { callsIn, type CallId } from '../support/open-work.ts';
@@ -53,6 +54,7 @@ interface Received {
 /** Checks that streams and cancellations make progress. It looks at single steps, so no fault exempts a node (R5.3-5, R5.3-6). */
 export class StreamRelayCheck extends InternalCheck {
   readonly name = 'streams-relayed';
+  readonly holds = ALWAYS;
   readonly promise =
     'every hop passes on pieces, cancellations and invalid-request errors at once, missing pieces are requested and resent, and work that no caller awaits is cancelled';
   readonly watches = {

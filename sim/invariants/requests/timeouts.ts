@@ -3,7 +3,9 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled } from '../support/invariant.ts';
 import { callsIn } from '../support/open-work.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
@@ -23,6 +25,7 @@ interface Wait {
 /** Checks that a caller waits while keep-alives arrive, and moves on after a timeout (R5.3-3). */
 export class TimeoutsCheck extends InternalCheck {
   readonly name = 'silences-timed';
+  readonly holds = onceSettled();
   readonly promise =
     'a caller waits while keep-alives arrive, and moves on after a timeout or a refused connection';
   readonly watches = {

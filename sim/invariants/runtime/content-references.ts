@@ -4,6 +4,7 @@ import { NOTED, NOTES, VERIFIED, VERIFY } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { Ref, Shape } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
 const ALL_KINDS: readonly Kind[] = KINDS.flatMap((entry) => (entry === undefined ? [] : [entry.kind]));
@@ -14,6 +15,7 @@ const ALL_KINDS: readonly Kind[] = KINDS.flatMap((entry) => (entry === undefined
  */
 export class ContentReferencesCheck extends InternalCheck {
   readonly name = 'contents-declared';
+  readonly holds = ALWAYS;
   readonly promise = 'only declared references name a content, and only contents that exist';
   readonly watches = { handled: ALL_KINDS, notes: NOTES.map((_, note) => note), ticks: true } as const;
   private nextUs = 0;

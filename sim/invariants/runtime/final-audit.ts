@@ -4,15 +4,16 @@ import type { BillTask, ModelTask, PodTask } from '../../people/final-audit.ts';
 import type { SharingAudit } from '../../people/pods/sharing-audit.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { mayLackMajority } from '../fault-model/pod-hosts.ts';
+import { isSettled } from '../fault-model/settled.ts';
 import { hasConsentRoom, isDue } from '../pods/replication/expected-service.ts';
 import { allows, applicablePolicies } from '../pods/support/policies.ts';
 import { mayBeExpired } from '../pods/support/retention-period.ts';
 import { podHostsOf } from '../pods/support/record-order.ts';
 import { canRead, hasLostChunk } from '../pods/support/stored-data.ts';
-import { mayLackMajority } from '../support/confirmed-changes.ts';
 import { COMMUNITY, PEER } from '../support/constants.ts';
 import { Guarantee, isCovered, OK } from '../support/invariant.ts';
-import { isUndisturbed } from '../support/undisturbed.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
 import { surelyHasTrust } from '../trust/attested-trust.ts';
 
@@ -22,6 +23,7 @@ const REJECTED_REFUSED = 8;
 /** Judges the final audit. A task is excused only if the disks and the nodes still in service cannot fulfil it. */
 export class FinalAuditCheck extends Guarantee {
   readonly name = 'final-audit';
+  readonly holds = onceSettled();
   readonly promise =
     'within five minutes after every fault has ended, each gateway serves every model and pod that it may, owners can write, share and revoke, the gateways that keep an account list all its receipts, and no reply is marked as stale or incomplete';
   readonly watches = { ticks: true } as const;
@@ -74,7 +76,11 @@ function findModelFault(world: World, task: ModelTask): Fault {
   const server = world.machines.find((one) => hasModel(world, one, ask.model) && mayServe(world, task, one));
   // `debtors-warned` judges whether a refusal for debts is justified.
   if (server === undefined || citesDebts(last?.refused?.reason)) return undefined;
-  if (last?.refused?.reason?.code === 'guest-quota' && hasLostLedger(world, gateway)) return undefined;
+  if (
+    last?.refused?.reason?.code === 'guest-quota' &&
+    world.faultModel.isExceeded(['accounts'], { by: gateway.spec.cluster })
+  )
+    return undefined;
   if (metDefectiveVersion(world, task)) return undefined;
   const outcome = last?.refused?.detail ?? 'no answer';
   return `${gateway.spec.name} does not serve model ${ask.model}, although ${server.spec.name} can run it (${outcome})`;
@@ -90,12 +96,6 @@ function metDefectiveVersion({ scenario }: World, { ask, last }: ModelTask): boo
   return (
     failures.length > scenario.parameters.retries && versions.some(({ failsPpm }) => failsPpm === 1_000_000)
   );
-}
-
-/** Accounts are stored only on the cluster's gateways. */
-function hasLostLedger({ machines }: World, { cluster }: Machine): boolean {
-  const gateways = machines.filter((one) => one.cluster === cluster && one.spec.types.includes('gateway'));
-  return gateways.every(({ diskLosses }) => diskLosses > 0);
 }
 
 const DEBTS = ['unpaid-bills', 'rejected-debt'];
@@ -188,7 +188,7 @@ function findSharingFault(world: World, { pod, offset, step, write, flow, visit 
     !mayLackMajority(world, cluster) &&
     isDue(world, operation, { up, isWhole: true }) &&
     (flow === null || hasConsentRoom(world, pod, [flow.proposer]));
-  if (!isPossible || (nowUs >= finalAudit.untilUs && !isUndisturbed(world, cluster, nowUs))) return undefined;
+  if (!isPossible || (nowUs >= finalAudit.untilUs && !isSettled(world, cluster, nowUs))) return undefined;
   const failed = pod.requests.findLast(({ code, askedUs }) => code > OK && askedUs >= finalAudit.fromUs);
   const cause = failed === undefined ? '' : ` (last error: ${failed.code})`;
   return `pod ${pod.name} ${SHARING_FAULTS[step]}${cause}`;

@@ -1,5 +1,6 @@
 import { countMissing } from '../../base/tally.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
 /** Interval between checks. Each check scans all messages in flight. */
@@ -8,6 +9,7 @@ const PERIOD_US = 10_000_000;
 /** Checks the simulated network itself: it counts every message that it drops. */
 export class MessageConservationCheck extends InternalCheck {
   readonly name = 'messages-conserved';
+  readonly holds = ALWAYS;
   readonly promise =
     'every message that was sent or duplicated has been handled, has been dropped or is still in flight';
   readonly watches = { ticks: true } as const;

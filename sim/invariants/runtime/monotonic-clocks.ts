@@ -1,6 +1,7 @@
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
 /** Tolerance for rounding. */
@@ -9,6 +10,7 @@ const SLACK_US = 2;
 /** All timeouts depend on the monotonic clock, which may drift but never jumps. */
 export class MonotonicClocksCheck extends InternalCheck {
   readonly name = 'clocks-steady';
+  readonly holds = ALWAYS;
   readonly promise = 'a monotonic clock starts at each boot, never jumps, and drifts by at most 200 ppm';
   readonly watches = { steps: true } as const;
   /** The values at each node's last step. */

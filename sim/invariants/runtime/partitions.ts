@@ -4,6 +4,7 @@ import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { LinkFault } from '../../scenario/faults/resolved-link-faults.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { InternalCheck, type Handled } from '../support/invariant.ts';
 import { TopologyPartitions } from './topology-partitions.ts';
 
@@ -35,6 +36,7 @@ const ON_LINKS = KINDS.flatMap((entry) =>
 /** Checks the simulated network itself: a message sent during a partition never arrives. */
 export class PartitionsCheck extends InternalCheck {
   readonly name = 'cuts-respected';
+  readonly holds = ALWAYS;
   readonly promise = 'no message that was sent across a network partition is delivered';
   readonly watches = {
     handled: ON_LINKS,

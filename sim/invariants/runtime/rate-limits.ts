@@ -2,6 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { REFUSED, RUN, WORKING } from '../../../core/schema/kinds.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { OVERLOADED, PEER } from '../support/constants.ts';
@@ -20,6 +21,7 @@ interface Served {
 /** A node at trust level `peer` serves public requests at a limited rate (R8.1-2). */
 export class RateLimitsCheck extends InternalCheck {
   readonly name = 'rates-kept';
+  readonly holds = ALWAYS;
   readonly promise =
     'a node at trust level peer serves public requests up to its rate limit, and rejects none below it';
   readonly watches = { handled: [RUN], sent: [WORKING, REFUSED] } as const;

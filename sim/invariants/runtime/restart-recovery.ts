@@ -7,8 +7,11 @@ import type { Node } from '../../../core/node/node-state.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, GONE } from '../support/node-conditions.ts';
-import { InternalCheck, mayLoseData, type Handled, type Sent } from '../support/invariant.ts';
+import { hasLostPart } from '../fault-model/history.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { GONE } from '../support/node-conditions.ts';
+import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** A healthy disk completes a write within this time. */
@@ -37,6 +40,7 @@ interface Reading {
 /** Checks that membership, admissions, evidence and uptime records survive a restart (R5.1-1, R4-3, R8.1-3). */
 export class RestartRecoveryCheck extends InternalCheck {
   readonly name = 'restarts-remembered';
+  readonly holds = onceSettled();
   readonly promise =
     'a node stores the cluster state that it must not forget, restores that state on restart, and never reuses a boot number';
   readonly watches = { handled: [LOADED], sent: [STORE, JOINED], notes: [NOTE_READY], ticks: true } as const;
@@ -113,8 +117,7 @@ export class RestartRecoveryCheck extends InternalCheck {
   private checkJoined(world: World, machine: Machine, { certificate }: Joined): void {
     const { node, spec, platter, wire, adversary } = machine;
     const { subject, untilWallUs } = certificate;
-    if (subject !== machine.peer || wire !== null || adversary !== null || mayLoseData(world, spec.name))
-      return;
+    if (subject !== machine.peer || wire !== null || adversary !== null || hasLostPart(machine)) return;
     const kept = platter.records.get(AFFILIATION)?.affiliation?.certificate;
     this.checked++;
     if (Math.max(node.config.certificate?.untilWallUs ?? 0, kept?.untilWallUs ?? 0) < untilWallUs)
@@ -140,7 +143,7 @@ export class RestartRecoveryCheck extends InternalCheck {
       if (index !== null && index.book !== null) this.checkConduct(world, machine);
       if (index === null || index.evidence.size === 0 || machine.wire !== null) continue;
       if (healthyForUs(world, machine) < LATE_US || machine.diskLosses > 0) continue;
-      if (mayLoseData(world, machine.spec.name)) continue;
+      if (hasLostPart(machine)) continue;
       const { unsaved, flying } = index.keepsakes;
       for (const culprit of index.evidence.keys()) {
         this.checked++;
@@ -157,7 +160,7 @@ export class RestartRecoveryCheck extends InternalCheck {
   private checkAffiliation(world: World, machine: Machine): void {
     const { node, platter, spec } = machine;
     const { storing, storeAtUs, leaving, certificate } = node.affiliation ?? {};
-    if (storing !== 0 || storeAtUs! < NEVER_US || mayLoseData(world, spec.name)) return;
+    if (storing !== 0 || storeAtUs! < NEVER_US || hasLostPart(machine)) return;
     const kept = platter.records.get(AFFILIATION)?.affiliation;
     if (
       kept?.hasLeft !== (leaving?.stage === GONE) ||
@@ -170,7 +173,7 @@ export class RestartRecoveryCheck extends InternalCheck {
   private checkConduct(world: World, machine: Machine): void {
     const { node, platter, spec } = machine;
     const everyUs = node.config.parameters.conductSaveUs + LATE_US;
-    if (healthyForUs(world, machine) < everyUs + AGAIN_US || mayLoseData(world, spec.name)) return;
+    if (healthyForUs(world, machine) < everyUs + AGAIN_US || hasLostPart(machine)) return;
     if (![...node.index!.book!.conduct.values()].some(({ observedUs }) => observedUs > LATE_US)) return;
     this.checked++;
     const keptWallUs = platter.records.get(CONDUCT)?.conduct?.atWallUs ?? -Infinity;
@@ -195,7 +198,7 @@ export class RestartRecoveryCheck extends InternalCheck {
       if (machine.isUp && lives === life) this.checkRefused(world, machine, keys);
       if (asked.size === 0) continue;
       if (lives !== life || diskLosses > 0 || healthyForUs(world, machine) < AGAIN_US) continue;
-      if (mayLoseData(world, spec.name)) continue;
+      if (hasLostPart(machine)) continue;
       for (const [key, { document, askedUs }] of asked) {
         if (world.nowUs - askedUs < LATE_US) continue;
         // A disk that was stalled may still have the write queued.

@@ -1,6 +1,7 @@
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { searchersOf } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
@@ -10,6 +11,7 @@ const MAX_SESSIONS = 256;
 /** Checks that all tables are bounded, so that no input from other nodes can exhaust a node's memory. */
 export class TableBoundsCheck extends InternalCheck {
   readonly name = 'tables-bounded';
+  readonly holds = ALWAYS;
   readonly promise = 'every table of a node stays within the limit that its parameters set';
   readonly watches = { ticks: true } as const;
   /** Each node's parameters at the last check. `isChanged` is true if the current node's have changed since. */

@@ -8,20 +8,16 @@ import type { Node } from '../../../core/node/node-state.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
-import {
-  healthyForUs,
-  isHonest,
-  LATE_US,
-  ownPeerOf,
-  READY,
-  searchersOf,
-} from '../support/node-conditions.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
+import { isHonest, LATE_US, ownPeerOf, READY, searchersOf } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** Checks that a node's single alarm covers all its timers, because a timer that the alarm misses never fires. */
 export class TimersCheck extends InternalCheck {
   readonly name = 'alarms-kept';
+  readonly holds = onceSettled();
   readonly promise =
     'a node has a timer for all pending work, wakes at the earliest one, and does the work then';
   readonly watches = { sent: [FIND, RUN, CROSS], ticks: true } as const;

@@ -2,6 +2,7 @@ import { ASSERTED_INVARIANTS, type AssertedName } from '../../../core/kernel/che
 import type { Lineage } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { InternalCheck } from './invariant.ts';
 
 export const ASSERTED_NAMES = Object.keys(ASSERTED_INVARIANTS) as AssertedName[];
@@ -10,6 +11,7 @@ export const ASSERTED_NAMES = Object.keys(ASSERTED_INVARIANTS) as AssertedName[]
 export class AssertedInvariant extends InternalCheck {
   readonly name: AssertedName;
   readonly promise: string;
+  readonly holds = ALWAYS;
   readonly watches = {};
 
   constructor(lineage: Lineage, name: AssertedName) {

@@ -9,8 +9,9 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { ContentOrigin, Lineage } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import type { Promised } from '../fault-model/fault-model.ts';
+import type { Holds } from '../fault-model/limits.ts';
 import { COMMUNITY } from './constants.ts';
-import { hadNodeFault } from './exemptions.ts';
 
 /** The wire code for success. All other codes are errors. */
 export const OK = 0;
@@ -74,6 +75,8 @@ export abstract class Invariant {
   abstract readonly tier: Tier;
   /** The property, as one sentence. */
   abstract readonly promise: string;
+  /** When the property must hold. If its parts differ, this is the weakest, and the others use `violateAlways`. */
+  abstract readonly holds: Holds;
   /** Must be the same in every run. */
   abstract readonly watches: Watches;
   /** The feature that a scenario needs for this invariant to apply. If absent, the invariant applies to every run. */
@@ -81,6 +84,8 @@ export abstract class Invariant {
   checked = 0;
   violated = 0;
   readonly breaches: Violation[] = [];
+  /** The first few different ways in which the property was broken beyond the fault model. */
+  readonly losses: Violation[] = [];
   protected readonly lineage: Lineage;
 
   constructor(lineage: Lineage) {
@@ -97,7 +102,21 @@ export abstract class Invariant {
   /** Discards the state of the first `requests` requests, which ended long ago. `nodes` is the number of nodes. */
   onReleased?(requests: number, nodes: number): void;
 
-  protected violate(
+  /** Reports a violation, or a loss if the run has exceeded a limit that the property relies on. */
+  protected violate(world: World, what: string, asked?: ContentOrigin): void {
+    this.violateFor({}, world, what, asked);
+  }
+
+  /** Like `violate`, but ignores the limits that were exceeded before the promise was made, or elsewhere. */
+  protected violateFor(promised: Promised, world: World, what: string, asked?: ContentOrigin): void {
+    const { limits } = this.holds;
+    if (limits.length === 0 || !world.faultModel.isExceeded(limits, promised))
+      this.violateAlways(world, what, asked);
+    else if (this.losses.length < MAX_KEPT && this.losses.every((loss) => loss.what !== what))
+      this.losses.push({ atUs: world.nowUs, event: world.events, what });
+  }
+
+  protected violateAlways(
     { nowUs, events }: Pick<World, 'nowUs' | 'events'>,
     what: string,
     asked?: ContentOrigin,
@@ -138,26 +157,6 @@ export function isCovered(region: string, selectors: readonly string[]): boolean
     if (region.length === selector.length || region[selector.length] === '/') return true;
   }
   return false;
-}
-
-/** Returns true if the node's disk (or any disk, without `name`) has acknowledged writes without syncing them. */
-export function losesSyncedWrites(world: World, name?: string, sinceUs = 0): boolean {
-  return hadNodeFault(world, name, ['lostWrite'], sinceUs);
-}
-
-/** Returns true if the node's disk may return old data, because of lost writes or a restored backup. */
-export function mayRegress(world: World, name: string, sinceUs = 0): boolean {
-  return hadNodeFault(world, name, ['lostWrite', 'restore'], sinceUs);
-}
-
-/** Returns true if the node's disk has been full, so writes may be missing after a restart. */
-export function hadFullDisk(world: World, name: string, sinceUs = 0): boolean {
-  return hadNodeFault(world, name, ['fullDisk'], sinceUs);
-}
-
-/** Returns true if the node's disk has had a fault that can lose some of its records. */
-export function mayLoseData(world: World, name: string, sinceUs = 0): boolean {
-  return hadNodeFault(world, name, ['lostWrite', 'restore', 'bitRot', 'tornWrite'], sinceUs);
 }
 
 /** Returns the trust level that a request needs. Pods hold personal data, so they need at least `community` (R8.1-2). */

@@ -13,6 +13,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { Searcher } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import type { RoutingPure } from '../../../core/requests/router.ts';
 
 /** The phase of a running node, followed by the member states, as numbered in the core. */
 export const READY = 4;
@@ -74,45 +75,6 @@ export function searchersOf({ gateway, bridge }: Machine['node']): readonly Sear
     : [gateway.searcher, bridge.outward, bridge.inward];
 }
 const NO_SEARCHERS: readonly Searcher[] = [];
-
-/** For each world: the time of the last sample, and since when each node has been healthy. */
-const healthSamples = new WeakMap<World, { atUs: number; readonly sinceUs: Float64Array }>();
-
-/**
- * Returns how long a node has been healthy: up, honest, free of faults and without a backlog. Disturbances between two
- * samples go unnoticed, except for restarts.
- */
-export function healthyForUs(world: World, machine: Machine): number {
-  return world.nowUs - sampleHealth(world)[machine.index];
-}
-
-/** Samples the health of all nodes, and returns since when each has been healthy. The checker calls this on every tick. */
-export function sampleHealth(world: World): Float64Array {
-  const { machines, nowUs } = world;
-  let sample = healthSamples.get(world);
-  if (sample === undefined)
-    healthSamples.set(world, (sample = { atUs: -1, sinceUs: new Float64Array(machines.length) }));
-  if (sample.atUs !== nowUs) {
-    sample.atUs = nowUs;
-    for (let i = 0; i < machines.length; i++) if (!isHealthy(machines[i], nowUs)) sample.sinceUs[i] = nowUs;
-  }
-  return sample.sinceUs;
-}
-
-function isHealthy(
-  { isUp, pauses, isHarmed, adversary, inbox, busyUntilUs, anchorUs }: Machine,
-  nowUs: number,
-): boolean {
-  if (!isUp || pauses > 0 || isHarmed || adversary !== null) return false;
-  return (inbox?.size ?? 0) === 0 && busyUntilUs <= nowUs && anchorUs <= nowUs - SECOND_US;
-}
-
-export function lastFaultUs({ faults, nowUs }: World): number {
-  return faults.disruptions.reduce(
-    (lastUs, { isActing, endedUs }) => Math.max(lastUs, isActing ? nowUs : endedUs),
-    0,
-  );
-}
 
 /** Converts a node's peer number to the simulator's. They differ only with `isChecking`. */
 export function worldPeerOf({ identities }: World, machine: Machine, peer: Peer): Peer {
@@ -199,4 +161,9 @@ export function isAdmissionValidAt(
 /** Returns the longest deadline in a run. Pod requests and agents' steps have at most a minute (R5.3-3). */
 export function longestDeadlineUs({ scenario }: World): number {
   return scenario.workloads.reduce((most, { deadlineUs }) => Math.max(most, deadlineUs), 60_000_000);
+}
+
+/** Returns true if an extension chooses the cluster for this node's requests. It may prefer a slower one. */
+export function hasClusterPolicy(machine: Machine): boolean {
+  return (machine.node.pure as RoutingPure).clusterRouter !== undefined;
 }

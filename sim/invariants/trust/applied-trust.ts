@@ -3,6 +3,7 @@ import type { BridgeReport, Rulings } from '../../../core/rulings/state.ts';
 import { kindOf, RUN } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { COMMUNITY, VERIFIED } from '../support/constants.ts';
 import { InternalCheck, labelOf, type Sent } from '../support/invariant.ts';
 import { isHonest, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
@@ -15,6 +16,7 @@ const DEMOTED_BRIDGES = kindOf('ANNOUNCE', 13);
 /** Compares the trust levels in each node's memory with the rulings that it has written (R8.1-4, R8.1-5). */
 export class AppliedTrustCheck extends InternalCheck {
   readonly name = 'trust-applied';
+  readonly holds = ALWAYS;
   readonly promise =
     'a node’s trust ceilings, audits and reports of demoted bridges follow the rulings that it has stored, and it applies its own level to the requests that it computes locally';
   readonly watches = { sent: [RUN, DEMOTED_BRIDGES], ticks: true } as const;

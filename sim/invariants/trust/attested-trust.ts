@@ -1,8 +1,8 @@
 import type { Vouch } from '../../../core/schema/standing-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { mayLackAttestations } from '../fault-model/attestations.ts';
 import { VERIFIED, COMMUNITY } from '../support/constants.ts';
-import { mayLackAttestations } from '../support/void-attestations.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
 
 /** For each world: the nodes involved in vouches or audits. Null if any node may be. */

@@ -3,6 +3,7 @@ import { FOUND, kindOf } from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { findInForce, NAMED_AUDITOR, REQUIRED_AUDITS } from '../governance/decision-logs.ts';
 import { COMMUNITY, VERIFIED } from '../support/constants.ts';
 import { Guarantee, type Handled, type Sent } from '../support/invariant.ts';
@@ -17,6 +18,7 @@ const RULE = kindOf('REQUEST', 29);
 /** Checks the levels that index nodes report against the audits, rulings and decisions that they have written (R8.1-4). */
 export class AuditCheck extends Guarantee {
   readonly name = 'audits-honoured';
+  readonly holds = ALWAYS;
   readonly promise =
     'nodes store audits only from accredited auditors; a community node is offered as verified exactly while a valid audit is in force, or an attestation that predates its cluster’s audit requirement';
   readonly watches = { handled: [RULE], sent: [FOUND], ticks: true } as const;

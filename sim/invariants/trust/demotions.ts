@@ -11,18 +11,15 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hadClusterFault } from '../fault-model/history.ts';
+import { ALWAYS, NEWS_US } from '../fault-model/limits.ts';
+import { isInService } from '../fault-model/settled.ts';
+import { hasDecided, AUTHORITY_CHANGES } from '../fault-model/votes.ts';
 import { isEmptyChunk, trustToHold } from '../support/pod-transfers.ts';
 import { COMMUNITY, PEER, VERIFIED, SKEW_US } from '../support/constants.ts';
 import { Guarantee, trustFor, type Handled, type Sent } from '../support/invariant.ts';
 import { isHonest, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { PerBoot } from '../support/per-boot.ts';
-import {
-  AUTHORITY_CHANGES,
-  hadClusterFault,
-  hasProposed,
-  isInService,
-  NEWS_US,
-} from '../support/undisturbed.ts';
 import { termAt } from '../support/written-membership.ts';
 import { writtenBy } from '../support/written-records.ts';
 import {
@@ -39,6 +36,7 @@ const RULINGS_GOSSIP = kindOf('REPLICATE', 12);
 /** Checks what nodes store and send against the rulings that operators signed and that the nodes received (R8.1-5). */
 export class DemotionCheck extends Guarantee {
   readonly name = 'demotion-honoured';
+  readonly holds = ALWAYS;
   readonly promise =
     'a node stores the latest ruling that it has received on each node, and sends a demoted node no prompt, pod or key beyond its new level';
   readonly watches = {
@@ -125,17 +123,17 @@ export class DemotionCheck extends Guarantee {
 /** Returns true if two founders must have each other in their member lists, so that one accepts the other's gossip. */
 function mustListen(world: World, machine: Machine, sender: Machine | undefined): boolean {
   const { operators, nowUs } = world;
-  const isSettled = (one: Machine): boolean =>
+  const isEstablished = (one: Machine): boolean =>
     operators.isFounder(one) &&
     operators.isWanted(one) &&
     operators.isAdmitted(one, -NEWS_US) &&
     one.anchorUs < nowUs - NEWS_US;
   return (
     sender?.cluster === machine.cluster &&
-    isSettled(machine) &&
-    isSettled(sender) &&
+    isEstablished(machine) &&
+    isEstablished(sender) &&
     !hadClusterFault(world, machine.cluster, 0) &&
-    !hasProposed(world, machine.cluster, AUTHORITY_CHANGES)
+    !hasDecided(world, machine.cluster, AUTHORITY_CHANGES)
   );
 }
 

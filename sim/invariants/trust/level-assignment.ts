@@ -11,6 +11,7 @@ import type { LevelReport } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import {
   ceilingAppliedBy,
   mayHaveRisen,
@@ -30,6 +31,7 @@ type Book = NonNullable<Index['book']>;
 /** Recomputes trust levels from an index node's uptime records and documents, which `levels-earned` checks (R8.1-2, R8.1-3). */
 export class LevelAssignmentCheck extends InternalCheck {
   readonly name = 'levels-due';
+  readonly holds = ALWAYS;
   readonly promise =
     'an index node assigns each node exactly its earned trust level, uses it in lookups and renews it in time; a node adopts that level and reports its vouches on request';
   readonly watches = {

@@ -4,9 +4,11 @@ import type { TestimonyMessage, Vouch } from '../../../core/schema/standing-docu
 import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { onceSettled } from '../fault-model/limits.ts';
+import { healthyForUs } from '../fault-model/settled.ts';
 import { PerBoot } from '../support/per-boot.ts';
 import { UptimeAudit } from './observed-uptime.ts';
-import { healthyForUs, isHonest, acceptsFrom, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
+import { isHonest, acceptsFrom, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
 
@@ -16,6 +18,7 @@ const SAID_US = 4_000_000;
 /** Checks the vouches and uptime from which `levels-due` recomputes an index node's trust levels (R8.1-3). */
 export class LevelEvidenceCheck extends InternalCheck {
   readonly name = 'levels-earned';
+  readonly holds = onceSettled();
   readonly promise =
     'an index node keeps only the latest vouches that were really sent, tracks each vouched node’s uptime, and notifies the node of each change';
   readonly watches = {

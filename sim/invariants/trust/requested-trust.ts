@@ -1,7 +1,8 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { FOUND, RUN, TESTIMONY } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { findExemptRole } from '../support/exemptions.ts';
+import { findExemptRole } from '../fault-model/history.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee, labelOf, type Sent, type Handled } from '../support/invariant.ts';
 import { longestDeadlineUs, parameterRangesOf } from '../support/node-conditions.ts';
 import { TrustUpperBound } from './trust-history.ts';
@@ -9,6 +10,7 @@ import { TrustUpperBound } from './trust-history.ts';
 /** A node's trust level is the lower of its claimed and earned levels (R4-4, R8.1-2). */
 export class RequestedTrustCheck extends Guarantee {
   readonly name = 'trust-honoured';
+  readonly holds = ALWAYS;
   readonly promise =
     'a prompt is sent for computing only to nodes with the trust level that its user asked for';
   readonly watches = { sent: [TESTIMONY], handled: [FOUND, RUN] };

@@ -1,6 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { isEmptyChunk, trustToHold } from '../support/pod-transfers.ts';
 import { Guarantee, labelOf, type Sent } from '../support/invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
@@ -9,6 +10,7 @@ import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 
 export class RequiredTrustCheck extends Guarantee {
   readonly name = 'trust-earned';
+  readonly holds = ALWAYS;
   readonly promise =
     'a node computes or forwards a request, receives a pod replica or acts as a primary only if its trust level permits';
   readonly watches = {

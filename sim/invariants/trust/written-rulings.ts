@@ -1,8 +1,8 @@
 import type { Ruling } from '../../../core/rulings/ruling.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hadWrongClock } from '../fault-model/history.ts';
 import { SKEW_US, VERIFIED } from '../support/constants.ts';
-import { hadNodeFault } from '../support/exemptions.ts';
 import { flatMap } from '../support/lists.ts';
 import { LATE_US, ownPeerOf } from '../support/node-conditions.ts';
 import { termAt } from '../support/written-membership.ts';
@@ -30,7 +30,7 @@ export function highestCeiling(world: World, machine: Machine, peer: number): nu
 /** Returns the times whose decisions a node may be applying. Setting its clock back does not suspend a decision. */
 export function presentTimes(world: World, machine: Machine): number[] {
   const { wallUs } = world.stepper.clockOf(machine);
-  const skewUs = hadNodeFault(world, machine.spec.name, ['clock']) ? SKEW_US : 0;
+  const skewUs = hadWrongClock(world, machine) ? SKEW_US : 0;
   return [wallUs - LATE_US, wallUs, wallUs + skewUs];
 }
 

@@ -13,13 +13,13 @@ import type { Genesis } from '../../../core/schema/admission-documents.ts';
 import type { PeeringTerms } from '../../../core/schema/border-documents.ts';
 import { presentSinceWallUs, termAt, termsOf } from '../../../core/trust/genesis.ts';
 import { mintPeering, registrarOf } from '../../base/agreements.ts';
+import { hadLinkFault, hadNodeFault } from '../../invariants/fault-model/history.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
 import { signerOf, type Replica } from './replica.ts';
 import { draftHash, endorseDraft } from '../../../core/board/drafts.ts';
 import { isStarted } from '../../../core/membership/members.ts';
-import { hadLinkFault, hadNodeFault } from '../../invariants/support/exemptions.ts';
 import { agendaAt, type RenewalAgenda } from '../../../core/board/renewal.ts';
 import { commissionAudit } from '../operators/rulings.ts';
 
@@ -184,8 +184,7 @@ export class Signers implements Actor {
     const { world } = this;
     if (fromWallUs < presentSinceWallUs(authority) || !isStarted(machine.node)) return true;
     const wasCutOff = (other: Machine): boolean =>
-      hadLinkFault(world, machine, other, undefined, atUs) ||
-      hadLinkFault(world, other, machine, undefined, atUs);
+      hadLinkFault(world, machine, other, atUs) || hadLinkFault(world, other, machine, atUs);
     return (
       hadNodeFault(world, machine.spec.name, undefined, atUs) ||
       world.machines.some((other) => other.cluster === machine.cluster && wasCutOff(other))

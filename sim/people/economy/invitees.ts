@@ -7,7 +7,7 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import { HOUR_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
-import { hadNodeFault } from '../../invariants/support/exemptions.ts';
+import { hadNodeFault } from '../../invariants/fault-model/history.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { signMoney } from './signed-money.ts';

@@ -1,5 +1,5 @@
 import type { Chain } from '../../../core/governance/log/chain.ts';
-import { numberOfChange, type Change } from '../../../core/governance/documents/changes.ts';
+import { numberOfChange, type Change, type ChangeName } from '../../../core/governance/documents/changes.ts';
 import { PASSED } from '../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../core/governance/state.ts';
 import type { Track } from '../../../core/governance/documents/tracks.ts';
@@ -158,6 +158,12 @@ export abstract class DecidedSettings {
       const { own, council } = this.heardBy(machine, wallUs);
       return own.some(removes) || council.some(removes);
     });
+  }
+
+  /** Returns true if a node's logs have a passed decision with one of these changes, in force or not. */
+  hasPassed(machine: Machine, changes: readonly ChangeName[], nowUs: number): boolean {
+    const { own, council } = this.heardBy(machine, WALL_EPOCH_US + nowUs);
+    return [...own, ...council].some(({ what }) => changes.some((name) => numberOfChange(name) === what));
   }
 
   private isOff(cluster: string, what: number, name: string, nowUs: number): boolean {

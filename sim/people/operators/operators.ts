@@ -7,10 +7,10 @@ import type { Certificate, Genesis } from '../../../core/schema/admission-docume
 import { presentSinceWallUs, termAt } from '../../../core/trust/genesis.ts';
 import { certify, operatorNames } from '../../base/configure.ts';
 import { attestedTrust, VERIFIED } from '../../../core/trust/attestation.ts';
+import { hadNodeFault } from '../../invariants/fault-model/history.ts';
 import type { Machine } from '../../world/machine.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Population } from '../population.ts';
-import { hadNodeFault } from '../../invariants/support/exemptions.ts';
 import type { World } from '../../world/world.ts';
 import { measureEnvelope } from '../../base/body-sizes.ts';
 

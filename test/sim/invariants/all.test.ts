@@ -9,14 +9,14 @@ import { Lineage } from '../../../sim/checks/lineage.ts';
 const sighted = new Set<string>();
 
 interface Saying {
-  violate(...said: unknown[]): void;
+  violateAlways(...said: unknown[]): void;
 }
 const saying = Invariant.prototype as unknown as Saying;
-const { violate } = saying;
+const { violateAlways } = saying;
 // Other test files share this process, so the wrapper preserves the original behaviour.
-saying.violate = function (this: Invariant & Saying, ...said) {
+saying.violateAlways = function (this: Invariant & Saying, ...said) {
   sighted.add(this.name);
-  violate.apply(this, said);
+  violateAlways.apply(this, said);
 };
 
 // Import the other invariant tests so that they run before the ones below, whichever files were selected. The

@@ -38,7 +38,7 @@ export function drawVerdict(store: Store, name: string): HTMLElement[] {
       `The run exercised ${tested.length} of ${all.length} invariants, and checked them ${formatCount(checks)} times.`,
     ),
     ...(summary.fast?.omits ?? []).map((omission) => paragraphOf(`Fast mode omitted ${omission}.`)),
-    ...describePieces(summary).map((text) => paragraphOf(text)),
+    ...[...(summary.warnings ?? []), ...describePieces(summary)].map((text) => paragraphOf(text)),
     // `reasons` starts with the violations, which are listed below.
     ...(summary.reasons ?? []).slice(violations.length).map((reason) => paragraphOf(reason)),
     listOf([
@@ -56,12 +56,11 @@ function listOf(rows: readonly HTMLElement[]): HTMLElement {
   return element('ol', 'rows entry-rows', ...rows);
 }
 
-function drawInvariant({ header }: Store, [name, { checked, violated }]: Counted): HTMLElement {
+function drawInvariant({ header, summary }: Store, [name, { checked, violated }]: Counted): HTMLElement {
   const statement = header.guarantees?.find((one) => one.name === name)?.statement ?? '';
-  const result =
-    violated === 0
-      ? `held in ${amountOf(checked, 'check')}`
-      : `failed ${formatCount(violated)} of ${amountOf(checked, 'check')}`;
+  const isLost = summary?.beyondModel?.losses.some(({ invariant }) => invariant === name) === true;
+  const passed = isLost ? 'lost beyond the fault model' : `held in ${amountOf(checked, 'check')}`;
+  const result = violated === 0 ? passed : `failed ${formatCount(violated)} of ${amountOf(checked, 'check')}`;
   const sentence = statement === '' ? '' : `${statement[0].toUpperCase()}${statement.slice(1)}.`;
   return element(
     'li',

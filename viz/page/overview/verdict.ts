@@ -98,6 +98,9 @@ export function describeChecks({ header, summary }: Evidence, relevant: readonly
   if (tested.length === 0) return say`The run exercised ${count}.`;
   if (failed.length > 0)
     return say`The run exercised ${count}, and all of them held except ${listOf(failed)}.`;
+  const lapsed = summary.beyondModel?.lapsed.map(invariantLink) ?? [];
+  if (lapsed.length > 0)
+    return say`The run exercised ${count}. It left the fault model when ${summary.beyondModel!.causes[0].cause}, so ${listOf(lapsed)} no longer applied in full. The others held.`;
   const guarantees = tested
     .filter(([, { tier }]) => tier === 'guarantee')
     .sort((left, right) => right[1].checked - left[1].checked)

@@ -3,11 +3,13 @@ import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { OwnedKey } from '../../../people/economy/key-owners.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hasLostData } from '../../fault-model/history.ts';
+import { withinModel } from '../../fault-model/limits.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { isAlive, isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
-import { isBeyondModel, keyHostsOf } from './revocation.ts';
-import { mayBeVoid } from '../../support/salvages.ts';
+import { keyHostsOf } from './revocation.ts';
+import { mayBeVoid } from '../../fault-model/salvages.ts';
 import { isCounted } from '../../support/host-sets.ts';
 
 const KEY_SUBMIT = kindOf('REQUEST', 30);
@@ -17,6 +19,7 @@ const KEY_SPEND = kindOf('REQUEST', 31);
 /** Checks each gateway's view of an API key against the grant that the owner signed and the tokens that it used. */
 export class KeyLimitsCheck extends InternalCheck {
   readonly name = 'api-key-limits';
+  readonly holds = withinModel('api-keys');
   readonly promise =
     'a gateway counts each token of an API key once, enforces its quota and expiry, and confirms a revocation only when a majority has it on disk';
   readonly watches = { handled: [KEY_SUBMIT, KEY_SPEND], sent: [KEY_SUBMITTED], ticks: true } as const;
@@ -47,11 +50,11 @@ export class KeyLimitsCheck extends InternalCheck {
     const { fault, stored, needed } = body;
     const key = this.revoked;
     const gateway = world.machines[from];
-    if (key === undefined || fault !== '' || stored < needed || isBeyondModel(world, key)) return;
+    if (key === undefined || fault !== '' || stored < needed) return;
     this.checked++;
     const hosts = keyHostsOf(world, key.cluster);
     const holders = hosts.filter(
-      (one) => one.diskLostUs >= 0 || world.orders.keyOwners.isRevokedOnDisk(one, key.id),
+      (one) => hasLostData(one) || world.orders.keyOwners.isRevokedOnDisk(one, key.id),
     );
     // A live host does not count before it has caught up, or after it has retired (R6.1-11).
     const disks = (gateway.node.features['api-keys'] as ApiKeys).majority.current.set?.disks.filter(

@@ -1,11 +1,9 @@
-import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { OwnedKey } from '../../../people/economy/key-owners.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hadAdversary } from '../../support/exemptions.ts';
+import { withinModel } from '../../fault-model/limits.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { mayBeUndone } from '../../support/confirmed-changes.ts';
-import { mustBeVoid } from '../../support/salvages.ts';
+import { mustBeVoid } from '../../fault-model/salvages.ts';
 
 /** The promised 30 seconds, plus the drift of a monotonic clock. */
 const LIMIT_US = 30_010_000;
@@ -13,6 +11,7 @@ const LIMIT_US = 30_010_000;
 /** Checks the answers that a revoked key gets. A gateway's HTTP layer asks the core directly, so they are not messages. */
 export class KeyRevocationCheck extends Guarantee {
   readonly name = 'api-key-revocation';
+  readonly holds = withinModel('api-keys');
   readonly promise =
     'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup, nor a key that a salvage has voided';
   readonly watches = { ticks: true } as const;
@@ -21,17 +20,24 @@ export class KeyRevocationCheck extends Guarantee {
     for (const key of world.orders.keyOwners.keys) {
       this.checkVoided(world, key);
       const { grant, revokedUs, triedAt, acceptedAt } = key;
-      if (revokedUs === null || world.nowUs < revokedUs + LIMIT_US || isBeyondModel(world, key)) continue;
+      if (revokedUs === null || world.nowUs < revokedUs + LIMIT_US) continue;
       this.checked += triedAt.length;
       for (const { spec } of acceptedAt)
-        this.violate(world, `${spec.name} still accepts the revoked API key "${grant.label}"`);
+        this.violateFor(
+          { by: spec.cluster },
+          world,
+          `${spec.name} still accepts the revoked API key "${grant.label}"`,
+        );
     }
   }
 
   private checkVoided(world: World, { cluster, grant, acceptedAt }: OwnedKey): void {
     for (const gateway of acceptedAt)
       if (mustBeVoid(world, gateway, keyHostsOf(world, cluster), grant.issuedWallUs))
-        this.violate(world, `${gateway.spec.name} accepts the API key "${grant.label}" after a salvage`);
+        this.violateAlways(
+          world,
+          `${gateway.spec.name} accepts the API key "${grant.label}" after a salvage`,
+        );
   }
 }
 
@@ -40,15 +46,5 @@ export function keyHostsOf({ machines }: World, cluster: number): Machine[] {
     (one) =>
       one.cluster === cluster &&
       one.spec.types.some((type) => ['gateway', 'index', 'pod-host'].includes(type)),
-  );
-}
-
-/** Returns true if, since the key was issued, its hosts have forged messages or may have undone a revocation. Lost disks never revive a key. */
-export function isBeyondModel(world: World, { cluster, grant }: OwnedKey): boolean {
-  const hosts = keyHostsOf(world, cluster);
-  const sinceUs = grant.issuedWallUs - WALL_EPOCH_US;
-  return (
-    mayBeUndone(world, hosts, Infinity) ||
-    hadAdversary(world, (one) => hosts.includes(one), ['document-forger'], sinceUs)
   );
 }

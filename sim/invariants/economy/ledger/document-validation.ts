@@ -4,7 +4,9 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck, mayLoseData, type Handled, type Sent } from '../../support/invariant.ts';
+import { hasLostPart } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
+import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, type EffectiveTariff } from '../support/accounts.ts';
 import { findBrokenRule } from '../support/tariff-rules.ts';
 import { indexOfLedger, signatureOf } from '../support/ledger-index.ts';
@@ -32,6 +34,7 @@ type Expected = string | null;
 /** Checks that nodes accept valid ledger documents and reject invalid ones (R2-3, R2-4, R2-8, R2-10). */
 export class LedgerDocumentValidationCheck extends InternalCheck {
   readonly name = 'money-entered';
+  readonly holds = ALWAYS;
   readonly promise =
     'a node accepts exactly the valid ledger documents from operators, and acknowledges each only once it is on disk';
   readonly watches = { handled: [LEDGER_SUBMIT], sent: [LEDGER_SUBMITTED] } as const;
@@ -78,7 +81,7 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
           this.violate(world, `${name} accepts a ${what} although ${expected}`);
         const held = findHeld(machine, document);
         const isThere = held !== undefined && machine.platter.records.has(`ledger/${held}`);
-        if (!isThere && !mayLoseData(world, name))
+        if (!isThere && !hasLostPart(machine))
           this.violate(world, `${name} acknowledges a ${what} that is not on its disk`);
       } else if (expected === '' && !BUSY.includes(codeOf(said)))
         this.violate(world, `${name} rejects a valid ${what}: ${explain(said)}`);

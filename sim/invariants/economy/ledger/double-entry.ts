@@ -2,6 +2,7 @@ import type { Books } from '../../../../core/economy/billing/bookkeeping.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Treasurer } from '../../../people/economy/treasurer.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { chargesOf, microsOf } from '../support/charges.ts';
 import { Guarantee } from '../../support/invariant.ts';
 
@@ -12,6 +13,7 @@ const ACCOUNTS =
 /** Checks the monthly books against the documents that operators signed (R2-1, R2-3, R2-4, R2-6). */
 export class LedgerDoubleEntryCheck extends Guarantee {
   readonly name = 'books-balanced';
+  readonly holds = ALWAYS;
   readonly promise =
     'every transaction sums to zero and uses permitted accounts, every balance matches the signed documents exactly, and money leaves a region only as declared imports';
   readonly watches = { ticks: true } as const;

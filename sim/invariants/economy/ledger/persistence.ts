@@ -4,8 +4,10 @@ import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hasLostData, hasLostPart } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { isHonest } from '../../support/node-conditions.ts';
-import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
+import { InternalCheck } from '../../support/invariant.ts';
 import { tokensOf, usesAt } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 import { flatMap } from '../../support/lists.ts';
@@ -28,6 +30,7 @@ interface Snapshot {
 /** Checks that each node would recover all its billing state if it crashed now (R2-10). */
 export class LedgerPersistenceCheck extends InternalCheck {
   readonly name = 'money-stored';
+  readonly holds = ALWAYS;
   readonly promise =
     'once its writes have completed, a node’s ledger, usage and settlement state matches its disk';
   readonly watches = { ticks: true } as const;
@@ -38,7 +41,7 @@ export class LedgerPersistenceCheck extends InternalCheck {
     const second = Math.floor(world.nowUs / 1_000_000);
     for (const machine of world.own) {
       const every = Math.max(EVERY, Math.floor(machine.platter.records.size / RECORDS));
-      if ((second + machine.index) % every === 0 && isAtRest(world, machine)) this.check(world, machine);
+      if ((second + machine.index) % every === 0 && isAtRest(machine)) this.check(world, machine);
     }
   }
 
@@ -93,15 +96,11 @@ export class LedgerPersistenceCheck extends InternalCheck {
   }
 
   /** Checks that a restart does not increase the tokens recorded for a request. */
-  private compare(
-    world: World,
-    { index, lives, diskLostUs, spec }: Machine,
-    counts: string,
-    uses: readonly UsageRecord[],
-  ): void {
+  private compare(world: World, machine: Machine, counts: string, uses: readonly UsageRecord[]): void {
+    const { index, lives, spec } = machine;
     const before = this.had.get(index);
     this.had.set(index, { lives, counts, uses, atUs: world.nowUs });
-    if (before === undefined || before.lives === lives || diskLostUs >= before.atUs) return;
+    if (before === undefined || before.lives === lives || hasLostData(machine, before.atUs)) return;
     const known = new Map(uses.map((use) => [use.id, tokensOf(use)]));
     if (before.uses.some((use) => (known.get(use.id) ?? 0) > tokensOf(use)))
       this.violate(world, `${spec.name} records more tokens for a request after a restart`);
@@ -113,7 +112,7 @@ function sumOf<T>(items: readonly T[], count: (item: T) => number): number {
 }
 
 /** Returns true if the node is running, has no pending writes, and has a reliable disk. */
-function isAtRest(world: World, machine: Machine): boolean {
-  const { node, spec } = machine;
-  return isHonest(machine) && node.features.writes === null && !mayLoseData(world, spec.name);
+function isAtRest(machine: Machine): boolean {
+  const { node } = machine;
+  return isHonest(machine) && node.features.writes === null && !hasLostPart(machine);
 }

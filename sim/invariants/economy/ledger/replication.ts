@@ -5,8 +5,10 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf, NOTE_DEAD, type NOTED } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hasLostData, hasLostPart } from '../../fault-model/history.ts';
+import { onceSettled } from '../../fault-model/limits.ts';
 import { isHonest, ownPeerOf, SUSPECT, worldPeerOf } from '../../support/node-conditions.ts';
-import { InternalCheck, mayLoseData, type Sent } from '../../support/invariant.ts';
+import { InternalCheck, type Sent } from '../../support/invariant.ts';
 import { RECEIPT, usesAt } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 
@@ -29,6 +31,7 @@ interface Written {
 /** Checks that usage records and settlement entries are replicated to a second node (R2-10). */
 export class LedgerReplicationCheck extends InternalCheck {
   readonly name = 'money-copied';
+  readonly holds = onceSettled();
   readonly promise =
     'a node keeps replicating each usage record and border crossing until another node has it on disk, especially when its own disk rejects the write';
   readonly watches = { sent: [RECEIPT, USES_ACK], notes: [NOTE_DEAD], ticks: true } as const;
@@ -83,9 +86,9 @@ export class LedgerReplicationCheck extends InternalCheck {
     if (isDeadTo(world, by, to)) this.declaredDeadUs.set(`${by.index} ${to.peer}`, world.nowUs);
     const isExempt =
       by.lives !== life ||
-      to.diskLostUs >= atUs ||
-      mayLoseData(world, to.spec.name) ||
-      mayLoseData(world, by.spec.name) ||
+      hasLostData(to, atUs) ||
+      hasLostPart(to) ||
+      hasLostPart(by) ||
       (this.declaredDeadUs.get(`${by.index} ${to.peer}`) ?? -1) >= atUs;
     return !isExempt;
   }

@@ -2,6 +2,7 @@ import type { LedgerDocument } from '../../../../core/economy/ledger/documents.t
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { ownPeerOf, CLOCKS_APART_US } from '../../support/node-conditions.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { countDocuments, countNames, indexOfWrittenLedger } from '../support/ledger-index.ts';
@@ -13,6 +14,7 @@ const LEDGER_PAGE = kindOf('RESPONSE', 26);
 /** Payments are private, but a reader who audits the books or a bill must see all relevant documents (R2-10). */
 export class LedgerVisibilityCheck extends Guarantee {
   readonly name = 'ledger-shown';
+  readonly holds = ALWAYS;
   readonly promise =
     'a ledger page contains every document that its reader may see, and a subscriber sees only tariffs and their own documents';
   readonly watches = { handled: [LEDGER_QUERY], sent: [LEDGER_PAGE] } as const;

@@ -5,7 +5,9 @@ import { kindOf } from '../../../../core/schema/kinds.ts';
 import { codeOf, explain } from '../../../../core/wording/reason.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee, mayLoseData, type Handled, type Sent } from '../../support/invariant.ts';
+import { hasLostData } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
+import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { indexOfWrittenLedger } from '../support/ledger-index.ts';
 import { writtenBy } from '../../support/written-records.ts';
@@ -15,6 +17,7 @@ const REDEEMED = kindOf('ANNOUNCE', 14);
 
 export class VoucherCheck extends Guarantee {
   readonly name = 'voucher-single-use';
+  readonly holds = ALWAYS;
   readonly promise =
     'a voucher opens at most one account, only at its gateway and before it expires or is withdrawn, and never a closed one; a confirmed account is on disk and is confirmed again on a retry';
   readonly watches = { handled: [REDEEM], sent: [REDEEMED], ticks: true } as const;
@@ -48,7 +51,7 @@ export class VoucherCheck extends Guarantee {
         this.violate(world, `${name} handles another gateway's voucher`);
       return;
     }
-    if (machine.diskLostUs >= 0 || mayLoseData(world, name)) return;
+    if (hasLostData(machine)) return;
     const entries =
       indexOfWrittenLedger(machine)?.bySubscriber.get(ownPeerOf(world, machine, subscriber)) ?? [];
     if (fault === '' && !entries.some((entry) => machine.platter.records.has(`ledger/${entry}`)))

@@ -1,7 +1,7 @@
 import type { AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hadAdversary } from '../../support/exemptions.ts';
+import { hadAdversary } from '../../fault-model/history.ts';
 import { READY } from '../../support/node-conditions.ts';
 
 /** Returns the highest price agreed so far for work that `server` does for `served`, by currency. */

@@ -9,10 +9,13 @@ import { kindOf } from '../../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { healthyForUs, lastFaultUs, worldPeerOf } from '../../support/node-conditions.ts';
-import { hadFullDisk, Guarantee, mayLoseData, type Sent } from '../../support/invariant.ts';
+import { hadFullDisk } from '../../fault-model/history.ts';
+import { onceSettled } from '../../fault-model/limits.ts';
+import { quietForUs } from '../../fault-model/settled.ts';
+import { worldPeerOf } from '../../support/node-conditions.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { RECEIPT } from '../support/accounts.ts';
-import { costsOf, isPaidFor, hadByzantineBridge } from './agreed-prices.ts';
+import { costsOf, isPaidFor } from './agreed-prices.ts';
 import { writtenAccounts, type WrittenAccount } from './written-accounts.ts';
 import { PERIODS } from '../../support/constants.ts';
 
@@ -35,6 +38,7 @@ interface Entered {
 /** Checks statements against the entries of both signers (R2-9). */
 export class SettlementCompletenessCheck extends Guarantee {
   readonly name = 'settlements-whole';
+  readonly holds = onceSettled('settlements');
   readonly promise =
     'two clusters settle exactly the entries that both recorded at the same price, once each, soon after the month ends and within three months';
   readonly watches = { sent: [SETTLEMENT_QUERY, SETTLEMENT_PAGE, RECEIPT], ticks: true } as const;
@@ -142,7 +146,7 @@ export class SettlementCompletenessCheck extends Guarantee {
     );
     if (left !== machine || right === undefined) return;
     settled.set(`${number}`, number);
-    if (!isSound(world, left, right)) return;
+
     this.checked++;
     const complain = (what: string): void =>
       this.violate(world, `statement ${number} of ${left.spec.cluster} and ${right.spec.cluster} ${what}`);
@@ -175,14 +179,14 @@ export class SettlementCompletenessCheck extends Guarantee {
     }
     const lastUs = held.statements[number - 2]?.wallUs ?? 0;
     // A bridge that restarts with a full disk forgets its statement, and that month goes into a later one.
-    const wasFull = [left, right].some(({ spec, lives }) => lives > 1 && hadFullDisk(world, spec.name));
+    const wasFull = [left, right].some((one) => one.lives > 1 && hadFullDisk(world, one));
     // A bridge that was down at the end of several months makes one statement for all of them.
     const endUs = statement.wallUs - WALL_EPOCH_US;
     const wasDown = [left, right].some(({ anchorUs, lives }) => lives > 1 && anchorUs > endUs);
     if (
       !wasFull &&
       !wasDown &&
-      this.isUndisturbed(world, left, right) &&
+      quietForUs(world, bridgesOf(world, left, right)) >= SETTLED_US &&
       this.isLate(world, statement, lastUs, items, sides)
     )
       complain('has an item from an earlier month that got no statement');
@@ -195,16 +199,6 @@ export class SettlementCompletenessCheck extends Guarantee {
       complain('lacks an item that both bridges recorded');
       return;
     }
-  }
-
-  /** Returns true if no fault has affected the two bridges for `SETTLED_US`. */
-  private isUndisturbed(world: World, left: Machine, right: Machine): boolean {
-    const easedUs = Math.min(
-      healthyForUs(world, left),
-      healthyForUs(world, right),
-      world.nowUs - lastFaultUs(world),
-    );
-    return easedUs >= SETTLED_US;
   }
 
   /** Returns true if an entry from an earlier month is in no statement, although both bridges have long had it. */
@@ -237,15 +231,8 @@ function nameOf({ left, right, currency }: Account): string {
   return `${left} ${right} ${currency}`;
 }
 
-/** Returns true if all bridges of both clusters are honest and none has lost data. */
-function isSound(world: World, left: Machine, right: Machine): boolean {
-  return (
-    !hadByzantineBridge(world, [left.spec.cluster, right.spec.cluster]) &&
-    world.machines.every(
-      (one) =>
-        !one.spec.types.includes('bridge') ||
-        (one.cluster !== left.cluster && one.cluster !== right.cluster) ||
-        (one.diskLostUs < 0 && !mayLoseData(world, one.spec.name)),
-    )
+function bridgesOf({ machines }: World, ...sides: Machine[]): Machine[] {
+  return machines.filter(
+    ({ spec, cluster }) => spec.types.includes('bridge') && sides.some((one) => one.cluster === cluster),
   );
 }

@@ -3,11 +3,13 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { InternalCheck, type Sent } from '../../support/invariant.ts';
 
 /** Checks the records of cross-cluster requests. Payment is owed only if both clusters record the same price (R2-9). */
 export class CrossingRecordsCheck extends InternalCheck {
   readonly name = 'crossings-entered';
+  readonly holds = ALWAYS;
   readonly promise =
     'a bridge records every answer that crosses its border, with the serving cluster, the time and the price under their peering';
   readonly watches = { handled: [ANSWER], sent: [ANSWER] } as const;

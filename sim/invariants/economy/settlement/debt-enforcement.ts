@@ -1,7 +1,9 @@
 import type { AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import type { World } from '../../../world/world.ts';
-import { healthyForUs, isHonest } from '../../support/node-conditions.ts';
+import { onceSettled } from '../../fault-model/limits.ts';
+import { healthyForUs } from '../../fault-model/settled.ts';
+import { isHonest } from '../../support/node-conditions.ts';
 import { InternalCheck } from '../../support/invariant.ts';
 import { isPaidFor } from './agreed-prices.ts';
 import { flatten } from '../../support/lists.ts';
@@ -16,6 +18,7 @@ const MEMORY = 12;
 /** Recomputes the debts between clusters from each bridge's own account data (R2-9). */
 export class DebtEnforcementCheck extends InternalCheck {
   readonly name = 'debts-true';
+  readonly holds = onceSettled();
   readonly promise =
     'a cluster reminds a peer of overdue debts above the tolerance, limits service after the notice period, and limits it for no other debt';
   readonly watches = { ticks: true } as const;

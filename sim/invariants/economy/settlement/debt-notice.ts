@@ -2,7 +2,8 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, NOTE_LIMITED, REFUSED, type NOTED } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hadNodeFault } from '../../support/exemptions.ts';
+import { hadWrongClock } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { LONGEST_US } from '../support/accounts.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
@@ -15,6 +16,7 @@ import { LIFELINE } from '../../support/constants.ts';
 /** Checks that a bridge throttles a debtor cluster only after the notice period (R2-9). */
 export class DebtNoticeCheck extends Guarantee {
   readonly name = 'debtors-warned';
+  readonly holds = ALWAYS;
   readonly promise =
     'a cluster is refused service for debts only after the payment and notice periods for priced service have passed; from then on only its lifelines are served';
   readonly watches = { handled: [CROSS], sent: [ANSWER, CROSS, REFUSED], notes: [NOTE_LIMITED] } as const;
@@ -83,7 +85,7 @@ export class DebtNoticeCheck extends Guarantee {
     const [{ debtDueUs, debtNoticeUs }] = parameterRangesOf(world);
     const sinceUs = this.servedUs.get(`${spec.cluster} ${other}`) ?? Infinity;
     const isClockOdd = world.machines.some(
-      (one) => one.spec.types.includes('bridge') && hadNodeFault(world, one.spec.name, ['clock']),
+      (one) => one.spec.types.includes('bridge') && hadWrongClock(world, one),
     );
     if (world.nowUs - lifelineUs < LONGEST_US)
       this.violate(world, `${spec.name} rejects a lifeline request of ${other} because of debts`);
@@ -102,8 +104,8 @@ function keyOf(bridge: number, bringer: number, { origin, originBoot, n, attempt
 }
 
 /** Returns true if neither a clock fault nor a change of the rules can lift a limit. */
-function isFixed(world: World, { spec }: Machine): boolean {
+function isFixed(world: World, machine: Machine): boolean {
   const [least, most] = parameterRangesOf(world);
   const rules = ['debtDueUs', 'debtNoticeUs', 'debtToleratedPpm', 'billingMonthUs'] as const;
-  return rules.every((one) => least[one] === most[one]) && !hadNodeFault(world, spec.name, ['clock']);
+  return rules.every((one) => least[one] === most[one]) && !hadWrongClock(world, machine);
 }

@@ -4,6 +4,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf, NOTE_PAID, type NOTED } from '../../../../core/schema/kinds.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { accountsAt } from './agreed-prices.ts';
 
@@ -13,6 +14,7 @@ const REMITTANCE_RESULT = kindOf('RESPONSE', 27);
 /** Checks the payments that bridges record against the totals that creditors signed (R2-9). */
 export class RemittancesCheck extends InternalCheck {
   readonly name = 'remittances-merged';
+  readonly holds = ALWAYS;
   readonly promise =
     'a bridge accepts exactly the valid payments that a creditor signs, and keeps the highest total of the latest revision';
   readonly watches = { handled: [REMITTANCE], sent: [REMITTANCE_RESULT], notes: [NOTE_PAID] } as const;

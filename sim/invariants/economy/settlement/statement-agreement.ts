@@ -2,7 +2,8 @@ import type { Statement } from '../../../../core/economy/ledger/settlement-docum
 import { ANSWER } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee, mayLoseData, type Sent } from '../../support/invariant.ts';
+import { withinModel } from '../../fault-model/limits.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { worldPeerOf } from '../../support/node-conditions.ts';
 import { pricesOf, hadByzantineBridge } from './agreed-prices.ts';
 import { writtenAccounts, type WrittenAccount } from './written-accounts.ts';
@@ -10,6 +11,7 @@ import { writtenAccounts, type WrittenAccount } from './written-accounts.ts';
 /** Checks that both clusters hold the same settlement statements, with justified amounts (R2-4, R2-9). */
 export class StatementAgreementCheck extends Guarantee {
   readonly name = 'settlements-true';
+  readonly holds = withinModel('settlements');
   readonly promise =
     'two clusters never hold different statements for one period, and never settle more than the cost of the answers that crossed their border';
   readonly watches = { sent: [ANSWER], ticks: true } as const;
@@ -72,13 +74,12 @@ export class StatementAgreementCheck extends Guarantee {
       const micros = statements.reduce((sum, one) => sum + (i === 0 ? one.leftMicros : one.rightMicros), 0);
       const most = this.served.get(`${server} ${names[1 - i]} ${account.currency}`) ?? 0;
       if (micros > most)
-        this.violate(world, `${name}: ${micros} micros are settled for work by ${server} that cost ${most}`);
+        this.violateAlways(
+          world,
+          `${name}: ${micros} micros are settled for work by ${server} that cost ${most}`,
+        );
     }
-    // A bridge that lost its disk may sign a second, different statement before it learns of its first one.
-    const bridges = world.machines.filter(
-      ({ spec }) => names.includes(spec.cluster) && spec.types.includes('bridge'),
-    );
-    if (bridges.some((one) => one.diskLostUs >= 0 || mayLoseData(world, one.spec.name))) return;
+
     for (const statement of statements) {
       const first = this.firsts.get(`${of} ${statement.number}`);
       if (first === undefined) this.firsts.set(`${of} ${statement.number}`, { statement, by: name });

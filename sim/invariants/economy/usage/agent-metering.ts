@@ -1,7 +1,9 @@
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { healthyForUs } from '../../support/node-conditions.ts';
+import { hasLostData } from '../../fault-model/history.ts';
+import { onceSettled } from '../../fault-model/limits.ts';
+import { healthyForUs } from '../../fault-model/settled.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
 import { STEP_RESULT, STORE } from '../../../../core/schema/kinds.ts';
@@ -21,6 +23,7 @@ interface Done {
 /** Checks usage records against the steps that hosts have completed (R2-7). */
 export class AgentMeteringCheck extends Guarantee {
   readonly name = 'steps-counted';
+  readonly holds = onceSettled();
   override readonly subject = 'agents';
   readonly promise =
     'each agent step of a subscriber is metered exactly once, however often its host restarts';
@@ -34,7 +37,7 @@ export class AgentMeteringCheck extends Guarantee {
 
     for (const { cluster } of treasurers.list) {
       const members = machines.filter((one) => one.cluster === cluster);
-      if (members.some((one) => one.diskLostUs >= 0 || healthyForUs(world, one) < TOLD_US)) continue;
+      if (members.some((one) => hasLostData(one) || healthyForUs(world, one) < TOLD_US)) continue;
       for (const done of this.done.values()) if (done.cluster === cluster) this.check(world, members, done);
     }
   }

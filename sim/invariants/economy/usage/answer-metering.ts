@@ -3,6 +3,8 @@ import { ANSWER, ASK } from '../../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hasLostData } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, labelOf, type Handled, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, RECEIPT } from '../support/accounts.ts';
 
@@ -16,6 +18,7 @@ interface Owed {
 /** Checks the receipts sent to users against the disks (R2-2, R2-7). */
 export class AnswerMeteringCheck extends Guarantee {
   readonly name = 'uses-counted';
+  readonly holds = ALWAYS;
   readonly promise =
     'a subscriber’s answer is sent with a receipt and only after its usage record is on disk; retries share that record, and other requests do not';
   readonly watches = { handled: [ASK], sent: [ANSWER, RECEIPT], ticks: true } as const;
@@ -103,7 +106,7 @@ export class AnswerMeteringCheck extends Guarantee {
 
 /** Returns true if a disk in the cluster has the usage record or was lost since `sinceUs`. */
 function isOnDisk({ machines }: World, gateway: Machine, id: string, sinceUs: number): boolean {
-  const mayHaveIt = ({ platter, diskLostUs }: Machine): boolean =>
-    platter.records.has(`usage/${id}`) || diskLostUs >= sinceUs;
+  const mayHaveIt = (one: Machine): boolean =>
+    one.platter.records.has(`usage/${id}`) || hasLostData(one, sinceUs);
   return mayHaveIt(gateway) || machines.some((one) => one.cluster === gateway.cluster && mayHaveIt(one));
 }

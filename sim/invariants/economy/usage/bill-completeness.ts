@@ -1,5 +1,6 @@
 import type { BillReading } from '../../../people/economy/bill-readers.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { isStoredIn } from '../support/stored-uses.ts';
 
@@ -9,6 +10,7 @@ const WELL_BEFORE_US = 25_000_000;
 /** Compares each list of receipts that a gateway does not mark with the receipts that the subscriber holds (R2-12). */
 export class BillCompletenessCheck extends Guarantee {
   readonly name = 'bills-complete';
+  readonly holds = ALWAYS;
   readonly promise =
     'unless a gateway marks a bill as possibly incomplete, it lists every answer that the user got more than 25 seconds earlier';
   readonly watches = { ticks: true } as const;

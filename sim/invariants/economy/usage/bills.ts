@@ -6,17 +6,17 @@ import type { Treasurer } from '../../../people/economy/treasurer.ts';
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hasLostData } from '../../fault-model/history.ts';
+import { ALWAYS, RECOVERY_US } from '../../fault-model/limits.ts';
+import { healthyForUs } from '../../fault-model/settled.ts';
 import { chargesOf, microsOf } from '../support/charges.ts';
-import { healthyForUs } from '../../support/node-conditions.ts';
-import { INDEFINITE, Guarantee, mayLoseData, OK, type Sent } from '../../support/invariant.ts';
+import { INDEFINITE, Guarantee, OK, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, RECEIPT, tokensOf, type EffectiveTariff } from '../support/accounts.ts';
 import { flatMap } from '../../support/lists.ts';
 
 /** Operators start to read usage records this long before they write a bill. */
 const READ_US = 6_000_000;
 
-/** Time for a node with an empty disk to catch up. */
-const LEARNT_US = 30_000_000;
 /** At most this many new tariffs per tick are considered, because all their subsets are tried. */
 const MOST_NEWS = 6;
 
@@ -28,6 +28,7 @@ interface Receipt extends Pick<UsageRecord, 'id' | 'wallUs'> {
 /** Recomputes each bill from the tariffs and usage records (R2-2, R2-8). */
 export class BillAmountsCheck extends Guarantee {
   readonly name = 'bills-true';
+  readonly holds = ALWAYS;
   readonly promise =
     'users are billed exactly what their tariff charges for their usage, and gateways report every receipt to the operators';
   readonly watches = { sent: [RECEIPT], ticks: true } as const;
@@ -107,14 +108,11 @@ export class BillAmountsCheck extends Guarantee {
       return Math.max(0, charges.reduce((sum, one) => sum + microsOf(one), 0) - paid);
     };
     // A gateway that lost its disk may lack tariffs, or apply tariffs that still need a vote, until it has caught up.
-    const isLearning = ({ diskLostUs, anchorUs }: Machine): boolean =>
-      diskLostUs >= 0 && WALL_EPOCH_US + anchorUs + LEARNT_US > billedWallUs;
+    const isLearning = (one: Machine): boolean =>
+      hasLostData(one) && WALL_EPOCH_US + one.anchorUs + RECOVERY_US > billedWallUs;
     if (!views.some((tariffs) => dueBy(tariffs) === micros) && !members.some(isLearning))
       this.violate(world, `${who} is billed ${micros} micros but owes ${Math.max(...views.map(dueBy))}`);
-    const isQuiet = members.every(
-      (one) =>
-        one.diskLostUs < 0 && !mayLoseData(world, one.spec.name) && healthyForUs(world, one) >= 3 * READ_US,
-    );
+    const isQuiet = members.every((one) => !hasLostData(one) && healthyForUs(world, one) >= 3 * READ_US);
     if (isQuiet) this.checkUses(world, payer.user, uses, billedWallUs);
   }
 

@@ -4,8 +4,10 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { NOTE_POD_GONE, SIGN, type NOTED } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hadNodeFault } from '../../support/exemptions.ts';
-import { healthyForUs, isHonest, ownPeerOf } from '../../support/node-conditions.ts';
+import { hadWrongClock } from '../../fault-model/history.ts';
+import { onceSettled } from '../../fault-model/limits.ts';
+import { healthyForUs } from '../../fault-model/settled.ts';
+import { isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { InternalCheck } from '../../support/invariant.ts';
 import { KnownAccounts } from '../support/accounts.ts';
 import { PerBoot } from '../../support/per-boot.ts';
@@ -27,6 +29,7 @@ class DayEnd {
 /** Every host meters its own replicas, because any other host may be down (R2-7). */
 export class HostMeteringCheck extends InternalCheck {
   readonly name = 'replicas-metered';
+  readonly holds = onceSettled();
   override readonly subject = 'pods';
   readonly promise =
     'every healthy pod host signs a usage record for each billable replica at the end of each day';
@@ -59,7 +62,7 @@ export class HostMeteringCheck extends InternalCheck {
     const { spec, node } = machine;
     const dayEnd = this.dayEnds.of(machine);
     const day = Math.floor(world.stepper.clockOf(machine).wallUs / billingDayUs);
-    const isOff = hadNodeFault(world, spec.name, ['clock']);
+    const isOff = hadWrongClock(world, machine);
     const isAble = isHonest(machine) && healthyForUs(world, machine) > 0 && !isOff;
     const all = podsOf(world, machine.cluster).flatMap(({ id, owner }) => {
       const { copy = null, law } = node.pods?.entries.get(id) ?? {};

@@ -2,6 +2,7 @@ import { ASK, CROSS, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { DEADLINE_EXCEEDED, LIFELINE } from '../../support/constants.ts';
 import { Guarantee, INDEFINITE, labelOf, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { PerBoot } from '../../support/per-boot.ts';
@@ -13,6 +14,7 @@ const MAY_HAVE_USE = [...INDEFINITE, DEADLINE_EXCEEDED];
 /** Compares priorities with the requests that each subscriber has really sent that day (R2-5). */
 export class LifelineAllowanceCheck extends Guarantee {
   readonly name = 'lifelines-granted';
+  readonly holds = ALWAYS;
   readonly promise =
     'a subscriber’s first requests of a day, up to the tariff’s allowance, have lifeline priority and are never shed, whatever the subscriber owes and whichever gateways come and go';
   readonly watches = { handled: [ASK], sent: [RUN, CROSS, REFUSED] } as const;

@@ -5,7 +5,8 @@ import { AGENT, ASK, CROSS, REFUSED, RUN } from '../../../../core/schema/kinds.t
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hadNodeFault } from '../../support/exemptions.ts';
+import { hadWrongClock } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
 import { INDEFINITE, InternalCheck, labelOf, type Handled, type Sent } from '../../support/invariant.ts';
 import { dayOf, KnownAccounts, tokensOf, usesAt, type Terms, ALL_KEEP, debtOf } from '../support/accounts.ts';
@@ -37,6 +38,7 @@ interface Observation {
 /** Checks priorities against the gateway's own knowledge (R2-5, R2-8). */
 export class PriorityAssignmentCheck extends InternalCheck {
   readonly name = 'priorities-true';
+  readonly holds = ALWAYS;
   readonly promise =
     'subscribers get no more daily lifelines than their tariff allows, as far as the gateway knows; only overdue debts lower a request’s priority';
   readonly watches = { handled: [AGENT, ASK], sent: [RUN, CROSS, REFUSED], ticks: true } as const;
@@ -125,7 +127,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const strangers = this.strangers.get(known.strangers)!;
     const { strangerRequests } = world.scenario.parameters;
     // A clock that is set back repeats a day.
-    if (hadNodeFault(world, machine.spec.name, ['clock'])) return;
+    if (hadWrongClock(world, machine)) return;
     if (++strangers.served > strangerRequests)
       this.violate(
         world,

@@ -2,6 +2,7 @@ import { INFER, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import type { Run } from '../../../../core/schema/request-spec.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { LIFELINE, PRIORITIES } from '../../support/constants.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { OpenWork, priorityOf, WORK_WATCHES, type Job } from '../../support/open-work.ts';
@@ -12,6 +13,7 @@ const NO_ROOM = ['queue-full', 'queue-outranked', 'peer-rate-limit'];
 /** Checks that compute nodes start and keep queued jobs in priority order (R2-5). */
 export class PriorityOrderCheck extends Guarantee {
   readonly name = 'lifelines-first';
+  readonly holds = ALWAYS;
   readonly promise = 'a compute node never starts or keeps a request in preference to one of higher priority';
   readonly watches = WORK_WATCHES;
   private readonly work = new OpenWork();

@@ -5,9 +5,9 @@ import type { Account } from '../../../people/economy/billing.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Treasurer } from '../../../people/economy/treasurer.ts';
 import type { World } from '../../../world/world.ts';
-import { hadAdversary } from '../../support/exemptions.ts';
-import { healthyForUs, lastFaultUs } from '../../support/node-conditions.ts';
-import { REPAIR_US } from '../../pods/support/disk-losses.ts';
+import { hadAdversary, hasLostData } from '../../fault-model/history.ts';
+import { onceSettled, REPAIR_US } from '../../fault-model/limits.ts';
+import { quietForUs } from '../../fault-model/settled.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
 import { HOUR_US } from '../../support/constants.ts';
@@ -33,6 +33,7 @@ interface Size {
 /** Checks storage usage against replica sizes, in scenarios that set the length of the billing day (R2-1, R2-7). */
 export class StorageMeteringCheck extends Guarantee {
   readonly name = 'storage-counted';
+  readonly holds = onceSettled();
   override readonly subject = 'pods';
   readonly promise =
     'billable pod storage is metered completely, once per day and once per pod rather than per replica';
@@ -109,12 +110,12 @@ export class StorageMeteringCheck extends Guarantee {
       );
     const endUs = (day + 1) * billingDayUs - WALL_EPOCH_US;
     const isQuiet =
-      endUs - lastFaultUs(world) >= REPAIR_US &&
+      quietForUs(world, members) >= world.nowUs - endUs + REPAIR_US &&
       sizes.every(({ sinceUs }) => sinceUs < endUs - SURELY_US) &&
       members.every(
         (one) => Math.abs(world.stepper.clockOf(one).wallUs - WALL_EPOCH_US - world.nowUs) < SURELY_US,
       ) &&
-      members.every((one) => one.diskLostUs < 0 && healthyForUs(world, one) >= REPAIR_US) &&
+      !members.some((one) => hasLostData(one)) &&
       members.every(
         (one) => (this.accounts.termsOf(world, one, payer.user)?.tariff.storageMicros ?? null) !== null,
       );

@@ -2,15 +2,15 @@ import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { healthyForUs, lastFaultUs } from '../../support/node-conditions.ts';
-import { INDEFINITE, Guarantee, labelOf, mayLoseData, OK, type Sent } from '../../support/invariant.ts';
+import { hasLostData, hasLostPart } from '../../fault-model/history.ts';
+import { withinModel } from '../../fault-model/limits.ts';
+import { isInService, quietForUs } from '../../fault-model/settled.ts';
+import { INDEFINITE, Guarantee, labelOf, OK, type Sent } from '../../support/invariant.ts';
 import { RECEIPT, usesOnDisk } from '../support/accounts.ts';
-import { isInService } from '../../support/undisturbed.ts';
 
 /** Number of receipts and requests checked per second, in rotation. */
 const CHECKS_PER_TICK = 8;
-/** Time for a record to become old enough for anti-entropy and go through two rounds. */
-const COMPARED_US = 300_000_000;
+
 /** The age at which anti-entropy includes a record, and the duration of two rounds. */
 const YOUNG_US = 125_000_000;
 const ROUNDS_US = 130_000_000;
@@ -23,12 +23,12 @@ interface Receipt {
   readonly cluster: number;
   /** The nodes that had the record when it was last on more than one disk. */
   hosts: readonly Machine[];
-  atUs: number;
 }
 
 /** Checks that usage records for answered requests survive, and that those for rejected requests are cancelled (R2-2, R2-10). */
 export class UsageDurabilityCheck extends Guarantee {
   readonly name = 'uses-kept';
+  readonly holds = withinModel('accounts');
   readonly promise =
     'a usage record soon reaches two disks and survives the loss of one, and rejected requests are not metered';
   readonly watches = { sent: [RECEIPT], ticks: true } as const;
@@ -36,12 +36,12 @@ export class UsageDurabilityCheck extends Guarantee {
   private nextReceipt = 0;
   private nextRequest = 0;
 
-  override onSent({ users, machines, nowUs }: World, envelope: Sent<UsageDurabilityCheck>): void {
+  override onSent({ users, machines }: World, envelope: Sent<UsageDurabilityCheck>): void {
     const request = users.requestOf(envelope);
     const machine = machines[envelope.from];
     if (request === null || machine === undefined || machine.adversary !== null) return;
     const { id } = envelope.body;
-    this.receipts.push({ request, key: `usage/${id}`, cluster: machine.cluster, hosts: [], atUs: nowUs });
+    this.receipts.push({ request, key: `usage/${id}`, cluster: machine.cluster, hosts: [] });
   }
 
   override onTick(world: World): void {
@@ -56,41 +56,36 @@ export class UsageDurabilityCheck extends Guarantee {
     const { request, key, cluster, hosts } = receipt;
     const hasIt = ({ platter }: Machine): boolean => platter.records.has(key);
     this.checked++;
-    if (hosts.length > 1 && hosts.every(hasIt)) {
-      receipt.atUs = world.nowUs;
-      return;
-    }
+    if (hosts.length > 1 && hosts.every(hasIt)) return;
     const members = world.machines.filter((machine) => machine.cluster === cluster);
     const holders = members.filter(hasIt);
     if (holders.length > 1) {
       receipt.hosts = holders;
-      receipt.atUs = world.nowUs;
+
       return;
     }
-    // A record that is on one disk may be lost with any disk, but a record on two disks is lost only if both are. A
-    // gateway erases its copy once the account's gateways have the record, and anti-entropy restores a copy that one of
-    // them loses.
-    const sinceUs = Math.max(request.askedUs, receipt.atUs - COMPARED_US);
-    const lost = members.filter(
-      ({ diskLostUs, spec }) => diskLostUs >= sinceUs || mayLoseData(world, spec.name),
-    );
-    const isLost = lost.length > (receipt.hosts.length > 0 ? 1 : 0);
-    if (holders.length === 0 && !isLost)
-      this.violate(world, `${labelOf(request)}: its usage record has disappeared from all disks`, request);
+    // Until a record has reached a second disk, one loss can destroy it.
+    const isUnprotected =
+      hosts.length === 0 && members.some((one) => hasLostData(one, request.askedUs) || hasLostPart(one));
+    if (holders.length === 0 && !isUnprotected)
+      this.violateFor(
+        { by: members[0].spec.cluster, atUs: request.askedUs },
+        world,
+        `${labelOf(request)}: its usage record has disappeared from all disks`,
+        request,
+      );
     const gateways = members.filter(({ spec }) => spec.types.includes('gateway'));
     const isThere = (one: Machine): boolean =>
-      healthyForUs(world, one) >= ROUNDS_US &&
-      isInService(world, one) &&
-      !world.writtenDecisions.wasRemoved(one, world.nowUs);
+      isInService(world, one) && !world.writtenDecisions.wasRemoved(one, world.nowUs);
     const isOld = WALL_EPOCH_US + world.nowUs - request.want.notAfterWallUs >= YOUNG_US + ROUNDS_US;
     const isQuiet =
       isOld &&
       gateways.length > 1 &&
-      world.nowUs - lastFaultUs(world) >= ROUNDS_US &&
+      quietForUs(world, [...holders, ...gateways]) >= ROUNDS_US &&
       gateways.every(isThere);
     // A record that is corrupt on its last disk cannot be replicated.
     if (holders.length === 1 && isQuiet && !holders[0].platter.isRotten(key))
-      this.violate(world, `${labelOf(request)}: its usage record is still on only one disk`, request);
+      this.violateAlways(world, `${labelOf(request)}: its usage record is still on only one disk`, request);
   }
 
   /** Checks that a rejected request is not metered. A gateway that has crashed since could not cancel its record. */
@@ -101,8 +96,7 @@ export class UsageDurabilityCheck extends Guarantee {
       (one) => one.cluster === cluster && one.spec.types.includes('gateway'),
     );
     const isQuiet =
-      world.nowUs - lastFaultUs(world) >= CANCELLATION_US &&
-      gateways.every((one) => healthyForUs(world, one) >= CANCELLATION_US && one.anchorUs < askedUs);
+      quietForUs(world, gateways) >= CANCELLATION_US && gateways.every((one) => one.anchorUs < askedUs);
     if (!isQuiet) return;
     const held = gateways.flatMap((gateway) => {
       return usesOnDisk(world, gateway, user)
@@ -115,7 +109,7 @@ export class UsageDurabilityCheck extends Guarantee {
     // record.
     if (held.length - counted.length >= 2) return;
     for (const { gateway } of counted)
-      this.violate(
+      this.violateAlways(
         world,
         `${labelOf(request)}: the request was rejected, but ${gateway.spec.name} has a usage record for it`,
         request,

@@ -3,15 +3,16 @@ import { INFER, POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { ConsentFlow } from '../../../people/consent/consent-flow.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { hasLostData } from '../../fault-model/history.ts';
+import { withinModel } from '../../fault-model/limits.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf, homeOf } from '../support/policies.ts';
 import type { Machine } from '../../../world/machine.ts';
 import { keyOf, isWithinNode, versionsIn } from '../support/envelopes.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
-import { mayBeUndone } from '../../support/confirmed-changes.ts';
-import { mustBeVoid } from '../../support/salvages.ts';
+import { mustBeVoid } from '../../fault-model/salvages.ts';
 
 /** Slack for one tick, plus the 0.1 % margin that a node adds when it waits for a lease to expire. */
 const MARGIN_US = 1_100_000;
@@ -22,6 +23,7 @@ const MARGIN_US = 1_100_000;
  */
 export class PodConsentRequiredCheck extends Guarantee {
   readonly name = 'access-consented';
+  readonly holds = withinModel('policies');
   override readonly subject = 'pods';
   readonly promise =
     'a pod reaches another person or a model only while its owner’s consent is both understood and authorised, and never after a confirmed withdrawal or a salvage';
@@ -83,7 +85,7 @@ export class PodConsentRequiredCheck extends Guarantee {
     this.checkVoided(world, envelope);
     if (request !== null && request.flow === null) {
       if (!request.isConsented)
-        this.violate(world, `${nameOf(request.pod)}: it is served to a reader without consent`);
+        this.violateAlways(world, `${nameOf(request.pod)}: it is served to a reader without consent`);
       return;
     }
     const signature = this.grounds.get(keyOf(envelope)) ?? '';
@@ -100,14 +102,14 @@ export class PodConsentRequiredCheck extends Guarantee {
     const host = world.machines[envelope.from];
     const signedWallUs = this.signedWallUs.get(keyOf(envelope)) ?? Infinity;
     if (mustBeVoid(world, host, podHostsOf(world, host.cluster), signedWallUs))
-      this.violate(world, `${host.spec.name} serves a pod under a consent that a salvage has voided`);
+      this.violateAlways(world, `${host.spec.name} serves a pod under a consent that a salvage has voided`);
   }
 
   /** A host must apply a withdrawal on its own disk without waiting for other hosts. */
   private checkKnown(world: World, host: Machine, signature: string): void {
     const flow = world.consentFlows.flowOf(signature);
     if (flow !== undefined && storesWithdrawal(host, flow, signature))
-      this.violate(
+      this.violateAlways(
         world,
         `${nameOf(flow.pod)}: ${host.spec.name} serves it although the withdrawal is on its disk`,
       );
@@ -120,7 +122,7 @@ export class PodConsentRequiredCheck extends Guarantee {
     if (flow === undefined || round === undefined) return;
     const { writtenByWallUs } = round.proposal.terms;
     if (versionsIn(body).some(({ wallUs }) => wallUs > writtenByWallUs))
-      this.violate(
+      this.violateAlways(
         world,
         `${nameOf(flow.pod)}: ${world.machines[from].spec.name} serves data written after the time that the consent covers`,
       );
@@ -143,7 +145,7 @@ export class PodConsentRequiredCheck extends Guarantee {
       const flow = flows.find((one) => one.pod === pod);
       // An agent's host stores the results of its steps, which can reveal the pod's data (R6.1-4).
       if (isResultExposed && world.sealedContents.sealsOf(hash).length > 0)
-        this.violate(
+        this.violateAlways(
           world,
           `${nameOf(pod)}: an agent reads an encrypted pod but does not encrypt its result for its owner`,
         );
@@ -159,24 +161,32 @@ export class PodConsentRequiredCheck extends Guarantee {
     what: string,
   ): void {
     const hosts = podHostsOf(world, world.podOwners.clusterOf(pod.owner));
+    const by = homeOf(world, pod);
     if (flow?.pod !== pod || !isUseAllowed(flow, signature, world.nowUs)) {
       const overUs = flow?.pod === pod ? overSince(flow, signature) : Infinity;
-      const isOver = overUs < world.nowUs;
-      if (isOver && mayBeUndone(world, hosts, overUs)) return;
+
       const isWithdrawn = overUs === flow?.withdrawnUs;
       const toldWhat = isWithdrawn ? 'consent is withdrawn' : 'this use is vetoed';
-      const why = isOver ? `after its owner was told that ${toldWhat}` : 'without its owner’s consent';
-      this.violate(world, `${nameOf(pod)}: ${what} ${why}`);
+      if (overUs >= world.nowUs)
+        this.violateAlways(world, `${nameOf(pod)}: ${what} without its owner’s consent`);
+      else
+        this.violateFor(
+          { by, atUs: overUs },
+          world,
+          `${nameOf(pod)}: ${what} after its owner was told that ${toldWhat}`,
+        );
       return;
     }
     const knownUs = this.knownUs.get(flow.index) ?? Infinity;
     const [, { podLeaseUs }] = parameterRangesOf(world);
     if (world.nowUs <= knownUs + podLeaseUs + MARGIN_US) return;
-    if (
-      !mayBeUndone(world, hosts, knownUs) &&
-      hosts.every(({ diskLostUs }) => diskLostUs < flow.withdrawAskedUs)
-    )
-      this.violate(world, `${nameOf(pod)}: ${what} although most pod hosts know that consent was withdrawn`);
+    // This withdrawal is not confirmed yet, so a lost disk can take it from the majority.
+    if (!hosts.some((host) => hasLostData(host, flow.withdrawAskedUs)))
+      this.violateFor(
+        { by, atUs: knownUs },
+        world,
+        `${nameOf(pod)}: ${what} although most pod hosts know that consent was withdrawn`,
+      );
   }
 }
 

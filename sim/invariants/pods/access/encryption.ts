@@ -6,6 +6,7 @@ import type { OwnedAgent } from '../../../people/agents/owned-agent.ts';
 import type { OwnedPod, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Sent, type Handled } from '../../support/invariant.ts';
 import { nameOf } from '../support/policies.ts';
 
@@ -19,6 +20,7 @@ const NAMING: readonly Kind[] = KINDS.flatMap((entry) =>
 /** Checks the protection of all pod keys, and of blobs written under a policy that requires encryption (R6.1-4). */
 export class PodEncryptionCheck extends Guarantee {
   readonly name = 'sealed-pods';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'data that must be encrypted is never in plaintext on a disk or link, and is decrypted only where its owner allows';

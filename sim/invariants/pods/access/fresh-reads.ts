@@ -3,12 +3,12 @@ import { expectBody } from '../../../../core/kernel/payload.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { hadAdversary } from '../../support/exemptions.ts';
-import { Guarantee, losesSyncedWrites, OK, type Handled } from '../../support/invariant.ts';
+import { hadClusterFault, hadAdversary, hasLostData } from '../../fault-model/history.ts';
+import { withinModel, NEWS_US } from '../../fault-model/limits.ts';
+import { Guarantee, OK, type Handled } from '../../support/invariant.ts';
 import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
-import { hadClusterFault, NEWS_US } from '../../support/undisturbed.ts';
 import { versionsIn } from '../support/envelopes.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf, homeOf } from '../support/policies.ts';
 import { podHostsOf } from '../support/record-order.ts';
 import { mayBeRemoved } from '../support/removed-hosts.ts';
 
@@ -18,6 +18,7 @@ const WRITES = 8;
 /** Checks reads against the owner's own history: which writes were acknowledged, and which each write replaced (R6.1-8). */
 export class FreshReadsCheck extends Guarantee {
   readonly name = 'reads-fresh';
+  readonly holds = withinModel('pods');
   override readonly subject = 'pods';
   readonly promise =
     'a read that is not marked as possibly stale returns every write that was acknowledged before it began, or a version that replaces it';
@@ -43,7 +44,8 @@ export class FreshReadsCheck extends Guarantee {
         !known.has(write) && !mayBeLost(world, write) && !(write.isFragile && mayBeCutOff(world, read)),
     );
     if (missed !== undefined)
-      this.violate(
+      this.violateFor(
+        { by: homeOf(world, read.pod), atUs: missed.askedUs },
         world,
         `${nameOf(read.pod)}: a read through ${world.machines[envelope.from].spec.name} lacks the acknowledged write ${missed.content!.hash} and is not marked`,
       );
@@ -60,12 +62,6 @@ function mayBeLost(world: World, { pod, askedUs }: PodRequest): boolean {
   const hosts = podHostsOf(world, world.podOwners.clusterOf(pod.owner));
   return (
     hadAdversary(world, (machine) => hosts.includes(machine)) ||
-    hosts.some(
-      (host) =>
-        host.diskLostUs >= askedUs ||
-        // Such a host may give the write a number that the others regard as overwritten.
-        (host.diskLostUs >= 0 && losesSyncedWrites(world, host.spec.name)) ||
-        mayBeRemoved(world, host),
-    )
+    hosts.some((host) => hasLostData(host, askedUs) || mayBeRemoved(world, host))
   );
 }

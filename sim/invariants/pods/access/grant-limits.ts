@@ -1,15 +1,15 @@
-import { lastFaultUs } from '../../support/node-conditions.ts';
 import { POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { ConsentFlow, ConsentRound } from '../../../people/consent/consent-flow.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hasLostData, lastFaultUs } from '../../fault-model/history.ts';
+import { ALWAYS, REPAIR_US } from '../../fault-model/limits.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { circleOn } from '../support/host-views.ts';
 import { hasSignedDeparture } from '../support/removed-hosts.ts';
-import { REPAIR_US } from '../support/disk-losses.ts';
 
 /** The consent on which a read relies. */
 interface UsedConsent {
@@ -26,6 +26,7 @@ interface Use {
 /** Checks the owners' real grants against the reads that hosts have served (R6.2-4). */
 export class GrantLimitsCheck extends Guarantee {
   readonly name = 'uses-limited';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise = 'a consent that is limited in time or number of uses is never used beyond its limit';
   readonly watches = { handled: [POD_READ], sent: [POD_READ, POD_FOUND] } as const;
@@ -106,7 +107,7 @@ export class GrantLimitsCheck extends Guarantee {
     const { signature } = round.proposal;
     const limit = usesOf({ flow, round });
     // A lost disk also loses its use count.
-    if (podHostsOf(world, host.cluster).some(({ diskLostUs }) => diskLostUs >= flow.begunUs)) return;
+    if (podHostsOf(world, host.cluster).some((one) => hasLostData(one, flow.begunUs))) return;
     const uses = this.uses.get(signature) ?? new Map<string, Use>();
     this.uses.set(signature, uses.set(use, { host, shares }));
     // A new policy or host count divides the uses afresh, and a host may not know how many uses other hosts served

@@ -5,15 +5,18 @@ import type { Dot, Version } from '../../../../core/schema/pod-version.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { wasRolledBack } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { isWithinNode, versionsIn } from '../support/envelopes.ts';
-import { InternalCheck, mayRegress, type Sent } from '../../support/invariant.ts';
+import { InternalCheck, type Sent } from '../../support/invariant.ts';
 import { copyOn, findLostFromPolicies, isSameDot, latestOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
-import { mayBeVoid } from '../../support/salvages.ts';
+import { mayBeVoid } from '../../fault-model/salvages.ts';
 
 /** Checks read results against the disk of the serving host (R6.1-6, R6.2-1). */
 export class ReadResultsCheck extends InternalCheck {
   readonly name = 'pods-told';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'a read returns the host’s current versions as written; the owner also sees every use and consent record that the host knows, and others see the records that involve them';
@@ -29,7 +32,7 @@ export class ReadResultsCheck extends InternalCheck {
       if (kind === POD_FOUND) this.checkShown(world, machine, body);
       return;
     }
-    if (machine.adversary !== null || machine.wire !== null || mayRegress(world, machine.spec.name)) return;
+    if (machine.adversary !== null || machine.wire !== null || wasRolledBack(machine)) return;
     const pod =
       kind === POD_FOUND ? world.podOwners.findPod(body.policy.terms) : world.podOwners.podOf(body.pod);
     // During a write, the disk may be ahead of the host's state.

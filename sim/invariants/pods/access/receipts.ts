@@ -5,13 +5,14 @@ import type { PodRead, Receipt } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { hasUnnoticedLoss, hasLostData } from '../../fault-model/history.ts';
+import { withinModel } from '../../fault-model/limits.ts';
 import { isWithinNode, keyOf, versionsIn } from '../support/envelopes.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
-import { DiskLosses } from '../support/disk-losses.ts';
-import { losesSyncedWrites, Guarantee, type Sent } from '../../support/invariant.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
-import { copyOn, hadRecentDiskFault, isSameDot, isSeenBy } from '../support/record-order.ts';
-import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
+import { copyOn, isSameDot, isSeenBy } from '../support/record-order.ts';
+import { nameOf, applicablePolicies } from '../support/policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { OVERLOADED } from '../../support/constants.ts';
 import { isLeaving, knowsAlive, viewOf } from '../support/host-views.ts';
@@ -59,6 +60,7 @@ interface Use {
 /** Checks stored receipts against the reads that were really served (R6.2-1, R6.2-4). */
 export class PodReceiptsCheck extends Guarantee {
   readonly name = 'receipts-true';
+  readonly holds = withinModel('pods');
   override readonly subject = 'pods';
   readonly promise =
     'every use of a pod by others leaves a receipt on two disks (or the only replica’s) until the owner collects it; receipts match real requests, and one reader’s cannot block another';
@@ -67,7 +69,7 @@ export class PodReceiptsCheck extends Guarantee {
     notes: [kinds.NOTE_SUSPECTED],
     ticks: true,
   } as const;
-  private readonly losses = new DiskLosses();
+
   /** Keyed by `keyOf`, least recently asked first. */
   private readonly asked = new Map<string, Asked>();
   /** Keyed by host and request. `fresh` has the reads since the last tick. `settled` has receipts whose read was never served. */
@@ -134,7 +136,7 @@ export class PodReceiptsCheck extends Guarantee {
     if (receipts.some(({ reader }) => reader === proposer)) return;
     this.checked++;
     if (receipts.length < MOST_OF_ONE) return;
-    this.violate(
+    this.violateAlways(
       world,
       `${nameOf(pod)}: ${host.spec.name} has no room for a reader who has no receipts there`,
     );
@@ -172,11 +174,14 @@ export class PodReceiptsCheck extends Guarantee {
     // The owner may have just collected the receipt.
     if (receipt === undefined && pod.log.some((one) => keyIn(one) === key)) return;
     if (receipt === undefined) {
-      this.violate(world, `${nameOf(pod)}: ${host.spec.name} serves it without a receipt on its disk`);
+      this.violateAlways(world, `${nameOf(pod)}: ${host.spec.name} serves it without a receipt on its disk`);
       return;
     }
     if (!isDouble && (this.hadAnother(world, host, pod) || this.awaitsAnother(world, host, pod, receipt)))
-      this.violate(world, `${nameOf(pod)}: ${host.spec.name} serves it with the receipt on only one disk`);
+      this.violateAlways(
+        world,
+        `${nameOf(pod)}: ${host.spec.name} serves it with the receipt on only one disk`,
+      );
     const { pattern } = permission;
     const authorisation = pattern?.terms.authorisation ?? EXPLICIT;
     const isTrue =
@@ -188,13 +193,13 @@ export class PodReceiptsCheck extends Guarantee {
       receipt.purpose === terms.purpose &&
       versions.every(({ dot }) => receipt.versions.some((named) => isSameDot(named, dot)));
     if (!isTrue)
-      this.violate(world, `${nameOf(pod)}: the receipt on ${host.spec.name} does not match the read`);
+      this.violateAlways(world, `${nameOf(pod)}: the receipt on ${host.spec.name} does not match the read`);
   }
 
   /** Returns true if another replica certainly existed: no host has been away, and the policy has never changed. */
   private hadAnother(world: World, host: Machine, pod: OwnedPod): boolean {
     const hosts = hostsOf(world, host);
-    const isUndisturbed = hosts.every(
+    const areHostsPresent = hosts.every(
       (one) =>
         one.isUp &&
         one.pauses === 0 &&
@@ -205,7 +210,7 @@ export class PodReceiptsCheck extends Guarantee {
         !wasDemoted(world, one) &&
         !world.writtenDecisions.wasRemoved(one, world.nowUs),
     );
-    if (!isUndisturbed || pod.policies.length > 1) return false;
+    if (!areHostsPresent || pod.policies.length > 1) return false;
     return hosts.some(({ index, platter }) => {
       const copy = platter.records.under('pod', pod.id)?.pod?.copy;
       return index !== host.index && (copy?.versions.length ?? 0) > 0;
@@ -220,7 +225,7 @@ export class PodReceiptsCheck extends Guarantee {
     const hosts = hostsOf(world, host);
     // The owner may have collected the receipt already.
     if (hosts.some((other) => isSeenBy(copyOn(other, pod.id)?.taken ?? [], dot))) return false;
-    if (applicablePolicies(world, pod).length > 1 || hadRecentDiskFault(world, hosts)) return false;
+    if (applicablePolicies(world, pod).length > 1 || hasUnnoticedLoss(world, hosts)) return false;
     const told = this.offered.get(`${host.index} ${pod.id}`);
     // After a partition, a host may send pod messages before it has renewed the lease that makes it a holder again.
     const sinceUs = world.stepper.clockOf(host).monoUs - parameterRangesOf(world)[0].podRepairAfterUs;
@@ -237,7 +242,7 @@ export class PodReceiptsCheck extends Guarantee {
 
   override onTick(world: World): void {
     if (this.asked.size === 0 && this.given.size === 0) return;
-    this.losses.onTick(world);
+
     for (const [key, { lastUs }] of this.asked) {
       if (world.nowUs - lastUs < FORGOTTEN_US) break;
       this.asked.delete(key);
@@ -286,26 +291,14 @@ export class PodReceiptsCheck extends Guarantee {
       this.pending.delete(key);
       return;
     }
-    // A host that lost synced writes may reuse a receipt number that the owner has already collected.
-    if (host.diskLostUs >= 0 && losesSyncedWrites(world, host.spec.name)) return;
-    if (isDouble ? this.losses.isBeyondOne(world) : host.diskLostUs >= 0) return;
-    // A host that leaves or loses the right to keep the pod hands it over, possibly to one host that then loses its
-    // disk.
-    const able = world.machines.filter(
-      ({ cluster, spec }) =>
-        cluster === host.cluster &&
-        spec.podStorage !== null &&
-        applicablePolicies(world, pod).every(
-          (policy) =>
-            allows(policy, spec.region) &&
-            (spec.podStorage!.encryption || !policy.document.terms.policy.encryptionRequired),
-        ),
-    );
-    const staying = able.filter((machine) => !this.losses.hasLeftLately(machine));
-    if (staying.length === 1 && staying[0].diskLostUs >= 0) return;
+    if (!isDouble && hasLostData(host)) return;
     this.checked++;
     if (pod.log.some((receipt) => keyIn(receipt) === key)) return;
-    this.violate(world, `${nameOf(pod)}: the receipt of a use has disappeared from all disks`);
+    this.violateFor(
+      { by: host.spec.cluster },
+      world,
+      `${nameOf(pod)}: the receipt of a use has disappeared from all disks`,
+    );
   }
 
   private checkReceipt(world: World, host: Machine, pod: OwnedPod, key: string, receipt: Receipt): void {
@@ -313,7 +306,7 @@ export class PodReceiptsCheck extends Guarantee {
     if (host.adversary !== null || this.given.has(key) || this.settled.has(key)) return;
     const asked = this.asked.get(requestOf(receipt));
     if (asked === undefined) {
-      this.violate(
+      this.violateAlways(
         world,
         `${nameOf(pod)}: ${host.spec.name} has a receipt for a read that was never requested`,
       );
@@ -334,7 +327,10 @@ export class PodReceiptsCheck extends Guarantee {
     if (this.given.has(key)) return;
     this.settled.add(key);
     if (!isSettled)
-      this.violate(world, `${nameOf(pod)}: ${host.spec.name} has a receipt for a read that it never served`);
+      this.violateAlways(
+        world,
+        `${nameOf(pod)}: ${host.spec.name} has a receipt for a read that it never served`,
+      );
   }
 }
 

@@ -10,15 +10,15 @@ import {
   POD_DELETED,
 } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
+import { hasLostData } from '../../fault-model/history.ts';
+import { withinModel } from '../../fault-model/limits.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { nameOf } from '../support/policies.ts';
 import { DRIFT_US } from '../../support/constants.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
 import type { Machine } from '../../../world/machine.ts';
-import { podHostsOf } from '../support/record-order.ts';
 import { hasWithdrawal } from './consent.ts';
-import { mayBeUndone } from '../../support/confirmed-changes.ts';
 
 /** A pod's data that a host has served for a model. */
 interface Served {
@@ -34,6 +34,7 @@ interface Served {
 /** Checks that an owner's changes wait until no model may still start on an already fetched pod (R6.2-4). */
 export class RevocationDelayCheck extends InternalCheck {
   readonly name = 'uses-awaited';
+  readonly holds = withinModel('policies');
   override readonly subject = 'pods';
   readonly promise =
     'a deletion, policy, withdrawal or veto is confirmed only once no model may still start on data that any host served before it';
@@ -117,13 +118,13 @@ export class RevocationDelayCheck extends InternalCheck {
     const toldUs = kind === POD_METADATA_STORED ? body.inUseUs : 0;
     for (const served of this.served.get(id) ?? []) {
       // A host that lost its disk has forgotten the read.
-      if (served.host.diskLostUs >= served.atUs || !this.isEndedBy(world, served, envelope)) continue;
-      if (served.host !== machine && mayBeUndone(world, podHostsOf(world, machine.cluster), served.atUs))
-        continue;
+      if (hasLostData(served.host, served.atUs) || !this.isEndedBy(world, served, envelope)) continue;
+
       this.checked++;
       const leftUs = served.untilUs - world.nowUs;
       if (leftUs - toldUs > DRIFT_US)
-        this.violate(
+        this.violateFor(
+          { by: machine.spec.cluster, atUs: served.atUs },
           world,
           `${nameOf(world.podOwners.podOf(id)!)}: ${machine.spec.name} reports that use ends after ${toldUs} µs, but it may continue for ${leftUs} µs`,
         );

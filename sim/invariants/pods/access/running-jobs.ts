@@ -12,6 +12,7 @@ import type { PodCheck, PodChecked } from '../../../../core/schema/pod-records.t
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { LATE_US, parameterRangesOf, isHonest, SECOND_US } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
@@ -20,7 +21,7 @@ import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { endOf, mayBeExpired } from '../support/retention-period.ts';
 import { storesWithdrawal } from './consent.ts';
 import { knowsAlive } from '../support/host-views.ts';
-import { mayBeVoid } from '../../support/salvages.ts';
+import { mayBeVoid } from '../../fault-model/salvages.ts';
 
 /** When the consent for one pod of a running job was last queried and confirmed, on the node's monotonic clock. */
 interface PodUse {
@@ -34,6 +35,7 @@ interface PodUse {
 /** Checks the consent queries of jobs that run on pod data, and the hosts' replies (R6.2-4). */
 export class RunningJobsCheck extends Guarantee {
   readonly name = 'uses-stopped';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'a job that runs on pod data stops if its consent has ended, its pod is gone, or no host has confirmed the consent for one lease; valid consent is never reported as ended';

@@ -5,6 +5,7 @@ import { POD_CONSENTED, POD_FOUND, REFUSED, POD_READ } from '../../../../core/sc
 import type { Proposal } from '../../../../core/schema/consent-documents.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { nameOf } from '../support/policies.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -15,6 +16,7 @@ const TELLING: readonly number[] = [1, 2];
 /** Checks that replies reveal a pod's consent records only to the people whom they involve (R6.2-1, R6.2-4). */
 export class UsagePrivacyCheck extends Guarantee {
   readonly name = 'uses-private';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'only the owner learns who has used a pod, and only participants see its consent records';

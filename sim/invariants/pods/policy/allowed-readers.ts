@@ -1,6 +1,7 @@
 import { POD_READ, REFUSED } from '../../../../core/schema/kinds.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { allows, nameOf } from '../support/policies.ts';
@@ -14,6 +15,7 @@ const IN_EVERY_REGION: readonly unknown[] = ['no-pod-host', 'version-too-large',
 /** Checks that readers in allowed regions are not rejected, as they would be if a policy were misapplied (R6.1-2). */
 export class AllowedReadersCheck extends Guarantee {
   readonly name = 'pods-in-reach';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'a reader in a region that all of a pod’s policies allow is never rejected because of its location';

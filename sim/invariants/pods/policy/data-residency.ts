@@ -4,19 +4,21 @@ import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
-import { healthyForUs, isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
-import { findExemptRole } from '../../support/exemptions.ts';
+import { findExemptRole } from '../../fault-model/history.ts';
+import { withinModel } from '../../fault-model/limits.ts';
+import { healthyForUs } from '../../fault-model/settled.ts';
+import { isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
-import { podHostsOf, policiesOn, copyOn } from '../support/record-order.ts';
+import { policiesOn, copyOn } from '../support/record-order.ts';
 import { versionsIn } from '../support/envelopes.ts';
 import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
-import { mayBeUndone } from '../../support/confirmed-changes.ts';
 /** Time for a running node to drop a replica that a new policy forbids (R6.1-6). */
 const MOVE_US = 600_000_000;
 
 /** Checks where pod data goes, by the nodes' true regions and not the regions that they claim (R6.1-1 to R6.1-3). */
 export class DataResidencyCheck extends Guarantee {
   readonly name = 'pods-at-home';
+  readonly holds = withinModel('policies');
   override readonly subject = 'pods';
   readonly promise =
     'pod data is never sent to or stored in a region that its policy forbids, and a host reports any replica that it cannot move in time';
@@ -59,12 +61,11 @@ export class DataResidencyCheck extends Guarantee {
       )
         continue;
       const sender = world.machines[from];
-      const isExcused = isOwnRead(envelope, pod) || isPolicyLost(world, sender, pod);
-      if (isExcused && policiesKnownTo(sender, pod).some((known) => allows(known, region))) continue;
-      this.violate(
-        world,
-        `${nameOf(pod)}: ${sender.spec.name} sends ${hash} to ${world.machines[to].spec.name} in ${region}, which its policy forbids`,
-      );
+      const what = `${nameOf(pod)}: ${sender.spec.name} sends ${hash} to ${world.machines[to].spec.name} in ${region}, which its policy forbids`;
+      if (!policiesKnownTo(sender, pod).some((known) => allows(known, region)))
+        this.violateAlways(world, what);
+      else if (!isOwnRead(envelope, pod))
+        this.violateFor({ by: sender.spec.cluster, atUs: lastConfirmedUs(world, pod) }, world, what);
     }
   }
 
@@ -83,7 +84,7 @@ export class DataResidencyCheck extends Guarantee {
         const hasBeenAllowed = pod.policies.some((policy) => allows(policy, region));
         const isAllowed = applicablePolicies(world, pod).some((policy) => allows(policy, region));
         if (!hasBeenAllowed && world.machines[index].adversary === null)
-          this.violate(
+          this.violateAlways(
             world,
             `${nameOf(pod)}: ${hash} is stored on ${spec.name} in ${region}, which no policy ever allowed`,
           );
@@ -95,7 +96,7 @@ export class DataResidencyCheck extends Guarantee {
         this.stays.set(key, sinceUs);
         if (world.nowUs - sinceUs <= MOVE_US) continue;
         this.stays.set(key, world.nowUs);
-        this.violate(world, `${nameOf(pod)}: ${hash} is still stored on ${spec.name} in ${region}`);
+        this.violateAlways(world, `${nameOf(pod)}: ${hash} is still stored on ${spec.name} in ${region}`);
       }
     }
   }
@@ -116,7 +117,7 @@ export class DataResidencyCheck extends Guarantee {
     if (Math.min(world.nowUs - sinceUs, healthyForUs(world, machine)) <= dueUs || this.reported.has(held))
       return;
     this.reported.add(held);
-    this.violate(
+    this.violateAlways(
       world,
       `${nameOf(pod)}: ${spec.name} does not report a forbidden replica that it cannot move`,
     );
@@ -133,9 +134,8 @@ function isOwnRead({ kind, origin }: Envelope, pod: OwnedPod): boolean {
   return kind === kinds.POD_FOUND && origin === pod.owner;
 }
 
-function isPolicyLost(world: World, { cluster }: Machine, { policies }: OwnedPod): boolean {
-  const confirmed = policies.findLast(({ inForceUs }) => inForceUs <= world.nowUs);
-  return mayBeUndone(world, podHostsOf(world, cluster), confirmed?.inForceUs ?? 0);
+function lastConfirmedUs({ nowUs }: World, { policies }: OwnedPod): number {
+  return policies.findLast(({ inForceUs }) => inForceUs <= nowUs)?.inForceUs ?? 0;
 }
 
 /** Returns the policy on a host's disk, and the later ones, which it may be writing. */

@@ -2,8 +2,9 @@ import { POD_DELETED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { findExemptRole } from '../../support/exemptions.ts';
-import { Guarantee, mayRegress, type Sent } from '../../support/invariant.ts';
+import { wasRolledBack, findExemptRole } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
+import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { hasCopy, hasKey } from '../support/stored-data.ts';
 import { isQualified, mayBeRemoved } from '../support/removed-hosts.ts';
 import { nameOf } from '../support/policies.ts';
@@ -15,6 +16,7 @@ const AGAIN_US = 60_000_000;
 /** Checks that no disk holds a pod once its deletion is certified, including the disks of non-exempt adversaries (R6.2-2). */
 export class DeletionCertificatesCheck extends Guarantee {
   readonly name = 'deletion-true';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'once a deletion is certified, no disk or key store holds the pod, whether or not its node is running, and the pod never returns; a qualified certificate excepts only the removed hosts that it names';
@@ -50,7 +52,7 @@ export class DeletionCertificatesCheck extends Guarantee {
     // A reply that a host sent earlier may still be on its way to the user.
     if (to >= world.machines.length) return;
     // Data that has reappeared on a disk is checked by how long it stays there.
-    if (mayRegress(world, world.machines[from].spec.name)) return;
+    if (wasRolledBack(world.machines[from])) return;
     const { terms } = body.policy;
     const pod = [...this.certified.keys()].find(
       ({ owner, number }) => owner === terms.owner && number === terms.number,
@@ -77,7 +79,7 @@ export class DeletionCertificatesCheck extends Guarantee {
   private see(world: World, pod: OwnedPod, machine: Machine, what: string, remains: string): void {
     if (findExemptRole(world, machine.peer, 'keeping-holder') !== undefined) return;
     const { name } = machine.spec;
-    if (!mayRegress(world, name) || this.staysFor(world, machine, `${pod.id} ${remains}`) > AGAIN_US)
+    if (!wasRolledBack(machine) || this.staysFor(world, machine, `${pod.id} ${remains}`) > AGAIN_US)
       this.violate(world, `${nameOf(pod)} ${what}, but ${remains} is stored on ${name}`);
   }
 

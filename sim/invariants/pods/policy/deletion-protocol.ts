@@ -3,8 +3,10 @@ import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodDelete, PodDeleted } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hasLostPart } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
-import { InternalCheck, mayLoseData, type Handled, type Sent } from '../../support/invariant.ts';
+import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { podHostsOf } from '../support/record-order.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { nameOf } from '../support/policies.ts';
@@ -24,6 +26,7 @@ interface Heard {
 /** Checks certificates against the hosts' confirmations. Otherwise a false certificate shows only if data remains (R6.2-2). */
 export class DeletionProtocolCheck extends InternalCheck {
   readonly name = 'deletions-confirmed';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'no node forgets a pod host, a deletion names all of them, and it is certified only once each has confirmed since its last known restart; until then the owner sees which are missing';
@@ -98,7 +101,7 @@ export class DeletionProtocolCheck extends InternalCheck {
 
   private checkListed(world: World, sender: Machine, holder: number): void {
     const { name } = sender.spec;
-    if (!listOn(sender).includes(holder) && !mayLoseData(world, name))
+    if (!listOn(sender).includes(holder) && !hasLostPart(sender))
       this.violate(
         world,
         `${name} sends a replica to ${world.identities.names[holder]} before listing it on disk`,

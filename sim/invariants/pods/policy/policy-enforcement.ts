@@ -3,6 +3,7 @@ import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodMetadata } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
 import { InternalCheck, type Sent } from '../../support/invariant.ts';
 import { isKnown } from '../support/replica-counts.ts';
@@ -14,6 +15,7 @@ import { VERIFIED } from '../../support/constants.ts';
 /** Checks where pod data goes against the hosts' true trust levels, and stored documents against their owners' (R8.1-2). */
 export class PolicyEnforcementCheck extends InternalCheck {
   readonly name = 'pods-guarded';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'pod data goes only to sufficiently trusted hosts, and a host stores only policies, withdrawals and deletions that the owner has signed';

@@ -19,14 +19,15 @@ import type { Lease, PodOffer, PodRuled } from '../../../../core/schema/pod-reco
 import type { HostDisk } from '../../../../core/schema/host-sets.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { wasRolledBack, hasLostData } from '../../fault-model/history.ts';
+import { withinModel } from '../../fault-model/limits.ts';
 import { isWithinNode } from '../support/envelopes.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
-import { InternalCheck, mayRegress, OK, type Handled, type Sent } from '../../support/invariant.ts';
+import { InternalCheck, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { KEPT } from '../../support/constants.ts';
-import { mayBeUndone } from '../../support/confirmed-changes.ts';
 import { isCounted, isRetired } from '../../support/host-sets.ts';
 
 /** Maximum drift between monotonic clocks over the longest lease. */
@@ -47,6 +48,7 @@ interface Grant {
 /** Checks leases against the times at which requests were really sent and answered (R6.1-3). */
 export class PolicyLeaseCheck extends InternalCheck {
   readonly name = 'leases-held';
+  readonly holds = withinModel('policies');
   readonly promise =
     'unless an owner is waiting, a pod host exports data only with a majority lease and under the current policy; after a disk loss it accepts and grants nothing until it relearns the policies';
   readonly watches = {
@@ -161,13 +163,12 @@ export class PolicyLeaseCheck extends InternalCheck {
 
   /** A host that lost its disk must first relearn the policies, because a request in flight may predate a lost policy. */
   private checkRelearned(world: World, machine: Machine, what: string): void {
-    const { diskLosses, diskLostUs, index, spec, cluster } = machine;
-    if (diskLosses === 0 || mayRegress(world, spec.name) || this.taughtAfter.get(index) === diskLosses)
-      return;
+    const { diskLosses, index, spec, cluster } = machine;
+    if (diskLosses === 0 || wasRolledBack(machine) || this.taughtAfter.get(index) === diskLosses) return;
     const isAlone = podHostsOf(world, cluster).length === 1;
-    if (isAlone || world.nowUs >= diskLostUs + OLD_REQUESTS_US) return;
+    if (isAlone || !hasLostData(machine, world.nowUs - OLD_REQUESTS_US)) return;
     this.checked++;
-    this.violate(world, `${spec.name} ${what} after a disk loss, before it has relearned the policies`);
+    this.violateAlways(world, `${spec.name} ${what} after a disk loss, before it has relearned the policies`);
   }
 
   private noteQuestion(world: World, machine: Machine, { to, n }: Envelope): void {
@@ -242,7 +243,7 @@ export class PolicyLeaseCheck extends InternalCheck {
   /** When a policy is confirmed to its owner, no host that lacks the policy may still have a lease. */
   private checkInForce(world: World, machine: Machine, { pod, version }: PodRuled): void {
     const hosts = podHostsOf(world, machine.cluster);
-    if (mayBeUndone(world, hosts, 0)) return;
+
     this.checked++;
     const unaware = hosts.find((host) => {
       const metadata = host.node.pods?.entries.get(pod)?.law;
@@ -271,7 +272,7 @@ export class PolicyLeaseCheck extends InternalCheck {
     const pod = world.podOwners.findPod(terms);
     const inForce = pod === undefined ? 0 : (this.inForce.get(pod.id) ?? 0);
     if (pod === undefined || inForce <= terms.version) return;
-    if (mayBeUndone(world, podHostsOf(world, machine.cluster), 0)) return;
+
     this.violate(
       world,
       `${nameOf(pod)}: ${machine.spec.name} ${what} under policy version ${terms.version}, but ${inForce} is in force`,

@@ -13,14 +13,11 @@ import {
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import {
-  healthyForUs,
-  isHonest,
-  parameterRangesOf,
-  READY,
-  SECOND_US,
-} from '../../support/node-conditions.ts';
-import { InternalCheck, mayLoseData, mayRegress, type Handled, type Sent } from '../../support/invariant.ts';
+import { hasLostPart, firstClockFaultUs, hadWrongClock } from '../../fault-model/history.ts';
+import { onceSettled } from '../../fault-model/limits.ts';
+import { healthyForUs } from '../../fault-model/settled.ts';
+import { isHonest, parameterRangesOf, READY, SECOND_US } from '../../support/node-conditions.ts';
+import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { copyOn, podHostsOf, policiesOn } from '../support/record-order.ts';
 import { mayBeRemoved } from '../support/removed-hosts.ts';
@@ -47,6 +44,7 @@ interface Watch {
 /** Checks quarantine after long absences and clock jumps (R6.2-2). It measures absences itself, ignoring the host's record. */
 export class PodQuarantineCheck extends InternalCheck {
   readonly name = 'pods-quarantined';
+  readonly holds = onceSettled();
   override readonly subject = 'pods';
   readonly promise =
     'after a long absence a pod host neither serves nor erases its replicas until it has heard from the others, and then it resumes; a clock jump on one host erases nothing';
@@ -126,7 +124,7 @@ export class PodQuarantineCheck extends InternalCheck {
   private watch(world: World, machine: Machine | undefined): Watch | null {
     if (machine === undefined || machine.node.pods === null) return null;
     if (!machine.isUp || machine.node.phase !== READY || !isHonest(machine)) return null;
-    const { lives, platter, peer, spec } = machine;
+    const { lives, platter, peer } = machine;
     const { wallUs } = world.stepper.clockOf(machine);
     let watch = this.hosts.get(machine);
     if (watch === undefined) {
@@ -146,8 +144,7 @@ export class PodQuarantineCheck extends InternalCheck {
       // A host may have run unobserved for up to one tick.
       const isLong = wallUs - watch.wallUs > parameterRangesOf(world)[1].podAwayUs + 2 * SECOND_US;
       // A host whose disk has lost the recorded time cannot know how long it was away.
-      if (circle === null || mayRegress(world, spec.name) || mayLoseData(world, spec.name))
-        watch.awaited = [];
+      if (circle === null || hasLostPart(machine)) watch.awaited = [];
       else if (isLong && circle.seenWallUs > 0) watch.awaited = circle.hosts.filter((host) => host !== peer);
     }
     if (watch.awaited.length > 0)
@@ -165,11 +162,9 @@ function unheard({ machines }: World, { awaited }: Watch): string {
 /** Returns true if the host's clock jumped while it ran, and no other pod host has a clock fault that could mask the jump. */
 function hasJumpedAlone(world: World, machine: Machine, { firstUs }: Watch): boolean {
   const others = podHostsOf(world, machine.cluster).filter((host) => host !== machine);
-  const faults = world.scenario.faults.flatMap((fault) =>
-    fault.kind === 'clock' && fault.atUs <= world.nowUs ? [fault] : [],
+  return (
+    machine.lives === 1 &&
+    firstClockFaultUs(world, machine) > firstUs + 10 * SECOND_US &&
+    !others.some((one) => hadWrongClock(world, one))
   );
-  const isHarmless = ({ nodes, atUs }: (typeof faults)[number]): boolean =>
-    !others.some(({ spec }) => nodes.includes(spec.name)) &&
-    (!nodes.includes(machine.spec.name) || atUs > firstUs + 10 * SECOND_US);
-  return machine.lives === 1 && faults.every(isHarmless);
 }

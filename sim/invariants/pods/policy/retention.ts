@@ -4,8 +4,10 @@ import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
+import { healthyForUs } from '../../fault-model/settled.ts';
 import { isWithinNode } from '../support/envelopes.ts';
-import { healthyForUs, parameterRangesOf } from '../../support/node-conditions.ts';
+import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
@@ -18,6 +20,7 @@ const ERASED_US = 60_000_000;
 /** Checks that expired pod data is erased and never served, by each host's own clock (R6.1-5). */
 export class PodRetentionCheck extends Guarantee {
   readonly name = 'retention-kept';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'expired pod data is never served and is erased, as are overwritten versions, unless a legal hold applies';

@@ -6,15 +6,16 @@ import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { wasRolledBack, hasUnnoticedLoss } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { keyOf, versionsIn } from '../support/envelopes.ts';
-import { Guarantee, isCovered, mayRegress, OK, type Handled, type Sent } from '../../support/invariant.ts';
+import { Guarantee, isCovered, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import {
   copyOn,
   findLostFromCopy,
   findLostFromPolicies,
   holdsWrite,
-  hadRecentDiskFault,
   isSameDot,
   isSeenBy,
   latestOf,
@@ -48,6 +49,7 @@ interface Received {
 /** A host stores data before it acknowledges it (R6.1-3, R6.1-6). */
 export class PodAcknowledgementsCheck extends Guarantee {
   readonly name = 'pods-confirmed';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'a pod host acknowledges only what is on its disk, and tells an owner that a write is safe or a change is in force only once other hosts have stored it too';
@@ -104,7 +106,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
     let policies: PodMetadata | null = null;
     // If the receiver's disk may lose data, its acknowledgement covers only the part of the replica that was sent.
     if (kind === kinds.POD_COPY)
-      copy = (mayRegress(world, world.machines[to].spec.name) ? undefined : this.offered.get(body)) ?? {
+      copy = (wasRolledBack(world.machines[to]) ? undefined : this.offered.get(body)) ?? {
         ...body.copy,
         versions: versionsIn(body),
       };
@@ -272,7 +274,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
       !knowsGone(machine, host.peer);
     const mayHaveHad = (host: Machine): boolean =>
       holders.includes(host) ||
-      (host !== machine && (hadRecentDiskFault(world, [host]) || isGoneUnheard(host)));
+      (host !== machine && (hasUnnoticedLoss(world, [host]) || isGoneUnheard(host)));
     // An overwritten version no longer needs to be durable, even if its successor is still being written.
     const isOverwritten = ({ dot }: Version): boolean =>
       pod.requests.some(
@@ -316,7 +318,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
     const told = asked?.policies ?? null;
     // A query that changes nothing confirms nothing.
     if (envelope.kind === kinds.POD_CONSENTED && (told === null || saysNothing(told))) return;
-    if (pod === undefined || hadRecentDiskFault(world, hosts)) return;
+    if (pod === undefined || hasUnnoticedLoss(world, hosts)) return;
     this.checked++;
     const { wallUs } = world.stepper.clockOf(machine);
     const knows = (host: Machine): boolean => {

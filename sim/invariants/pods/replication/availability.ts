@@ -2,6 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { onceSettled } from '../../fault-model/limits.ts';
 import { isWithinNode, keyOf, POD_REPLIES } from '../support/envelopes.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
@@ -16,7 +17,6 @@ import {
   TRUST_TOO_LOW,
   UNKNOWN_OUTCOME,
 } from '../../support/constants.ts';
-import { isUndisturbed } from '../../support/undisturbed.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 
@@ -49,9 +49,10 @@ interface Failure {
  */
 export class PodAvailabilityCheck extends Guarantee {
   readonly name = 'pods-served';
+  readonly holds = onceSettled();
   override readonly subject = 'pods';
   readonly promise =
-    'in an undisturbed cluster, every pod operation that policy, consent, trust levels and capacity allow completes promptly, with all its chunks';
+    'while a majority of pod hosts are up, every pod operation that policy, consent, trust levels and capacity allow completes promptly, with all its chunks';
   readonly watches = { handled: kinds.POD_REQUESTS, sent: POD_REPLIES, ticks: true } as const;
   /** Keyed by cluster. */
   private readonly stable = new Map<number, StableHosts>();
@@ -150,8 +151,8 @@ export class PodAvailabilityCheck extends Guarantee {
     for (const { operation, what } of this.failed) {
       const { gateway, pod, atUs } = operation;
       const wasStable = (this.stable.get(gateway.cluster)?.sinceUs ?? Infinity) <= atUs;
-      // The gateway is examined here, because it counts as busy during the step in which it replies.
-      if (wasStable && isUndisturbed(world, gateway.cluster, atUs) && canReachHosts(world, gateway))
+
+      if (wasStable && canReachHosts(world, gateway))
         this.violate(
           world,
           `${nameOf(pod)}: ${gateway.spec.name} ${what}, requested at ${atUs} µs in a healthy cluster`,

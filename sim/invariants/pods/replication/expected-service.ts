@@ -5,6 +5,7 @@ import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
+import { hasLostData, hadClusterFault } from '../../fault-model/history.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
 import { CLOCKS_APART_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { OK } from '../../support/invariant.ts';
@@ -58,7 +59,7 @@ export function isDue(world: World, operation: PodOperation, stable: Omit<Stable
     ({ act, code, endedUs }) => act === 'write' && code === OK && endedUs < atUs,
   );
   // Data that was only on a lost disk reappears only with the next write.
-  const mayBeNew = stable.up.some(({ diskLostUs }) => diskLostUs >= 0) && isWrittenSince(pod, atUs);
+  const mayBeNew = stable.up.some((one) => hasLostData(one)) && isWrittenSince(pod, atUs);
   if (!isWritten || mayBeNew || !stable.up.some((host) => canGive(host, operation))) return false;
   if (kind === POD_CONSENT) return isConsentDue(world, operation, stable.up);
   return kind === POD_READ && isReadDue(world, operation, policy, stable.up);
@@ -170,7 +171,7 @@ function isFirstUse(world: World, pod: OwnedPod, reader: number, up: readonly Ma
   );
   if (pod.policies.length > 1 || up.length < hosts.length) return false;
   if (
-    world.faults.counts.some(({ fired }) => fired > 0) ||
+    hadClusterFault(world, up[0].cluster, 0) ||
     (world.scenario.orders ?? []).some(({ kind }) => kind === 'leave')
   )
     return false;

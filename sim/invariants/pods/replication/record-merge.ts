@@ -9,13 +9,14 @@ import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck, mayRegress, type Handled, type Sent } from '../../support/invariant.ts';
+import { wasRolledBack, hasUnnoticedLoss } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
+import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import {
   copyOn,
   findLostFromCopy,
   findLostFromPolicies,
   holdsWrite,
-  hadRecentDiskFault,
   isSameDot,
   knowsWrite,
   podHostsOf,
@@ -39,6 +40,7 @@ const MOST_RECENT = 16;
 /** Checks each change to a pod record against the previous record and the request behind it (R6.1-6, R6.2-2). */
 export class RecordMergeCheck extends InternalCheck {
   readonly name = 'pods-kept';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'a pod record is replaced only by one that includes it, sequence numbers have no gaps, and a replica is dropped only if another host has it or the pod is deleted or expired';
@@ -204,10 +206,10 @@ export class RecordMergeCheck extends InternalCheck {
       const isTwice =
         n > this.countOf(series) &&
         numbers.some((one) => one.request === request && one.series === series && one.n < n);
-      if (isTwice && !mayRegress(world, spec.name))
+      if (isTwice && !wasRolledBack(machine))
         this.violate(world, `${nameOf(pod)}: ${spec.name} makes two ${what} of one request`);
       const known = this.numbered.get(number);
-      if (known !== undefined && known !== request && !mayRegress(world, spec.name))
+      if (known !== undefined && known !== request && !wasRolledBack(machine))
         this.violate(world, `${nameOf(pod)}: ${spec.name} gives two ${what} one number`);
       const count = this.countOf(series);
       if (n > count + 1)
@@ -223,12 +225,13 @@ export class RecordMergeCheck extends InternalCheck {
   /** Checks that a host keeps its counters after dropping a replica, so that it cannot later reuse numbers or exceed a grant. */
   private checkSavedCounters(
     world: World,
-    { peer, spec, node }: Machine,
+    machine: Machine,
     pod: OwnedPod,
     { versions, receipts, taken, spent }: PodCopy,
     writes: kinds.Store['writes'],
   ): void {
-    if (mayRegress(world, spec.name)) return;
+    const { peer, spec, node } = machine;
+    if (wasRolledBack(machine)) return;
     const past = writes.find(({ key }) => key === `${PAST}${pod.id}`)?.record?.pod?.copy.spent ?? [];
     const judge = (under: string, dots: readonly Version['dot'][]): void => {
       const counted = past.filter((one) => one.under === under);
@@ -269,7 +272,7 @@ export class RecordMergeCheck extends InternalCheck {
     if (policies !== null && policies.deletion !== null) return;
     this.checkSavedCounters(world, machine, pod, before, writes);
     const others = podHostsOf(world, machine.cluster).filter((other) => other !== machine);
-    if (hadRecentDiskFault(world, others)) return;
+    if (hasUnnoticedLoss(world, others)) return;
     const policy = policies?.policy ?? null;
     // `writes-survive` checks erasure under an outdated policy.
     if (policy !== null && world.stepper.clockOf(machine).wallUs >= endOf(policy)) return;

@@ -2,6 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_WRITE, POD_WRITTEN, REFUSED } from '../../../../core/schema/kinds.ts';
 import type { PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { hasCopy } from '../support/stored-data.ts';
@@ -15,6 +16,7 @@ const WATCHED_US = 60_000_000;
 /** Checks that a write that was rejected with a definite error never takes effect (R5.3-1). */
 export class RejectedWritesCheck extends Guarantee {
   readonly name = 'refusals-definite';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise = 'a write that was rejected with a definite error is never stored anywhere';
   readonly watches = { sent: [POD_WRITE, POD_WRITTEN, REFUSED], handled: [REFUSED], ticks: true } as const;

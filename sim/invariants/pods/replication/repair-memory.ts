@@ -2,6 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_CHUNK } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 
@@ -10,6 +11,7 @@ const MOST_CHUNKS = 8;
 
 export class RepairMemoryCheck extends Guarantee {
   readonly name = 'repair-bounded';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'with a window of up to two chunks, repair never fills a host’s memory for pod data, however slow its disk is';

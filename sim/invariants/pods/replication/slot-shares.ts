@@ -2,6 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { isHonest, parameterRangesOf } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
@@ -13,6 +14,7 @@ type Slots = Map<string, { readonly origin: number; readonly untilUs: number }>;
 /** Checks that one caller cannot keep others out of a gateway's or host's table of open pod requests. */
 export class SlotSharesCheck extends Guarantee {
   readonly name = 'pod-slots-shared';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'a pod request is not refused for lack of a slot while another caller holds more than half of the slots';

@@ -1,18 +1,9 @@
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { healthyForUs, parameterRangesOf, READY } from '../../support/node-conditions.ts';
-import { hadAdversary } from '../../support/exemptions.ts';
-import { isInService, isUndisturbed } from '../../support/undisturbed.ts';
+import { mayLackMajority } from '../../fault-model/pod-hosts.ts';
+import { isSteady, isSettled, isInService, healthyForUs } from '../../fault-model/settled.ts';
+import { parameterRangesOf, READY } from '../../support/node-conditions.ts';
 import { isLeaving, knowsAlive, refusesRequests, viewOf } from '../support/host-views.ts';
-import { mayLackMajority } from '../../support/confirmed-changes.ts';
-
-/** Faults that do not affect pod service. */
-const HARMLESS: readonly string[] = [
-  'outOfMemory',
-  'slowAccelerator',
-  'failingAccelerator',
-  'wrongAccelerator',
-];
 
 /** The running pod hosts of an otherwise healthy cluster. */
 export interface StableHosts {
@@ -32,17 +23,7 @@ export function findStableHosts(
   before: StableHosts | null,
 ): StableHosts | null {
   const own = world.machines.filter((machine) => machine.cluster === cluster);
-  if (hadAdversary(world, (machine) => machine.cluster === cluster)) return null;
-  let sinceUs = before?.sinceUs ?? world.nowUs;
-  for (const { kind, fault, isActing, beganUs, endedUs } of world.faults.counts) {
-    if (HARMLESS.includes(kind)) continue;
-    if ('nodes' in fault && !own.some(({ spec }) => fault.nodes.includes(spec.name))) continue;
-    const isDown = kind === 'crash' && !('flap' in fault) && !('point' in fault);
-    if (isActing && !isDown) return null;
-    // The last write to a stalled disk completes after the fault ends.
-    const lagUs = fault.kind === 'stalledDisk' && beganUs >= 0 ? (fault.byUs ?? 0) : 0;
-    sinceUs = Math.max(sinceUs, beganUs, endedUs + lagUs);
-  }
+  if (!isSteady(world, cluster, world.nowUs)) return null;
   const hosts = own.filter(({ spec }) => spec.podStorage !== null);
   const up = hosts.filter(({ isUp }) => isUp);
   if (2 * up.length <= hosts.length || mayLackMajority(world, cluster)) return null;
@@ -50,7 +31,11 @@ export function findStableHosts(
   const isSame = before?.up.length === up.length && up.every((host) => before.up.includes(host));
   const isWhole = own.every((machine) => machine.isUp && !isLeaving(machine));
   // A host warms up after it has received the policies.
-  return { up, isWhole, sinceUs: isSame ? sinceUs : world.nowUs + parameterRangesOf(world)[1].podWarmUs };
+  return {
+    up,
+    isWhole,
+    sinceUs: isSame ? before.sinceUs : world.nowUs + parameterRangesOf(world)[1].podWarmUs,
+  };
 }
 
 /** Returns true if the gateway is healthy and knows which pod hosts are up, or has had the time to find out. */
@@ -61,7 +46,7 @@ export function canReachHosts(world: World, gateway: Machine): boolean {
   );
   if (hosts.every((host) => knowsState(gateway, host))) return true;
   return (
-    isUndisturbed(world, gateway.cluster, world.nowUs) &&
+    isSettled(world, gateway.cluster, world.nowUs) &&
     [gateway, ...hosts].every((one) => isInService(world, one) && viewOf(gateway, one.peer).doubt === null)
   );
 }

@@ -1,4 +1,5 @@
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { copyOn, latestOf } from '../support/record-order.ts';
 import { OWNER_SHARE } from '../support/replica-counts.ts';
@@ -8,6 +9,7 @@ import { sizeOf } from '../support/chunks.ts';
 /** Checks storage limits. Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
 export class StorageQuotaCheck extends Guarantee {
   readonly name = 'pods-fit';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise = 'a host stores no more than its limits per pod, per owner and in total';
   readonly watches = { ticks: true } as const;

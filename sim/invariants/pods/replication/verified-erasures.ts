@@ -1,16 +1,19 @@
 import { DESTROY_KEYS, STORE, VERIFY, VERIFY_KEYS, VERIFY_RECORDS } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hasUnnoticedLoss } from '../../fault-model/history.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { nameOf } from '../support/policies.ts';
-import { copyOn, hadRecentDiskFault, isSeenBy, podHostsOf } from '../support/record-order.ts';
+import { copyOn, isSeenBy, podHostsOf } from '../support/record-order.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { partsOf, storesIntact } from '../support/stored-data.ts';
 
 /** Compares the disks whenever a host erases a replica or its keys (R6.1-9). */
 export class VerifiedErasuresCheck extends Guarantee {
   readonly name = 'erasures-verified';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'unless a pod is deleted or expired, a host erases an intact chunk or key only if another host has it and the replica’s record intact, or has just read them';
@@ -49,7 +52,7 @@ export class VerifiedErasuresCheck extends Guarantee {
         world,
         `${nameOf(pod)}: ${host.spec.name} erases it although no other host has an intact record of it`,
       );
-    if (host.platter.isRotten(record) || hadRecentDiskFault(world, others)) return;
+    if (host.platter.isRotten(record) || hasUnnoticedLoss(world, others)) return;
     this.checked++;
     const later = others.flatMap((other) => copyOn(other, id)?.versions ?? []);
     const needed = copy.versions.filter(({ dot }) => !later.some(({ context }) => isSeenBy(context, dot)));

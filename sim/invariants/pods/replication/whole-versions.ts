@@ -3,14 +3,17 @@ import { POD_FOUND, STORE } from '../../../../core/schema/kinds.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { ALWAYS } from '../../fault-model/limits.ts';
+import { healthyForUs } from '../../fault-model/settled.ts';
 import { Guarantee, type Sent, type Handled } from '../../support/invariant.ts';
-import { healthyForUs, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
+import { LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { versionsIn } from '../support/envelopes.ts';
 import { chunksOf } from '../support/chunks.ts';
 
 /** Compares the versions that hosts store and readers get with the chunks that their owners sent (R6.1-6). */
 export class WholeVersionsCheck extends Guarantee {
   readonly name = 'versions-whole';
+  readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
     'a version is stored and read only with exactly the chunks of a finished upload, and the chunks of an unfinished one are erased in time';

@@ -2,41 +2,32 @@ import { POD_DELETE, STORE, type Store } from '../../../../core/schema/kinds.ts'
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
-import { ceilingKnownTo } from '../../trust/attested-trust.ts';
-import { COMMUNITY } from '../../support/constants.ts';
-import { DiskLosses, REPAIR_US } from '../support/disk-losses.ts';
-import { losesSyncedWrites, Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
+import { hasUnnoticedLoss } from '../../fault-model/history.ts';
+import { withinModel, REPAIR_US } from '../../fault-model/limits.ts';
+import { isHandingOver } from '../../fault-model/pod-hosts.ts';
+import { parameterRangesOf } from '../../support/node-conditions.ts';
+import { Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
-import { copyOn, hadRecentDiskFault, podHostsOf, policiesOn } from '../support/record-order.ts';
-import { canRead, damagedUsOn } from '../support/stored-data.ts';
-import { allows, isHold, nameOf, applicablePolicies } from '../support/policies.ts';
+import { copyOn, podHostsOf, policiesOn } from '../support/record-order.ts';
+import { canRead } from '../support/stored-data.ts';
+import { isHold, nameOf, homeOf } from '../support/policies.ts';
 import { endOf, isErasedEarly, mayBeExpired } from '../support/retention-period.ts';
-import { isLeaving } from '../support/host-views.ts';
 import { isMemberOnDisk } from '../../support/written-membership.ts';
 
 const COPY = 'pod/';
 
-/** The hosts on which a write was last seen replicated, or the single host that it was handed to. */
-interface Kept {
-  readonly hosts: readonly Machine[];
-  atUs: number;
-}
-
 /**
- * Checks durability (R6.1-6). A write on two disks survives the loss of one and is then replicated again. It may be
- * lost only if it was acknowledged as fragile, or if all the disks that its policy allowed are lost before repair.
+ * Checks durability (R6.1-6). A write on two disks survives the loss of one and is then replicated again.
  */
 export class WriteDurabilityCheck extends Guarantee {
   readonly name = 'writes-survive';
+  readonly holds = withinModel('pods');
   override readonly subject = 'pods';
   readonly promise =
     'a write acknowledged as safe stays on a disk, with its key, until the owner overwrites or deletes it, and replicas on a lost disk are soon replaced';
   readonly watches = { handled: [POD_DELETE], sent: [STORE], ticks: true } as const;
-  private readonly losses = new DiskLosses();
-  private readonly kept = new Map<PodRequest, Kept>();
-  /** Writes that were lost with all their disks. A later policy does not change which disks those were. */
-  private readonly destroyed = new Set<PodRequest>();
+  /** The hosts on which each write was last seen replicated, and when. */
+  private readonly replicas = new Map<PodRequest, { readonly hosts: readonly Machine[]; atUs: number }>();
   /** The pod hosts that are cluster members, and have not been demoted below the level that a replica needs. */
   private hosts: readonly Machine[] = [];
   private hostsSinceUs = 0;
@@ -76,10 +67,10 @@ export class WriteDurabilityCheck extends Guarantee {
     const written = writes.find(({ key }) => key === `pod-law/${id}`)?.record?.podLaw;
     const { policy = null, deletion = null } = written ?? policiesOn(machine, id) ?? {};
     if (deletion !== null || policy === null || world.stepper.clockOf(machine).wallUs < endOf(policy)) return;
-    if (hadRecentDiskFault(world, podHostsOf(world, machine.cluster))) return;
+    if (hasUnnoticedLoss(world, podHostsOf(world, machine.cluster))) return;
     this.checked++;
     if (isErasedEarly(world, machine, pod, policy))
-      this.violate(
+      this.violateAlways(
         world,
         `${nameOf(pod)}: ${machine.spec.name} erases it although a later policy extends its retention`,
       );
@@ -87,7 +78,7 @@ export class WriteDurabilityCheck extends Guarantee {
 
   override onTick(world: World): void {
     if (world.podOwners.pods.length === 0) return;
-    this.losses.onTick(world);
+
     this.noteHosts(world);
     for (const pod of world.podOwners.pods) {
       // `checkErasure` covers erasure under an outdated policy.
@@ -95,82 +86,45 @@ export class WriteDurabilityCheck extends Guarantee {
       const isDeleted =
         this.unguarded.has(pod) &&
         world.machines.some((host) => (policiesOn(host, pod.id)?.deletion ?? null) !== null);
-      for (const write of isDeleted ? [] : heldWrites(pod)) {
-        this.checked++;
-        if (this.observe(world, write) === 'missing')
-          this.violate(
-            world,
-            `${nameOf(pod)}: ${write.content!.hash} is under legal hold, but no disk has it any more`,
-          );
-      }
+      for (const write of isDeleted ? [] : heldWrites(pod))
+        this.checkStored(world, write, 'is under legal hold');
       const last = lastSafeWrite(pod);
       if (last === null || pod.deletedUs < Infinity) continue;
-      this.checked++;
-      this.check(world, pod, last);
+      if (this.checkStored(world, last, 'was acknowledged')) this.checkCopies(world, pod, last);
     }
   }
 
   /** Tracks changes in the set of hosts, after which replica counts need time to recover. */
   private noteHosts(world: World): void {
-    const { machines, nowUs, scenario } = world;
+    const { machines, nowUs } = world;
     const hosts = machines.filter(
       (machine) =>
-        machine.spec.podStorage !== null &&
-        isMemberOnDisk(world, machine) &&
-        ceilingKnownTo(world, machine, machine.peer) >= COMMUNITY &&
-        !isLeaving(machine),
+        machine.spec.podStorage !== null && isMemberOnDisk(world, machine) && !isHandingOver(world, machine),
     );
     const isSame = hosts.length === this.hosts.length && hosts.every((host, i) => host === this.hosts[i]);
-    // A host may leave and rejoin between two ticks.
-    const left = (scenario.orders ?? []).flatMap((order) =>
-      order.kind === 'leave' && order.atUs <= nowUs && order.atUs > nowUs - SECOND_US ? order.nodes : [],
-    );
-    for (const machine of hosts) if (left.includes(machine.spec.name)) this.losses.leftUs.set(machine, nowUs);
-    if (!isSame || left.length > 0) this.hostsSinceUs = nowUs;
+    if (!isSame) this.hostsSinceUs = nowUs;
     this.hosts = hosts;
   }
 
-  private check(world: World, pod: OwnedPod, last: PodRequest): void {
-    const state = this.observe(world, last);
-    if (state === 'stored') this.checkCopies(world, pod, last);
-    else if (state === 'missing' && (this.kept.has(last) || !mayBeMisnumbered(world, pod, last)))
-      this.violate(
-        world,
-        `${nameOf(pod)}: ${last.content!.hash} was acknowledged, but no disk has it any more`,
-      );
-  }
-
-  /** Records which hosts have a write. It is `missing` if no disk has it and disk faults do not explain that. */
-  private observe(world: World, write: PodRequest): 'stored' | 'destroyed' | 'missing' {
-    const { pod } = write;
-    // A host that is no longer allowed to hold the pod drops it, even if only one eligible host remains.
-    const mayHave = ({ spec }: Machine): boolean =>
-      applicablePolicies(world, pod).every((policy) => allows(policy, spec.region));
-    let kept = this.kept.get(write);
-    const isMoving = kept !== undefined && !kept.hosts.some(mayHave);
-    if (!isMoving && kept?.hosts.every((host) => hasSound(world, host, write))) {
-      kept.atUs = world.nowUs;
-    } else {
-      const hosts = world.machines.filter((host) => hasSound(world, host, write));
-      if (hosts.length > 1 || (isMoving && hosts.some(mayHave)))
-        this.kept.set(write, (kept = { hosts, atUs: world.nowUs }));
+  /** Returns true if a disk has the write, and otherwise reports it. */
+  private checkStored(world: World, write: PodRequest, promise: string): boolean {
+    this.checked++;
+    const { pod, askedUs, content } = write;
+    const seen = this.replicas.get(write);
+    const hasIt = (host: Machine): boolean =>
+      canRead(world, [host], write) && !host.platter.isRotten(`pod/${pod.id}`);
+    if (seen?.hosts.every(hasIt)) seen.atUs = world.nowUs;
+    else {
+      const hosts = world.machines.filter(hasIt);
+      if (hosts.length > 1) this.replicas.set(write, { hosts, atUs: world.nowUs });
     }
-    if (canRead(world, world.machines, write)) {
-      this.destroyed.delete(write);
-      return 'stored';
-    }
-    const had = { hosts: kept?.hosts.filter(mayHave) ?? [], atUs: kept?.atUs ?? write.askedUs };
-    if (this.areLost(world, pod, had)) this.destroyed.add(write);
-    return this.destroyed.has(write) ? 'destroyed' : 'missing';
-  }
-
-  /** Returns true if all known holders have since lost data, or any two disks if no holder was observed. */
-  private areLost({ machines }: World, pod: OwnedPod, { hosts, atUs }: Kept): boolean {
-    const isGone = (machine: Machine): boolean =>
-      Math.max(machine.diskLostUs, damagedUsOn(machine, pod), this.losses.leftUs.get(machine) ?? -1) >= atUs;
-    // An adversary may drop its replica, and a leaving host may hand over to a single other host.
-    if (hosts.length > 0) return hosts.every((host) => host.adversary !== null || isGone(host));
-    return machines.filter(isGone).length > 1;
+    if (canRead(world, world.machines, write)) return true;
+    this.replicas.delete(write);
+    const what = `${nameOf(pod)}: ${content!.hash} ${promise}, but no disk has it any more`;
+    if (seen?.hosts.some((host) => world.faultModel.hasSpared(host, pod, seen.atUs)))
+      this.violateAlways(world, what);
+    else this.violateFor({ by: homeOf(world, pod), atUs: askedUs }, world, what);
+    return false;
   }
 
   /** Checks the replica count once there has been time for repair. */
@@ -180,7 +134,8 @@ export class WriteDurabilityCheck extends Guarantee {
       this.hostsSinceUs,
       ...pod.policies.map(({ askedUs }) => askedUs),
     );
-    if (!this.losses.isMadeGood || world.nowUs - changedUs < REPAIR_US) return;
+    if (!world.faultModel.isRepaired('pods', homeOf(world, pod)) || world.nowUs - changedUs < REPAIR_US)
+      return;
     const copies = countCopies(world, this.hosts, pod, last);
     if (copies === null) return;
     const { holders, least, unfit } = copies;
@@ -190,28 +145,9 @@ export class WriteDurabilityCheck extends Guarantee {
     else if (!this.short.has(pod)) {
       this.short.add(pod);
       const what = `is on ${holders} disks instead of ${least}, long after a disk was lost`;
-      this.violate(world, `${nameOf(pod)}: ${last.content!.hash} ${what}`);
+      this.violateAlways(world, `${nameOf(pod)}: ${last.content!.hash} ${what}`);
     }
   }
-}
-
-/** Returns true if a host that lost synced writes may have reused a version number that other hosts regard as overwritten. */
-function mayBeMisnumbered(world: World, { id }: OwnedPod, { endedUs }: PodRequest): boolean {
-  const seen = world.machines
-    .flatMap((host) => copyOn(host, id)?.versions ?? [])
-    .flatMap(({ context }) => context);
-  return world.machines.some(
-    ({ spec, peer, diskLostUs }) =>
-      diskLostUs >= 0 &&
-      diskLostUs < endedUs &&
-      losesSyncedWrites(world, spec.name) &&
-      seen.some(({ host }) => host === peer),
-  );
-}
-
-/** Returns true if the disk has the write and its key in an uncorrupted record. */
-function hasSound(world: World, host: Machine, write: PodRequest): boolean {
-  return canRead(world, [host], write) && !host.platter.isRotten(`pod/${write.pod.id}`);
 }
 
 /** Returns the safe writes that were overwritten under a legal hold that is still in force (R6.1-5). */

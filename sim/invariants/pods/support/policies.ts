@@ -2,8 +2,7 @@ import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isCovered } from '../../support/invariant.ts';
 import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
-
-const SKEW_US = 31_000_000;
+import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
 
 /**
  * Returns the policies that nodes may act on: the last policy confirmed to the owner, any policy requested since, and
@@ -20,8 +19,10 @@ export function applicablePolicies({ nowUs }: World, { policies, requests }: Own
       .filter(
         ({ act, code, dueUs, attempt, transfer }) =>
           ((code === UNKNOWN_OUTCOME || code < 0 || (act === 'read' && code === DEADLINE_EXCEEDED)) &&
-            nowUs < dueUs + SKEW_US) ||
-          (act === 'write' && (attempt > 2 || transfer?.wasRetried === true) && nowUs < dueUs + SKEW_US),
+            nowUs < dueUs + CLOCKS_APART_US) ||
+          (act === 'write' &&
+            (attempt > 2 || transfer?.wasRetried === true) &&
+            nowUs < dueUs + CLOCKS_APART_US),
       )
       .map(({ policyVersion }) => policyVersion),
   );
@@ -41,4 +42,9 @@ export function isHold({ document }: OwnedPolicy): boolean {
 
 export function nameOf({ name }: OwnedPod): string {
   return `pod ${name}`;
+}
+
+/** Returns the name of the cluster that stores a pod. */
+export function homeOf({ scenario, podOwners }: World, { owner }: OwnedPod): string {
+  return scenario.clusters[podOwners.clusterOf(owner)].name;
 }

@@ -4,7 +4,8 @@ import type { PodCopy, PodMetadata } from '../../../../core/schema/pod-records.t
 import type { Dot, Vector, Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { mayBeVoid } from '../../support/salvages.ts';
+import { hasLostData } from '../../fault-model/history.ts';
+import { mayBeVoid } from '../../fault-model/salvages.ts';
 
 type Copy = Pick<PodCopy, 'versions' | 'receipts' | 'taken' | 'spent'>;
 
@@ -115,19 +116,6 @@ export function holdsWrite(machine: Machine, pod: string, { dot, content }: Vers
   return !isThere || content.keyId === 0 || machine.platter.keys.has(content.keyId);
 }
 
-const DISK_FAULTS: readonly string[] = ['wipe', 'restore', 'bitRot', 'tornWrite', 'lostWrite'];
-/** Other hosts may rely on a damaged disk's data for this long after the fault. */
-const NOTICED_US = 60_000_000;
-
-/** Returns true if one of these machines has a current or recent disk fault that loses data. */
-export function hadRecentDiskFault({ faults, nowUs }: World, machines: readonly Machine[]): boolean {
-  return faults.counts.some(({ kind, fault, fired, isActing, endedUs }) => {
-    if (fired === 0 || !DISK_FAULTS.includes(kind) || !('nodes' in fault)) return false;
-    const isLately = isActing || kind === 'lostWrite' || nowUs < endedUs + NOTICED_US;
-    return isLately && machines.some(({ spec }) => fault.nodes.includes(spec.name));
-  });
-}
-
 /** After this time, every node rejects requests from before a disk loss as expired. */
 export const OLD_REQUESTS_US = 91_000_000;
 
@@ -136,7 +124,7 @@ export function mayLackPolicies(world: World, cluster: number, there: readonly M
   const hosts = podHostsOf(world, cluster);
   return (
     hosts.some((host) => !there.includes(host)) &&
-    hosts.some(({ diskLostUs }) => diskLostUs >= 0 && world.nowUs < diskLostUs + OLD_REQUESTS_US)
+    hosts.some((host) => hasLostData(host, world.nowUs - OLD_REQUESTS_US))
   );
 }
 

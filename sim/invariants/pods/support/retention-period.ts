@@ -4,9 +4,9 @@ import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hadWrongClock } from '../../fault-model/history.ts';
 import { CLOCKS_APART_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { DAY_US } from '../../support/constants.ts';
-import { hadNodeFault } from '../../support/exemptions.ts';
 
 /** Maximum difference between wall clocks before any clock fault. */
 const SLACK_US = 1_000_000;
@@ -19,7 +19,7 @@ export function endOf({ terms: { policy, sinceWallUs } }: PodPolicy): number {
 
 /** Returns true if some host may consider the pod expired under any of its policies. */
 export function mayBeExpired(world: World, { policies }: Pick<OwnedPod, 'policies'>): boolean {
-  const apartUs = hadNodeFault(world, undefined, ['clock']) ? CLOCKS_APART_US : SLACK_US;
+  const apartUs = hadWrongClock(world) ? CLOCKS_APART_US : SLACK_US;
   return policies.some(({ document }) => WALL_EPOCH_US + world.nowUs + apartUs >= endOf(document));
 }
 

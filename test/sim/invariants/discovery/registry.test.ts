@@ -125,7 +125,8 @@ describe('registry invariants', () => {
     const { world, lineage } = stage;
     const invariant = new ManifestAuthenticityCheck(lineage);
     const [{ manifest }] = facesOf(stage);
-    const say = (epoch: number, version: number): number => {
+    const say = (epoch: number, version: number, bootUs = 0): number => {
+      world.machines[FRANCE_COMPUTE].anchorUs = world.nowUs - bootUs;
       world.machines[FRANCE_COMPUTE].lives++;
       const body = { manifest, version: { epoch, version } };
       invariant.onSent(world, sent(MANIFEST, FRANCE_COMPUTE, FRANCE_FRONT, body));
@@ -135,6 +136,7 @@ describe('registry invariants', () => {
     // Epochs are in seconds, so two disk losses within one second are indistinguishable.
     expect(say(10, 1)).to.equal(2);
     world.nowUs += 1_000_000;
+    expect(say(10, 1, 1_000_000), 'a slow boot in that second').to.equal(2);
     expect(say(10, 1)).to.equal(3);
   });
 

@@ -100,7 +100,7 @@ describe('governance invariants', () => {
       const { logs } = writtenBy(world.machines[2]!)!;
       const log = logs.get('cluster')!;
       logs.set('cluster', { ...log, chain: { names: [log.chain.names[0]!, 'other'] } });
-      for (const machine of world.machines.slice(0, losses)) machine.loseDisk(world.nowUs, true);
+      for (const machine of world.machines.slice(0, losses)) machine.loseDisk(world.nowUs, 'wipe');
       invariant.onTick(world);
       expect(invariant.violated).to.equal(losses === 0 ? 1 : 0);
     }

@@ -15,6 +15,7 @@ function violationsOf(disks: string[][], ...reports: (Reason[] | null)[]): strin
     isUp: true,
     adversary: null,
     diskLostUs: -1,
+    lossKinds: [],
     platter: { records: new Set(keys) },
   }));
   const world = {

@@ -83,13 +83,11 @@ describe('membership invariants', () => {
     const invariant = new FalseDeathCheck(lineage);
     invariant.onTick(world);
     expect(invariant.checked).to.equal(4);
-    world.machines[FRANCE_COMPUTE].pauses = 1;
-    invariant.onTick(world);
-    world.machines[FRANCE_COMPUTE].pauses = 0;
+    world.faults.setPlannedOutage(world.faults.addPlannedOutage('france/compute'), true);
     invariant.onNoted(world, death(FRANCE_FRONT, FRANCE_COMPUTE));
     expect(invariant.violated).to.equal(0);
     const fresh = new FalseDeathCheck(lineage);
-    fresh.onNoted(world, death(FRANCE_FRONT, FRANCE_COMPUTE));
+    fresh.onNoted(createStage().world, death(FRANCE_FRONT, FRANCE_COMPUTE));
     expect(fresh.breaches[0].what).to.equal(
       'france/front declares france/compute dead although it had no fault',
     );

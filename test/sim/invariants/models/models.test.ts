@@ -258,7 +258,7 @@ describe('last-copy-kept', () => {
     other.onTick(wiped);
     for (const machine of wiped.machines.slice(FIRST)) {
       wipeDisk(machine);
-      machine.loseDisk(wiped.nowUs, true);
+      machine.loseDisk(wiped.nowUs, 'wipe');
     }
     other.onTick(wiped);
     expect(other).to.include({ checked: 1, violated: 0 });

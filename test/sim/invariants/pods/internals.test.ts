@@ -383,7 +383,7 @@ describe('local invariants of pod hosts', () => {
       return told(invariant);
     };
     expect(grant()).to.equal('');
-    world.machines[1].loseDisk(world.nowUs, true);
+    world.machines[1].loseDisk(world.nowUs, 'wipe');
     expect(grant()).to.match(/^france\/host-1 grants a lease after a disk loss/);
     invariant.onHandled(world, say(LEASED, 2, 1, { isComplete: true, laws: [] }));
     grant();

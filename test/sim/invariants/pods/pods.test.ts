@@ -132,7 +132,7 @@ describe('pod invariants', () => {
       const { hash } = last.content!;
       const holders = world.machines.filter(({ platter }) => platter.contents.delete(hash));
       expect(holders).to.have.length(3);
-      for (const host of holders.slice(0, lost)) host.loseDisk(world.nowUs, true);
+      for (const host of holders.slice(0, lost)) host.loseDisk(world.nowUs, 'wipe');
       invariant.onTick(world);
       return invariant;
     };
@@ -168,7 +168,7 @@ describe('pod invariants', () => {
         world.machines[ABROAD].platter.contents.set(last.content!.hash, 1);
         tick();
         for (const { platter } of world.machines) platter.contents.delete(last.content!.hash);
-        if (isDiskLost) world.machines[ABROAD].loseDisk(world.nowUs, true);
+        if (isDiskLost) world.machines[ABROAD].loseDisk(world.nowUs, 'wipe');
         if (then === 'allows more regions') {
           tick();
           allow('americas', 'eu');
@@ -184,9 +184,10 @@ describe('pod invariants', () => {
     const { world, lineage, last } = setPods();
     const invariant = new WriteDurabilityCheck(lineage);
     const host = world.machines.find(({ platter }) => platter.contents.delete(last.content!.hash))!;
-    host.loseDisk(world.nowUs, true);
+    host.loseDisk(world.nowUs, 'wipe');
     const passTo = (seconds: number): number => {
       world.nowUs = host.diskLostUs + seconds * 1_000_000;
+      world.faultModel.onTick();
       invariant.onTick(world);
       return invariant.violated;
     };

@@ -4,10 +4,9 @@
  */
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { lastFaultUs, SECOND_US } from './node-conditions.ts';
-
-/** The fault-free time in which a renewed attestation replaces the old one in every directory and cache. */
-const SPREAD_US = 60_000_000;
+import { SECOND_US } from '../support/node-conditions.ts';
+import { lastFaultUs, hasLostData } from './history.ts';
+import { REPAIR_US } from './limits.ts';
 
 /** When each node last depended on operators whose removal is proposed in this run. */
 const dependedUs = new WeakMap<Machine, number>();
@@ -17,7 +16,7 @@ const lapsedUs = new WeakMap<Machine, number>();
 /** The expiry dates of the attestations that each node has held, until they pass. */
 const expiries = new WeakMap<Machine, Set<number>>();
 
-/** The checker calls this on every tick. */
+/** The fault model calls this on every tick. */
 export function sampleAttestations(world: World): void {
   if (world.boards === null) return;
   for (const machine of world.machines) {
@@ -48,8 +47,7 @@ function isLapsing(world: World, machine: Machine): boolean {
 }
 
 function isSoonAfterFault(world: World): boolean {
-  const faultUs = lastFaultUs(world);
-  return faultUs > 0 && world.nowUs < faultUs + SPREAD_US;
+  return world.nowUs < lastFaultUs(world) + REPAIR_US;
 }
 
 /** Returns true from the expiry of a node's attestations, or a proposal that would void them, until their renewal has spread. */
@@ -57,20 +55,16 @@ export function mayLackAttestations(world: World, machine: Machine): boolean {
   if (world.boards === null) return false;
   if (
     maySpread(world, lapsedUs.get(machine)) ||
-    (hasJustLostDisk(world, machine) && isLapsing(world, machine))
+    (hasLostData(machine, world.nowUs - SECOND_US) && isLapsing(world, machine))
   )
     return true;
   if (proposedRemovals(world, machine, world.nowUs).length === 0) return false;
   return maySpread(world, dependsOnRemoved(world, machine) ? world.nowUs : dependedUs.get(machine));
 }
 
-function hasJustLostDisk({ nowUs }: World, { diskLostUs }: Machine): boolean {
-  return diskLostUs >= Math.max(0, nowUs - SECOND_US);
-}
-
 /** Returns true if a renewal that was still missing at `lastUs` may not have reached every node. */
 function maySpread(world: World, lastUs: number | undefined): boolean {
-  return lastUs !== undefined && world.nowUs < Math.max(lastUs, lastFaultUs(world)) + SPREAD_US;
+  return lastUs !== undefined && world.nowUs < Math.max(lastUs, lastFaultUs(world)) + REPAIR_US;
 }
 
 function dependsOnRemoved(world: World, machine: Machine): boolean {

@@ -1,7 +1,7 @@
 /** The consents and API keys that salvages have voided (R6.1-12), by the fault injector's own record. */
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { isInService, isUndisturbed } from './undisturbed.ts';
+import { isInService, isSettled } from './settled.ts';
 
 /** Returns true if a node may treat a grant with this date as void. */
 export function mayBeVoid({ faults }: World, signedWallUs: number): boolean {
@@ -20,7 +20,7 @@ export function mustBeVoid(
     if (signedWallUs > wallUs || !hosts.includes(salvaged) || salvaged.diskLostUs > atUs) return false;
     if (at === salvaged) return true;
     return (
-      isInService(world, salvaged) && isInService(world, at) && isUndisturbed(world, at.cluster, world.nowUs)
+      isInService(world, salvaged) && isInService(world, at) && isSettled(world, at.cluster, world.nowUs)
     );
   });
 }

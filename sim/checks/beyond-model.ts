@@ -1,0 +1,48 @@
+/** Tells the user which promises no longer applied to a run that left the fault model, and what it lost. */
+import type { Invariant, Violation } from '../invariants/support/invariant.ts';
+import type { World } from '../world/world.ts';
+
+/** How a run exceeded the fault model. */
+export interface BeyondModel {
+  /** The first event that exceeded each limit, in time order. */
+  readonly causes: readonly { readonly limit: string; readonly atUs: number; readonly cause: string }[];
+  /** The exercised guarantees that rely on those limits. */
+  readonly lapsed: readonly string[];
+  /** What would otherwise have violated them: up to 20 different losses for each. */
+  readonly losses: readonly (Violation & { readonly invariant: string })[];
+}
+
+/** Returns undefined if the run stayed within the model. */
+export function findBeyondModel(
+  { faultModel }: World,
+  invariants: readonly Invariant[],
+): BeyondModel | undefined {
+  const causes = faultModel.excesses.map(({ limit, atUs, cause }) => ({ limit, atUs, cause }));
+  if (causes.length === 0) return undefined;
+  const lapsed = invariants.filter(
+    ({ tier, holds, checked, losses }) =>
+      tier === 'guarantee' &&
+      checked + losses.length > 0 &&
+      causes.some(({ limit }) => holds.limits.includes(limit)),
+  );
+  return {
+    causes: causes.sort((left, right) => left.atUs - right.atUs),
+    lapsed: lapsed.map(({ name }) => name),
+    losses: lapsed.flatMap(({ name, losses }) => losses.map((loss) => ({ invariant: name, ...loss }))),
+  };
+}
+
+/** Returns the warnings of a run's summary. */
+export function describeBeyondModel({ causes, lapsed, losses }: BeyondModel): string[] {
+  const events = new Set(causes.map(({ atUs, cause }) => `at ${(atUs / 1e6).toFixed(1)} s, ${cause}`));
+  const effect =
+    lapsed.length === 0
+      ? 'No guarantee that it exercised relies on that.'
+      : `These guarantees no longer applied in full: ${lapsed.join(', ')}.`;
+  const lines = lapsed.flatMap((name) => {
+    const [first, ...others] = losses.filter(({ invariant }) => invariant === name);
+    const more = others.length === 0 ? '' : ` (summary.json lists ${others.length} more)`;
+    return first === undefined ? [] : `Lost beyond the fault model (${name}): ${first.what}${more}.`;
+  });
+  return [`The run left the fault model: ${[...events].join('; ')}. ${effect}`, ...lines];
+}

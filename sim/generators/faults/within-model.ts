@@ -1,0 +1,62 @@
+/** Keeps the independent random faults within the fault model, so that most seeds are held to every promise. */
+import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
+import {
+  keepersOf,
+  type Keepers,
+  DATA_LIMITS,
+  REPAIR_US,
+  toleratedLosses,
+} from '../../invariants/fault-model/limits.ts';
+import type { ResolvedNodeFault } from '../../scenario/faults/resolved-node-faults.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+
+const LOSSES: readonly string[] = ['wipe', 'restore', 'bitRot', 'tornWrite', 'lostWrite', 'damage'];
+
+/**
+ * Returns the faults after removing from each of the `optional` ones the nodes whose loss would exceed a limit. The
+ * others are scripted, or aim at a recovery path such as a fork, and stay as they are.
+ *
+ * This predicts from the schedule. `FaultModel` judges what really happens.
+ */
+export function keepWithinModel(
+  scenario: ResolvedScenario,
+  faults: readonly ResolvedFault[],
+  optional: readonly ResolvedFault[],
+): ResolvedFault[] {
+  const groups = keepersOf(scenario);
+  const accepted = faults.filter(isLoss).filter((fault) => !optional.includes(fault));
+  return faults.flatMap((fault): ResolvedFault[] => {
+    if (!isLoss(fault) || !optional.includes(fault)) return [fault];
+    const nodes: string[] = [];
+    for (const node of fault.nodes) {
+      const loss = { ...fault, nodes: [node] };
+      if (groups.some((group) => group.nodes.includes(node) && exceeds(group, loss, accepted))) continue;
+      accepted.push(loss);
+      nodes.push(node);
+    }
+    return nodes.length === 0 ? [] : [{ ...fault, nodes }];
+  });
+}
+
+function isLoss(fault: ResolvedFault): fault is ResolvedNodeFault {
+  return LOSSES.includes(fault.kind);
+}
+
+function exceeds(
+  { kind, nodes }: Keepers,
+  loss: ResolvedNodeFault,
+  accepted: readonly ResolvedNodeFault[],
+): boolean {
+  const limit = DATA_LIMITS[kind];
+  if (loss.kind === 'lostWrite' && limit.survivesLostWrites !== true) return true;
+  const repairedUs = (one: ResolvedNodeFault): number =>
+    ('untilUs' in one ? (one.untilUs ?? Infinity) : one.atUs) + (limit.repairUs ?? REPAIR_US);
+  const overlapping = [loss, ...accepted].filter(
+    (one) =>
+      (one.kind !== 'damage' || kind === 'pods') &&
+      one.atUs < repairedUs(loss) &&
+      loss.atUs < repairedUs(one),
+  );
+  const lost = nodes.filter((node) => overlapping.some((one) => one.nodes.includes(node)));
+  return lost.length > toleratedLosses(limit, nodes.length);
+}

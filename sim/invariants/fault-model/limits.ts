@@ -1,0 +1,123 @@
+/**
+ * The statement of the fault model. docs/reference/fault-model.md says the same for users.
+ *
+ * The protocol must survive any number of crashes, pauses, partitions and lost messages. Only faults that destroy data
+ * or trust have limits. The fault injector and `FaultModel` both read them here.
+ */
+import type { MaliciousRole } from '../../scenario/adversaries/resolved-adversaries.ts';
+import type { ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts';
+
+/** The time in which a cluster learns of a boot, an order or a decision, and in which queues drain after a fault. */
+export const NEWS_US = 12_000_000;
+/** The time in which a cluster resumes its full service after a fault. */
+export const RECOVERY_US = 45_000_000;
+/** The fault-free time in which lost data is copied again, and a renewal reaches every cache. */
+export const REPAIR_US = 60_000_000;
+/** The same for usage records, which anti-entropy includes only once they are two minutes old. */
+export const SLOW_REPAIR_US = 300_000_000;
+
+/** The kinds of data that a group of nodes keeps together. */
+type DataKind =
+  | 'pods'
+  | 'policies'
+  | 'api-keys'
+  | 'accounts'
+  | 'settlements'
+  | 'agents'
+  | 'decisions'
+  | 'membership';
+
+/** A part of the model that a rule can rely on. */
+export type Limit = DataKind | 'clocks';
+
+export interface DataLimit {
+  /** What reports call the nodes that keep the data. */
+  readonly noun: string;
+  /** How many of those nodes may lose data before the first loss is repaired. A sole node may not lose 'one'. */
+  readonly losses: 'none' | 'one' | 'all-but-one' | 'all';
+  readonly repairUs?: number;
+  /** The Byzantine roles that none of the nodes may have. */
+  readonly attacks?: 'all' | readonly MaliciousRole[];
+  /** Set if an operator who resets the majority gives up what it has confirmed (R6.1-11). */
+  readonly endsAtReset?: true;
+  /** Set if the data survives a disk that silently loses synced writes. */
+  readonly survivesLostWrites?: true;
+}
+
+export const DATA_LIMITS: Readonly<Record<DataKind, DataLimit>> = {
+  // A write is safe once two disks have it. `findLoneReplica` covers pods that had fewer hosts left.
+  pods: { noun: 'pod host', losses: 'one' },
+  // Adding, removing, wiping and restoring hosts undoes no confirmed change (R6.1-11).
+  policies: { noun: 'pod host', losses: 'all-but-one', endsAtReset: true },
+  // A lost disk can lose a key, but never revives one.
+  'api-keys': { noun: 'API key host', losses: 'all', attacks: ['document-forger'], endsAtReset: true },
+  accounts: { noun: 'gateway', losses: 'one', repairUs: SLOW_REPAIR_US },
+  // A bridge that has lost a statement may sign another before it learns of the first.
+  settlements: { noun: 'bridge', losses: 'none', attacks: 'all' },
+  agents: { noun: 'agent host', losses: 'all' },
+  // More than three validators tolerate more; see `exceedsValidatorLimit`.
+  decisions: { noun: 'validator', losses: 'one', attacks: ['double-teller', 'document-forger'] },
+  membership: { noun: 'node', losses: 'all-but-one', survivesLostWrites: true },
+};
+
+/** The nodes that keep one kind of data for a cluster or an assembly. */
+export interface Keepers {
+  readonly kind: DataKind;
+  /** The name of the cluster or assembly. */
+  readonly owner: string;
+  readonly nodes: readonly string[];
+}
+
+/** Lists the keepers of each kind of data that the scenario has. */
+export function keepersOf(scenario: ResolvedScenario): Keepers[] {
+  const { clusters, assemblies = [], pods = [], agents, peerings, orders = [] } = scenario;
+  const all = assemblies.map(({ name, tellers }): Keepers => ({
+    kind: 'decisions',
+    owner: name,
+    nodes: tellers,
+  }));
+  const hasKeys = orders.some(({ kind }) => kind === 'createApiKey');
+  const hasPrices = [...peerings, ...orders].some((one) => 'price' in one);
+  for (const { name: owner, economy, governance } of clusters) {
+    const members = scenario.nodes.filter(({ cluster }) => cluster === owner);
+    const add = (kind: DataKind, roles?: ResolvedNode['types']): void => {
+      const nodes = members.filter(({ types }) => roles?.some((role) => types.includes(role)) ?? true);
+      all.push({ kind, owner, nodes: nodes.map(({ name }) => name) });
+    };
+    if (pods.some(({ cluster }) => cluster === owner)) {
+      add('pods', ['pod-host']);
+      add('policies', ['pod-host']);
+    }
+    if (hasKeys) add('api-keys', ['gateway', 'index', 'pod-host']);
+    if (economy !== undefined) add('accounts', ['gateway']);
+    if (hasPrices) add('settlements', ['bridge']);
+    if (agents !== undefined) add('agents', ['compute']);
+    if (governance !== undefined) all.push({ kind: 'decisions', owner, nodes: governance.tellers });
+    // A sole node has no members to forget.
+    if (members.length > 1) add('membership');
+  }
+  return all;
+}
+
+/** Returns how many of `size` nodes may lose data at a time. */
+export function toleratedLosses({ losses }: DataLimit, size: number): number {
+  return { none: 0, one: Math.min(1, size - 1), 'all-but-one': size - 1, all: Infinity }[losses];
+}
+
+/** When a rule must hold. */
+export interface Holds {
+  readonly when: 'always' | 'within the model' | 'once settled';
+  /** Beyond one of these limits, breaking the rule is a loss instead of a violation. */
+  readonly limits: readonly Limit[];
+}
+
+export const ALWAYS: Holds = { when: 'always', limits: [] };
+
+export function withinModel(...limits: Limit[]): Holds {
+  return { when: 'within the model', limits };
+}
+
+/** For rules that demand progress. They ask `settled.ts` when it is due. None applies once a whole cluster is lost. */
+export function onceSettled(...limits: Limit[]): Holds {
+  return { when: 'once settled', limits: [...limits, 'membership'] };
+}
