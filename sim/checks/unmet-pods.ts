@@ -199,7 +199,9 @@ export function excessReplicas(world: World, machines: readonly Machine[]): stri
     // A full host keeps its replica while another host substitutes for it.
     if (isTooLarge(world, holders, pod) || hosts.some((host) => mayFillUp(world, host))) return [];
     const [, { podCopies: most }] = parameterRangesOf(world);
-    return holders.length > most
+    // A host keeps its replica while it has an unfinished upload, whose expiry `versions-whole` checks.
+    const idle = holders.filter(({ node }) => !node.pods!.entries.get(pod.id)!.staged?.uploads.length);
+    return idle.length > most
       ? [`pod ${pod.name} has ${holders.length} replicas, expected at most ${most}`]
       : [];
   });

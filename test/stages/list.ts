@@ -31,7 +31,7 @@ export const STAGES: readonly Stage[] = [
       'cli/{billing/settle,federation/pods/*,simulation/usage-errors,testing/conform}.long.ts',
       'core/**/consensus.long.ts',
       'docs/{*-guide,extend,governance,studies}.long.ts',
-      'fuzz/{coverage,guarantees,malformed-input,marks,membership,scenarios}.long.ts',
+      'fuzz/{coverage,first-seeds,guarantees,malformed-input,marks,membership,scenarios}.long.ts',
       'live/**/{agent-pods,full-disk,model-sync,restore,stalled}.long.ts',
       'live/conform/conform.long.ts',
       'live/host/usage-migration.long.ts',

@@ -44,6 +44,9 @@ export interface DataLimit {
   readonly survivesLostWrites?: true;
 }
 
+/** The roles with which a validator counts as faulty. */
+export const CONSENSUS_ATTACKS: readonly MaliciousRole[] = ['double-teller', 'document-forger'];
+
 export const DATA_LIMITS: Readonly<Record<DataKind, DataLimit>> = {
   // A write is safe once two disks have it. `findLoneReplica` covers pods that had fewer hosts left.
   pods: { noun: 'pod host', losses: 'one' },
@@ -56,7 +59,7 @@ export const DATA_LIMITS: Readonly<Record<DataKind, DataLimit>> = {
   settlements: { noun: 'bridge', losses: 'none', attacks: 'all' },
   agents: { noun: 'agent host', losses: 'all' },
   // More than three validators tolerate more; see `exceedsValidatorLimit`.
-  decisions: { noun: 'validator', losses: 'one', attacks: ['double-teller', 'document-forger'] },
+  decisions: { noun: 'validator', losses: 'one' },
   membership: { noun: 'node', losses: 'all-but-one', survivesLostWrites: true },
 };
 

@@ -1,20 +1,21 @@
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { writtenLogOf } from '../support/written-records.ts';
-import { hasLostData, hasLostSyncedWrites } from './history.ts';
-import { toleratedLosses, DATA_LIMITS } from './limits.ts';
+import { hasLostData, hasLostSyncedWrites, hadAdversary } from './history.ts';
+import { toleratedLosses, DATA_LIMITS, CONSENSUS_ATTACKS } from './limits.ts';
 
 /**
  * Returns true if validator faults since `sinceUs` exceed what consensus tolerates (R8.2-5). Operators can move and
  * remove validators, so this considers the founding ones and every set that a node has on its disk.
  */
 export function exceedsValidatorLimit(world: World, owner: string, sinceUs: number): boolean {
-  const faulty = world.machines.filter((one) => isByzantine(one) || hasLostData(one, sinceUs));
+  const faulty = world.machines.filter((one) => isByzantine(world, one) || hasLostData(one, sinceUs));
   if (faulty.length === 0) return false;
   const scope = world.scopes.find(({ name, cluster }) => (cluster ?? name) === owner)!;
   const { tellers } = scope.governance;
   if (
     areTooMany(
+      world,
       faulty.filter(({ spec }) => tellers.includes(spec.name)),
       tellers.length,
     )
@@ -26,19 +27,19 @@ export function exceedsValidatorLimit(world: World, owner: string, sinceUs: numb
     const voters = world.writtenDecisions.votersOn(machine, scope, next);
     const isVoter = ({ peer }: Machine): boolean =>
       voters.some(({ teller }) => teller === world.identities.idOf(peer));
-    return areTooMany(faulty.filter(isVoter), voters.length);
+    return areTooMany(world, faulty.filter(isVoter), voters.length);
   });
 }
 
-function isByzantine({ adversary }: Machine): boolean {
-  return adversary !== null && DATA_LIMITS.decisions.attacks!.includes(adversary.role.as);
+function isByzantine(world: World, machine: Machine): boolean {
+  return machine.adversary !== null && hadAdversary(world, (one) => one === machine, CONSENSUS_ATTACKS);
 }
 
 /** Up to three validators trust their disks and each other, and tolerate one lost disk. More tolerate under a third. */
-function areTooMany(faulty: readonly Machine[], size: number): boolean {
+function areTooMany(world: World, faulty: readonly Machine[], size: number): boolean {
   if (size > 3) return 3 * faulty.length >= size;
   return (
     faulty.length > toleratedLosses(DATA_LIMITS.decisions, size) ||
-    faulty.some((one) => isByzantine(one) || hasLostSyncedWrites(one))
+    faulty.some((one) => isByzantine(world, one) || hasLostSyncedWrites(one))
   );
 }

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_WRITE, POD_WRITTEN, REFUSED } from '../../../../core/schema/kinds.ts';
+import { POD_UPLOADED, POD_WRITE, POD_WRITTEN, REFUSED } from '../../../../core/schema/kinds.ts';
 import type { PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
@@ -19,7 +19,11 @@ export class RejectedWritesCheck extends Guarantee {
   readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise = 'a write that was rejected with a definite error is never stored anywhere';
-  readonly watches = { sent: [POD_WRITE, POD_WRITTEN, REFUSED], handled: [REFUSED], ticks: true } as const;
+  readonly watches = {
+    sent: [POD_WRITE, POD_WRITTEN, POD_UPLOADED, REFUSED],
+    handled: [REFUSED],
+    ticks: true,
+  } as const;
   /** The hosts that were sent a write and have not definitely rejected it, keyed by gateway and write. */
   private readonly doubtful = new Map<string, Set<number>>();
   private next = 0;
@@ -53,8 +57,8 @@ export class RejectedWritesCheck extends Guarantee {
     const hosts = this.doubtful.get(key);
     if (hosts === undefined) return;
     this.doubtful.delete(key);
-    // A retry may cross the reply, and the gateway treats it as a new request.
-    if (kind === POD_WRITTEN) return;
+    // Any reply ends the call, and the gateway treats a retry as a new request.
+    if (kind !== REFUSED) return;
     const { code } = body;
     const request = world.podOwners.requestOf(envelope);
     if (request === null || INDEFINITE.includes(code)) return;

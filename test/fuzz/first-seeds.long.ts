@@ -1,0 +1,17 @@
+import { expect } from 'chai';
+import { runSeed } from '../../sim/fuzz/fuzz.ts';
+import { loadScenario } from '../../sim/run/load.ts';
+import { PINNED } from '../scenarios/pinned-scenarios.ts';
+
+describe('the first five seeds of each bundled scenario', function () {
+  this.timeout(900_000);
+
+  for (const file of Object.keys(PINNED))
+    it(`${file} passes`, () => {
+      const scenario = loadScenario(`scenarios/${file}`);
+      const failed = [1, 2, 3, 4, 5]
+        .map((seed) => runSeed(scenario, seed))
+        .filter(({ failure }) => failure !== null);
+      expect(failed.map(({ seed, reasons }) => `seed ${seed}: ${reasons[0]}`)).to.deep.equal([]);
+    });
+});

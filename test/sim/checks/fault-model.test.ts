@@ -1,0 +1,106 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { keepWithinModel } from '../../../sim/generators/faults/within-model.ts';
+import { healthyForUs, isSettled, isSteady } from '../../../sim/invariants/fault-model/settled.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
+import type { ResolvedFault } from '../../../sim/scenario/faults/resolved-faults.ts';
+import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
+import { podScenario } from '../support/pod-scenario.ts';
+
+const S = 1_000_000;
+const HOSTS = ['host-1', 'host-2', 'host-3', 'abroad'].map((name) => `france/${name}`);
+
+const wipe = (atS: number, ...hosts: number[]): ResolvedFault => ({
+  kind: 'wipe',
+  atUs: atS * S,
+  untilUs: (atS + 1) * S,
+  nodes: hosts.map((i) => HOSTS[i]),
+});
+const run = (faults: ResolvedFault[], seconds = 60) =>
+  simulate(podScenario({}, { faults, durationUs: seconds * S }));
+const exceededBy = (faults: ResolvedFault[], seconds?: number): string[] =>
+  run(faults, seconds).world.faultModel.excesses.map(({ limit }) => limit);
+
+describe('the fault model', () => {
+  it('includes one lost disk, and another after the time for repair', () => {
+    const summary = run([wipe(20, 0), wipe(100, 1)], 110).summary();
+    expect([summary.verdict, summary.beyondModel, summary.warnings]).to.deep.equal([
+      'pass',
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it('does not count the time in which a fault blocks repair', () => {
+    const pause: ResolvedFault = { kind: 'pause', atUs: 22 * S, untilUs: 90 * S, nodes: [HOSTS[0]] };
+    expect(exceededBy([wipe(20, 0), pause, wipe(100, 1)], 110)).to.deep.equal(['pods']);
+  });
+
+  it('holds policies and revocations until every host has lost its disk', () => {
+    expect(exceededBy([wipe(45, 0, 1, 2)])).to.deep.equal(['pods']);
+    expect(exceededBy([wipe(45, 0, 1, 2, 3)])).to.deep.equal(['pods', 'policies']);
+  });
+
+  it('cancels only the earlier promises of the cluster that lost the disks', () => {
+    const { faultModel } = run([wipe(45, 0, 1)]).world;
+    const promises = [{ by: 'france', atUs: 44 * S }, { by: 'france', atUs: 46 * S }, { by: 'us-east' }];
+    expect(promises.map((one) => faultModel.isExceeded(['pods'], one))).to.deep.equal([true, false, false]);
+  });
+
+  it('allows clocks to differ by 30 seconds', () => {
+    const clock = (offsetUs: number): ResolvedFault[] => [
+      { kind: 'clock', atUs: 45 * S, untilUs: null, nodes: [HOSTS[0]], offsetUs, stepUs: 0, driftPpm: 0 },
+    ];
+    expect([exceededBy(clock(29 * S)), exceededBy(clock(40 * S))]).to.deep.equal([[], ['clocks']]);
+  });
+
+  it('tells a scenario beyond it which guarantees lapsed, and what was lost', () => {
+    const { verdict, beyondModel, warnings } = run([wipe(45, 0, 1, 2)]).summary();
+    expect(verdict).to.equal('pass');
+    expect(beyondModel!.lapsed).to.include('writes-survive').and.not.include('pods-at-home');
+    expect(beyondModel!.losses.filter(({ invariant }) => invariant === 'writes-survive')).to.have.length(2);
+    expect(warnings![0]).to.match(
+      /at 45.0 s, france\/host-1, .* lost data .* no longer applied .*writes-survive/,
+    );
+    expect(warnings!.join('\n')).to.match(/\(writes-survive\): pod .* no disk has it any more/);
+  });
+
+  it('is not exceeded by the losses that the injector keeps', () => {
+    const losses = fc.tuple(fc.integer({ min: 12, max: 25 }), fc.subarray([0, 1, 2, 3], { minLength: 1 }));
+    const property = fc.property(fc.array(losses, { minLength: 2, maxLength: 4 }), (drawn) => {
+      const faults = drawn.map(([atS, hosts]) => wipe(atS, ...hosts));
+      const kept = keepWithinModel(podScenario(), faults, faults);
+      expect(kept).not.to.have.length(0);
+      expect(exceededBy(kept, 30)).to.deep.equal([]);
+    });
+    fc.assert(property, { seed: 1, numRuns: 8 });
+  });
+
+  it('lets the injector keep scripted losses, and a later one after repair', () => {
+    const faults = [wipe(10, 0, 1), wipe(20, 2), wipe(200, 2)];
+    expect(keepWithinModel(podScenario(), faults, faults.slice(1))).to.deep.equal([faults[0], faults[2]]);
+  });
+
+  it('calls a cluster steady, but not settled, once a host has been off for a while', () => {
+    const { world } = run([{ kind: 'crash', atUs: 10 * S, untilUs: null, nodes: [HOSTS[0]] }]);
+    expect([isSteady(world, 0, 50 * S), isSteady(world, 0, 60 * S)]).to.deep.equal([false, true]);
+    expect([isSettled(world, 0, 60 * S), isSettled(world, 1, 60 * S)]).to.deep.equal([false, true]);
+  });
+
+  it('gives a cluster time after a decision has taken effect', () => {
+    const { world } = simulate({ ...loadScenario('scenarios/split-decision.yaml'), faults: [] });
+    const { own } = world.writtenDecisions.heardBy(world.machines[0], 0);
+    const decidedUs = own.at(-1)!.fromWallUs - WALL_EPOCH_US;
+    expect([5, 15].map((afterS) => isSettled(world, 0, decidedUs + afterS * S))).to.deep.equal([false, true]);
+  });
+
+  it('regards a node as healthy during its own step, but not with a backlog', () => {
+    const { world } = run([], 20);
+    const [machine] = world.machines;
+    machine.busyUntilUs = world.nowUs + 100;
+    expect(healthyForUs(world, machine)).to.be.above(10 * S);
+    machine.busyUntilUs = world.nowUs + S;
+    expect(healthyForUs(world, machine)).to.equal(0);
+  });
+});
