@@ -37,8 +37,8 @@ export function isPullStalled({ holders, wanted, tries, restUntilUs }: Pull, unt
 export function lacksDiskSpace(node: Node, host: ModelHost, id: string): boolean {
   const entry = entryOf(host, id);
   if (entry === null || host.held.has(id) || host.pull !== null || host.removal !== null) return false;
-  if (host.passing.size > 0 || [...host.currents.values()].some(({ isTrial }) => isTrial)) return false;
-  if ([...host.held.keys()].some((other) => isObsolete(host, other))) return false;
+  if ([...host.currents.values()].some(({ isTrial }) => isTrial)) return false;
+  if ([...host.held.keys()].some((other) => host.passing.has(other) || isObsolete(host, other))) return false;
   return !fitsOnDisk(node, host, id, fallbackCopies(host, id));
 }
 

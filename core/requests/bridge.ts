@@ -184,8 +184,8 @@ function findTrustFault(node: Node, now: Now, { minTrust }: RequestSpec): Outcom
 
 /** Returns true if a cluster has reached this bridge's even share of the peering's in-flight limit. */
 function isAtLimit(
-  { agreements, directory, sessions, inward }: Bridge,
-  { genesis }: SessionState,
+  { agreements, directory, inward }: Bridge,
+  { genesis, cluster }: SessionState,
   priority: Priority | null,
 ): boolean {
   const { maxInFlight } = agreements.held.get(genesis)!.peering;
@@ -194,11 +194,8 @@ function isAtLimit(
     1,
     Math.floor(maxInFlight / Math.max(1, recordOf(directory, agreements.own)?.bridges.length ?? 1)),
   );
-  // Also count the requests of bridges whose sessions have been reopened and have had no heartbeat yet.
-  const ofCluster = sessions.sessions.filter((session) => session.genesis === genesis);
-  let count = 0;
-  for (const { asker } of inward.searches.entries())
-    if (ofCluster.some(({ peer }) => peer === asker)) count++;
+  // Count by cluster, because a request outlasts the session of a bridge that has left.
+  const count = inward.searches.entries().filter(({ path }) => path[0] === cluster).length;
   return count >= slotsFor(priority, share);
 }
 

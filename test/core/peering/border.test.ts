@@ -170,6 +170,15 @@ describe('the border of a cluster', () => {
     expect(refusalsOf(cross(rig, 4)), 'a request has finished').to.deep.equal([]);
   });
 
+  it('counts the requests of a bridge that its cluster has since dropped', () => {
+    const rig = new Rig(onTerms({ maxInFlight: 1 })).start();
+    rig.isInferring = false;
+    cross(rig, 1);
+    // This peer has no session, like a bridge that has left.
+    rig.node('brazil-front').bridge!.inward.searches.entries()[0].asker = rig.peer('ann');
+    expect(refusalsOf(cross(rig, 2))).to.deep.equal(['OVERLOADED']);
+  });
+
   it('R2-5: reserves the last concurrent slot for lifeline requests', () => {
     const rig = new Rig(onTerms({ maxInFlight: 8 })).start();
     rig.isInferring = false;
