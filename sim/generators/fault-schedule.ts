@@ -4,7 +4,7 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { planRecoveryPhase } from './base/recovery-phase.ts';
 import { expectationsUnderFaults } from './base/expectations.ts';
-import { keepWithinModel } from './faults/within-model.ts';
+import { keepWithinModel, keepTolerated } from './faults/within-model.ts';
 import { drawRunSetup, type RunSetup } from './run-length.ts';
 import { withCatalogue, type Catalogue } from './models/catalogues.ts';
 import type { GovernanceByScope } from './governance/governance.ts';
@@ -236,7 +236,14 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   };
   if (isUnbounded(seed)) return drawn;
   const applied = underSchedule(loaded, { ...drawn, skipsRecovery: true });
-  return { ...drawn, faults: keepWithinModel(applied, drawn.faults, random.faults) };
+  // A focused seed keeps the faults that aim at its feature's recovery paths, such as a lost majority.
+  const optional =
+    feature === null ? drawn.faults.filter((one) => !planned.faults.includes(one)) : random.faults;
+  return {
+    ...drawn,
+    faults: keepWithinModel(applied, drawn.faults, optional),
+    malice: scripted === undefined ? keepTolerated(applied, drawn.malice) : drawn.malice,
+  };
 }
 
 /** Moves a window before a recovery phase whose time the scenario sets. */

@@ -42,9 +42,9 @@ const CYCLE = [
   'mixed',
 ];
 
-/** Returns true for the three mixed seeds of each cycle whose random faults may exceed the fault model. */
+/** Returns true for the four mixed seeds of each cycle that may freely exceed the fault model. */
 export function isUnbounded(seed: number): boolean {
-  return [5, 11, 17].includes(seed % CYCLE.length);
+  return [1, 5, 11, 17].includes(seed % CYCLE.length);
 }
 
 /** Keys of the random streams. */

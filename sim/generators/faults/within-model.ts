@@ -1,11 +1,13 @@
-/** Keeps the independent random faults within the fault model, so that most seeds are held to every promise. */
+/** Keeps random faults and adversaries within the fault model, so that most seeds are held to every promise. */
 import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
+import type { ResolvedMalice } from '../../scenario/adversaries/resolved-adversaries.ts';
 import {
   keepersOf,
   type Keepers,
   DATA_LIMITS,
   REPAIR_US,
   toleratedLosses,
+  CONSENSUS_ATTACKS,
 } from '../../invariants/fault-model/limits.ts';
 import type { ResolvedNodeFault } from '../../scenario/faults/resolved-node-faults.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -13,8 +15,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 const LOSSES: readonly string[] = ['wipe', 'restore', 'bitRot', 'tornWrite', 'lostWrite', 'damage'];
 
 /**
- * Returns the faults after removing from each of the `optional` ones the nodes whose loss would exceed a limit. The
- * others are scripted, or aim at a recovery path such as a fork, and stay as they are.
+ * Returns the faults after removing from each of the `optional` ones the nodes whose loss would exceed a limit.
  *
  * This predicts from the schedule. `FaultModel` judges what really happens.
  */
@@ -59,4 +60,17 @@ function exceeds(
   );
   const lost = nodes.filter((node) => overlapping.some((one) => one.nodes.includes(node)));
   return lost.length > toleratedLosses(limit, nodes.length);
+}
+
+/** Returns the adversaries whose roles the data on their nodes can withstand. */
+export function keepTolerated(
+  scenario: ResolvedScenario,
+  adversaries: readonly ResolvedMalice[],
+): ResolvedMalice[] {
+  const groups = keepersOf(scenario);
+  const attacksOn = ({ kind, nodes }: Keepers): readonly string[] =>
+    kind === 'decisions' && nodes.length <= 3 ? CONSENSUS_ATTACKS : (DATA_LIMITS[kind].attacks ?? []);
+  return adversaries.filter(
+    ({ node, as }) => !groups.some((one) => one.nodes.includes(node) && attacksOn(one).includes(as)),
+  );
 }

@@ -136,7 +136,7 @@ export class FaultModel {
     const names = lost.map(({ spec }) => spec.name).join(', ');
     if (lost.length > toleratedLosses(limit, full.length)) {
       if (lost.length > 1) return `${names} lost data before the first loss could be repaired`;
-      return `the ${full.length === 1 ? 'only ' : ''}${limit.noun}, ${names}, lost data`;
+      return full.length === 1 ? `the only ${limit.noun}, ${names}, lost data` : `${names} lost data`;
     }
     const lone =
       kind === 'pods' ? findLoneReplica(world, machines, lost[0], this.leftUs, repairedUs - REPAIR_US) : null;
@@ -188,11 +188,7 @@ function findLostTrust(world: World, { kind, owner, machines, repairedUs }: Grou
   if (forgetful !== undefined) return `the disk of ${forgetful.spec.name} lost writes that it had synced`;
   if (endsAtReset && machines.some(({ cluster }) => world.orders.majorityResets.clusters.has(cluster)))
     return `an operator reset the majority of ${owner}`;
-  const isAttacked = hadAdversary(
-    world,
-    (one) => machines.includes(one),
-    attacks === 'all' ? undefined : attacks,
-  );
+  const isAttacked = hadAdversary(world, (one) => machines.includes(one), attacks);
   return isAttacked ? `one ${noun} of ${owner} was Byzantine` : null;
 }
 

@@ -37,7 +37,7 @@ export interface DataLimit {
   readonly losses: 'none' | 'one' | 'all-but-one' | 'all';
   readonly repairUs?: number;
   /** The Byzantine roles that none of the nodes may have. */
-  readonly attacks?: 'all' | readonly MaliciousRole[];
+  readonly attacks?: readonly MaliciousRole[];
   /** Set if an operator who resets the majority gives up what it has confirmed (R6.1-11). */
   readonly endsAtReset?: true;
   /** Set if the data survives a disk that silently loses synced writes. */
@@ -56,7 +56,7 @@ export const DATA_LIMITS: Readonly<Record<DataKind, DataLimit>> = {
   'api-keys': { noun: 'API key host', losses: 'all', attacks: ['document-forger'], endsAtReset: true },
   accounts: { noun: 'gateway', losses: 'one', repairUs: SLOW_REPAIR_US },
   // A bridge that has lost a statement may sign another before it learns of the first.
-  settlements: { noun: 'bridge', losses: 'none', attacks: 'all' },
+  settlements: { noun: 'bridge', losses: 'none', attacks: ['document-forger', 'replaying-bridge'] },
   agents: { noun: 'agent host', losses: 'all' },
   // More than three validators tolerate more; see `exceedsValidatorLimit`.
   decisions: { noun: 'validator', losses: 'one' },

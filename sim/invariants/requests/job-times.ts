@@ -1,9 +1,12 @@
 import type { Job } from '../support/open-work.ts';
+import type { Inferred } from '../../../core/schema/device-bodies.ts';
 
 /** A node's estimate may exceed the most pessimistic reading of its history by this factor. */
 const MARGIN = 2;
 /** The number of jobs kept per model. */
 const HISTORY = 256;
+/** The accelerator's code for a job that ran until its deadline. */
+const TIMED_OUT = 2;
 
 interface Sample {
   readonly tookUs: number;
@@ -23,10 +26,12 @@ export class JobTimes {
     this.running.set(n, { job, atUs, batch: this.running.size + 1 });
   }
 
-  onEnded(n: number, outputTokens: number, nowUs: number): void {
+  onEnded(n: number, { answer, failure, generatedTokens: outputTokens }: Inferred, nowUs: number): void {
     const started = this.running.get(n);
     if (started === undefined) return;
     this.running.delete(n);
+    // A job that failed or was cancelled says nothing about how long an answer takes.
+    if (answer === null && failure !== TIMED_OUT) return;
     const { job, atUs, batch } = started;
     const samples = this.samples.get(job.body.model) ?? [];
     this.samples.set(job.body.model, samples);

@@ -49,7 +49,7 @@ export class SpareCapacityCheck extends Guarantee {
     if (envelope.kind === ASK || envelope.kind === AGENT) this.gateways.of(machine).asked++;
     if (this.isFull(machine)) this.fullUs[machine.index] = world.nowUs;
     if (envelope.kind === INFERRED && envelope.from < 0)
-      this.times.of(machine).onEnded(envelope.n, envelope.body.generatedTokens, world.nowUs);
+      this.times.of(machine).onEnded(envelope.n, envelope.body, world.nowUs);
     this.work.onHandled(world, envelope);
   }
 
