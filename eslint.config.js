@@ -240,7 +240,8 @@ const SIM_IO = [
 const PRIVATE_EXCUSES = [
   'Identifier[name=/^(hadNodeFault|isHarmed|lossKinds|disruptions)$/]',
   'MemberExpression[property.name="faults"]:not([object.type="ThisExpression"])',
-  'ObjectPattern > Property[key.name="faults"]',
+  'ObjectPattern[typeAnnotation.typeAnnotation.typeName.name=/^(World|Machine)$/] > Property[key.name="faults"]',
+  'VariableDeclarator[init.name=/^(world|machine|scenario)$/] Property[key.name="faults"]',
 ].map((selector) => ({
   selector,
   message: 'A check may learn of faults only from sim/invariants/fault-model/.',

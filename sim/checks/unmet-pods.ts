@@ -64,25 +64,15 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     if (inForceUs < Infinity || pod.deletedUs < Infinity || last?.code === NO_ELIGIBLE_NODE) return [];
     if (mayBeExpired(world, pod) || isOutOfReach(world, pod, machines)) return [];
     const hosts = hostsOf(world, pod);
-    // A pod whose replicas are all lost cannot be encrypted.
-    const isGone = hosts.every((host) => copyOn(host, pod.id) === null);
-    if (isGone && document.terms.policy.encryptionRequired && hosts.some((one) => hasLostData(one)))
-      return [];
-    if (
-      document.terms.policy.encryptionRequired &&
-      isBeyondRepair(
-        world,
-        pod,
-        hosts.filter((host) => isAvailable(world, host, machines)),
-      )
-    )
-      return [];
+    const there = hosts.filter((host) => isAvailable(world, host, machines));
+    // To encrypt a pod, its owner must read it. `writes-survive` judges whether the loss of its replicas was acceptable.
+    const isGone = there.every((host) => copyOn(host, pod.id) === null) || isBeyondRepair(world, pod, there);
+    if (isGone && document.terms.policy.encryptionRequired) return [];
     // A legal hold preserves plaintext versions, so a policy cannot have both. The refusal's code may be UNKNOWN_OUTCOME.
     const { encryptionRequired, retention } = document.terms.policy;
     const versions = hosts.flatMap((host) => copyOn(host, pod.id)?.versions ?? []);
     if (encryptionRequired && retention.legalHold && versions.some(({ content }) => content.keyId === 0))
       return [];
-    const there = hosts.filter((host) => isAvailable(world, host, machines));
     if (2 * there.length <= hosts.length || !hosts.some((host) => mayHold(host, pod))) return [];
     // A host that lost its disk may still be waiting for the policies from an unavailable host.
     const knowing = there.filter((host) => !hasLostData(host));

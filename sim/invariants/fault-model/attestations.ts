@@ -1,14 +1,17 @@
 /**
  * With boards, operators attest. Removing them voids the attestations of the nodes that no other operator has attested.
+ * A new operator's count only where the vote is known.
  * Attestations also expire if a fault delays their renewal, and a node that joined later loses them with its disk.
  */
 import type { Machine } from '../../world/machine.ts';
+import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
-import { SECOND_US } from '../support/node-conditions.ts';
+import { SECOND_US, CLOCKS_APART_US } from '../support/node-conditions.ts';
 import { lastFaultUs, hasLostData } from './history.ts';
 import { REPAIR_US } from './limits.ts';
+import { hasDecided } from './votes.ts';
 
-/** When each node last depended on operators whose removal is proposed in this run. */
+/** When each node last depended on operators whom another node did not accept. */
 const dependedUs = new WeakMap<Machine, number>();
 /** When each node's attestations were last expiring during or soon after a fault. */
 const lapsedUs = new WeakMap<Machine, number>();
@@ -20,7 +23,7 @@ const expiries = new WeakMap<Machine, Set<number>>();
 export function sampleAttestations(world: World): void {
   if (world.boards === null) return;
   for (const machine of world.machines) {
-    if (dependsOnRemoved(world, machine)) dependedUs.set(machine, world.nowUs);
+    if (lacksKnownAttestor(world, machine)) dependedUs.set(machine, world.nowUs);
     const isOutdated = takeExpired(world, machine) && isSoonAfterFault(world);
     if (isOutdated || isLapsing(world, machine)) lapsedUs.set(machine, world.nowUs);
   }
@@ -50,7 +53,7 @@ function isSoonAfterFault(world: World): boolean {
   return world.nowUs < lastFaultUs(world) + REPAIR_US;
 }
 
-/** Returns true from the expiry of a node's attestations, or a proposal that would void them, until their renewal has spread. */
+/** Returns true from the expiry of a node's attestations, or a change of operators that voids them, until their renewal has spread. */
 export function mayLackAttestations(world: World, machine: Machine): boolean {
   if (world.boards === null) return false;
   if (
@@ -58,8 +61,8 @@ export function mayLackAttestations(world: World, machine: Machine): boolean {
     (hasLostData(machine, world.nowUs - SECOND_US) && isLapsing(world, machine))
   )
     return true;
-  if (proposedRemovals(world, machine, world.nowUs).length === 0) return false;
-  return maySpread(world, dependsOnRemoved(world, machine) ? world.nowUs : dependedUs.get(machine));
+
+  return maySpread(world, dependedUs.get(machine)) || lacksKnownAttestor(world, machine);
 }
 
 /** Returns true if a renewal that was still missing at `lastUs` may not have reached every node. */
@@ -67,17 +70,19 @@ function maySpread(world: World, lastUs: number | undefined): boolean {
   return lastUs !== undefined && world.nowUs < Math.max(lastUs, lastFaultUs(world)) + REPAIR_US;
 }
 
-function dependsOnRemoved(world: World, machine: Machine): boolean {
-  const { given } = machine.node;
+/** Returns true if some running node of the cluster regards none of this node's attestors as an operator, now or soon. */
+function lacksKnownAttestor(world: World, machine: Machine): boolean {
+  const { machines, writtenDecisions, identities, operators, nowUs } = world;
+  if (!hasDecided(world, machine.cluster, ['admit-operator', 'remove-operator'])) return false;
   const { attestations } = world.boards!.replicas[machine.index];
-  const removed = proposedRemovals(world, machine, Infinity);
-  const staying = given.genesis.operators.filter((_, i) => !removed.includes(i + 1));
-  return !attestations.some(({ issuer }) => staying.includes(issuer));
-}
-
-/** Returns the numbers, from 1, of the cluster's operators whose removal is proposed by the given time. */
-function proposedRemovals({ scenario }: World, { cluster }: Machine, byUs: number): number[] {
-  return (scenario.clusters[cluster].governance?.proposals ?? [])
-    .flatMap(({ atUs, changes }) => (atUs <= byUs ? changes : []))
-    .flatMap(({ what, operator }) => (what === 'remove-operator' ? (operator ?? []) : []));
+  const issuers = attestations.map(({ issuer }) => machine.node.pure.idOf(issuer));
+  const founders = operators.genesisOf(machine).operators.map((one) => identities.idOf(one));
+  const knowsNone = (at: Machine, aheadUs: number): boolean => {
+    const term = writtenDecisions.termAt(at, WALL_EPOCH_US + nowUs + aheadUs);
+    return !(term?.operators ?? founders).some((id) => issuers.includes(id));
+  };
+  return machines.some(
+    (one) =>
+      one.cluster === machine.cluster && one.isUp && (knowsNone(one, 0) || knowsNone(one, CLOCKS_APART_US)),
+  );
 }

@@ -24,9 +24,12 @@ export function lastDecisionUs({ scopes, writtenDecisions, nowUs }: World, machi
 
 /** Returns true once a node of the cluster knows of a passed decision with one of these changes. */
 export function hasDecided(
-  { machines, writtenDecisions, nowUs }: World,
+  { scopes, machines, writtenDecisions, nowUs }: World,
   cluster: number,
   changes: readonly ChangeName[],
 ): boolean {
-  return machines.some((one) => one.cluster === cluster && writtenDecisions.hasPassed(one, changes, nowUs));
+  return (
+    scopes.length > 0 &&
+    machines.some((one) => one.cluster === cluster && writtenDecisions.hasPassed(one, changes, nowUs))
+  );
 }

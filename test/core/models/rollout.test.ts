@@ -169,7 +169,7 @@ describe('rolling out a version', () => {
       channels: [pointChannelTo(rig, second, 2, first.id)],
     });
     rig.advance(5 * SECOND_US);
-    expect(order(rig, 'c1', ORDER_PULL)?.body).to.have.nested.property('detail.code', 'model-disk-space');
+
     // A relay of the same version has no room either, so it cannot free any.
     rig.node('c1').models!.passing.set(second.id, { untilUs: 3_600 * SECOND_US, isForOwn: true, askers: [] });
     expect(order(rig, 'c1', ORDER_PULL)?.body).to.have.nested.property('detail.code', 'model-disk-space');

@@ -6,11 +6,12 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hasLostPart } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
+import { ADOPTED_TARIFF } from '../../governance/decision-logs.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, type EffectiveTariff } from '../support/accounts.ts';
 import { findBrokenRule } from '../support/tariff-rules.ts';
-import { indexOfLedger, signatureOf } from '../support/ledger-index.ts';
-import { SECOND_US } from '../../support/node-conditions.ts';
+import { indexOfLedger, signatureOf, indexOfWrittenLedger } from '../support/ledger-index.ts';
+import { SECOND_US, LATE_US } from '../../support/node-conditions.ts';
 import { HOUR_US } from '../../support/constants.ts';
 import { codeOf, explain } from '../../../../core/wording/reason.ts';
 
@@ -49,7 +50,8 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
     const machine = world.machines[envelope.to];
     if (machine === undefined || machine.adversary !== null) return;
     const { documents } = envelope.body;
-    const tariffs = [...this.accounts.tariffsOf(world, machine)];
+    const locked = lockedTariffsOf(world, machine);
+    const tariffs = this.accounts.tariffsOf(world, machine).filter(({ tariff }) => !locked.includes(tariff));
     const expected = documents.map((document) => {
       if (Object.values(document).filter((one) => one !== null).length !== 1)
         return 'it does not state exactly one thing';
@@ -87,6 +89,15 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
         this.violate(world, `${name} rejects a valid ${what}: ${explain(said)}`);
     });
   }
+}
+
+/** Returns the adopted tariffs whose timelock has not ended. They bind no other tariff yet. */
+function lockedTariffsOf(world: World, machine: Machine): EffectiveTariff['tariff'][] {
+  const { wallUs } = world.stepper.clockOf(machine);
+  return world.writtenDecisions
+    .heardBy(machine, wallUs)
+    .own.filter(({ what, fromWallUs }) => what === ADOPTED_TARIFF && fromWallUs > wallUs - LATE_US)
+    .flatMap(({ name }) => indexOfWrittenLedger(machine)?.tariffs.get(name) ?? []);
 }
 
 function keyOf({ origin, n }: Envelope): string {

@@ -1,10 +1,16 @@
 import type { World } from '../../../world/world.ts';
+import { Machine } from '../../../world/machine.ts';
 import { isMemberOnDisk } from '../../support/written-membership.ts';
 
 /** Returns true if an honest member has the usage record. `uses-kept` judges whether the loss of every copy was acceptable. */
-export function isStoredIn(world: World, cluster: number, id: string): boolean {
+export function isStoredIn(
+  world: World,
+  cluster: number,
+  id: string,
+  among: readonly Machine[] = world.machines,
+): boolean {
   const key = `usage/${id}`;
-  return world.machines.some(
+  return among.some(
     (one) =>
       one.cluster === cluster &&
       one.adversary === null &&

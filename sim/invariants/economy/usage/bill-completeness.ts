@@ -22,8 +22,13 @@ export class BillCompletenessCheck extends Guarantee {
 
   private check(world: World, { user, gateway, askedUs, missing }: BillReading): void {
     this.checked++;
+    // A gateway that has signed its departure counts again only once its return is known.
+    const cards = world.boards?.replicas[gateway.index].written.cards ?? [];
+    const members = world.machines.filter(
+      ({ spec }) => !cards.some(({ hasLeft, name }) => hasLeft && spec.name === `${spec.cluster}/${name}`),
+    );
     const omitted = [...missing].filter(
-      ([id, atUs]) => atUs < askedUs - WELL_BEFORE_US && isStoredIn(world, gateway.cluster, id),
+      ([id, atUs]) => atUs < askedUs - WELL_BEFORE_US && isStoredIn(world, gateway.cluster, id, members),
     );
     if (omitted.length === 0) return;
     const who = world.identities.names[user];
