@@ -1,6 +1,8 @@
 import type { BillReading } from '../../../people/economy/bill-readers.ts';
 import type { World } from '../../../world/world.ts';
-import { ALWAYS } from '../../fault-model/limits.ts';
+import { ALWAYS, NEWS_US } from '../../fault-model/limits.ts';
+import { quietForUs } from '../../fault-model/settled.ts';
+import { hasSignedDeparture } from '../../pods/support/removed-hosts.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { isStoredIn } from '../support/stored-uses.ts';
 
@@ -23,9 +25,9 @@ export class BillCompletenessCheck extends Guarantee {
   private check(world: World, { user, gateway, askedUs, missing }: BillReading): void {
     this.checked++;
     // A gateway that has signed its departure counts again only once its return is known.
-    const cards = world.boards?.replicas[gateway.index].written.cards ?? [];
     const members = world.machines.filter(
-      ({ spec }) => !cards.some(({ hasLeft, name }) => hasLeft && spec.name === `${spec.cluster}/${name}`),
+      (one) =>
+        one === gateway || !hasSignedDeparture(world, one) || quietForUs(world, [gateway, one]) > NEWS_US,
     );
     const omitted = [...missing].filter(
       ([id, atUs]) => atUs < askedUs - WELL_BEFORE_US && isStoredIn(world, gateway.cluster, id, members),
