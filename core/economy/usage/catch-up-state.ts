@@ -62,6 +62,8 @@ export const catchUpShape = record({
   view: checksum,
   /** A number that changes with each boot and each change of `view`. */
   stamp: integer,
+  /** True from the start of a departure until the stamp has changed after it. */
+  wasLeaving: flag,
   links: table(peer, linkShape),
   /** The last `caughtUpWith` of each other gateway. */
   confirmed: table(peer, optional(integer)),

@@ -81,6 +81,9 @@ export const catchUp: Feature<CatchUp> = {
   },
   nextWakeUs: ({ nextUs }) => nextUs,
   onWake: askGateways,
+  onLeaving({ state }) {
+    if (state !== null) state.wasLeaving = true;
+  },
   onGatewaysChanged(step) {
     if (step.state !== null) updateView(step, step.state);
   },
@@ -90,12 +93,22 @@ export const catchUp: Feature<CatchUp> = {
 export function startCatchUp(step: CatchUpStep): void {
   const { node, now } = step;
   if (node.gateway === null || node.config.detector !== 'swim') return;
-  step.state ??= { view: '', stamp: 0, links: new Map(), confirmed: new Map(), nextUs: now.monoUs };
+  step.state ??= {
+    view: '',
+    stamp: 0,
+    wasLeaving: false,
+    links: new Map(),
+    confirmed: new Map(),
+    nextUs: now.monoUs,
+  };
 }
 
 function updateView(step: CatchUpStep, state: CatchUp): void {
   const view = viewOf(step.node);
-  if (view === state.view) return;
+  // A leaving gateway skips keepers that are leaving too. If they all stay after all, no view changes.
+  const hasStayed = state.wasLeaving && !isDeparting(step.node);
+  if (view === state.view && !hasStayed) return;
+  if (hasStayed) state.wasLeaving = false;
   state.view = view;
   // The wall clock makes stamps differ between boots, even after the loss of a disk.
   state.stamp = Math.max(state.stamp + 1, step.now.wallUs);

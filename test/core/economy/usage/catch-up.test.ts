@@ -14,7 +14,7 @@ import {
 import { USES_PUSH } from '../../../../core/economy/usage/replication.ts';
 import { writeDocument } from '../../../../core/kernel/document-codec.ts';
 import { hasLeft } from '../../../../core/membership/affiliation.ts';
-import { LEAVE } from '../../../../core/schema/kinds.ts';
+import { JOIN, LEAVE } from '../../../../core/schema/kinds.ts';
 import { archiveWrites } from '../../../../sim/devices/archive.ts';
 import { usesAt } from '../../../../sim/invariants/economy/support/accounts.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../../../support/rig.ts';
@@ -188,6 +188,28 @@ describe('a gateway that may be behind', () => {
     expect(hasLeft(rig.node(leaver))).to.equal(true);
     expect(readPage(rig, leaver)).to.deep.include({ uses: [], isIncomplete: true });
     expect(markedIn(rig)).to.deep.equal([leaver]);
+  });
+
+  it('compares all accounts again after a gateway has called off its departure', () => {
+    const [rig, [keeper, other]] = start();
+    ask(rig, other);
+    rig.advance(10 * SECOND_US);
+    const operator = rig.peer('operator 1 of france');
+    // The handover cannot finish, so no gateway's view changes.
+    rig.drops = ({ kind }) => kind === USES_PUSH;
+    rig.deliver(envelopeOf(LEAVE, operator, rig.peer(keeper), {}));
+    rig.advance(SECOND_US);
+    const comparing = new Set<number>();
+    rig.drops = ({ kind, from, body }) => {
+      if (kind === CATCH_UP && !(body as { isCompared: boolean }).isCompared) comparing.add(from);
+      return false;
+    };
+    rig.deliver(
+      envelopeOf(JOIN, operator, rig.peer(keeper), { seeds: [], application: null, certificate: null }),
+    );
+    rig.advance(12 * SECOND_US);
+    expect(comparing.size).to.equal(GATEWAYS.length);
+    expect(markedIn(rig)).to.deep.equal([]);
   });
 
   it('R2-12: marks its bills before it has joined the cluster', () => {
