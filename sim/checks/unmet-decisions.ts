@@ -1,7 +1,7 @@
 import type { Proposal } from '../../core/governance/documents/documents.ts';
 import type { Governance } from '../../core/governance/state.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import { hasLostData, hadFullDisk } from '../invariants/fault-model/history.ts';
+import { mayHaveForgotten } from '../invariants/fault-model/history.ts';
 import {
   decisionsOf,
   isAppointed,
@@ -54,9 +54,10 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
     one.node.membership === null && decisionsOf(one, scope) !== null;
   const isGone = !own.some(({ spec }) => tellers.includes(spec.name)) || world.machines.some(isWithOutsider);
   if (ahead === undefined && isGone) return [];
-  // The founding validators lost their disks before the charter reached a disk that survived.
+  // The founding validators lost the charter before it reached a disk that survived.
   const isLost = own.every(
-    (one) => decisionsOf(one, scope) === null && (hasLostData(one) || !tellers.includes(one.spec.name)),
+    (one) =>
+      decisionsOf(one, scope) === null && (mayHaveForgotten(world, one) || !tellers.includes(one.spec.name)),
   );
   if (isLost) return [];
   // With too many faulty validators, the log may have forked permanently.
@@ -118,7 +119,7 @@ function mayHaveAmnesia(world: World, scope: Scope, machine: Machine): boolean {
   const hasLeft = (world.scenario.orders ?? []).some(
     (order) => order.kind === 'leave' && order.nodes.includes(name),
   );
-  if (hasLeft || hadFullDisk(world, machine) || hasLostData(machine)) return true;
+  if (hasLeft || mayHaveForgotten(world, machine)) return true;
   const held = decisionsOf(machine, scope);
   if (held !== null && wasAppointedEarlier(machine, held)) return true;
   const height = held?.archive.chain.height ?? 0;
@@ -128,7 +129,7 @@ function mayHaveAmnesia(world: World, scope: Scope, machine: Machine): boolean {
 
 /** Returns true if the node became a validator before it first stored the log. To the node, this looks like data loss. */
 function wasAppointedEarlier({ node }: Machine, { archive, closing, sinceBoot }: Governance): boolean {
-  const seats = [...archive.chain.appointed.values()];
+  const seats = archive.chain.electorate;
   const isBefore = (boot: number): boolean => sinceBoot === null || boot < sinceBoot;
   return (
     closing?.isWhole === false && seats.some(({ teller, boot }) => teller === node.self && isBefore(boot))

@@ -4,6 +4,7 @@ import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { readClock, WALL_EPOCH_US } from '../base/clocks.ts';
 import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
 import { hasLostData } from '../invariants/fault-model/history.ts';
+import { mayBeRemoved } from '../invariants/pods/support/removed-hosts.ts';
 import { parameterRangesOf, CLOCKS_APART_US } from '../invariants/support/node-conditions.ts';
 import {
   mayLackPolicies,
@@ -14,6 +15,7 @@ import {
 } from '../invariants/pods/support/record-order.ts';
 import { allows, applicablePolicies } from '../invariants/pods/support/policies.ts';
 import { mayBeExpired } from '../invariants/pods/support/retention-period.ts';
+import { isMemberOnDisk } from '../invariants/support/written-membership.ts';
 import type { Machine } from '../world/machine.ts';
 import { isLive, isMember } from './unmet.ts';
 import type { OwnedPod } from '../people/pods/owned-pod.ts';
@@ -48,11 +50,13 @@ export function uncertifiedDeletions(world: World, machines: readonly Machine[])
   );
 }
 
-/** Returns true if the owner was told that only nodes which the operators have removed did not confirm the deletion. */
-function namesOnlyRemovedNodes({ machines, settlements, nowUs }: World, { unconfirmed }: OwnedPod): boolean {
-  const isRemoved = (peer: number): boolean =>
-    machines.some((machine) => machine.peer === peer && settlements.isRemoved(machine, nowUs));
-  return unconfirmed.length > 0 && unconfirmed.every(isRemoved);
+/** Returns true if the owner was told that only nodes which have been removed or have left did not confirm the deletion. */
+function namesOnlyRemovedNodes(world: World, { unconfirmed }: OwnedPod): boolean {
+  const isGone = (one: Machine): boolean => mayBeRemoved(world, one) && !isMemberOnDisk(world, one);
+  return (
+    unconfirmed.length > 0 &&
+    unconfirmed.every((peer) => world.machines.some((one) => one.peer === peer && isGone(one)))
+  );
 }
 
 /** Checks that an owner's latest policy takes effect if a majority of pod hosts is available (R6.1-3). */

@@ -12,7 +12,7 @@ import { deleteKeysBelow, InternalCheck, type Handled, type Sent } from '../supp
 import { NOT_READY } from '../support/constants.ts';
 import { wasDemoted } from '../trust/attested-trust.ts';
 
-/** Slack for timing checks.  */
+/** Slack for timing checks. */
 const LATE_US = 1_100_000;
 
 /** A cache smaller than this may have evicted the result that is needed. */

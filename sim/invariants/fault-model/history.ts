@@ -52,6 +52,11 @@ export function hasLostData({ diskLostUs }: Machine, sinceUs = 0): boolean {
   return diskLostUs >= Math.max(0, sinceUs);
 }
 
+/** Returns true if the node has lost data, or has restarted without what a full disk refused. */
+export function mayHaveForgotten(world: World, machine: Machine): boolean {
+  return hasLostData(machine) || (machine.lives > 1 && hadFullDisk(world, machine));
+}
+
 /** Returns true if the disk has lost some records and kept others. After a wipe, a node is merely new. */
 export function hasLostPart(machine: Machine): boolean {
   return wasRolledBack(machine) || machine.lossKinds.includes('corruption');

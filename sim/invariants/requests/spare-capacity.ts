@@ -91,8 +91,22 @@ export class SpareCapacityCheck extends Guarantee {
     if (!isFinal || !NO_NODE_CODES.includes(code) || request.want.pods.length > 0) return;
     // Failed attempts use up the retries, and a congested link causes them without any fault.
     if (struck.some((one) => FAILED_CANDIDATES.includes(one.reason))) return;
+    if (
+      struck.some((one) => one.cluster !== by.spec.cluster) &&
+      code !== OVERLOADED &&
+      this.mayLackRetries(world, by)
+    )
+      return;
     const spare = this.findSpare(world, request, by);
     if (spare !== undefined) complain(`although ${spare.spec.name} has room`);
+  }
+
+  /** Unless a cluster is merely busy, asking the next one is a retry. A bridge allows only a few at a time (R5.3-3). */
+  private mayLackRetries(world: World, { cluster }: Machine): boolean {
+    const [{ retryBudgetLeast }] = parameterRangesOf(world);
+    return nodesOf(world, cluster, 'bridge').some(
+      (one) => this.work.of(one).routed.length >= retryBudgetLeast,
+    );
   }
 
   private isFull(machine: Machine): boolean {

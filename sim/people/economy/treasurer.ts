@@ -13,7 +13,7 @@ import type { Records } from '../../../core/economy/ledger/records.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
-import { genesisHash } from '../../../core/trust/genesis.ts';
+import { genesisHash, presentSinceWallUs } from '../../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { drawKeyed } from '../../engine/seeds.ts';
 import type {
@@ -91,16 +91,19 @@ export class Treasurer {
     return [sign(WALL_EPOCH_US, NEVER_US), sign(endWallUs - 1, endWallUs)];
   }
 
-  /** The current operators, according to a running gateway. */
+  /** The current operators, according to the running gateway that knows their latest change. */
   private get operators(): readonly Peer[] {
     const { client, identities } = this.world;
     const [first] = this.founders;
+    const sinceOf = ({ node }: Machine): number => presentSinceWallUs(node.config.genesis);
+    let best: Machine | undefined;
     for (let i = 0; i < client.countGateways(this.cluster); i++) {
       const gateway = client.gatewayOf(first, this.cluster, i);
-      const { config, pure } = gateway.node;
-      if (gateway.isUp) return config.genesis.operators.map((one) => identities.peerOf(pure.idOf(one)));
+      if (gateway.isUp && (best === undefined || sinceOf(gateway) > sinceOf(best))) best = gateway;
     }
-    return this.founders;
+    if (best === undefined) return this.founders;
+    const { config, pure } = best.node;
+    return config.genesis.operators.map((one) => identities.peerOf(pure.idOf(one)));
   }
 
   /** The acting operator: the first founder who is still an operator, if any. */

@@ -1,9 +1,11 @@
 import type { BillReading } from '../../../people/economy/bill-readers.ts';
+import { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ALWAYS, NEWS_US } from '../../fault-model/limits.ts';
 import { quietForUs } from '../../fault-model/settled.ts';
 import { hasSignedDeparture } from '../../pods/support/removed-hosts.ts';
 import { Guarantee } from '../../support/invariant.ts';
+import { isMemberOnDisk } from '../../support/written-membership.ts';
 import { isStoredIn } from '../support/stored-uses.ts';
 
 /** The documented 20 seconds, and an allowance for clock drift. */
@@ -23,14 +25,18 @@ export class BillCompletenessCheck extends Guarantee {
   }
 
   private check(world: World, { user, gateway, askedUs, missing }: BillReading): void {
-    this.checked++;
     // A gateway that has signed its departure counts again only once its return is known.
-    const members = world.machines.filter(
-      (one) =>
-        one === gateway || !hasSignedDeparture(world, one) || quietForUs(world, [gateway, one]) > NEWS_US,
-    );
+    const mayBeBack = (one: Machine): boolean =>
+      one !== gateway &&
+      one.cluster === gateway.cluster &&
+      one.spec.types.includes('gateway') &&
+      hasSignedDeparture(world, one) &&
+      isMemberOnDisk(world, one) &&
+      quietForUs(world, [gateway, one]) < NEWS_US;
+    if (world.machines.some(mayBeBack)) return;
+    this.checked++;
     const omitted = [...missing].filter(
-      ([id, atUs]) => atUs < askedUs - WELL_BEFORE_US && isStoredIn(world, gateway.cluster, id, members),
+      ([id, atUs]) => atUs < askedUs - WELL_BEFORE_US && isStoredIn(world, gateway.cluster, id),
     );
     if (omitted.length === 0) return;
     const who = world.identities.names[user];

@@ -9,6 +9,7 @@ import type { World } from '../../../world/world.ts';
 import { hasLostData } from '../../fault-model/history.ts';
 import { ALWAYS, RECOVERY_US } from '../../fault-model/limits.ts';
 import { healthyForUs } from '../../fault-model/settled.ts';
+import { READY } from '../../support/node-conditions.ts';
 import { chargesOf, microsOf } from '../support/charges.ts';
 import { INDEFINITE, Guarantee, OK, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, RECEIPT, tokensOf, type EffectiveTariff } from '../support/accounts.ts';
@@ -67,7 +68,7 @@ export class BillAmountsCheck extends Guarantee {
       const views = this.viewsOf(world, members);
       const shown = this.viewsOf(
         world,
-        members.filter((one) => one.isUp && one.spec.types.includes('gateway')),
+        members.filter((one) => one.isUp && one.node.phase === READY && one.spec.types.includes('gateway')),
       );
       if (shown.some((all) => all.length > 0)) this.shown.set(cluster, shown);
       // If every node has lost its disk, operators use the tariffs that they saw before.
