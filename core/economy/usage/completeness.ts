@@ -43,7 +43,8 @@ export function billingStatusOf(node: Node, now: Now): BillingStatus | null {
 /** Returns null if this gateway has all records of the accounts that it keeps, except those younger than MAX_LAG_US. */
 export function findBillingGap(node: Node, now: Now): BillingGap | null {
   // A gateway outside the cluster receives no records, and does not learn of gateways that join.
-  if (hasLeft(node) || certificateOf(node) === null) return { unreachable: [], unconfirmed: [] };
+  const isAdmitted = now.wallUs < (certificateOf(node)?.untilWallUs ?? 0);
+  if (hasLeft(node) || !isAdmitted) return { unreachable: [], unconfirmed: [] };
   const live = gatewaysOf({ node });
   const others = otherGatewaysOf(node);
   const links = stateOf(node)?.links;

@@ -1,6 +1,10 @@
 import { expect } from 'chai';
 import { CATCH_UP } from '../../../../core/economy/usage/catch-up.ts';
-import { billingStatusOf, type BillingStatus } from '../../../../core/economy/usage/completeness.ts';
+import {
+  billingStatusOf,
+  findBillingGap,
+  type BillingStatus,
+} from '../../../../core/economy/usage/completeness.ts';
 import { recordsOf } from '../../../../core/economy/ledger/accounts.ts';
 import { LEDGER_GOSSIP } from '../../../../core/economy/ledger/gossip.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
@@ -210,6 +214,14 @@ describe('a gateway that may be behind', () => {
     rig.advance(12 * SECOND_US);
     expect(comparing.size).to.equal(GATEWAYS.length);
     expect(markedIn(rig)).to.deep.equal([]);
+  });
+
+  it('marks its bills once its own admission has expired', () => {
+    const rig = new Rig().start();
+    const node = rig.node('front');
+    const now = { ...rig.nowOf(rig.station('front')), wallUs: node.config.certificate!.untilWallUs };
+    expect(findBillingGap(node, { ...now, wallUs: now.wallUs - 1 })).to.equal(null);
+    expect(findBillingGap(node, now)).not.to.equal(null);
   });
 
   it('R2-12: marks its bills before it has joined the cluster', () => {
