@@ -21,8 +21,11 @@ export class ReconnectionCheck extends InternalCheck {
   /** A node that has contacted a live member in this event, and must still contact a lost member. */
   private due: { readonly event: number; readonly machine: Machine } | null = null;
 
-  /** For each isolated member: since when it has been alone, and the nodes that it has contacted since. */
-  private readonly alone = new Map<number, { readonly sinceUs: number; readonly asked: Set<number> }>();
+  /** For each isolated member: since when it has been alone, its contacts at that time, and the nodes that it has contacted since. */
+  private readonly alone = new Map<
+    number,
+    { readonly sinceUs: number; readonly told: readonly number[]; readonly asked: Set<number> }
+  >();
 
   override onTick(world: World): void {
     this.settle(world);
@@ -41,10 +44,11 @@ export class ReconnectionCheck extends InternalCheck {
     const withinUs =
       (Math.ceil(told.length / ASKED_AT_ONCE) + 1) * LONGEST_REST * node.config.parameters.joinUs;
     if (alone !== undefined && world.nowUs - alone.sinceUs < withinUs) return;
-    this.alone.set(index, { sinceUs: world.nowUs, asked: new Set() });
+    this.alone.set(index, { sinceUs: world.nowUs, told, asked: new Set() });
     if (alone === undefined || healthyForUs(world, machine) < withinUs || node.membership!.isLeaving) return;
     this.checked++;
     const unasked = told
+      .filter((peer) => alone.told.includes(peer))
       .map((peer) => worldPeerOf(world, machine, peer))
       .find((peer) => !alone.asked.has(peer));
     if (unasked !== undefined)

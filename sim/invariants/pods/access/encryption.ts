@@ -104,8 +104,8 @@ export class PodEncryptionCheck extends Guarantee {
 /** Returns true if the node may decrypt the pod: as the gateway of a permitted reader, or to run a model with consent. */
 function mayDecrypt({ users, owners, machines, podOwners }: World, pod: OwnedPod, node: number): boolean {
   const isVisited = pod.requests.some(
-    ({ act, askedOf, isConsented }) =>
-      (act === 'write' || act === 'read') && isConsented && askedOf.includes(node),
+    ({ act, askedOf, isConsented, person }) =>
+      (act === 'write' || act === 'read') && (isConsented || person === pod.owner) && askedOf.includes(node),
   );
   const { spec, cluster } = machines[node];
   const mayCompute = spec.compute !== null && cluster === podOwners.clusterOf(pod.owner);

@@ -93,6 +93,7 @@ export class PodQuarantineCheck extends InternalCheck {
         peer === machine.peer || world.nowUs - (watch.heardUs.get(peer) ?? -Infinity) < RECONCILED_US / 4;
       const isDue =
         isQuarantined &&
+        !world.settlements.isRemoved(machine, world.nowUs) &&
         seeds.length === 0 &&
         world.stepper.clockOf(machine).monoUs >= readyUs &&
         // A reply grants no lease if it is late, or if the host has no room to merge its metadata.
