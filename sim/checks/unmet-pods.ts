@@ -195,10 +195,7 @@ export function excessReplicas(world: World, machines: readonly Machine[]): stri
     const [, { podCopies: most }] = parameterRangesOf(world);
     // A host keeps its replica while it has an unfinished upload, whose expiry `versions-whole` checks.
     const idle = holders.filter(({ node }) => !node.pods!.entries.get(pod.id)!.staged?.uploads.length);
-    // The only holder that can store keys cannot hand them to the others.
-    const keyed = holders.filter(({ spec }) => spec.podStorage!.encryption);
-    const extra = Number(keyed.length === 1 && hasKey(keyed[0], pod));
-    return idle.length > most + extra
+    return idle.length > most
       ? [`pod ${pod.name} has ${holders.length} replicas, expected at most ${most}`]
       : [];
   });
