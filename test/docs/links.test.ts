@@ -26,7 +26,7 @@ const pages = FOLDERS.flatMap((folder) =>
     .filter((name) => name.endsWith('.md'))
     .map((name) => join(folder, name)),
 );
-const textOf = (page: string): string => readSource(page).replace(/^```[^]*?^```$/gm, '');
+const textOf = (page: string): string => readSource(page).replace(/^(`{3,})[^]*?^\1$/gm, '');
 
 /** Relative links, each with its target file and heading. */
 const links = pages.flatMap((page) =>

@@ -1,5 +1,5 @@
 import type { BillReading } from '../../../people/economy/bill-readers.ts';
-import { Machine } from '../../../world/machine.ts';
+import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ALWAYS, NEWS_US } from '../../fault-model/limits.ts';
 import { quietForUs } from '../../fault-model/settled.ts';
