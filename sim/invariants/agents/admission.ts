@@ -2,7 +2,7 @@ import { AGENT, REFUSED, RUN, STORE, type Store } from '../../../core/schema/kin
 import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { ALWAYS } from '../fault-model/limits.ts';
+import { withinModel } from '../fault-model/limits.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
 import { mayHaveEnded } from './status-reports.ts';
 import { isHonest, ownPeerOf, SECOND_US } from '../support/node-conditions.ts';
@@ -24,7 +24,7 @@ const FORGOTTEN_US = 180 * SECOND_US;
 /** Checks agent admission against the plan that the owner made, and the host's table of agents (R4-6). */
 export class AgentAdmissionCheck extends InternalCheck {
   readonly name = 'agents-admitted';
-  readonly holds = ALWAYS;
+  readonly holds = withinModel('clocks');
   override readonly subject = 'agents';
   readonly promise =
     'a host admits an agent unless consent, deadline, region, models or capacity prevent it, keeps a timer and an attempt count for each agent, and drops its queued step when it ends';

@@ -66,6 +66,15 @@ describe('the fault model', () => {
     expect(warnings!.join('\n')).to.match(/\(writes-survive\): pod .* no disk has it any more/);
   });
 
+  it('counts the return of a deleted pod as a loss, once every record of the deletion is gone', () => {
+    const scenario = loadScenario('scenarios/pods-at-home.yaml');
+    const nodes = scenario.nodes.map(({ name }) => name);
+    const faults: ResolvedFault[] = [{ kind: 'wipe', atUs: 40 * S, untilUs: 42 * S, nodes }];
+    const { breaches, beyondModel } = simulate({ ...scenario, faults }).summary();
+    expect(breaches).to.deep.equal([]);
+    expect(beyondModel!.losses.map(({ invariant }) => invariant)).to.include('deletion-true');
+  });
+
   it('is not exceeded by the losses that the injector keeps', () => {
     const losses = fc.tuple(fc.integer({ min: 12, max: 25 }), fc.subarray([0, 1, 2, 3], { minLength: 1 }));
     const property = fc.property(fc.array(losses, { minLength: 2, maxLength: 4 }), (drawn) => {

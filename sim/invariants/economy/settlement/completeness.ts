@@ -38,7 +38,7 @@ interface Entered {
 /** Checks statements against the entries of both signers (R2-9). */
 export class SettlementCompletenessCheck extends Guarantee {
   readonly name = 'settlements-whole';
-  readonly holds = onceSettled('settlements');
+  readonly holds = onceSettled('settlements', 'clocks');
   readonly promise =
     'two clusters settle exactly the entries that both recorded at the same price, once each, soon after the month ends and within three months';
   readonly watches = { sent: [SETTLEMENT_QUERY, SETTLEMENT_PAGE, RECEIPT], ticks: true } as const;

@@ -2,8 +2,8 @@ import { POD_DELETED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { wasRolledBack, findExemptRole } from '../../fault-model/history.ts';
-import { ALWAYS } from '../../fault-model/limits.ts';
+import { wasRolledBack, findExemptRole, hasLostData } from '../../fault-model/history.ts';
+import { withinModel } from '../../fault-model/limits.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { hasCopy, hasKey } from '../support/stored-data.ts';
 import { isQualified, mayBeRemoved } from '../support/removed-hosts.ts';
@@ -16,7 +16,7 @@ const AGAIN_US = 60_000_000;
 /** Checks that no disk holds a pod once its deletion is certified, including the disks of non-exempt adversaries (R6.2-2). */
 export class DeletionCertificatesCheck extends Guarantee {
   readonly name = 'deletion-true';
-  readonly holds = ALWAYS;
+  readonly holds = withinModel('policies');
   override readonly subject = 'pods';
   readonly promise =
     'once a deletion is certified, no disk or key store holds the pod, whether or not its node is running, and the pod never returns; a qualified certificate excepts only the removed hosts that it names';
@@ -33,11 +33,11 @@ export class DeletionCertificatesCheck extends Guarantee {
       if (!(isCertified || isQualified(body)) || pod === undefined) return;
       this.checked++;
       if (pod.deletedUs === Infinity)
-        this.violate(world, `${nameOf(pod)}: its owner has not asked for its deletion`);
+        this.violateAlways(world, `${nameOf(pod)}: its owner has not asked for its deletion`);
       // A seed that never answered may be named although it is not a pod host, but it too must have been removed.
       const member = missing.find((peer) => !mayBeRemoved(world, world.machines[peer]));
       if (member !== undefined)
-        this.violate(
+        this.violateAlways(
           world,
           `${nameOf(pod)}: its certificate excepts ${world.identities.names[member]}, which was never removed`,
         );
@@ -58,7 +58,12 @@ export class DeletionCertificatesCheck extends Guarantee {
       ({ owner, number }) => owner === terms.owner && number === terms.number,
     );
     if (pod !== undefined && !this.certified.get(pod)!.includes(from))
-      this.violate(world, `${nameOf(pod)}: it is served after its deletion was certified`);
+      this.reportReturn(
+        world,
+        pod,
+        world.machines[from],
+        `${nameOf(pod)}: it is served after its deletion was certified`,
+      );
   }
 
   override onTick(world: World): void {
@@ -80,7 +85,14 @@ export class DeletionCertificatesCheck extends Guarantee {
     if (findExemptRole(world, machine.peer, 'keeping-holder') !== undefined) return;
     const { name } = machine.spec;
     if (!wasRolledBack(machine) || this.staysFor(world, machine, `${pod.id} ${remains}`) > AGAIN_US)
-      this.violate(world, `${nameOf(pod)} ${what}, but ${remains} is stored on ${name}`);
+      this.reportReturn(world, pod, machine, `${nameOf(pod)} ${what}, but ${remains} is stored on ${name}`);
+  }
+
+  /** A host that has lost its own record of the deletion depends on the other hosts' records. */
+  private reportReturn(world: World, { deletedUs }: OwnedPod, host: Machine, what: string): void {
+    if (hasLostData(host, deletedUs))
+      this.violateFor({ by: host.spec.cluster, atUs: deletedUs }, world, what);
+    else this.violateAlways(world, what);
   }
 
   /** Returns how long a running host has held the deleted data. */
