@@ -7,7 +7,12 @@ export function hasRoomFor(machine: Machine, id: string): boolean {
   const { node } = machine;
   const models = node.models!;
   const staying = [...models.held.keys()].filter(
-    (other) => other !== id && !isObsolete(models, other) && !isFallback(machine, other, id),
+    // A booting node can have read a version's chunks before its entry.
+    (other) =>
+      other !== id &&
+      models.registry.entries.has(other) &&
+      !isObsolete(models, other) &&
+      !isFallback(machine, other, id),
   );
   return bytesOf(models, [id, ...staying]) <= node.config.modelDiskBytes;
 }

@@ -65,7 +65,9 @@ export class KeyLimitsCheck extends InternalCheck {
         isAlive(world, gateway, peer) &&
         (disks?.some(({ host }) => host === ownPeerOf(world, gateway, peer)) ?? true),
     );
-    if (holders.length < stored || 2 * stored <= counted.length)
+    // Half of the hosts are enough if the other half has come back with new disks. While all hosts are leaving, none counts.
+    const isHalfEnough = 2 * counted.filter((one) => hasLostData(one)).length >= counted.length;
+    if (holders.length < Math.max(1, stored) || 2 * stored + Number(isHalfEnough) <= counted.length)
       this.violate(
         world,
         `${gateway.spec.name} confirms a revocation that is on only ${holders.length} disks`,
