@@ -2,21 +2,28 @@
 import { existsSync, readdirSync, readFileSync, statSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { diskRecordShape, type DiskRecord } from '../../core/schema/disk-records.ts';
+import { MAX_PAGE } from '../../core/schema/model-documents.ts';
 import { visitRefs, type Ref, type Shape } from '../../core/kernel/shape.ts';
 import { isContentOf } from './contents.ts';
 import { isFull, makeFolderDurably, writeDurably } from '../base/durable-file.ts';
 import { MOUNT_ENTRY } from './stored-format.ts';
 
 const HASH = /^[0-9a-f]{64}$/;
-/** Limits on the number and age of files that no record refers to yet. */
+/** Limits on the number and idle time of files that no record refers to yet. */
 const MAX_UNREFERENCED = 512;
 const UNREFERENCED_MS = 10 * 60_000;
+
+interface Unreferenced {
+  /** The arrival time of the file, or of a later chunk from one of its publishers. */
+  sinceMs: number;
+  readonly publishers: Set<string>;
+}
 
 export class ContentFiles {
   private readonly folder: string;
   private readonly counts = new Map<string, number>();
-  /** Arrival times of the unreferenced files, oldest first. */
-  private readonly unnamed = new Map<string, number>();
+  /** The unreferenced files, in the order in which they were last sent. */
+  private readonly unnamed = new Map<string, Unreferenced>();
 
   constructor(folder: string) {
     this.folder = folder;
@@ -43,14 +50,37 @@ export class ContentFiles {
     return statSync(join(this.folder, hash), { throwIfNoEntry: false })?.size === sizeBytes;
   }
 
-  /** Stores verified bytes before any record refers to them. Returns false if too many are waiting or the disk is full. */
-  adopt(content: Ref, bytes: Uint8Array): boolean {
+  /**
+   * Stores verified bytes before any record refers to them. Returns false if too many are waiting or the disk is full.
+   * A chunk from a `publisher` postpones the expiry of that publisher's earlier chunks.
+   */
+  adopt(content: Ref, bytes: Uint8Array, publisher?: string): boolean {
     const beforeMs = performance.now() - UNREFERENCED_MS;
-    for (const [hash, sinceMs] of this.unnamed) {
-      if (sinceMs >= beforeMs) break;
+    for (const [hash, { sinceMs }] of this.unnamed) {
+      if (sinceMs >= beforeMs) continue;
       this.unnamed.delete(hash);
       this.erase(hash);
     }
+    const isStored = this.storeUnreferenced(content, bytes);
+    if (isStored && publisher !== undefined) this.renewUpload(publisher, content.hash);
+    return isStored;
+  }
+
+  private renewUpload(publisher: string, hash: string): void {
+    const latest = this.unnamed.get(hash);
+    if (latest !== undefined) {
+      latest.publishers.add(publisher);
+      this.unnamed.delete(hash);
+      this.unnamed.set(hash, latest);
+    }
+    const own = [...this.unnamed.values()].filter(({ publishers }) => publishers.has(publisher));
+    // An upload has at most one unreferenced page. If the table is full, retries must not keep abandoned uploads in it.
+    const renewed = this.unnamed.size < MAX_UNREFERENCED ? own : own.slice(-MAX_PAGE);
+    const nowMs = performance.now();
+    for (const file of renewed) file.sinceMs = nowMs;
+  }
+
+  private storeUnreferenced(content: Ref, bytes: Uint8Array): boolean {
     if (this.lies(content)) return true;
     if (this.unnamed.size >= MAX_UNREFERENCED) return false;
     try {
@@ -59,7 +89,8 @@ export class ContentFiles {
       if (!isFull(error)) throw error;
       return false;
     }
-    if ((this.counts.get(content.hash) ?? 0) === 0) this.unnamed.set(content.hash, performance.now());
+    if ((this.counts.get(content.hash) ?? 0) === 0)
+      this.unnamed.set(content.hash, { sinceMs: performance.now(), publishers: new Set() });
     return true;
   }
 

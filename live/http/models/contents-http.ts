@@ -1,5 +1,6 @@
 /** Routes for large blobs: ranged downloads with a token, and uploads by publishers. */
 import express, { type Express, type Request, type Response } from 'express';
+import { readAuthorization } from '../../base/signed-request.ts';
 import { verifyUpload } from '../../node/content-upload.ts';
 import { isContentOf, MAX_CONTENT_BYTES } from '../../devices/contents.ts';
 import { sendError } from '../base/http-replies.ts';
@@ -90,7 +91,7 @@ function sendGone(response: Response): void {
   sendError(response, 404, 'NOT_FOUND', 'the content is no longer held here');
 }
 
-/** Stores a publisher's upload. It is deleted unless an envelope refers to it in time. */
+/** Stores a publisher's upload. It is deleted if the publisher stops sending before an envelope refers to it. */
 function storeUpload({ contents }: LiveNode, request: Request, response: Response): void {
   const bytes: unknown = request.body;
   const hash = String(request.params['hash']);
@@ -99,7 +100,8 @@ function storeUpload({ contents }: LiveNode, request: Request, response: Respons
   const content = { hash, sizeBytes: bytes.length, keyId: 0 };
   if (!isContentOf(content, bytes))
     return sendError(response, 400, 'BAD_REQUEST', 'the body does not match the hash in the path');
-  if (!contents.keepApart(content, bytes))
+  const { publicKey } = readAuthorization(request.headers.authorization)!;
+  if (!contents.keepApart(content, bytes, publicKey))
     return sendError(response, 507, 'OVERLOADED', 'there is no space for the content; retry later');
   response.status(204).end();
 }
