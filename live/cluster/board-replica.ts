@@ -27,8 +27,8 @@ import {
 } from '../../core/board/supply.ts';
 import { Sync } from './sync.ts';
 import { type LiveBoard, LEAVE_MS, liveBoard, signerOf, wallUs } from './live-board.ts';
-import { because, codeOf, type ReasonCode } from '../../core/wording/reason.ts';
-import { explainReceived } from '../../core/wording/released.ts';
+import { because, codeOf, explain, type Reason, type ReasonCode } from '../../core/wording/reason.ts';
+import { upgradeReason } from '../../core/wording/released.ts';
 import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
 import type { UserListener } from '../http/access/user-listener.ts';
 import { submitCouncilCharter } from './drafts.ts';
@@ -56,7 +56,7 @@ export class BoardReplica {
   invitations: Issued[];
   hasLeft: boolean;
   /** Why the latest attempt to join failed, or null. */
-  joinFault: string | null = null;
+  joinFault: Reason | null = null;
   /** The seeds for joining. They are needed because all the members that a returning node remembers may be gone. */
   sponsors: Seed[];
   /** The user port, if the node has one. */
@@ -152,7 +152,7 @@ export class BoardReplica {
     this.store();
     await this.sync.withAllMembers();
     const reply = await this.console.order(LEAVE, {}, LEAVE_MS);
-    if (reply?.kind !== LEFT) throw new ClusterError(`the node has not left: ${reasonOf(reply)}`);
+    if (reply?.kind !== LEFT) throw new ClusterError(`the node has not left: ${explain(reasonOf(reply))}`);
     const left = reply.body;
     const isListed = board.partners.size > 0 && isListedBridge(board, self);
     return {
@@ -180,8 +180,8 @@ export class BoardReplica {
       this.joinAtMs = performance.now() + JOIN_RETRY_US / 1_000;
       const fault = reply?.kind === JOINED ? null : reasonOf(reply);
       if (fault === null) this.log.info({ cluster: this.board.authority.cluster }, 'joined the cluster');
-      else if (fault !== this.joinFault)
-        this.log.warn({ reason: fault }, 'the node is admitted but cannot join; retrying');
+      else if (!isDeepStrictEqual(fault, this.joinFault))
+        this.log.warn({ reason: explain(fault) }, 'the node is admitted but cannot join; retrying');
       this.joinFault = fault;
     });
   }
@@ -254,6 +254,6 @@ export class BoardReplica {
   }
 }
 
-function reasonOf(reply: Payload | null): string {
-  return reply === null ? 'it timed out' : explainReceived(expectBody(reply, REFUSED).detail);
+function reasonOf(reply: Payload | null): Reason {
+  return reply === null ? 'it timed out' : upgradeReason(expectBody(reply, REFUSED).detail);
 }

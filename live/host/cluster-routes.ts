@@ -6,6 +6,7 @@ import { fromJson, JsonError } from '../base/json-shape.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { AdminError } from '../folder/admin-socket.ts';
 import { ClusterError } from '../../core/board/shapes.ts';
+import { explain } from '../../core/wording/reason.ts';
 import * as operations from '../cluster/operations.ts';
 import { type Operation, replicaOf, bodyOf } from '../cluster/routes.ts';
 
@@ -28,7 +29,7 @@ export function routeClusterAdmin(app: Express, host: AdminHost): void {
     '/v1/cluster/membership',
     handle(({ isMember, joinFault, live }) => ({
       isMember,
-      joinFault,
+      joinFault: joinFault && explain(joinFault),
       remaining: remainingOf(live.driver.node),
     })),
   );

@@ -8,6 +8,7 @@ import { stopVerdictOf } from './stop-verdict.ts';
 import { formatEndpoint, type Endpoint } from '../folder/settings-schema.ts';
 import type { NodeSettings } from '../folder/settings.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
+import { codeOf, explain, type Reason } from '../../core/wording/reason.ts';
 import { RENEW_COMMAND } from '../cluster/deadlines.ts';
 import { isAdvice } from '../ops/governance-report.ts';
 import { error, podsText, shellWord, warning, type Problem } from '../ops/problem.ts';
@@ -80,7 +81,7 @@ function* checkCopies({ report }: Facts): Generator<Problem> {
     );
 }
 
-function* checkMembership({ report, folder, members }: Facts): Generator<Problem> {
+function* checkMembership({ report, folder, members, settings }: Facts): Generator<Problem> {
   if (report === null) return;
   const { cluster, admittedMs, standing, readiness } = report;
   const join = `watershed node join ${folder} INVITATION`;
@@ -102,6 +103,7 @@ function* checkMembership({ report, folder, members }: Facts): Generator<Problem
       `The node is handing over its data to leave ${cluster}.`,
       'Wait for `watershed node leave` to finish, or restart the node to cancel.',
     );
+  else if (report.joining !== undefined) yield describeJoinFault(report.joining.fault, settings);
   else if (standing === 'left')
     yield error('membership', `The node has left ${cluster}.`, `To return, run: ${join}`);
   else if (admittedMs === null)
@@ -128,6 +130,30 @@ function* checkMembership({ report, folder, members }: Facts): Generator<Problem
     yield error('process', `The node is not ready: ${readiness.reason}.`, 'If this persists, read its log.');
 }
 
+function describeJoinFault(fault: Reason | null, settings: NodeSettings | null): Problem {
+  if (fault === null)
+    return error(
+      'membership',
+      'The node is admitted, but has not joined yet.',
+      'Let it run for a minute, and check again.',
+    );
+  if (codeOf(fault) !== 'address-unreachable' || !settings?.address)
+    return error(
+      'membership',
+      `The node is admitted, but cannot join: ${explain(fault)}.`,
+      'Check that a member is running, and that the two nodes can reach each other. The node keeps trying.',
+    );
+  const { address, listen = address, roles } = settings;
+  const alternative = roles.every((role) => role === 'compute')
+    ? ' With `address: none`, a compute node needs no open port.'
+    : '';
+  return error(
+    'membership',
+    `The node is admitted, but the cluster cannot connect to it at ${formatEndpoint(address)}. The port is closed, or the address is wrong.`,
+    `Forward TCP port ${address.port} on the router to port ${listen.port} of this machine, and allow it in the firewall. The node then joins automatically. Otherwise, correct \`address\` in node.yaml and restart.${alternative}`,
+  );
+}
+
 export function describeListenFailure(code: string, key: string): string {
   const remedies: Readonly<Record<string, string>> = {
     EADDRINUSE: `Stop the program that uses the port, or change \`${key}\` in node.yaml.`,
@@ -148,10 +174,13 @@ function* checkPorts({ ports }: Facts): Generator<Problem> {
 }
 
 const FAILURES = {
-  refused: ['refuses connections', 'Start the node there, or check that it listens on that port.'],
+  refused: [
+    'refuses connections',
+    'Start the node there, or check that it listens on that port and that its router forwards it.',
+  ],
   timeout: [
     'does not answer',
-    'Check that the machine is up, and that the firewalls on both sides allow that TCP port.',
+    'Check that the machine is up, that its router forwards that TCP port, and that the firewalls on both sides allow it.',
   ],
   dns: ['has a name that does not resolve', "Correct the DNS record, or `address` in that node's node.yaml."],
   'wrong-key': [

@@ -28,6 +28,10 @@ import { readDocuments } from '../folder/documents.ts';
 import { expiriesOf, expiriesOfNode, type Expiry } from './expiry.ts';
 import type { ModelReport } from './pinned-models.ts';
 import { readState } from '../cluster/state-file.ts';
+import { clusterOf } from '../cluster/board-replica.ts';
+import { liveBoard } from '../cluster/live-board.ts';
+import { validCertificateOf } from '../../core/board/supply.ts';
+import type { Reason } from '../../core/wording/reason.ts';
 
 export interface MemberReport {
   readonly id: string;
@@ -65,6 +69,8 @@ export interface NodeReport {
   readonly readiness: Readiness | null;
   /** The start of the node's admission, or null if it has none. */
   readonly admittedMs: number | null;
+  /** Present while the operators have admitted the node and it has not joined. `fault` is why its latest attempt failed. */
+  readonly joining?: { readonly fault: Reason | null };
   readonly standing: 'leaving' | 'left' | 'removed' | null;
   /** The other members. */
   readonly members: readonly MemberReport[];
@@ -149,13 +155,21 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
   }
   const pods = podHealthOf(node, live.names, live.driver.readClocks());
   const billing = billingStatusOf(node, live.driver.readClocks());
+  const readiness = readinessOf(live);
   const departure = hasLeft(node) ? 'left' : isDeparting(node) ? 'leaving' : null;
+  const replica = clusterOf(live);
+  const isJoining =
+    replica !== null &&
+    !replica.hasLeft &&
+    readiness.phase === 'outside' &&
+    validCertificateOf(replica.board, node.self) !== null;
   return {
     name: live.config.name,
     release: VERSION,
     cluster: config.genesis.cluster,
-    readiness: readinessOf(live),
+    readiness,
     admittedMs: startOf(certificateOf(node)),
+    ...(isJoining && { joining: { fault: replica.joinFault } }),
     standing: isRemoved(config.genesis, node.self) ? 'removed' : departure,
     members: [...members.values()],
     expiries: expiriesOfNode(live),
@@ -196,7 +210,15 @@ export function reportStored(folder: string, identity: Identity): NodeReport {
   const addresses = new Map(
     contacts.flatMap(({ peer, address }) => (peer === null ? [] : [[ids.idOf(peer), address]])),
   );
-  const cards = new Map(readState(folder, ids)?.board.cards.map((card) => [ids.idOf(card.node), card]));
+  const state = readState(folder, ids);
+  const isJoining =
+    certificate === null &&
+    state?.hasLeft === false &&
+    validCertificateOf(
+      liveBoard(ids, () => documents.genesis).adopt(state.board),
+      ids.peerOf(identity.id),
+    ) !== null;
+  const cards = new Map(state?.board.cards.map((card) => [ids.idOf(card.node), card]));
   const nameOf = (id: string): string | null =>
     cards.has(id) ? `${documents.genesis.cluster}/${cards.get(id)!.name}` : null;
   addresses.delete(identity.id);
@@ -205,6 +227,7 @@ export function reportStored(folder: string, identity: Identity): NodeReport {
     ...NO_CLUSTER,
     cluster: documents.genesis.cluster,
     admittedMs: startOf(certificate),
+    ...(isJoining && { joining: { fault: null } }),
     standing: affiliation?.hasLeft === true ? 'left' : null,
     members: [...addresses].map(([id, address]) => ({ id, name: nameOf(id), address, ...unknown })),
     expiries: expiriesOf({ ...documents, certificate }, ids),
