@@ -12,6 +12,7 @@ import { JOIN, JOINED, LEAVE, LEFT, REFUSED } from '../../core/schema/kinds.ts';
 import { readDocuments, writeDocuments } from '../folder/documents.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { ApplicantBoots } from './applicant-boots.ts';
 import { handOver, type Departure } from './departure.ts';
 import type { Issued } from './invitations.ts';
 import { PartnerExchange } from './partner-exchange.ts';
@@ -52,6 +53,7 @@ export class BoardReplica {
   readonly board: LiveBoard;
   readonly partners: PartnerExchange;
   readonly sync: Sync;
+  readonly applicantBoots = new ApplicantBoots();
   readonly pick: (count: number) => number = randomInt;
   invitations: Issued[];
   hasLeft: boolean;

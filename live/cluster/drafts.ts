@@ -121,7 +121,10 @@ function isEntered({ features, pure }: Node, { charter, entry }: DraftTerms): bo
 }
 
 /** Asks a member, an applicant or a peered bridge for its boot number, which a charter names for each validator. Throws ClusterError. */
-export async function fetchBootNumber({ board, live }: BoardReplica, validator: Peer): Promise<number> {
+export async function fetchBootNumber(
+  { board, live, applicantBoots }: BoardReplica,
+  validator: Peer,
+): Promise<number> {
   if (validator === live.driver.node.self) return live.bootNumber;
   const bridges = relationsOf(board)
     .filter(({ isPeered }) => isPeered)
@@ -148,6 +151,12 @@ export async function fetchBootNumber({ board, live }: BoardReplica, validator: 
     if (Number.isSafeInteger(bootNumber)) return bootNumber as number;
     throw new Error(`HTTP ${response.statusCode}`);
   } catch (error) {
+    const reported = hasAddress(card) ? null : applicantBoots.find(validator);
+    if (reported !== null) return reported;
+    if (!hasAddress(card) && !board.grants.has(validator))
+      throw new ClusterError(
+        `the validator ${card.name} has no address, and has not reported to this node; check that it runs and sign at the node that invited it, or admit it first and sign the charter after it has joined`,
+      );
     throw new ClusterError(
       `the validator ${card.name} does not answer (${(error as Error).message}); start it, or choose other nodes with --validator`,
     );

@@ -120,8 +120,9 @@ export function apply(replica: BoardReplica, body: Fields, id: string): object {
 }
 
 /** For an applicant node: returns its certificate and the board, but only once the operators have signed. */
-export function admission({ live, board }: BoardReplica, _body: Fields, id: string): object {
+export function admission({ live, board, applicantBoots }: BoardReplica, body: Fields, id: string): object {
   const peer = live.ids.find(id);
+  if (peer !== null && board.cards.has(peer)) applicantBoots.record(peer, body['bootNumber']);
   const certificate = validCertificateOf(board, peer);
   if (certificate !== null)
     return { certificate: jsonOf(certificateShape, certificate, live.ids), board: board.toJson() };

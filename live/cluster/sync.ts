@@ -101,7 +101,7 @@ export class Sync {
   private async fetchAdmission(contact: Contact): Promise<void> {
     const { replica } = this;
     const { board, live } = replica;
-    const answer = await callPeer(live.identity, contact, 'admission', {});
+    const answer = await callPeer(live.identity, contact, 'admission', { bootNumber: live.bootNumber });
     if (answer['certificate'] === undefined || !replica.isRunning) return;
     const contents = fromJson(boardShape, answer['board'], live.ids, 'board');
     if (board.mergeFromSponsor(contents, live.ids.peerOf(contact.id)))
