@@ -17,6 +17,7 @@ import type { LiveConfig } from '../../node/config.ts';
 import { closeIfIdle, type LiveNode } from '../../node/live-node.ts';
 import { usersSchema, type UsersConfig } from '../../node/users-config.ts';
 import { loadCertificate, type UserCertificate } from './user-certificate.ts';
+import { MAX_BODY_MS, requireProgress } from './slow-bodies.ts';
 import { ClientSockets } from '../../net/client-sockets.ts';
 import { formatGatewayInvitation } from '../../base/gateway-invitation.ts';
 import { hashCertificate } from '../../base/http-client.ts';
@@ -28,6 +29,8 @@ const DAY_MS = 24 * 3_600_000;
 const WARN_DAYS = 21;
 const MAX_CONNECTIONS = 4_096;
 const HANDSHAKE_MS = 10_000;
+/** A proxy must close an idle connection first, or its next request may be lost. This allows it two minutes. */
+const KEEP_ALIVE_MS = 130_000;
 
 const listeners = new WeakMap<IncomingMessage, UserListener>();
 
@@ -81,6 +84,7 @@ export class UserListener {
     this.log = log;
     const serve: RequestListener = (request, response) => {
       listeners.set(request, this);
+      requireProgress(request, response);
       live.handler(request, response);
     };
     this.server =
@@ -88,6 +92,9 @@ export class UserListener {
         ? createHttpServer(serve)
         : createHttpsServer({ ...certificate.pem, handshakeTimeout: HANDSHAKE_MS }, serve);
     if (this.isAnonymous) live.sockets = new ClientSockets(this.server, this.site, live.transport, live.ids);
+    // The anonymous port serves only local clients, without a proxy.
+    if (!this.isAnonymous) this.server.keepAliveTimeout = KEEP_ALIVE_MS;
+    this.server.requestTimeout = MAX_BODY_MS;
     this.server.on('timeout', closeIfIdle);
     this.server.maxConnections = MAX_CONNECTIONS;
     this.server.on('connection', (socket: Socket) => {
