@@ -1,6 +1,6 @@
 /** Files and streams as sources of an upload. */
 import { randomUUID } from 'node:crypto';
-import { open, rm, type FileHandle } from 'node:fs/promises';
+import { constants, open, rm, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CHUNK_BYTES, MAX_CHUNKS } from '../../core/schema/pod-version.ts';
@@ -20,6 +20,12 @@ export async function openFileSource(path: string, maxBytes?: number): Promise<F
     : spoolStream(file.createReadStream(), maxBytes).catch((error: NodeJS.ErrnoException) => {
         throw Object.assign(error, { path: error.path ?? path });
       });
+}
+
+/** Opens a file that a folder listed. It does not follow a link or wait for a pipe that has taken the file's place since. */
+export async function openRegularFile(path: string): Promise<FileSource> {
+  const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  return sourceOfFile(file, (await file.stat()).size);
 }
 
 /**

@@ -130,6 +130,32 @@ export function signHash(identity: Identity, hash: string): string {
   return sign(null, message, identity.privateKey).toString('base64') + KEY_MARK + identity.publicKey;
 }
 
+/**
+ * Checks a result of `signHash` with Web Crypto, which is much faster in a browser than `LiveIds.verify`. It also returns
+ * false if the browser lacks Ed25519.
+ */
+export async function confirmOwnSignature(
+  { publicKey }: Identity,
+  hash: string,
+  signature: string,
+): Promise<boolean> {
+  if (!signature.endsWith(KEY_MARK + publicKey)) return false;
+  try {
+    const key = await crypto.subtle.importKey('raw', Buffer.from(publicKey, 'base64'), 'Ed25519', false, [
+      'verify',
+    ]);
+    const bytes = Buffer.from(signature.slice(0, -(KEY_MARK + publicKey).length), 'base64');
+    return await crypto.subtle.verify(
+      'Ed25519',
+      key,
+      bytes,
+      Buffer.concat([DOCUMENT_DOMAIN, Buffer.from(hash)]),
+    );
+  } catch {
+    return false;
+  }
+}
+
 /** The position of a signed frame: the connection's nonce and the sequence number. */
 interface FramePosition {
   readonly nonce: Uint8Array;

@@ -3,6 +3,7 @@
  * Web Crypto, because the member page runs it too. The nonce is an HMAC of the plaintext, so a repeated write is identical.
  */
 import type { Identity } from '../base/identity.ts';
+import { cleanName, cleanPath } from './file-paths.ts';
 import { GatewayRefused } from './gateway-calls.ts';
 import type { FileDetails, StoredFile } from './pod-responses.ts';
 
@@ -12,13 +13,16 @@ const NONCE_BYTES = 12;
 const BLOCK_BYTES = 128;
 const MAX_NAME_LENGTH = 256;
 const MEDIA_TYPE = /^[ -~]{1,127}$/;
-/** Path separators, control characters, line separators, bidirectional overrides and unpaired surrogates. */
-const UNSAFE = /[/\\\p{Cc}\p{Cs}\u2028-\u202e\u2066-\u2069]|^\.\.?$/gu;
+/** Keeps the encrypted details within the 2,048 bytes that hosts accept. */
+const MAX_PATH_BYTES = 1_024;
 
 type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>;
 
 /** Returns the details that are set, with a safe name. Throws GatewayRefused if one is invalid. */
-export function cleanDetails({ name, type, modifiedMs }: FileDetails): FileDetails {
+export function cleanDetails({ name, folder: given = '', type, modifiedMs }: FileDetails): FileDetails {
+  const folder = cleanPath(given);
+  if (Buffer.byteLength(`${folder}/${name ?? ''}`) > MAX_PATH_BYTES)
+    throw GatewayRefused.definitely('BAD_DETAILS', `a path may have ${MAX_PATH_BYTES} bytes; shorten it`);
   if (name && name.length > MAX_NAME_LENGTH)
     throw GatewayRefused.definitely('BAD_DETAILS', `a file name may have ${MAX_NAME_LENGTH} characters`);
   if (type && !MEDIA_TYPE.test(type))
@@ -29,7 +33,8 @@ export function cleanDetails({ name, type, modifiedMs }: FileDetails): FileDetai
   if (modifiedMs !== undefined && Number.isNaN(new Date(modifiedMs).getTime()))
     throw GatewayRefused.definitely('BAD_DETAILS', "a file's date must be in milliseconds since 1970");
   return {
-    ...(name && { name: name.replace(UNSAFE, '_') }),
+    ...(name && { name: cleanName(name) }),
+    ...(folder && { folder }),
     ...(type && { type }),
     ...(modifiedMs !== undefined && { modifiedMs: Math.round(modifiedMs) }),
   };
@@ -73,6 +78,12 @@ export class DetailsCipher {
     } catch {
       return null;
     }
+  }
+
+  /** Returns a 48-bit pod number that reveals nothing about `text`. The prefix separates it from the nonces. */
+  async deriveNumber(text: string): Promise<number> {
+    const [, key] = await (this.keys ??= this.deriveKeys());
+    return Buffer.from(await crypto.subtle.sign('HMAC', key, Buffer.from(`number ${text}`))).readUIntBE(0, 6);
   }
 
   private async deriveKeys(): Promise<[Key, Key]> {

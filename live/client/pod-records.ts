@@ -4,22 +4,25 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { addedField, flag, integer, list, record, text, type Of } from '../../core/kernel/shape.ts';
 import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
-import { vectorShape } from '../../core/schema/pod-version.ts';
+import { vectorShape, type Vector } from '../../core/schema/pod-version.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import { withLock } from '../base/file-lock.ts';
 import { fieldsOf, JsonError } from '../base/json-shape.ts';
 import { GatewayRefused, type KnownPod, type PodOwner } from './pod-owner.ts';
+import { pathOf } from './file-paths.ts';
 import { findNamed } from './name-matching.ts';
 
 export const RECORDS_FILE = 'pods.json';
 const FORMAT = 2;
 const MAX_PODS = 65_536;
+export const MAX_NAME_BYTES = 256;
+const MAX_HINTED_NAMES = 20;
 const recordsShape = record({
   format: integer,
   pods: list(
     record({
       /** The owner's private name for the pod, which is never sent. */
-      name: text(256),
+      name: text(MAX_NAME_BYTES),
       number: integer,
       policy: podPolicyShape,
       /** The versions that the owner has seen, used as the context of the next write. */
@@ -35,6 +38,11 @@ const recordsShape = record({
   ),
 });
 export type RecordedPod = Of<typeof recordsShape>['pods'][number];
+
+export function recordOf(name: string, policy: PodPolicy, isBegun: boolean): RecordedPod {
+  const { number } = policy.terms;
+  return { name, number, policy, vector: [], isBegun, goneWallUs: 0, isQualified: null } as RecordedPod;
+}
 
 /** Several commands may run at once, so every change rereads and rewrites the file under a lock. */
 export class PodRecords {
@@ -66,7 +74,7 @@ export class PodRecords {
     const hint =
       known.length === 0
         ? 'you have no pods yet; create one with watershed pod create NAME --home REGION'
-        : `there are ${known.join(', ')}`;
+        : `there are ${known.slice(0, MAX_HINTED_NAMES).join(', ')}${known.length > MAX_HINTED_NAMES ? ' and more; see pod list' : ''}`;
     throw GatewayRefused.definitely('UNKNOWN_POD', `there is no pod named ${name}; ${hint}`);
   }
 
@@ -100,6 +108,13 @@ export class PodRecords {
     });
   }
 
+  /** Records the versions that this device has read or written, by pod number. */
+  setVectors(vectors: ReadonlyMap<number, Vector>): void {
+    this.change(() => {
+      for (const pod of this.noted) pod.vector = [...(vectors.get(pod.number) ?? pod.vector)];
+    });
+  }
+
   /** Removes a pod whose creation definitely failed. */
   forget(number: number): void {
     this.change(() => (this.noted = this.noted.filter((pod) => pod.number !== number)));
@@ -111,31 +126,25 @@ export class PodRecords {
   }
 
   private note(name: string, policy: PodPolicy, isBegun: boolean): RecordedPod {
-    const { number } = policy.terms;
-    const pod = {
-      name,
-      number,
-      policy,
-      vector: [],
-      isBegun,
-      goneWallUs: 0,
-      isQualified: null,
-    } as RecordedPod;
+    const pod = recordOf(name, policy, isBegun);
     this.noted.push(pod);
     return pod;
   }
 
   /** Merges the hosts' list of pods into the local list, naming any new pods. Returns the numbers of deleted pods. */
   heed(known: readonly KnownPod[]): ReadonlySet<number> {
+    const index = () => new Map(this.noted.map((pod) => [pod.number, pod]));
+    let byNumber = index();
     const isNews = ({ number, policy }: KnownPod): boolean => {
-      const booked = this.noted.find((pod) => pod.number === number);
+      const booked = byNumber.get(number);
       if (policy === null) return false;
       return !booked?.isBegun || booked.goneWallUs > 0 || booked.policy.terms.version < policy.terms.version;
     };
     if (known.some(isNews))
       this.change(() => {
+        byNumber = index();
         for (const { number, policy } of known.filter(isNews)) {
-          const booked = this.noted.find((pod) => pod.number === number);
+          const booked = byNumber.get(number);
           if (booked !== undefined) {
             const isTaken = booked.goneWallUs > 0 && this.living(booked.name) !== undefined;
             const name = isTaken ? `pod-${number}` : booked.name;
@@ -143,7 +152,27 @@ export class PodRecords {
           } else if (this.noted.length < MAX_PODS) this.note(`pod-${number}`, policy!, true);
         }
       });
+    if (this.findRenames(known).length > 0)
+      this.change(() => {
+        for (const [pod, name] of this.findRenames(known)) pod.name = name;
+      });
     return new Set(known.flatMap(({ number, policy }) => (policy === null ? [number] : [])));
+  }
+
+  /** A file in a folder is named by its current path, unless the owner has chosen a name, which never has a slash. */
+  private findRenames(known: readonly KnownPod[]): [RecordedPod, string][] {
+    const holders = new Map<string, number>();
+    for (const { number, file } of known) {
+      const path = pathOf(file)?.normalize() ?? '';
+      if (path.includes('/') && Buffer.byteLength(path) <= MAX_NAME_BYTES) holders.set(path, number);
+    }
+    const paths = new Map(Array.from(holders, ([path, number]) => [number, path]));
+    return this.noted.flatMap((pod): [RecordedPod, string][] => {
+      const unnamed = `pod-${pod.number}`;
+      if (pod.name !== unnamed && !pod.name.includes('/')) return [];
+      const name = paths.get(pod.number) ?? (holders.has(pod.name) ? unnamed : pod.name);
+      return name === pod.name ? [] : [[pod, name]];
+    });
   }
 
   private change<T>(act: () => T): T {

@@ -1,9 +1,9 @@
 /** Queries each pod host in a cluster for an owner's pods and replicas. */
 import type { Peer } from '../../core/kernel/peers.ts';
-import { findPodPolicyFault, isDeletionSigned } from '../../core/schema/pod-documents.ts';
+import { deletionHash, policyHash } from '../../core/schema/pod-documents.ts';
 import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
-import type { Identity, LiveIds } from '../base/identity.ts';
+import { confirmOwnSignature, type Identity, type LiveIds } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
 import type { DetailsCipher } from './pod-details.ts';
 import { resolveUrl } from './members.ts';
@@ -24,6 +24,8 @@ export class PodReplicas {
   private readonly owner: Peer;
   private readonly gateways: GatewayCalls;
   private readonly patienceMs: number;
+  /** Signature checks by hash and signature, because every host lists the same documents. */
+  private readonly checks = new Map<string, Promise<boolean>>();
 
   /** @param gateways used to list the pod hosts */
   constructor(identity: Identity, ids: LiveIds, gateways: GatewayCalls, patienceMs: number) {
@@ -80,9 +82,11 @@ export class PodReplicas {
       const pages = said.flatMap(({ told }) => told ?? []);
       if (pages.length === 0) throw GatewayRefused.definitely('NO_POD_HOST', 'no pod host answers');
       haveAllAnswered &&= pages.length === said.length;
-      for (const told of pages.flatMap(({ pods }) => pods)) {
+      const entries = pages.flatMap(({ pods }) => pods);
+      const checked = await Promise.all(entries.map((told) => this.readListedPod(told)));
+      for (const [i, told] of entries.entries()) {
         if (told.versions === undefined) unlisted.add(told.number);
-        const pod = this.readListedPod(told);
+        const pod = checked[i] ?? null;
         const other = pod === null ? undefined : known.get(pod.number);
         // A deletion overrides every policy, and a newer policy overrides older ones.
         if (pod !== null && (other === undefined || rankOf(pod) > rankOf(other))) known.set(pod.number, pod);
@@ -101,13 +105,27 @@ export class PodReplicas {
     return [...known.values()].sort((left, right) => left.number - right.number);
   }
 
-  private readListedPod({ number, policy, deletion }: PodListEntry): KnownPod | null {
+  private async readListedPod({ number, policy, deletion }: PodListEntry): Promise<KnownPod | null> {
     const { owner, ids } = this;
     if (typeof deletion === 'string')
-      return isDeletionSigned(ids, { owner, number, signature: deletion }) ? { number, policy: null } : null;
+      return (await this.isSigned(deletionHash(ids, owner, number), deletion))
+        ? { number, policy: null }
+        : null;
     const read = fromJson(podPolicyShape, policy, ids, 'policy') as PodPolicy;
-    const isOwn = read.terms.owner === owner && findPodPolicyFault(ids, read) === null;
+    const isOwn =
+      read.terms.owner === owner && (await this.isSigned(policyHash(ids, read.terms), read.signature));
     return isOwn ? { number: read.terms.number, policy: read } : null;
+  }
+
+  private isSigned(hash: string, signature: string): Promise<boolean> {
+    const key = `${hash} ${signature}`;
+    const check =
+      this.checks.get(key) ??
+      confirmOwnSignature(this.identity, hash, signature).then(
+        (isConfirmed) => isConfirmed || this.ids.verify(this.owner, hash, signature),
+      );
+    this.checks.set(key, check);
+    return check;
   }
 
   private async askHosts<T>(path: string): Promise<HostReply<T>[]> {

@@ -8,6 +8,8 @@ import type { Dot, Vector } from '../../core/schema/pod-version.ts';
 export interface FileDetails {
   /** Up to 256 characters. Slashes and control characters become `_`, so the name is safe to print and to use in a folder. */
   readonly name?: string;
+  /** The file's folder, e.g. `Photos/2024`. Each part is made safe like `name`. With the name, it may have 1,024 bytes. */
+  readonly folder?: string;
   /** The media type, e.g. `image/jpeg`. */
   readonly type?: string;
   /** The time of the last change, in milliseconds since 1970. */

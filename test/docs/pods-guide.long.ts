@@ -85,9 +85,13 @@ describe('the example in docs/guides/pods.md', function () {
     expect(complaints).to.match(/europe\/lyon-1 is down: .*\n+europe\/lyon-1 is back\n/);
   });
 
-  it('stores and restores a photo as documented', async () => {
-    const files = blocksOf('Files');
-    const said = await hear(`set -e\n${files.typed[0]}echo equal`);
-    expect(isAsShown(said, `${files.seen[0]}equal`.split('\n')), said.join('\n')).to.equal(true);
-  });
+  for (const [subject, title] of [
+    ['photo', 'Files'],
+    ['folder', 'Folders'],
+  ])
+    it(`stores and restores a ${subject} as documented`, async () => {
+      const files = blocksOf(title);
+      const said = await hear(`set -e\n${files.typed[0]}echo equal`);
+      expect(isAsShown(said, `${files.seen[0]}equal`.split('\n')), said.join('\n')).to.equal(true);
+    });
 });

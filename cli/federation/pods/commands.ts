@@ -30,6 +30,7 @@ export function addPodCommands(program: CliCommand): void {
     )
     .examples('pod create diary --home eu/fr', 'pod write diary notes.txt', 'pod read diary');
   addDataCommands(pod.commandsGroup('Data:'));
+  addFolderCommands(pod.commandsGroup('Folders:'));
   addSharingCommands(pod.commandsGroup('Policy and sharing:'));
   addAgentCommands(pod.commandsGroup('Agents:'));
   addArchiveCommands(pod.commandsGroup('Import and export:'));
@@ -121,6 +122,36 @@ function addDataCommands(pod: CliCommand): void {
   add(pod, 'certificate <name>', 'Check that all hosts have confirmed a deletion')
     .examples('pod certificate diary')
     .action((name: string, where: Where) => run('certificate', where, name));
+}
+
+function addFolderCommands(pod: CliCommand): void {
+  withPolicy(
+    add(
+      pod,
+      'upload-folder <folder>',
+      'Store a folder and its subfolders',
+      'Each new file becomes an encrypted pod with the given policy. Identical files and symbolic links are skipped, and nothing is deleted. To continue after an interruption, repeat the command.',
+    ),
+  )
+    .option('--no-encrypt', 'store the contents as plaintext; paths stay encrypted')
+    .option('--name <name>', "name of the stored folder (default: the folder's own)")
+    .option('--replace', 'overwrite stored files that differ')
+    .examples(
+      'pod upload-folder ~/Photos --home eu/fr',
+      'pod upload-folder ./DCIM --name Photos/2024 --home eu/fr',
+    )
+    .action((folder: string, options: Where) => run('uploadFolder', options, folder, options));
+  add(
+    pod,
+    'download-folder <name> <dir>',
+    'Save a stored folder on this machine',
+    'The files of the stored folder <name> are saved in the local folder <dir>. The name / selects all your files. Identical files are skipped, and nothing is deleted. To continue after an interruption, repeat the command.',
+  )
+    .option('--replace', 'overwrite local files that differ')
+    .examples('pod download-folder Photos ~/Photos', 'pod download-folder / ./everything')
+    .action((name: string, target: string, options: Where & { replace?: boolean }) =>
+      run('downloadFolder', options, name, target, options.replace === true),
+    );
 }
 
 function addSharingCommands(pod: CliCommand): void {

@@ -8,6 +8,7 @@ import {
   mergeVectors,
 } from '../../../core/schema/pod-version.ts';
 import { openFileSource, spoolStream } from '../../../live/base/file-source.ts';
+import { splitPath } from '../../../live/client/file-paths.ts';
 import { openShared } from '../../../live/client/pod-grants.ts';
 import { HALF_RECEIPT_LIMIT, type PodLog } from '../../../live/client/pod-log.ts';
 import { versionsWithPrefix, type PodOwner } from '../../../live/client/pod-owner.ts';
@@ -42,7 +43,9 @@ export async function writePod(
   options: WriteOptions,
 ): Promise<number> {
   const pod = records.find(name);
-  const file = detailsOf(path, options.name);
+  // A file in a stored folder keeps its path.
+  const stored = pod.name.includes('/') ? splitPath(pod.name) : undefined;
+  const file = { ...stored, ...detailsOf(path, options.name ?? stored?.name) };
   const source = await (path === undefined ? spoolStream(process.stdin) : openFileSource(path));
   const { vector, isFragile, primary, hasDetails, isSuperseded } = await owner
     .upload(pod.policy, source, { context: pod.vector, key: options.key, file, ...SHOW_PROGRESS })

@@ -19,6 +19,7 @@ import {
   type PolicyOptions,
 } from './policy-options.ts';
 import { deletePod, showCertificate } from './deletion.ts';
+import { downloadFolder, uploadFolder, type UploadFolderOptions } from './folders.ts';
 import { showOrSetPolicy } from './policy.ts';
 import { explainEmptyPod, warnOfGrant } from './empty-pods.ts';
 import { describeFileFault } from '../../terminal/files.ts';
@@ -140,6 +141,14 @@ class PodCommands {
 
   read(name: string, options: ReadOptions): Promise<number> {
     return readPod(this.owner, this.records, this.usesOfPods, name, options);
+  }
+
+  uploadFolder(folder: string, options: UploadFolderOptions): Promise<number> {
+    return uploadFolder(this.owner, this.records, folder, options);
+  }
+
+  downloadFolder(name: string, target: string, shouldReplace: boolean): Promise<number> {
+    return downloadFolder(this.owner, this.records, name, target, shouldReplace);
   }
 
   async list(): Promise<number> {

@@ -1,9 +1,11 @@
 /** The progress, warnings and output files of the pod commands that transfer contents. */
+import { randomUUID } from 'node:crypto';
 import { realpathSync, renameSync, rmSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { CHUNK_BYTES } from '../../../core/schema/pod-version.ts';
 import { syncFolder } from '../../../live/base/durable-file.ts';
+import { pathOf } from '../../../live/client/file-paths.ts';
 import type { FileDetails, TransferProgress } from '../../../live/client/pod-responses.ts';
 import { checkOutput } from '../../terminal/files.ts';
 import { escapeControls, formatNumber, printError, printLine } from '../../terminal/lines.ts';
@@ -42,8 +44,10 @@ export function warnOfLostDetails(): void {
 }
 
 export function printDetails(file: FileDetails | null | undefined): void {
-  const { name, type, modifiedMs } = file ?? {};
-  const parts = [name, type, modifiedMs !== undefined && dateOf(modifiedMs * 1_000)].filter(Boolean);
+  const { type, modifiedMs } = file ?? {};
+  const parts = [pathOf(file ?? {}), type, modifiedMs !== undefined && dateOf(modifiedMs * 1_000)].filter(
+    Boolean,
+  );
   if (parts.length > 0) printLine(`  ${escapeControls(parts.join('  '))}`);
 }
 
@@ -64,7 +68,7 @@ export async function saveStream(
   // Pipes and devices have no contents to preserve. A symbolic link is written through.
   const isFile = there?.isFile() ?? true;
   const target = there?.isFile() === true ? realpathSync(file) : file;
-  const partial = join(dirname(target), `watershed-${process.pid}.partial`);
+  const partial = join(dirname(target), `watershed-${randomUUID()}.partial`);
   const interrupt = (signal: NodeJS.Signals): void => {
     rmSync(partial, { force: true });
     endProgress();

@@ -1,0 +1,137 @@
+/** Transfers many files, a few at a time. One file's failure does not stop the others, but an outage does. */
+import { createHash } from 'node:crypto';
+import { piecesOf, type ByteSource } from '../base/byte-source.ts';
+import { GatewayRefused } from './gateway-calls.ts';
+import { isKeyMissing } from './pod-reader.ts';
+import type { StoredFile, TransferOptions } from './pod-responses.ts';
+
+/** Keeps the link busy while one file is hashed or waits for its second host. */
+const PARALLEL_FILES = 3;
+const MAX_REFUSALS_IN_A_ROW = 10;
+/** Errors that every further file would get too. */
+const FATAL_CODES = [
+  'UNREACHABLE',
+  'ELSEWHERE',
+  'WRONG_CLOCK',
+  'BAD_POLICY',
+  'NO_DETAILS',
+  'ENOSPC',
+  'EDQUOT',
+];
+
+export type FileOutcome = 'copied' | 'replaced' | 'identical' | 'different';
+
+export interface BatchFile {
+  readonly path: string;
+  readonly sizeBytes: number;
+}
+
+export interface BatchProgress {
+  readonly files: number;
+  readonly totalFiles: number;
+  readonly bytes: number;
+  readonly totalBytes: number;
+}
+
+/** The paths of the files, by outcome. */
+export interface BatchResult extends Record<FileOutcome, string[]> {
+  readonly failed: { readonly path: string; readonly error: Error }[];
+  /** The number of files without an outcome, because the batch stopped early. */
+  remaining: number;
+  stoppedBy: Error | null;
+}
+
+interface BatchOptions {
+  readonly onProgress: (progress: BatchProgress) => void;
+  readonly signal?: AbortSignal;
+}
+
+export async function transferFiles<File extends BatchFile>(
+  files: readonly File[],
+  transfer: (file: File, options: TransferOptions) => Promise<FileOutcome>,
+  { onProgress, signal = new AbortController().signal }: BatchOptions,
+): Promise<BatchResult> {
+  const totalFiles = files.length;
+  const totalBytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const result: BatchResult = {
+    copied: [],
+    replaced: [],
+    identical: [],
+    different: [],
+    failed: [],
+    remaining: totalFiles,
+    stoppedBy: null,
+  };
+  let bytes = 0;
+  let refusals = 0;
+
+  async function transferOne(file: File): Promise<void> {
+    let countedBytes = 0;
+    const advanceTo = (offset: number): void => {
+      bytes += offset - countedBytes;
+      countedBytes = offset;
+      onProgress({ files: totalFiles - result.remaining, totalFiles, bytes, totalBytes });
+    };
+    try {
+      signal.throwIfAborted();
+      advanceTo(0);
+      const outcome = await transfer(file, {
+        signal,
+        onProgress: (one) => advanceTo(one.phase === 'hashing' ? 0 : Math.min(one.bytes, file.sizeBytes)),
+      });
+      result[outcome].push(file.path);
+      refusals = 0;
+    } catch (thrown) {
+      const error = (signal.aborted ? signal.reason : thrown) as Error & { code?: string };
+      if (isTemporary(error) && !isKeyMissing(error)) refusals++;
+      if (signal.aborted || FATAL_CODES.includes(error.code ?? '') || refusals >= MAX_REFUSALS_IN_A_ROW) {
+        result.stoppedBy ??= error;
+        return;
+      }
+      result.failed.push({ path: file.path, error });
+    }
+    result.remaining--;
+    advanceTo(file.sizeBytes);
+  }
+
+  let next = 0;
+  const work = async (): Promise<void> => {
+    while (next < totalFiles && result.stoppedBy === null) await transferOne(files[next++]!);
+  };
+  await Promise.all(Array.from({ length: PARALLEL_FILES }, work));
+  return result;
+}
+
+export function isTemporary(error: unknown): boolean {
+  return error instanceof GatewayRefused && (error.retryable || !error.definite);
+}
+
+export async function hasSameContents(
+  source: ByteSource,
+  stored: StoredFile,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  if (source.size !== stored.sizeBytes) return false;
+  const hash = createHash('sha256');
+  for await (const piece of piecesOf(source)) {
+    signal?.throwIfAborted();
+    hash.update(piece);
+  }
+  return hash.digest('hex') === stored.sha256;
+}
+
+/** Returns e.g. `3 uploaded, 2 identical, 1 failed`. */
+export function summariseBatch(result: BatchResult, verb: 'uploaded' | 'downloaded'): string {
+  const counts = {
+    [verb]: result.copied.length,
+    replaced: result.replaced.length,
+    identical: result.identical.length,
+    different: result.different.length,
+    failed: result.failed.length,
+    remaining: result.remaining,
+  };
+  return Object.entries(counts)
+    .filter(([word, count]) => count > 0 || word === verb)
+    .map(([word, count]) => `${count.toLocaleString('en')} ${word}`)
+    .join(', ');
+}

@@ -1,0 +1,28 @@
+/** The path of a stored file: its folder and its name, joined by slashes. */
+import type { FileDetails } from './pod-responses.ts';
+
+/** Path separators, control characters, line separators, bidirectional overrides and unpaired surrogates. */
+const UNSAFE = /[/\\\p{Cc}\p{Cs}\u2028-\u202e\u2066-\u2069]|^\.\.?$/gu;
+
+export function cleanName(name: string): string {
+  return name.replace(UNSAFE, '_');
+}
+
+/** Returns a relative path that is safe to print, and cannot lead out of a folder. */
+export function cleanPath(path: string): string {
+  return path.split('/').filter(Boolean).map(cleanName).join('/');
+}
+
+/** Paths with the same key name the same file. Case matters, but the Unicode form does not, because systems change it. */
+export function pathKeyOf(path: string): string {
+  return cleanPath(path).normalize();
+}
+
+export function pathOf({ folder, name }: FileDetails = {}): string | undefined {
+  return folder && name ? `${folder}/${name}` : name;
+}
+
+export function splitPath(path: string): { folder: string; name: string } {
+  const at = path.lastIndexOf('/');
+  return { folder: path.slice(0, Math.max(0, at)), name: path.slice(at + 1) };
+}
