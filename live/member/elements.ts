@@ -7,6 +7,8 @@ type Result = Child | void;
 /** Shows an action's progress until it has a result. */
 export type Show = (progress: HTMLElement) => void;
 
+const PAGE_ITEMS = 20;
+
 export function element<Tag extends keyof HTMLElementTagNameMap>(
   tag: Tag,
   properties: Partial<HTMLElementTagNameMap[Tag]>,
@@ -52,6 +54,21 @@ export function row(label: string, value: string, className = ''): HTMLElement {
 
 export function list(items: readonly string[]): Child {
   return items.length > 0 && element('ul', {}, ...items.map((item) => element('li', {}, item)));
+}
+
+/** Shows the first items of a list, and a button that adds more. */
+export function paged<T>(items: readonly T[], showItem: (item: T) => HTMLElement): HTMLElement {
+  let count = 0;
+  const extend = (): HTMLElement[] => {
+    const added = items.slice(count, (count += PAGE_ITEMS)).map(showItem);
+    more.before(...added);
+    if (count >= items.length) more.remove();
+    return added;
+  };
+  const more = button('Show more', () => Object.assign(extend()[0], { tabIndex: -1 }).focus());
+  const box = stack(more);
+  extend();
+  return box;
 }
 
 export function field(label: string, control: HTMLElement): HTMLElement {
@@ -116,7 +133,7 @@ export function action(
     if (submit.ariaDisabled === 'true') return;
     // Earlier results, such as “is stored”, may no longer be true after this action.
     for (const old of document.querySelectorAll('button:not([aria-disabled]) + [aria-live]'))
-      old.replaceChildren();
+      if (old.querySelector('progress') === null) old.replaceChildren();
     submit.ariaDisabled = 'true';
     outcome.replaceChildren(note('Please wait…'));
     void Promise.resolve()
@@ -138,10 +155,26 @@ export function fileAction(
   className = '',
   ...fields: Child[]
 ): HTMLElement {
-  const input = element('input', { type: 'file', hidden: true, onchange: () => form.requestSubmit() });
+  return filesAction(label, {}, ([file], show) => act(file, show), className, ...fields);
+}
+
+/** Like `fileAction`, for a chooser of several files or of a folder. */
+export function filesAction(
+  label: string,
+  chooser: { multiple?: true; webkitdirectory?: true },
+  act: (files: File[], show: Show) => Promise<Result>,
+  className = '',
+  ...fields: Child[]
+): HTMLElement {
+  const input = element('input', {
+    ...chooser,
+    type: 'file',
+    hidden: true,
+    onchange: () => form.requestSubmit(),
+  });
   const form = action(
     label,
-    (show) => act(input.files![0], show).finally(() => (input.value = '')),
+    (show) => act(Array.from(input.files!), show).finally(() => (input.value = '')),
     className,
     ...fields,
     input,

@@ -1,6 +1,5 @@
 /** The Files tab. Each uploaded file is one pod. */
-import type { KnownPod, PodDeletionState, PodOwner } from '../client/pod-owner.ts';
-import type { RecordedPod } from '../client/pod-records.ts';
+import type { PodDeletionState, PodOwner } from '../client/pod-owner.ts';
 import type { StoredFile } from '../client/pod-responses.ts';
 import {
   action,
@@ -13,6 +12,7 @@ import {
   list,
   loaded,
   note,
+  paged,
   paragraph,
   problem,
   row,
@@ -21,10 +21,11 @@ import {
   type Child,
   type Show,
 } from './elements.ts';
+import { listEntries, showEntries, type FileEntry } from './file-list.ts';
 import type { Session } from './session.ts';
 import { downloadVersions, sharedFileForm, showReaders, showSharing } from './sharing.ts';
 import { transfer } from './transfers.ts';
-import { finishUpload, MAX_NAME_BYTES, renameFile, replaceFile, uploadForm } from './uploads.ts';
+import { finishUpload, renameFile, replaceFile, uploadForm, type NamedPod } from './uploads.ts';
 import { describeRegion, formatDate, formatSize } from './wording.ts';
 
 const NO_CONTENTS = {
@@ -43,41 +44,26 @@ export function showPods(session: Session): HTMLElement {
 }
 
 async function listPods(session: Session): Promise<HTMLElement> {
-  const { owner, records } = session;
-  const known = await owner.pods();
-  const deleted = records.heed(known);
-  const listed = new Map(known.map((pod) => [pod.number, pod]));
-  for (const { name, number, goneWallUs } of records.pods) {
-    // A file that another device has deleted gives up its name.
-    if (deleted.has(number) && goneWallUs === 0)
-      records.update(number, { goneWallUs: owner.nowMs() * 1_000 });
-    const given = listed.get(number)?.file?.name?.normalize() ?? name;
-    if (given !== name && Buffer.byteLength(given) <= MAX_NAME_BYTES && !records.living(given))
-      records.update(number, { name: given });
-  }
-  const living = records.pods.filter(({ goneWallUs }) => goneWallUs === 0);
+  const known = await session.owner.pods();
+  const living = listEntries(session, known);
+  const deleted = known.filter(({ policy }) => policy === null).map(({ number }) => number);
+  const { records } = session;
   const showDeleted = (number: number): HTMLElement => {
     const name = records.pods.find((pod) => pod.number === number)?.name ?? `pod-${number}`;
     return fold(name, async (reload) => showCertificate(await remove(session, number), reload));
   };
   return stack(
     living.length === 0 && paragraph('You have no files here.'),
-    ...living
-      .toReversed()
-      .map((pod) => showPod(session, pod, listed.get(pod.number) ?? { contents: 'unknown' })),
-    deleted.size > 0 && card('Deleted files', ...Array.from(deleted, showDeleted)),
+    showEntries(living, (entry) => showPod(session, entry)),
+    deleted.length > 0 && card('Deleted files', paged(deleted, showDeleted)),
   );
 }
 
 /** @param result the outcome of the write that led to this card */
-function showPod(
-  session: Session,
-  recorded: RecordedPod,
-  { file, contents }: Pick<KnownPod, 'file' | 'contents'>,
-  result: Child = false,
-): HTMLElement {
+function showPod(session: Session, entry: FileEntry, result: Child = false): HTMLElement {
   const { owner } = session;
-  const pod = { ...recorded, name: file?.name ?? recorded.name };
+  const { file, contents } = entry.listed;
+  const pod = { ...entry.pod, name: file?.name ?? entry.pod.name, folder: file?.folder ?? '' };
   const { name, number } = pod;
   const isUnnamed = name === `pod-${number}`;
   const erase = async (): Promise<void> => {
@@ -95,7 +81,8 @@ function showPod(
     const found = told && (await owner.look(number).catch(() => undefined));
     const stored = found && found.versions[0]?.file;
     if (!stored) return told;
-    box.replaceWith(showPod(session, pod, { file: stored }, told));
+    entry.listed = { file: stored };
+    box.replaceWith(showPod(session, entry, told));
     return false;
   };
   const finish = (chosen: File, show: Show): Promise<Child> =>
@@ -103,14 +90,17 @@ function showPod(
   const box: HTMLElement =
     contents !== undefined
       ? card(
-          isUnnamed ? 'A file from another device' : name,
+          isUnnamed ? 'A file without a name' : name,
           problem(NO_CONTENTS[contents]),
+          (isUnnamed || name.includes('/')) &&
+            note('If it belongs to a folder, upload that folder again instead.'),
           fileAction('Finish upload', finish),
           action('Delete', erase, 'danger'),
         )
       : card(
           name,
           isUnnamed && note('This file was stored without a name. You can name it under “More”.'),
+          pod.folder !== '' && note(`In ${pod.folder}`),
           file !== undefined && note(describeFile(file)),
           result,
           action('Download', async (show) => downloadVersions(name, await owner.open(number), show)),
@@ -135,7 +125,7 @@ function describeFile({ type, sizeBytes, modifiedMs }: StoredFile): string {
 
 function listTools(
   session: Session,
-  pod: RecordedPod,
+  pod: NamedPod,
   onWritten: (told: Child) => Promise<Child>,
 ): HTMLElement[] {
   const { name, number } = pod;

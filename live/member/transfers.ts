@@ -16,16 +16,31 @@ export function isTransferring(): boolean {
   return running > 0;
 }
 
-export async function transfer<T>(show: Show, run: (options: TransferOptions) => Promise<T>): Promise<T> {
+export function transfer<T>(show: Show, run: (options: TransferOptions) => Promise<T>): Promise<T> {
+  return withProgressBar(show, (update, signal) => {
+    const onProgress = ({ phase, bytes, totalBytes }: TransferProgress): void => {
+      signal.throwIfAborted();
+      update(
+        bytes / totalBytes,
+        `${PHASES[phase]} ${bytes === 0 ? '' : `${formatSize(bytes)} of `}${formatSize(totalBytes)}…`,
+      );
+    };
+    return run({ onProgress, signal });
+  });
+}
+
+export async function withProgressBar<T>(
+  show: Show,
+  run: (update: (share: number, label: string) => void, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
   const stopper = new AbortController();
   const bar = element('progress', { ariaLabel: 'Transfer' });
   const text = Object.assign(note('Starting…'), { ariaLive: 'off' });
-  const onProgress = ({ phase, bytes, totalBytes }: TransferProgress): void => {
-    stopper.signal.throwIfAborted();
+  const update = (share: number, label: string): void => {
     // Without a value, the bar shows activity. A small file is sent in one request, so it has no other progress.
-    if (bytes === 0) bar.removeAttribute('value');
-    else bar.value = bytes / totalBytes;
-    text.textContent = `${PHASES[phase]} ${bytes === 0 ? '' : `${formatSize(bytes)} of `}${formatSize(totalBytes)}…`;
+    if (share > 0) bar.value = share;
+    else bar.removeAttribute('value');
+    text.textContent = label;
   };
   show(
     stack(
@@ -36,7 +51,7 @@ export async function transfer<T>(show: Show, run: (options: TransferOptions) =>
   );
   running++;
   try {
-    return await run({ onProgress, signal: stopper.signal });
+    return await run(update, stopper.signal);
   } finally {
     running--;
   }

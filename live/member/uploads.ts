@@ -1,9 +1,12 @@
 /** Writes a member's files: new uploads, interrupted ones, replacements and changes of name. */
-import { withHome } from '../../core/schema/location-policy.ts';
+import { withHome, type DataLocationPolicy } from '../../core/schema/location-policy.ts';
+import { cleanName, pathKeyOf, pathOf } from '../client/file-paths.ts';
+import { groupByPath } from '../client/folder-upload.ts';
 import { GatewayRefused, versionsWithPrefix, type PodOwner } from '../client/pod-owner.ts';
-import type { RecordedPod } from '../client/pod-records.ts';
+import { MAX_NAME_BYTES, type RecordedPod } from '../client/pod-records.ts';
 import type { TransferOptions } from '../client/pod-responses.ts';
-import { field, fileAction, note, paragraph, select, stack, type Child, type Show } from './elements.ts';
+import { uploadBatch } from './batch-upload.ts';
+import { field, filesAction, note, paragraph, select, stack, type Child, type Show } from './elements.ts';
 import type { Session } from './session.ts';
 import { receive, transfer } from './transfers.ts';
 import { describeRegion, formatSize } from './wording.ts';
@@ -11,17 +14,29 @@ import { describeRegion, formatSize } from './wording.ts';
 const MAX_FILE_BYTES = 100e6;
 /** More than encryption adds to the largest file. */
 const OVERHEAD_BYTES = 4_000;
-export const MAX_NAME_BYTES = 256;
+
+/** A pod with the name and folder of its file. */
+export type NamedPod = RecordedPod & { readonly folder?: string };
 
 export async function uploadForm(session: Session, onChange: () => void): Promise<HTMLElement> {
   const { owner } = session;
-  const { region: home } = await session.client.calls.first(10_000);
+  const { region: home, cluster } = await session.client.calls.first(10_000);
   const regions = home.split('/').map((_, i, parts) => parts.slice(0, parts.length - i).join('/'));
   const place = select(
     regions.map((one) => [one, `${one === home ? 'Only' : 'Anywhere'} in ${describeRegion(one)}`]),
   );
   const limit = await findSizeLimit(owner);
-  const upload = async (file: File, show: Show): Promise<Child> => {
+  const uploadMany = (files: File[], show: Show): Promise<Child> => {
+    const policy = policyFor(home, place.value);
+    return uploadBatch(
+      { owner, cluster, home, policy, shouldReplace: false, maxFileBytes: limit, onChange },
+      files,
+      show,
+    );
+  };
+  const upload = async (files: File[], show: Show): Promise<Child> => {
+    if (files.length !== 1) return uploadMany(files, show);
+    const [file] = files;
     checkSize(file, limit);
     return transfer(show, async (options) => {
       const pod = await beginPod(session, readName(file.name), home, place.value);
@@ -29,9 +44,16 @@ export async function uploadForm(session: Session, onChange: () => void): Promis
     }).finally(onChange);
   };
   return stack(
-    fileAction('Upload a file', upload, 'primary', field('Where may a new file be stored?', place)),
+    filesAction(
+      'Upload files',
+      { multiple: true },
+      upload,
+      'primary',
+      field('Where may a new file be stored?', place),
+    ),
+    filesAction('Upload a folder', { webkitdirectory: true }, uploadMany),
     note(
-      `Up to ${formatSize(limit)}. Each file gets its own pod (a personal data store), encrypted with a key that the service holds.`,
+      `Up to ${formatSize(limit)} per file. Each file gets its own pod (a personal data store), encrypted with a key that the service holds.`,
     ),
   );
 }
@@ -59,6 +81,22 @@ function nameTaken(name: string): Error {
   return new Error(`You already have a file named ${name}. Rename or replace it under “More”.`);
 }
 
+async function checkPathIsFree(owner: PodOwner, path: string, ownNumber?: number): Promise<void> {
+  const pods = groupByPath(await owner.pods()).get(pathKeyOf(path)) ?? [];
+  if (pods.some(({ number }) => number !== ownNumber)) throw nameTaken(path);
+}
+
+function policyFor(home: string, place: string): DataLocationPolicy {
+  const crossBorderAllowed = place !== home;
+  return {
+    allowedRegions: crossBorderAllowed ? [...withHome(home, [place])] : [],
+    crossBorderAllowed,
+    requiredRegion: null,
+    encryptionRequired: true,
+    retention: { maxDays: null, legalHold: false },
+  };
+}
+
 /** Creates a pod, or returns that of an unfinished upload with this name, whose chunks the hosts may still have. */
 async function beginPod(
   { owner, records }: Session,
@@ -66,22 +104,15 @@ async function beginPod(
   home: string,
   place: string,
 ): Promise<RecordedPod> {
-  const crossBorderAllowed = place !== home;
-  const allowedRegions = crossBorderAllowed ? [...withHome(home, [place])] : [];
+  await checkPathIsFree(owner, name);
+  const policy = policyFor(home, place);
   const earlier = records.living(name);
   if (earlier !== undefined) {
     if (await hasContents(owner, earlier)) throw nameTaken(name);
-    if (earlier.policy.terms.policy.allowedRegions.join() !== allowedRegions.join())
+    if (earlier.policy.terms.policy.allowedRegions.join() !== policy.allowedRegions.join())
       throw new Error(`You began to upload ${name} with another choice of place. Finish or delete it below.`);
     return earlier;
   }
-  const policy = {
-    allowedRegions,
-    crossBorderAllowed,
-    requiredRegion: null,
-    encryptionRequired: true,
-    retention: { maxDays: null, legalHold: false },
-  };
   const { pod } = records.begin(name, (number) => owner.signPolicy(number, 1, home, policy));
   await owner.setPolicy(pod.policy).catch((error: unknown) => {
     if (error instanceof GatewayRefused && error.definite) records.forget(pod.number);
@@ -96,11 +127,11 @@ async function hasContents(owner: PodOwner, { number }: RecordedPod): Promise<bo
 
 async function write(
   owner: PodOwner,
-  { policy, name, vector }: RecordedPod,
+  { policy, name, folder = '', vector }: NamedPod,
   chosen: File,
   options: TransferOptions,
 ): Promise<Child> {
-  const file = { name, type: chosen.type, modifiedMs: chosen.lastModified };
+  const file = { name, folder, type: chosen.type, modifiedMs: chosen.lastModified };
   const { isFragile, hasDetails, isSuperseded } = await owner.upload(policy, chosen, {
     ...options,
     context: vector,
@@ -121,7 +152,7 @@ async function write(
 /** Writes a file to a pod that has no contents. The pod takes the file's name. */
 export async function finishUpload(
   { owner }: Session,
-  pod: RecordedPod,
+  pod: NamedPod,
   file: File,
   show: Show,
 ): Promise<Child> {
@@ -129,12 +160,7 @@ export async function finishUpload(
   return transfer(show, (options) => write(owner, { ...pod, name: readName(file.name) }, file, options));
 }
 
-export async function replaceFile(
-  { owner }: Session,
-  pod: RecordedPod,
-  file: File,
-  show: Show,
-): Promise<Child> {
+export async function replaceFile({ owner }: Session, pod: NamedPod, file: File, show: Show): Promise<Child> {
   checkSize(file);
   if (!confirm(`Replace the contents of ${pod.name} with ${file.name}?`)) return false;
   return transfer(show, async (options) => {
@@ -146,12 +172,14 @@ export async function replaceFile(
 /** A name is stored with a version, so the file is written again. */
 export async function renameFile(
   { owner, records }: Session,
-  pod: RecordedPod,
+  pod: NamedPod,
   text: string,
   show: Show,
 ): Promise<Child> {
-  const name = readName(text);
-  if ((records.living(name) ?? pod).number !== pod.number) throw nameTaken(name);
+  const name = cleanName(readName(text));
+  const path = pathOf({ ...pod, name })!;
+  if ((records.living(path) ?? pod).number !== pod.number) throw nameTaken(path);
+  await checkPathIsFree(owner, path, pod.number);
   return transfer(show, async (options) => {
     const found = await owner.open(pod.number);
     const [version, ...others] = versionsWithPrefix(found, '');
@@ -161,7 +189,7 @@ export async function renameFile(
     const { type = '', modifiedMs: lastModified = version.wallUs / 1_000 } = version.file ?? {};
     const file = new File([await receive(version, options)], name, { type, lastModified });
     const result = await write(owner, { ...pod, name, vector: [...found.vector] }, file, options);
-    records.update(pod.number, { name });
+    if (Buffer.byteLength(path) <= MAX_NAME_BYTES) records.update(pod.number, { name: path });
     return result;
   });
 }

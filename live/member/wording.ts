@@ -55,6 +55,7 @@ export function formatDate(wallUs: number): string {
 /** Rounds down, so that a file of the size shown as a limit fits. */
 export function formatSize(bytes: number): string {
   if (bytes < 1e3) return counted(bytes, 'byte');
+  if (bytes >= 1e9) return `${Math.floor(bytes / 1e7) / 100} GB`;
   return bytes < 1e6 ? `${Math.floor(bytes / 1e3)} kB` : `${Math.floor(bytes / 1e5) / 10} MB`;
 }
 

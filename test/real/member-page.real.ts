@@ -269,7 +269,7 @@ describe('the member page @browser', function () {
 
   it('uploads, locates, replaces and exports a file, within 300 kB of code', async () => {
     await visit(ann, 'Files');
-    await choose(ann, 'Upload a file', NAME, Buffer.alloc(4_000_000));
+    await choose(ann, 'Upload files', NAME, Buffer.alloc(4_000_000));
     await see(ann, `${NAME} is stored`);
     await unfold(ann, 'More');
     await choose(ann, 'Replace contents', 'new.txt', DIARY);
@@ -414,7 +414,7 @@ describe('the member page @browser', function () {
     mkdirSync(folder);
     writeFileSync(join(folder, 'a.ttl'), '<#a> <http://x.example/p> [ <http://x.example/q> "é" ] .');
     await must('pod', 'pack', folder, packed, '--owner', hosts.key('other'));
-    await choose(bo, 'Upload a file', 'tree.zip', readFileSync(packed));
+    await choose(bo, 'Upload files', 'tree.zip', readFileSync(packed));
     await unfold(bo, 'More');
     await bo.getByLabel('File name').fill('notes');
     await press(bo, 'Rename');
@@ -471,7 +471,7 @@ describe('the member page @browser', function () {
       const page = await open(out.trim());
       await createAccount(page);
       await visit(page, 'Files');
-      await choose(page, 'Upload a file', NAME, DIARY);
+      await choose(page, 'Upload files', NAME, DIARY);
       await seeReplicas(page);
     } finally {
       await federation.stop();

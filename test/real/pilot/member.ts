@@ -44,7 +44,7 @@ export class Member {
 
   async upload(name: string, text: string): Promise<void> {
     await this.visit('Files');
-    const [chooser] = await Promise.all([this.page.waitForEvent('filechooser'), this.press('Upload a file')]);
+    const [chooser] = await Promise.all([this.page.waitForEvent('filechooser'), this.press('Upload files')]);
     await chooser.setFiles({ name, buffer: Buffer.from(text), mimeType: 'text/plain' });
     await this.find(this.page.getByText(`${name} is stored`));
   }

@@ -1,0 +1,118 @@
+/** Many files on the member page, shared with the folder commands. Set MEMBER_FILES=2000 for a whole photo library. */
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import type { Page } from 'playwright-core';
+import { eventually, Hosts, must } from '../live/hosts.ts';
+import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
+import { checkScreen, choose, configure, download, press, see, unfold, visit } from './member-steps.ts';
+
+const COUNT = Number(process.env['MEMBER_FILES'] ?? 110);
+
+describe('the member page with many files @browser', function () {
+  this.timeout(240_000);
+  let chromium: TestBrowser, hosts: Hosts, page: Page, asMember: string[];
+  const at = (...names: string[]): string => join(hosts.root, ...names);
+  const search = (text: string) => page.getByLabel('Search by name').fill(text);
+  const uploadByCommand = (name: string) =>
+    must('pod', 'upload-folder', at(name), '--home', 'eu', ...asMember);
+
+  function fill(folder: string, count: number): void {
+    mkdirSync(at(folder), { recursive: true });
+    for (let i = 0; i < count; i++) writeFileSync(at(folder, `IMG_${i}.jpg`), 'x'.repeat(i));
+  }
+
+  async function pick(button: string, ...paths: string[]): Promise<void> {
+    const [chooser] = await Promise.all([page.waitForEvent('filechooser'), press(page, button)]);
+    await chooser.setFiles(paths.map((path) => at(path)));
+  }
+
+  before(async function () {
+    chromium = await startBrowser(this);
+    hosts = new Hosts();
+    const gate = await hosts.init('hall', 'gateway,index,pod-host');
+    configure(gate, ({ users }) => ({ users: { ...users, memberPage: true } }));
+    const { keys } = await hosts.form('village', [gate]);
+    const link = await eventually('a link', () =>
+      must('ledger', 'invite', '--key', keys[0], ...gate.gateway),
+    );
+    const context = await chromium.browser.newContext({
+      viewport: { width: 375, height: 740 },
+      ignoreHTTPSErrors: true,
+    });
+    context.on('dialog', (dialog) => void dialog.accept());
+    page = await context.newPage();
+    await page.goto(link.out.trim());
+    await press(page, 'Create my account');
+    await must('recover', await download(page, 'Save recovery file'), '--owner', at('ann'));
+    await press(page, 'I have saved it');
+    asMember = ['--owner', at('ann'), ...gate.gateway];
+    fill('Photos/E\u0301te\u0301', COUNT);
+    await uploadByCommand('Photos');
+  });
+  afterEach(async function () {
+    if (this.currentTest?.state === 'failed') console.error((await page.innerText('body')).slice(0, 900));
+  });
+  after(() => Promise.all([chromium?.close(), hosts?.close()]));
+
+  it("lists the command's files in pages, without filling the browser's storage", async () => {
+    await visit(page, 'Files');
+    await see(page, `${COUNT.toLocaleString('en')} files`);
+    expect(await page.locator('section').count()).to.equal(20);
+    await press(page, 'Show more');
+    expect(await page.locator('h2').last().innerText()).to.equal('IMG_39.jpg');
+    expect(await page.evaluate('JSON.stringify(localStorage).length')).to.be.below(10_000);
+  });
+
+  it('finds, downloads and renames a file, which stays in its folder', async () => {
+    await search('\u00e9te img_77.');
+    expect(readFileSync(await download(page, 'Download'))).to.have.length(77);
+    await unfold(page, 'More');
+    for (const [name, result] of [
+      ['IMG_1.jpg', 'You already have'],
+      ['Loire.jpg', 'Loire.jpg is stored'],
+    ]) {
+      await page.getByLabel('File name').fill(name);
+      await press(page, 'Rename');
+      await see(page, result);
+    }
+    await search('photos loire');
+    await see(page, 'Found 1 of');
+    expect((await uploadByCommand('Photos')).out).to.include(': 1 uploaded');
+  });
+
+  it('continues a cancelled folder, and replaces a different file on request', async () => {
+    fill('Trip/day 1', 8);
+    let writes = 0;
+    await page.route(/\/contents/, (route) => ++writes > 3 || route.continue());
+    await pick('Upload a folder', 'Trip');
+    await see(page, '3 of 8 files');
+    await eventually('three waiting writes', () => writes === 6);
+    await press(page, 'Cancel');
+    await see(page, '3 uploaded, 5 remaining');
+    await page.unrouteAll();
+    await pick('Upload a folder', 'Trip');
+    await see(page, '5 uploaded, 3 identical');
+    writeFileSync(at('Trip/day 1/IMG_2.jpg'), 'edited');
+    await pick('Upload a folder', 'Trip');
+    await see(page, '7 identical, 1 different');
+    await search('trip _2');
+    await checkScreen(page, 'many-files');
+    await press(page, 'Replace 1 stored file');
+    await see(page, '1 replaced');
+    await must('pod', 'download-folder', 'Trip', at('copy'), ...asMember);
+    expect(readdirSync(at('copy/day 1'))).to.have.length(8);
+    expect(readFileSync(at('copy/day 1/IMG_2.jpg'), 'utf8')).to.equal('edited');
+  });
+
+  it('uploads several files to the top level, where their names are then taken', async () => {
+    fill('loose', 2);
+    await pick('Upload files', 'loose/IMG_0.jpg', 'loose/IMG_1.jpg');
+    await see(page, '2 uploaded.');
+    await choose(page, 'Upload files', 'IMG_1.jpg', Buffer.from('other'));
+    await see(page, 'You already have');
+    const { out } = await must('pod', 'download-folder', '/', hosts.root, ...asMember);
+    expect(out).to.match(/\s3\s+downloaded/);
+    expect(readFileSync(at('IMG_1.jpg'), 'utf8')).to.equal('x');
+  });
+});
