@@ -1,7 +1,7 @@
 /**
  * Decides from a run's true history whether it has stayed within the limits of `limits.ts`.
  *
- * This folder is the only place where checks learn of faults. `settled.ts` says when progress is due, and `history.ts`
+ * Invariants ask this folder about faults. `settled.ts` says when progress is due, and `history.ts`
  * says what has happened to a single node.
  */
 import type { Machine } from '../../world/machine.ts';
@@ -25,7 +25,7 @@ export interface Excess {
   /** When the limit was first seen to be exceeded, and why. */
   readonly atUs: number;
   readonly cause: string;
-  /** What is promised after this time holds again. */
+  /** The excess does not affect writes or changes from after this time. */
   untilUs: number;
 }
 

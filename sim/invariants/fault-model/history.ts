@@ -1,4 +1,4 @@
-/** What has happened to single nodes and links. A fault counts only from the moment at which it had an effect. */
+/** The fault history of single nodes and links. A fault counts only from the moment at which it had an effect. */
 import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { FaultKind } from '../../scenario/faults/resolved-faults.ts';
 import type { MaliciousRole, ResolvedMalice } from '../../scenario/adversaries/resolved-adversaries.ts';

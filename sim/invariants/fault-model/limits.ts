@@ -31,7 +31,7 @@ type DataKind =
 export type Limit = DataKind | 'clocks';
 
 export interface DataLimit {
-  /** What reports call the nodes that keep the data. */
+  /** The name of such a node in reports. */
   readonly noun: string;
   /** How many of those nodes may lose data before the first loss is repaired. A sole node may not lose 'one'. */
   readonly losses: 'none' | 'one' | 'all-but-one' | 'all';
