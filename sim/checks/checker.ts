@@ -18,7 +18,7 @@ import { selectInvariants, dispatchOf, type Dispatch, type ActiveInvariants } fr
 import { GoalWatch } from './goals.ts';
 import { resolveAlias } from '../invariants/aliases.ts';
 import { createInvariants } from '../invariants/all.ts';
-import { AssertedInvariant } from '../invariants/support/asserted.ts';
+import { AssertedInvariant } from '../invariants/asserted.ts';
 import type { Violation, Invariant, Tier } from '../invariants/support/invariant.ts';
 import { FinalAuditCheck } from '../invariants/runtime/final-audit.ts';
 import { Lineage } from './lineage.ts';
@@ -34,7 +34,7 @@ import type { Watcher, World } from '../world/world.ts';
 import { isSuspended } from './suspensions.ts';
 import { createExtensionInvariants } from './extension-invariants.ts';
 import { DiskTraffic } from './disk-traffic.ts';
-import { hostViews } from '../invariants/pods/support/host-views.ts';
+import { hostViews } from '../invariants/support/host-views.ts';
 
 /**
  * The result of a run:

@@ -13,7 +13,7 @@ import {
   findLostFromPolicies,
   findLostFromCopy,
 } from '../invariants/pods/support/record-order.ts';
-import { allows, applicablePolicies } from '../invariants/pods/support/policies.ts';
+import { allows, applicablePolicies } from '../invariants/support/pod-policies.ts';
 import { mayBeExpired } from '../invariants/pods/support/retention-period.ts';
 import { isMemberOnDisk } from '../invariants/support/written-membership.ts';
 import type { Machine } from '../world/machine.ts';

@@ -3,7 +3,7 @@ import type { INVARIANT_ALIASES } from './aliases.ts';
 import { KeyLimitsCheck } from './economy/api-keys/limits.ts';
 import { KeyRevocationCheck } from './economy/api-keys/revocation.ts';
 import { RemittancesCheck } from './economy/settlement/remittances.ts';
-import { ASSERTED_NAMES, AssertedInvariant } from './support/asserted.ts';
+import { ASSERTED_NAMES, AssertedInvariant } from './asserted.ts';
 import { MemberAdmissionCheck } from './membership/admission.ts';
 import { AgentStepResultsCheck } from './agents/step-results.ts';
 import { AgentPlanExecutionCheck } from './agents/plan-execution.ts';

@@ -7,8 +7,7 @@
 import type { Machine } from '../../world/machine.ts';
 import type { OwnedPod } from '../../people/pods/owned-pod.ts';
 import type { World } from '../../world/world.ts';
-import { applicablePolicies } from '../pods/support/policies.ts';
-import { damagedUsOn } from '../pods/support/stored-data.ts';
+import { applicablePolicies } from '../support/pod-policies.ts';
 import { CLOCKS_APART_US, SECOND_US } from '../support/node-conditions.ts';
 import { sampleAttestations } from './attestations.ts';
 import { hasLostData, hasLostSyncedWrites, hadAdversary, lastFaultUs } from './history.ts';
@@ -70,7 +69,8 @@ export class FaultModel {
   hasSpared(host: Machine, pod: OwnedPod, sinceUs: number): boolean {
     const { world } = this;
     return (
-      Math.max(host.diskLostUs, damagedUsOn(host, pod), this.leftUs.get(host) ?? -1) < sinceUs &&
+      Math.max(host.diskLostUs, host.platter.damagedUs.get(pod.id) ?? -1, this.leftUs.get(host) ?? -1) <
+        sinceUs &&
       !hasLostSyncedWrites(host) &&
       host.adversary === null &&
       applicablePolicies(world, pod).every((policy) => mayStore(host, policy))

@@ -9,7 +9,7 @@ import { hasDecided, AUTHORITY_CHANGES } from '../fault-model/votes.ts';
 import { findInForce, PEERED } from '../governance/decision-logs.ts';
 import { Guarantee, type Sent } from '../support/invariant.ts';
 import { LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
-import { presentTimes } from '../trust/written-rulings.ts';
+import { presentTimes } from '../fault-model/written-rulings.ts';
 
 /** Checks the cluster records and session heartbeats that bridges send against what operators signed (R5.1-5, R5.2-4). */
 export class ClusterRecordsCheck extends Guarantee {

@@ -8,7 +8,7 @@ import { onceSettled } from '../fault-model/limits.ts';
 import { mayLackMajority } from '../fault-model/pod-hosts.ts';
 import { isSettled } from '../fault-model/settled.ts';
 import { hasConsentRoom, isDue } from '../pods/replication/expected-service.ts';
-import { allows, applicablePolicies } from '../pods/support/policies.ts';
+import { allows, applicablePolicies } from '../support/pod-policies.ts';
 import { mayBeExpired } from '../pods/support/retention-period.ts';
 import { podHostsOf } from '../pods/support/record-order.ts';
 import { canRead, hasLostChunk } from '../pods/support/stored-data.ts';

@@ -9,7 +9,7 @@ import { InternalCheck, labelOf, type Sent } from '../support/invariant.ts';
 import { isHonest, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { ceilingAppliedBy, ownLevelOf, wasVerified } from './attested-trust.ts';
 import { isAudit } from './audits.ts';
-import { ceilingKnownTo, presentTimes, writtenRulings } from './written-rulings.ts';
+import { ceilingKnownTo, presentTimes, writtenRulings } from '../fault-model/written-rulings.ts';
 
 const DEMOTED_BRIDGES = kindOf('ANNOUNCE', 13);
 

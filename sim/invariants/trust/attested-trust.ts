@@ -121,4 +121,4 @@ function mayNeedAudit({ boards, scenario, nowUs }: World, { spec, cluster }: Mac
   );
 }
 
-export { ceilingKnownTo } from './written-rulings.ts';
+export { ceilingKnownTo } from '../fault-model/written-rulings.ts';

@@ -11,7 +11,7 @@ import { isHonest, ownPeerOf } from '../support/node-conditions.ts';
 import { termAt } from '../support/written-membership.ts';
 import { writtenBy } from '../support/written-records.ts';
 import { wasVerified } from './attested-trust.ts';
-import { ceilingKnownTo, presentTimes, writtenRulings } from './written-rulings.ts';
+import { ceilingKnownTo, presentTimes, writtenRulings } from '../fault-model/written-rulings.ts';
 
 const RULE = kindOf('REQUEST', 29);
 

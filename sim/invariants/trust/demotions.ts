@@ -28,7 +28,7 @@ import {
   highestCeiling,
   presentTimes,
   writtenRulings,
-} from './written-rulings.ts';
+} from '../fault-model/written-rulings.ts';
 
 const RULE = kindOf('REQUEST', 29);
 const RULINGS_GOSSIP = kindOf('REPLICATE', 12);

@@ -5,7 +5,7 @@ import { ALWAYS } from '../fault-model/limits.ts';
 import { isEmptyChunk, trustToHold } from '../support/pod-transfers.ts';
 import { Guarantee, labelOf, type Sent } from '../support/invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
-import { highestCeiling } from './written-rulings.ts';
+import { highestCeiling } from '../fault-model/written-rulings.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 
 export class RequiredTrustCheck extends Guarantee {

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
 import { createInvariants, INVARIANTS } from '../../../sim/invariants/all.ts';
-import { ASSERTED_NAMES } from '../../../sim/invariants/support/asserted.ts';
+import { ASSERTED_NAMES } from '../../../sim/invariants/asserted.ts';
 import { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 
@@ -35,7 +35,7 @@ describe('every invariant', () => {
     let classes = 0;
     for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
       // Skip the classes that have no name of their own.
-      if (!file.endsWith('.ts') || /support.(invariant|asserted)\.ts$/.test(file)) continue;
+      if (!file.endsWith('.ts') || /(support.invariant|asserted)\.ts$/.test(file)) continue;
       const exported = (await import(new URL(file, folder).href)) as Readonly<Record<string, unknown>>;
       for (const [name, value] of Object.entries(exported)) {
         if (typeof value !== 'function' || !(value.prototype instanceof Invariant)) continue;

@@ -8,7 +8,7 @@ import { withinModel } from '../../fault-model/limits.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
-import { nameOf, homeOf } from '../support/policies.ts';
+import { nameOf, homeOf } from '../../support/pod-policies.ts';
 import type { Machine } from '../../../world/machine.ts';
 import { keyOf, isWithinNode, versionsIn } from '../support/envelopes.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';

@@ -8,7 +8,7 @@ import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Sent, type Handled } from '../../support/invariant.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 
 /** Network messages and disk writes that refer to blobs. Accelerator requests stay in memory and are excluded. */
 const NAMING: readonly Kind[] = KINDS.flatMap((entry) =>

@@ -8,7 +8,7 @@ import { withinModel, NEWS_US } from '../../fault-model/limits.ts';
 import { Guarantee, OK, type Handled } from '../../support/invariant.ts';
 import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
 import { versionsIn } from '../support/envelopes.ts';
-import { nameOf, homeOf } from '../support/policies.ts';
+import { nameOf, homeOf } from '../../support/pod-policies.ts';
 import { podHostsOf } from '../support/record-order.ts';
 import { mayBeRemoved } from '../support/removed-hosts.ts';
 

@@ -7,8 +7,8 @@ import { ALWAYS, REPAIR_US } from '../../fault-model/limits.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
-import { nameOf } from '../support/policies.ts';
-import { circleOn } from '../support/host-views.ts';
+import { nameOf } from '../../support/pod-policies.ts';
+import { circleOn } from '../../support/host-views.ts';
 import { hasSignedDeparture } from '../support/removed-hosts.ts';
 
 /** The consent on which a read relies. */

@@ -10,7 +10,7 @@ import { ALWAYS } from '../../fault-model/limits.ts';
 import { isWithinNode, versionsIn } from '../support/envelopes.ts';
 import { InternalCheck, type Sent } from '../../support/invariant.ts';
 import { copyOn, findLostFromPolicies, isSameDot, latestOf, policiesOn } from '../support/record-order.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import { mayBeVoid } from '../../fault-model/salvages.ts';
 
 /** Checks read results against the disk of the serving host (R6.1-6, R6.2-1). */

@@ -12,10 +12,10 @@ import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
 import { copyOn, isSameDot, isSeenBy } from '../support/record-order.ts';
-import { nameOf, applicablePolicies } from '../support/policies.ts';
+import { nameOf, applicablePolicies } from '../../support/pod-policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { OVERLOADED } from '../../support/constants.ts';
-import { isLeaving, knowsAlive, viewOf } from '../support/host-views.ts';
+import { isLeaving, knowsAlive, viewOf } from '../../support/host-views.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
 
 const EXPLICIT = 0;

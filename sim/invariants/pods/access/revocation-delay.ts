@@ -14,7 +14,7 @@ import { hasLostData } from '../../fault-model/history.ts';
 import { withinModel } from '../../fault-model/limits.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import { DRIFT_US } from '../../support/constants.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
 import type { Machine } from '../../../world/machine.ts';

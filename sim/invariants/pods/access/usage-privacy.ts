@@ -7,7 +7,7 @@ import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import type { Machine } from '../../../world/machine.ts';
 
 /** Errors that reveal that a pod is elsewhere or deleted. */

@@ -4,7 +4,7 @@ import type { World } from '../../../world/world.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
-import { allows, nameOf } from '../support/policies.ts';
+import { allows, nameOf } from '../../support/pod-policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { NO_ELIGIBLE_NODE } from '../../support/constants.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';

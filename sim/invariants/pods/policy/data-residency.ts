@@ -11,7 +11,7 @@ import { isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditi
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { policiesOn, copyOn } from '../support/record-order.ts';
 import { versionsIn } from '../support/envelopes.ts';
-import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
+import { nameOf, allows, applicablePolicies } from '../../support/pod-policies.ts';
 /** Time for a running node to drop a replica that a new policy forbids (R6.1-6). */
 const MOVE_US = 600_000_000;
 

@@ -7,7 +7,7 @@ import { withinModel } from '../../fault-model/limits.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { hasCopy, hasKey } from '../support/stored-data.ts';
 import { isQualified, mayBeRemoved } from '../support/removed-hosts.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import { chunksOf } from '../support/chunks.ts';
 
 /** Lost writes or a restored backup can bring back erased data. A running host must erase it again within this time. */

@@ -9,7 +9,7 @@ import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.t
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { podHostsOf } from '../support/record-order.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 
 /** The disk key of a node's list of known pod hosts. */
 const KNOWN_HOSTS = 'pods';

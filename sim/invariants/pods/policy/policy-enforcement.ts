@@ -7,7 +7,7 @@ import { ALWAYS } from '../../fault-model/limits.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
 import { InternalCheck, type Sent } from '../../support/invariant.ts';
 import { isKnown } from '../support/replica-counts.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import { versionsIn } from '../support/envelopes.ts';
 import { isEmptyChunk, trustToHold } from '../../support/pod-transfers.ts';
 import { VERIFIED } from '../../support/constants.ts';

@@ -26,7 +26,7 @@ import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { InternalCheck, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import { KEPT } from '../../support/constants.ts';
 import { isCounted, isRetired } from '../../support/host-sets.ts';
 

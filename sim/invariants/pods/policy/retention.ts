@@ -10,9 +10,9 @@ import { isWithinNode } from '../support/envelopes.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../support/record-order.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import { endOf } from '../support/retention-period.ts';
-import { circleOn, viewOf } from '../support/host-views.ts';
+import { circleOn, viewOf } from '../../support/host-views.ts';
 
 /** A healthy host erases expired data within this time. */
 const ERASED_US = 60_000_000;

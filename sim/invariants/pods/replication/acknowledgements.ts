@@ -23,12 +23,12 @@ import {
   policiesOn,
 } from '../support/record-order.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
-import { nameOf, applicablePolicies } from '../support/policies.ts';
+import { nameOf, applicablePolicies } from '../../support/pod-policies.ts';
 import { countCountedHosts } from '../support/removed-hosts.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { DRIFT_US, KEPT } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
-import { circleOn, isLeaving, knowsGone, viewOf } from '../support/host-views.ts';
+import { circleOn, isLeaving, knowsGone, viewOf } from '../../support/host-views.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { chunksOf } from '../support/chunks.ts';
 

@@ -8,7 +8,7 @@ import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { damagedUsOn } from '../support/stored-data.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import { canReachHosts, findStableHosts, type StableHosts } from './stable-hosts.ts';
 import {
   CANCELLED,

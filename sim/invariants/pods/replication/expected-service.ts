@@ -11,7 +11,7 @@ import { CLOCKS_APART_US, parameterRangesOf } from '../../support/node-condition
 import { OK } from '../../support/invariant.ts';
 import { bytesOf, isDurable, isKnown, mayFillUp, mayBePrimary } from '../support/replica-counts.ts';
 import { copyOn, isSameDot, isSeenBy, latestOf, policiesOn } from '../support/record-order.ts';
-import { allows, isHold, applicablePolicies } from '../support/policies.ts';
+import { allows, isHold, applicablePolicies } from '../../support/pod-policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { hasLostChunk, isBeyondRepair, storesIntact } from '../support/stored-data.ts';
 import type { StableHosts } from './stable-hosts.ts';

@@ -24,7 +24,7 @@ import {
 } from '../support/record-order.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
 import { versionsIn } from '../support/envelopes.ts';
-import { allows, nameOf } from '../support/policies.ts';
+import { allows, nameOf } from '../../support/pod-policies.ts';
 import { endOf } from '../support/retention-period.ts';
 
 const COPY = 'pod/';

@@ -6,7 +6,7 @@ import { ALWAYS } from '../../fault-model/limits.ts';
 import { keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { hasCopy } from '../support/stored-data.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import { UNKNOWN_OUTCOME } from '../../support/constants.ts';
 
 const INDEFINITE: readonly number[] = [UNKNOWN_OUTCOME, 12];

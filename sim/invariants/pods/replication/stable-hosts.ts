@@ -3,7 +3,7 @@ import type { World } from '../../../world/world.ts';
 import { mayLackMajority } from '../../fault-model/pod-hosts.ts';
 import { isSteady, isSettled, isInService, healthyForUs } from '../../fault-model/settled.ts';
 import { parameterRangesOf, READY } from '../../support/node-conditions.ts';
-import { isLeaving, knowsAlive, refusesRequests, viewOf } from '../support/host-views.ts';
+import { isLeaving, knowsAlive, refusesRequests, viewOf } from '../../support/host-views.ts';
 
 /** The running pod hosts of an otherwise healthy cluster. */
 export interface StableHosts {

@@ -3,7 +3,7 @@ import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { copyOn, latestOf } from '../support/record-order.ts';
 import { OWNER_SHARE } from '../support/replica-counts.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import { sizeOf } from '../support/chunks.ts';
 
 /** Checks storage limits. Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */

@@ -5,7 +5,7 @@ import { hasUnnoticedLoss } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
-import { nameOf } from '../support/policies.ts';
+import { nameOf } from '../../support/pod-policies.ts';
 import { copyOn, isSeenBy, podHostsOf } from '../support/record-order.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { partsOf, storesIntact } from '../support/stored-data.ts';

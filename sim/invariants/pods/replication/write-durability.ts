@@ -10,7 +10,7 @@ import { Guarantee, OK, type Handled, type Sent } from '../../support/invariant.
 import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
 import { copyOn, podHostsOf, policiesOn } from '../support/record-order.ts';
 import { canRead } from '../support/stored-data.ts';
-import { isHold, nameOf, homeOf } from '../support/policies.ts';
+import { isHold, nameOf, homeOf } from '../../support/pod-policies.ts';
 import { endOf, isErasedEarly, mayBeExpired } from '../support/retention-period.ts';
 import { isMemberOnDisk } from '../../support/written-membership.ts';
 

@@ -10,10 +10,10 @@ import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { isCovered, OK } from '../../support/invariant.ts';
 import { copyOn, isSameDot } from './record-order.ts';
 import { canRead, isBeyondRepair, stores } from './stored-data.ts';
-import { allows, applicablePolicies, isHold } from './policies.ts';
+import { allows, applicablePolicies, isHold } from '../../support/pod-policies.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
-import { knowsAlive, viewOf } from './host-views.ts';
+import { knowsAlive, viewOf } from '../../support/host-views.ts';
 import { sizeOf } from './chunks.ts';
 
 const FEW_VERSIONS = 4;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { explainFailure } from '../../../../sim/fuzz/explanation/explanation.ts';
 import { runAndExplain, runSeed } from '../../../../sim/fuzz/fuzz.ts';
 import { findChecker } from '../../../../sim/checks/checker-first.ts';
-import { AssertedInvariant } from '../../../../sim/invariants/support/asserted.ts';
+import { AssertedInvariant } from '../../../../sim/invariants/asserted.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import type { Watcher } from '../../../../sim/world/watcher.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';

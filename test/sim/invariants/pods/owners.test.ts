@@ -13,7 +13,7 @@ import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { ALWAYS_CONSENTING, podScenario } from '../../support/pod-scenario.ts';
-import { viewOf } from '../../../../sim/invariants/pods/support/host-views.ts';
+import { viewOf } from '../../../../sim/invariants/support/host-views.ts';
 
 const FRONT = 0;
 const HOST = 1;

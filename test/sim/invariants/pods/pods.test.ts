@@ -30,7 +30,7 @@ import type { ResolvedPods } from '../../../../sim/scenario/pods/resolved-pods.t
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { ALWAYS_CONSENTING, HOME, podScenario } from '../../support/pod-scenario.ts';
-import { viewOf } from '../../../../sim/invariants/pods/support/host-views.ts';
+import { viewOf } from '../../../../sim/invariants/support/host-views.ts';
 
 const FRONT = 0;
 const HOST_1 = 1;

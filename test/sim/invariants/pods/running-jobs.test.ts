@@ -11,7 +11,7 @@ import { RunningJobsCheck } from '../../../../sim/invariants/pods/access/running
 import { DAY_US } from '../../../../sim/invariants/support/constants.ts';
 import type { ConsentFlow } from '../../../../sim/people/consent/consent-flow.ts';
 import type { World } from '../../../../sim/world/world.ts';
-import { hostViews } from '../../../../sim/invariants/pods/support/host-views.ts';
+import { hostViews } from '../../../../sim/invariants/support/host-views.ts';
 
 const HOST = 1;
 const WORKER = 6;

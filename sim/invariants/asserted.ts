@@ -1,9 +1,9 @@
-import { ASSERTED_INVARIANTS, type AssertedName } from '../../../core/kernel/check.ts';
-import type { Lineage } from '../../checks/lineage.ts';
-import type { Machine } from '../../world/machine.ts';
-import type { World } from '../../world/world.ts';
-import { ALWAYS } from '../fault-model/limits.ts';
-import { InternalCheck } from './invariant.ts';
+import { ASSERTED_INVARIANTS, type AssertedName } from '../../core/kernel/check.ts';
+import type { Lineage } from '../checks/lineage.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import { ALWAYS } from './fault-model/limits.ts';
+import { InternalCheck } from './support/invariant.ts';
 
 export const ASSERTED_NAMES = Object.keys(ASSERTED_INVARIANTS) as AssertedName[];
 

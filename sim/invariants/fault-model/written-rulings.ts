@@ -1,7 +1,7 @@
 import type { Ruling } from '../../../core/rulings/ruling.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadWrongClock } from '../fault-model/history.ts';
+import { hadWrongClock } from './history.ts';
 import { SKEW_US, VERIFIED } from '../support/constants.ts';
 import { flatMap } from '../support/lists.ts';
 import { LATE_US, ownPeerOf } from '../support/node-conditions.ts';

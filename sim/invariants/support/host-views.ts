@@ -1,11 +1,11 @@
 /** What each node has been told about the pod hosts since its boot, according to its messages and notes. */
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import * as kinds from '../../../../core/schema/kinds.ts';
-import type { Leased } from '../../../../core/schema/pod-records.ts';
-import type { Machine } from '../../../world/machine.ts';
-import type { World } from '../../../world/world.ts';
-import { parameterRangesOf } from '../../support/node-conditions.ts';
-import { affiliationOnDisk } from '../../support/written-membership.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
+import type { Leased } from '../../../core/schema/pod-records.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { parameterRangesOf } from './node-conditions.ts';
+import { affiliationOnDisk } from './written-membership.ts';
 
 /** A node's view of one pod host. Times are on the node's monotonic clock. */
 class HostView {

@@ -1,8 +1,8 @@
-import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
-import type { World } from '../../../world/world.ts';
-import { isCovered } from '../../support/invariant.ts';
-import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
-import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
+import type { OwnedPod, OwnedPolicy } from '../../people/pods/owned-pod.ts';
+import type { World } from '../../world/world.ts';
+import { isCovered } from './invariant.ts';
+import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from './constants.ts';
+import { CLOCKS_APART_US } from './node-conditions.ts';
 
 /**
  * Returns the policies that nodes may act on: the last policy confirmed to the owner, any policy requested since, and
