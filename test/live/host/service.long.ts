@@ -168,7 +168,13 @@ describe('node status in a cluster that fails its members', function () {
     await follow(town, problem);
     const { remedy } = await reports(paris, /unconfirmed decision/);
     await run(town, 'propose', 'Confirm', '--confirm', /--confirm (\d+)/.exec(remedy)![1]);
-    await isHealthy(paris);
+    // The ids are random. Of two pod hosts, only the one with the lower id keeps a majority alone.
+    await eventually('a majority', async () => {
+      const problems = await problemsAt(paris);
+      if (problems.some((one) => one.remedy.endsWith('node reset-majority DIR')))
+        await must('node', 'reset-majority', paris.folder, '--yes');
+      expect(problems, JSON.stringify(problems)).to.have.length(0);
+    });
   });
 });
 
