@@ -203,7 +203,9 @@ function unmetByPodHosts(world: World, machines: readonly Machine[]): string[] {
     if (write === null || pod.deletedUs < Infinity || mayBeExpired(world, pod)) return [];
     if (mayLackPolicies(world, world.podOwners.clusterOf(pod.owner), members)) return [];
     const copies = countCopies(world, members, pod, write);
-    // With no holder left, repair is impossible. `writes-survive` checks whether the loss was acceptable.
+    // With no intact replica left, repair is impossible. `writes-survive` checks whether the loss was acceptable.
+    const key = `pod/${pod.id}`;
+    if (world.machines.every(({ platter }) => !platter.records.has(key) || platter.isRotten(key))) return [];
     if (copies === null || copies.holders === 0 || copies.holders >= copies.least) return [];
     return [`pod ${pod.name} has ${copies.holders} replicas on running hosts, expected ${copies.least}`];
   });

@@ -65,9 +65,8 @@ export class KeyLimitsCheck extends InternalCheck {
         isAlive(world, gateway, peer) &&
         (disks?.some(({ host }) => host === ownPeerOf(world, gateway, peer)) ?? true),
     );
-    // Half of the hosts are enough if the other half has come back with new disks. While all hosts are leaving, none counts.
-    const isHalfEnough = 2 * counted.filter((one) => hasLostData(one)).length >= counted.length;
-    if (holders.length < Math.max(1, stored) || 2 * stored + Number(isHalfEnough) <= counted.length)
+    const lacking = counted.filter((one) => !holders.includes(one));
+    if (holders.length < Math.max(1, stored) || (lacking.length > 0 && 2 * lacking.length >= counted.length))
       this.violate(
         world,
         `${gateway.spec.name} confirms a revocation that is on only ${holders.length} disks`,
