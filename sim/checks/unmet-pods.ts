@@ -351,10 +351,11 @@ function hasMixedEncryption({ policies }: OwnedPod): boolean {
   return new Set(policies.map(({ document }) => document.terms.policy.encryptionRequired)).size > 1;
 }
 
-/** Returns true if no holder has some version's key or an intact chunk. It cannot be handed over, so no replica is dropped. */
+/** Returns true if no holder has an intact record, key or chunk. It cannot be handed over, so no replica is dropped. */
 function isLost(world: World, holders: readonly Machine[], pod: OwnedPod): boolean {
   const { id } = pod;
-  if (isBeyondRepair(world, pod, holders)) return true;
+  const isCorrupt = holders.length > 0 && holders.every(({ platter }) => platter.isRotten(`pod/${id}`));
+  if (isCorrupt || isBeyondRepair(world, pod, holders)) return true;
   const isKept = (keyId: number): boolean =>
     keyId === 0 || holders.some(({ platter }) => platter.keys.has(keyId));
   return holders.some((host) => copyOn(host, id)?.versions.some(({ content }) => !isKept(content.keyId)));
