@@ -1,6 +1,6 @@
 /**
  * With boards, operators attest. Removing them voids the attestations of the nodes that no other operator has attested.
- * A new operator's count only where the vote is known.
+ * A node accepts a new operator's attestations only once it knows of the vote.
  * Attestations also expire if a fault delays their renewal, and a node that joined later loses them with its disk.
  */
 import type { Machine } from '../../world/machine.ts';
