@@ -56,7 +56,6 @@ function cpuSecondsOf(pid: number): number {
 interface Acknowledged {
   readonly policy: PodPolicy;
   readonly seed: number;
-  readonly vector: Vector;
 }
 
 describe(`three live hosts with ${MB} MB in ${POD_COUNT} pods`, function () {
@@ -135,6 +134,18 @@ describe(`three live hosts with ${MB} MB in ${POD_COUNT} pods`, function () {
     say(`${verb} ${items.length}`);
   }
 
+  /** If a primary was killed, two hosts may have applied one write. Only the vector of a read covers both copies. */
+  function readContext(number: number): Promise<Vector> {
+    return eventually(
+      `a current read of pod ${number}`,
+      async () => {
+        const { vector, mayBeStale } = await clients[number % clients.length].pods.look(number);
+        return !mayBeStale && vector;
+      },
+      WAIT_MS,
+    );
+  }
+
   /** Every fourth pod is encrypted, including the largest. Like a user, it repeats a write that may succeed later. */
   async function write(number: number, onProgress = (_: TransferProgress): void => undefined): Promise<void> {
     const { pods } = clients[number % clients.length];
@@ -142,11 +153,12 @@ describe(`three live hosts with ${MB} MB in ${POD_COUNT} pods`, function () {
     const terms = { ...AT_HOME, encryptionRequired: number % 4 === 1 };
     const policy = before?.policy ?? pods.signPolicy(number, 1, 'eu/fr', terms);
     const seed = (before?.seed ?? 0) + number;
-    const options = { context: before?.vector ?? [], file: { name: `file ${seed}` }, onProgress };
+    const context = before === undefined ? [] : await readContext(number);
+    const options = { context, file: { name: `file ${seed}` }, onProgress };
     for (const endMs = Date.now() + WAIT_MS; ; retries++, await sleep(500))
       try {
-        const { vector } = await pods.upload(policy, seededBytes(seed, sizeOf(number)), options);
-        return void files.set(number, { policy, seed, vector });
+        await pods.upload(policy, seededBytes(seed, sizeOf(number)), options);
+        return void files.set(number, { policy, seed });
       } catch (error) {
         const isTransient =
           error instanceof GatewayRefused &&

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { POD_READ } from '../../../../core/schema/kinds.ts';
+import { POD_COPY, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { PodWritten } from '../../../../core/schema/pod-records.ts';
 import { contextAfterRead, type Version } from '../../../../core/schema/pod-version.ts';
 import {
@@ -19,6 +19,26 @@ import { SECOND_US } from '../../../support/rig.ts';
 const hashesOf = (versions: readonly Version[]): string[] => versions.map(({ content }) => content.hash);
 
 describe('a repeated write', () => {
+  for (const [source, expected] of [
+    ['a read', ['B']],
+    ['its reply', ['A-0', 'B']],
+  ])
+    it(`that two hosts applied leaves ${expected.length} versions when it is overwritten with the vector of ${source}`, () => {
+      const { rig, ann, home } = startHosts(['eu/fr', 'eu/fr', 'eu/fr']);
+      const first = new Upload(ann, home, fileOf('A', 1));
+      rig.drops = ({ kind }) => kind === POD_COPY;
+      first.run();
+      const [primary] = holdersOf(rig, ann.podId());
+      rig.crash(primary);
+      rig.drops = () => false;
+      const { vector } = first.run(null, 10 * SECOND_US)!.body as PodWritten;
+      restart(rig, primary);
+      rig.advance(30 * SECOND_US);
+      const read = contextAfterRead(rig.cast, foundIn(look(ann)).copy.versions, false);
+      ann.write(home, 'B', source === 'a read' ? read : vector);
+      expect(download(ann).flat()).to.have.members(expected);
+    });
+
   for (const legalHold of [false, true])
     it(`is reported as superseded only after a later write replaces it${legalHold ? ', under a legal hold' : ''}`, () => {
       const { ann, home } = startHosts(['eu/fr', 'eu/fr'], { retention: { maxDays: null, legalHold } });
