@@ -1,6 +1,17 @@
 /** A pod host's state for unfinished uploads, pulls of replicas, and verification. */
 import { replyAddressShape } from '../../base/reply-address.ts';
-import { flag, integer, list, optional, record, ref, shared, text, type Of } from '../../kernel/shape.ts';
+import {
+  flag,
+  integer,
+  list,
+  optional,
+  peer,
+  record,
+  ref,
+  shared,
+  text,
+  type Of,
+} from '../../kernel/shape.ts';
 import { chunkHash, MAX_UPLOADS } from '../../schema/pod-chunks.ts';
 import { MAX_KNOWN_HOSTS, podCopyBody } from '../../schema/pod-records.ts';
 import { podId } from '../../schema/pod-terms.ts';
@@ -44,6 +55,8 @@ export type Staged = Of<typeof stagedShape>;
 export const pullShape = record({
   pod: podId,
   source: replyAddressShape,
+  /** The host that is asked for the chunks: the source, or a nearer holder. */
+  supplier: peer,
   replica: shared(podCopyBody),
   /** The chunks that have not arrived, and those of them that have been requested. */
   missing: list(chunkNameShape, MAX_POD_CHUNKS),

@@ -1,6 +1,6 @@
 import type { Now } from '../../kernel/time.ts';
 import type { Payload } from '../../kernel/payload.ts';
-import { POD_WRITE } from '../../schema/kinds.ts';
+import { POD_READ, POD_WRITE } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { compilePolicy, isDurablePlace } from '../../schema/location-policy.ts';
 import { NO_ELIGIBLE_NODE, NOT_READY, TRUST_TOO_LOW } from '../../schema/outcomes.ts';
@@ -15,7 +15,9 @@ import {
   rankHosts,
   type PlacementHost,
 } from '../base/placement.ts';
-import type { PeerHosts } from '../base/state.ts';
+import { BULK_BYTES, isRemote, nearestFirst } from '../base/distance.ts';
+import { bytesOf, knowsChunks, type PeerHosts } from '../base/state.ts';
+import type { PodRead } from '../../schema/pod-records.ts';
 import { because } from '../../wording/reason.ts';
 
 /** Returns the hosts to try, in order. A write goes only to hosts that its policy allows (R6.1-3). */
@@ -29,10 +31,40 @@ export function candidatesFor(
   const places = placesOfPeerHosts(node, peerHosts, now).filter(({ peer }) => isAlive(node, peer));
   if (node.pods !== null && node.podClient !== null) places.push(ownPlace(node, now));
   const ranked = rankHosts(node, pod, places);
+  if (kind === POD_READ && ranked.length > 1 && mayReadNearby(node, body)) {
+    const nearest = nearestHolder(node, peerHosts, pod, ranked);
+    return [nearest, ...ranked.filter((place) => place !== nearest)];
+  }
   if (kind !== POD_WRITE) return ranked;
   const { homeRegion, policy } = body.policy.terms;
   const rule = compilePolicy(homeRegion, policy);
   return ranked.filter((place) => mayHold(rule, place) && mayBePrimary(rule, place));
+}
+
+/**
+ * Every host compares versions with the others before a read, and refuses if it is behind (R6.1-8). So a read may start
+ * at any host, provided that it has time to try another, and that its reply can be marked as possibly stale.
+ */
+function mayReadNearby({ config }: Node, { options, timeLeftUs }: PodRead): boolean {
+  return Boolean(options) && timeLeftUs > 2 * config.parameters.podSilenceUs;
+}
+
+/** Returns this node if it holds a large replica, and otherwise the nearest of the hosts that probably hold one. */
+function nearestHolder(
+  node: Node,
+  peerHosts: PeerHosts,
+  pod: string,
+  ranked: readonly PlacementHost[],
+): PlacementHost {
+  const [primary] = ranked;
+  const own = ranked.find(({ peer }) => peer === node.self);
+  const ownBytes = bytesOf(node.pods?.entries.get(pod)?.copy ?? null);
+  if (own !== undefined && ownBytes > 0) return ownBytes > BULK_BYTES ? own : primary;
+  if (!isRemote(node, primary.peer)) return primary;
+  const others = ranked
+    .slice(1, node.config.parameters.podCopies)
+    .filter(({ peer }) => knowsChunks(peerHosts, peer));
+  return nearestFirst(node, [primary, ...others])[0];
 }
 
 /** Explains why there is no candidate. The error is retryable if a suitable host may still respond. */

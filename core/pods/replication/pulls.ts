@@ -13,11 +13,13 @@ import { POD_CHUNK_WANTED } from '../../schema/kinds.ts';
 import type { PodCopied } from '../../schema/pod-records.ts';
 import { totalBytesOf } from '../../schema/pod-version.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { BULK_BYTES } from '../base/distance.ts';
 import { countSpace } from '../base/space.ts';
 import { addArrived, changeStaged } from '../base/staging.ts';
 import type { PodEntry, PodHost } from '../base/state.ts';
 import type { Pull } from '../base/transfer-state.ts';
 import type { Node, Step } from '../node.ts';
+import { nearestSupplier } from './routes.ts';
 
 /** Further replicas wait for their next offer, unless their owner is waiting. */
 const MAX_PULLS = 256;
@@ -36,6 +38,16 @@ export function isAwaited({ byWallUs }: PodCopied, now: Now): boolean {
 /** Returns true if this host has stored a pulled chunk lately, so that the senders should not replace it. */
 export function isPulling({ config }: Node, { pulledUs }: PodHost, now: Now): boolean {
   return pulledUs > 0 && 2 * (now.monoUs - pulledUs) < config.parameters.podRepairAfterUs;
+}
+
+/** Returns true if an owner's write waits only for bytes that are on their way, which may take long on a slow link. */
+export function awaitsNetwork(
+  { pulls, pausedUntilUs }: PodHost,
+  { pod, storing }: PodEntry,
+  now: Now,
+): boolean {
+  const pull = pulls.get(pod);
+  return pull?.silences === 0 && isAwaited(pull.replica, now) && storing === 0 && now.monoUs >= pausedUntilUs;
 }
 
 export function isPaused({ pausedUntilUs }: PodHost, now: Now, replica: PodCopied): boolean {
@@ -59,11 +71,17 @@ export function startPull({ node, now }: Step, pods: PodHost, entry: PodEntry, t
   const isSameSource = open?.source.to === source.to;
   if (open === undefined && pods.pulls.size >= MAX_PULLS && !isUrgent) return;
   if (open?.silences === 0 && !isSameSource && (!isUrgent || isAwaited(open.replica, now))) return;
-  const fresh = { asked: [], dueUs: NEVER_US, silences: 0, timeouts: 0 };
+  // While an owner waits, only the source has the chunks.
+  const isDirect = isUrgent || totalBytesOf(missing) <= BULK_BYTES;
+  const supplier = isDirect
+    ? source.to
+    : nearestSupplier(node, pods, entry, now, source.to, replica.listing!.versions);
+  const fresh = { supplier, asked: [], dueUs: NEVER_US, silences: 0, timeouts: 0 };
   const pull: Pull = { ...(isSameSource ? open : fresh), pod: entry.pod, source, replica, missing };
   pull.asked = pull.asked.filter((asked) => missing.some(({ hash }) => hash === asked.hash));
   // A source does not send a damaged chunk. Its timeouts say nothing about the link once it has repaired its replica.
   if (open?.replica.revision !== replica.revision) pull.timeouts = 0;
+  if (isUrgent) returnToSource(pull);
   pods.pulls.set(entry.pod, pull);
 
   const pulled = entry.staged?.pulled ?? [];
@@ -73,6 +91,12 @@ export function startPull({ node, now }: Step, pods: PodHost, entry: PodEntry, t
   staged.pulledUntilUs = now.monoUs + node.config.parameters.podUploadUs;
   staged.reservedBytes = Math.max(0, addedBytes);
   countSpace(pods, entry);
+}
+
+/** Gives up on a nearer holder, so that the missing chunks are requested from the host that offered them. */
+export function returnToSource(pull: Pull): void {
+  if (pull.supplier !== pull.source.to) pull.asked = [];
+  pull.supplier = pull.source.to;
 }
 
 /** Stages a chunk that has arrived. The caller must save the entry. */
@@ -130,7 +154,7 @@ export function proceedPulls(step: Step, pods: PodHost): void {
     for (const chunk of isPaused(pods, now, pull.replica) ? [] : pull.missing) {
       if (bytes > 0 && !hasRoom()) break;
       if (pull.asked.some(({ hash }) => hash === chunk.hash)) continue;
-      send(step, POD_CHUNK_WANTED, pull.source.to, { pod: pull.pod, hash: chunk.hash });
+      send(step, POD_CHUNK_WANTED, pull.supplier, { pod: pull.pod, hash: chunk.hash });
       pull.asked.push(chunk);
       bytes = bytes + chunk.sizeBytes;
       count = count + 1;
@@ -146,6 +170,7 @@ function expirePull({ node, now }: Step, pods: PodHost, pull: Pull): void {
     pull.asked = [];
     pull.silences++;
     pull.timeouts++;
+    returnToSource(pull);
   }
   if (pull.silences >= MAX_SILENCES || memberStateOf(node, pull.source.to) === DEAD)
     suspendPull(pods, pods.entries.get(pull.pod)!);

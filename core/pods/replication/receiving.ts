@@ -55,7 +55,17 @@ import {
   save,
 } from '../metadata/metadata.ts';
 import type { Node, Step } from '../node.ts';
-import { isAwaited, isPaused, isPulling, proceedPulls, startPull, suspendPull, takeChunk } from './pulls.ts';
+import {
+  awaitsNetwork,
+  isAwaited,
+  isPaused,
+  isPulling,
+  proceedPulls,
+  returnToSource,
+  startPull,
+  suspendPull,
+  takeChunk,
+} from './pulls.ts';
 import { sendReplica } from './replication.ts';
 import { answerOffer, type Offered } from './replies.ts';
 import { verifyFor } from './verification.ts';
@@ -124,11 +134,13 @@ export function onPodChunk(step: Step, pods: PodHost, envelope: Envelope<typeof 
   const { pod, hash, chunk } = envelope.body;
   const pull = pods.pulls.get(pod);
   const wanted = pull?.missing.find((one) => one.hash === hash);
-  if (pull?.source.to !== envelope.from || wanted === undefined) return countRefusal(node, REFUSAL_LATE);
+  if (pull?.supplier !== envelope.from || wanted === undefined) return countRefusal(node, REFUSAL_LATE);
   const entry = pods.entries.get(pod)!;
   // The driver has verified the bytes against the chunk's own hash. Check that it is the chunk that was requested.
   const isRight = chunk?.hash === hash && chunk.sizeBytes === wanted.sizeBytes;
-  if (!isRight || !mayKeep(node, pods, entry, now, isAwaited(pull.replica, now))) suspendPull(pods, entry);
+  if (!isRight && pull.supplier !== pull.source.to) returnToSource(pull);
+  else if (!isRight || !mayKeep(node, pods, entry, now, isAwaited(pull.replica, now)))
+    suspendPull(pods, entry);
   else {
     takeChunk(step, pods, entry, pull, wanted);
     if (pull.missing.length === 0) acceptReplica(step, pods, pull.source, pull.replica);
@@ -165,7 +177,7 @@ function acceptReplica(step: Step, pods: PodHost, source: ReplyAddress, replica:
       missing,
       addedBytes: bytesOf(joined) - bytesOf(entry.wanted),
     });
-    if (isPulling(node, pods, now)) answerOffer(step, offered, PULLING);
+    if (isPulling(node, pods, now) || awaitsNetwork(pods, entry, now)) answerOffer(step, offered, PULLING);
     return;
   }
 

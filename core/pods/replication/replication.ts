@@ -47,7 +47,9 @@ import {
   type PodHost,
 } from '../base/state.ts';
 import { CHUNK_BYTES, chunksOf, isChunked } from '../../schema/pod-version.ts';
+import { nearestFirst } from '../base/distance.ts';
 import { noteMovedBytes } from './handover.ts';
+import { awaitsTurn, sendsInTurn } from './routes.ts';
 
 /** Retry interval for an unacknowledged replica or offer. */
 const RESEND_US = 1_000_000;
@@ -74,6 +76,8 @@ export function pushEntry(
   // Hosts that can make a write durable come first, even if suspected, because only they can complete the write.
   const priorityOf = (place: PlacementHost): number =>
     2 * Number(canBeSecondReplica(rule, place, rule.needsKey === true)) + Number(isTrusted(place));
+  const byPriority = (left: PlacementHost, right: PlacementHost): number =>
+    priorityOf(right) - priorityOf(left);
   const isUsed = pods.works.entries().some(({ pod, what }) => pod === entry.pod && what === READING);
   const targets =
     byWallUs === 0
@@ -83,13 +87,19 @@ export function pushEntry(
         ).filter(isAway)
       : eligibleHosts(node, pods.peerHosts, now, entry.pod, rule)
           .filter(isAway)
-          .sort((left, right) => priorityOf(right) - priorityOf(left))
+          .sort(byPriority)
           .slice(0, node.config.parameters.podCopies - 1);
   // Retry rarely to a host that is not accepting the pod, unless a write is waiting or no other host can take a
   // receipt.
   const isUrgent = byWallUs > 0 || (isUsed && !targets.some(isTrusted));
   const ready = byWallUs > 0 || isUsed ? targets : targets.filter(({ peer }) => !isBusy(pods, peer));
-  if (entry.copy !== null) pushReplica(step, pods, entry, ready, byWallUs, isUrgent);
+  const isInTurn = !isUsed && sendsInTurn(node, entry);
+  const ordered = isInTurn ? nearestFirst(node, ready).sort(byPriority) : ready;
+  for (const [i, place] of ordered.entries()) {
+    if (entry.copy === null || (isInTurn && awaitsTurn(node, entry, now, place.peer, ordered.slice(0, i))))
+      continue;
+    pushReplica(step, pods, entry, place, byWallUs, isUrgent);
+  }
   pushKeys(step, pods, entry, ready, byWallUs);
 }
 
@@ -97,28 +107,26 @@ function pushReplica(
   step: Step,
   pods: PodHost,
   entry: PodEntry,
-  targets: readonly PlacementHost[],
+  place: PlacementHost,
   byWallUs: number,
   isUrgent: boolean,
 ): void {
   const { node, now } = step;
-  for (const place of targets) {
-    const { peer } = place;
-    const other = entry.others.get(peer);
-    if (other?.print === entry.print) Object.assign(other, { revision: entry.revision, idleUs: 0 });
-    const isConfirmed = other !== undefined && other.revision >= entry.revision;
-    // An inventory reports a lost or dropped replica. A host without one must be asked periodically.
-    if (isConfirmed && (byWallUs > 0 || knowsChunks(pods.peerHosts, peer))) continue;
-    const isResting = isConfirmed || (!isUrgent && isIdle(node, entry, now, peer));
-    const restUs = isResting ? node.config.parameters.podRepairAfterUs : RESEND_US;
-    if (other !== undefined && now.monoUs - other.toldUs < restUs) continue;
-    if (!mayOffer(node, pods, entry, now, place, byWallUs)) continue;
-    const known = other ?? createReplicaPeer();
-    const idleUs = isConfirmed || awaitsEncryption(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
-    entry.others.set(peer, { ...known, toldUs: now.monoUs, idleUs });
-    if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(step, pods, entry, peer, byWallUs);
-    else sendOffer(step, pods, entry, peer);
-  }
+  const { peer } = place;
+  const other = entry.others.get(peer);
+  if (other?.print === entry.print) Object.assign(other, { revision: entry.revision, idleUs: 0 });
+  const isConfirmed = other !== undefined && other.revision >= entry.revision;
+  // An inventory reports a lost or dropped replica. A host without one must be asked periodically.
+  if (isConfirmed && (byWallUs > 0 || knowsChunks(pods.peerHosts, peer))) return;
+  const isResting = isConfirmed || (!isUrgent && isIdle(node, entry, now, peer));
+  const restUs = isResting ? node.config.parameters.podRepairAfterUs : RESEND_US;
+  if (other !== undefined && now.monoUs - other.toldUs < restUs) return;
+  if (!mayOffer(node, pods, entry, now, place, byWallUs)) return;
+  const known = other ?? createReplicaPeer();
+  const idleUs = isConfirmed || awaitsEncryption(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
+  entry.others.set(peer, { ...known, toldUs: now.monoUs, idleUs });
+  if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(step, pods, entry, peer, byWallUs);
+  else sendOffer(step, pods, entry, peer);
 }
 
 /** Returns the flag with which this host asks another to verify its replica; see surplus.ts. */
