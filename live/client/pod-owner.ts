@@ -204,9 +204,12 @@ export class PodOwner {
     return this.places.of(this.calls.pathOf(number));
   }
 
-  /** Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no pod host responds. */
-  pods(): Promise<KnownPod[]> {
-    return this.places.pods(this.calls.cipher);
+  /**
+   * Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no pod host responds.
+   * @param onSilence receives the name of each host that did not send its whole list
+   */
+  pods(onSilence?: (host: string) => void): Promise<KnownPod[]> {
+    return this.places.pods(this.calls.cipher, onSilence);
   }
 
   /**

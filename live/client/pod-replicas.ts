@@ -72,13 +72,14 @@ export class PodReplicas {
   }
 
   /** Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no host responds. */
-  async pods(cipher: DetailsCipher): Promise<KnownPod[]> {
+  async pods(cipher: DetailsCipher, onSilence?: (host: string) => void): Promise<KnownPod[]> {
     const latest = new Map<number, NonNullable<PodListEntry['versions']>[number]>();
     const known = new Map<number, KnownPod>();
     const unlisted = new Set<number>();
     let haveAllAnswered = true;
     for (let from = 0; from < Infinity;) {
       const said = await this.askHosts<PodPage>(`/v1/pods/${this.identity.id}?from=${from}`);
+      for (const { host, told } of said) if (told === null) onSilence?.(host);
       const pages = said.flatMap(({ told }) => told ?? []);
       if (pages.length === 0) throw GatewayRefused.definitely('NO_POD_HOST', 'no pod host answers');
       haveAllAnswered &&= pages.length === said.length;
