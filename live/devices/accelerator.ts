@@ -103,8 +103,8 @@ export class Accelerator implements Backend {
     if (!Number.isSafeInteger(cpuThreads) || cpuThreads < 1)
       throw new AcceleratorError('BAD_REQUEST', `cpuThreads is an integer of 1 or more, found ${cpuThreads}`);
     const url = options.workerUrl ?? findProgram('devices/accelerator-worker');
-    const { promptCacheBytes = 1e9, device, contextLimit, kvCacheBytes } = options;
-    const limits = { tokenizerLimits, promptCacheBytes, contextLimit, kvCacheBytes };
+    const { promptCacheBytes = 1e9, device, contextLimit, kvCacheBytes, kvCacheSlots } = options;
+    const limits = { tokenizerLimits, promptCacheBytes, contextLimit, kvCacheBytes, kvCacheSlots };
     const worker = startWorker(url, { provider, cpuThreads, device, ...limits });
     await waitUntilReady(worker);
     const accelerator = new Accelerator(worker, provider);

@@ -5,7 +5,7 @@ import { cpus } from 'node:os';
 import { basename } from 'node:path';
 import { median } from '../../core/kernel/quantile.ts';
 import { trialIds } from '../inference/batcher.ts';
-import { centre, tryLanguageModel } from '../inference/decoder-trials.ts';
+import { tryLanguageModel } from '../inference/decoder-trials.ts';
 import { DEFAULT_TOKENIZER_LIMITS } from '../inference/isolated-tokenizer.ts';
 import { LanguageModel } from '../inference/language-model.ts';
 import { loadFolder } from '../inference/load-folder.ts';
@@ -100,7 +100,7 @@ async function compareShapes({
 }: LanguageModel): Promise<number> {
   const ids = trialIds(Math.min(pieceTokens + 8, description.contextTokens));
   const inPieces = await tryLanguageModel(decoder, ids, pieceTokens);
-  const difference = relativeError(centre(inPieces), centre(await tryLanguageModel(decoder, ids, 1)));
+  const difference = relativeError(inPieces, await tryLanguageModel(decoder, ids, 1));
   if (difference <= MAX_DIFFERENCE) return difference;
   throw new UnsupportedModel(
     `the output changes by ${(difference * 100).toFixed(1)}% if a prompt is read token by token; use another export or provider`,

@@ -65,7 +65,7 @@ export function liveConfigOf(
     ...(compute?.promptCache !== undefined && { promptCacheBytes: compute.promptCache }),
     ...(compute?.device !== undefined && { device: compute.device }),
     ...(compute?.contextLimit !== undefined && { contextLimit: compute.contextLimit }),
-    ...(compute?.kvCache !== undefined && { kvCacheBytes: compute.kvCache }),
+    ...(compute?.kvCache !== undefined && { kvCacheBytes: compute.kvCache, kvCacheSlots: compute.slots }),
     models,
     ...(upstreams.length > 0 && { upstreams }),
     roster: keys.map(([{ id, publicKey }, label]) => ({ id, name: label, cluster, publicKey })),

@@ -4,7 +4,7 @@ import type { Decoder } from './decoder.ts';
 import { UnsupportedModel, exportCommand } from './model.ts';
 import type { Padding } from './transformer-graph.ts';
 
-/** Feeds all but the last token as a prompt, and the last as a decoding step. Returns the logits after both. */
+/** Feeds all but the last token as a prompt, and the last as a decoding step. Returns the centred logits after both. */
 export async function tryLanguageModel(
   decoder: Decoder,
   ids: Int32Array,
@@ -24,9 +24,9 @@ export async function tryLanguageModel(
     for (const piece of graph.splitPrompt(ids.subarray(0, -1), pieceTokens))
       [afterPrompt] = await decoder.append([{ sequence, ids: piece }]);
     const [afterStep] = await decoder.append([{ sequence, ids: ids.subarray(-1) }]);
-    const logits = Float32Array.from([...afterPrompt, ...afterStep]);
+    const logits = Float32Array.from([...centre(afterPrompt), ...centre(afterStep)]);
     if (logits.some(Number.isNaN)) throw new Error('the logits are not numbers');
-    return logits.map((logit) => (isMasked(logit) ? 0 : logit));
+    return logits;
   } finally {
     sequence.free();
   }
@@ -54,10 +54,10 @@ async function tryBatch(decoder: Decoder, inputs: Int32Array[], padding: Padding
 }
 
 /** Removes the logits' common offset, which would hide an error. */
-export function centre(logits: Float32Array): Float32Array {
+function centre(logits: Float32Array): Float32Array {
   const used = logits.filter((logit) => !isMasked(logit));
   const mean = used.reduce((sum, logit) => sum + logit, 0) / used.length;
-  return used.map((logit) => logit - mean);
+  return logits.map((logit) => (isMasked(logit) ? 0 : logit - mean));
 }
 
 /** Some models mask unused tokens with the lowest float, which would dominate a comparison. */

@@ -18,6 +18,8 @@ import type { Padding } from './transformer-graph.ts';
 /** Prefill chunk sizes, which bound the logits and let jobs interleave. Some GPUs are correct only with the smaller. */
 export const PIECE_TOKENS = [64, 16] as const;
 const ASSUMED_CONTEXT_TOKENS = 2_048;
+/** Enough for `<think>` and line breaks, even at one token per character. */
+const REASONING_TAG_TOKENS = 10;
 
 export interface LanguageModelParts extends ComputeOptions {
   readonly folder: string;
@@ -40,6 +42,8 @@ export class LanguageModel implements LoadedModel {
   readonly #batcher: Batcher<Step, Float32Array>;
   readonly #prompts: PromptCache<SavedCache>;
   readonly #budget: CacheBudget;
+  /** One slot's share of the memory for KV caches. */
+  readonly #slotTokens: number;
 
   constructor(parts: LanguageModelParts) {
     const { folder, config, vocabulary, pieceTokens, decoder, padding } = parts;
@@ -75,7 +79,7 @@ export class LanguageModel implements LoadedModel {
       notes.push(
         `Prompts are fed ${pieceTokens} tokens at a time, because this GPU computes longer pieces wrongly.`,
       );
-    const { contextLimit = Infinity, kvCacheBytes = Infinity } = parts;
+    const { contextLimit = Infinity, kvCacheBytes = Infinity, kvCacheSlots = 1 } = parts;
     const tokenBytes = decoder.graph.cacheBytesPerToken * decoder.cacheCopies;
     const cacheTokens = Math.floor(kvCacheBytes / tokenBytes);
     if (cacheTokens < 2)
@@ -86,6 +90,11 @@ export class LanguageModel implements LoadedModel {
     const contextTokens = Math.min(positions ?? ASSUMED_CONTEXT_TOKENS, contextLimit, cacheTokens);
     if (contextTokens === cacheTokens)
       notes.push(`compute.kvCache limits the context to ${cacheTokens} tokens.`);
+    this.#slotTokens = Math.max(2, Math.floor(cacheTokens / kvCacheSlots));
+    if (this.#slotTokens < contextTokens)
+      notes.push(
+        `Answers without max_tokens end within ${this.#slotTokens} tokens; to allow more, raise compute.kvCache or lower compute.slots.`,
+      );
     this.description = { task: 'generation', contextTokens, hasChatTemplate, pooling: null, notes };
   }
 
@@ -107,7 +116,9 @@ export class LanguageModel implements LoadedModel {
         'over_budget',
         `the prompt has ${prompt.length} tokens, which leaves no room for output in the budget of ${budgetTokens}`,
       );
-    const limit = Math.min(maxTokens || Infinity, Math.min(contextTokens, budgetTokens) - prompt.length);
+    // Reserving the whole context would make other jobs wait. After a long prompt, an answer still gets half a share.
+    const defaultLimit = Math.max(this.#slotTokens - prompt.length, Math.floor(this.#slotTokens / 2));
+    const limit = Math.min(maxTokens || defaultLimit, Math.min(contextTokens, budgetTokens) - prompt.length);
 
     const sampler = new Sampler(settings, prompt);
     const stream = new TextStream(vocabulary, sampling.stop ?? [], typeof input !== 'string');
@@ -134,6 +145,7 @@ export class LanguageModel implements LoadedModel {
         const finishReason = isEnd || stream.isStopped ? 'stop' : count >= limit ? 'length' : null;
         if (finishReason !== null) text += stream.end();
         const logprobs = text === '' ? [] : held.splice(0);
+        if (count === 1 && typeof input !== 'string') text = findOpenReasoning(prompt, vocabulary) + text;
         yield {
           promptTokens: 0,
           generatedTokens: 1,
@@ -202,4 +214,12 @@ export class LanguageModel implements LoadedModel {
       throw new InvalidRequest('invalid_value', "a message's role must be system, user or assistant");
     return task.messages;
   }
+}
+
+/** Returns the `<think>` with which some chat templates end, or ''. Without it, clients take reasoning for the answer. */
+function findOpenReasoning(prompt: Int32Array, vocabulary: Vocabulary): string {
+  const stream = new TextStream(vocabulary, [], false);
+  // A special token has no text, but separates a user's message from the answer.
+  const end = Array.from(prompt.subarray(-REASONING_TAG_TOKENS), (id) => stream.push(id) || '\0');
+  return /<think>\s*$/.exec(end.join(''))?.[0] ?? '';
 }

@@ -80,9 +80,12 @@ export function readBuilderConfig(folder: string): {
   const [provider, options] = Object.entries(asConfig(providers)).at(0) ?? [];
   // A WebGPU export with LongRoPE states where its frequencies change.
   const positions = Number(asConfig(options)['multiRotaryCacheConcatOffset']) || context_length;
+  const search = asConfig(file['search']);
+  // Until July 2025, the builder's default was 1, with which no temperature has any effect.
+  const top_k = search['top_k'] === 1 ? undefined : search['top_k'];
   return {
     model: { head_dim: head_size, num_key_value_heads, max_position_embeddings: positions },
-    generation: { ...asConfig(file['search']), eos_token_id },
+    generation: { ...search, top_k, eos_token_id },
     provider: provider?.toLowerCase(),
   };
 }

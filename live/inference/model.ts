@@ -12,6 +12,8 @@ export interface ComputeOptions {
   readonly contextLimit?: number | undefined;
   /** Memory for the KV caches of each language model's running jobs. By default, there is no limit. */
   readonly kvCacheBytes?: number | undefined;
+  /** The number of concurrent jobs that share that memory. The default is 1. */
+  readonly kvCacheSlots?: number | undefined;
 }
 
 /** How token vectors become one vector. `graph` means that the ONNX graph does it. */

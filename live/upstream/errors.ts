@@ -41,7 +41,7 @@ const UNPARSABLE =
   /^Failed to parse (tools|tool call arguments|messages)|^image input is not supported|^invalid (JSON schema in )?format|^option "\w+" must be/;
 /** vLLM returns only the template's own words, while llama.cpp adds a prefix. */
 const TEMPLATE_REJECTED =
-  /Jinja Exception: |roles must alternate|system (role|messages?) (must|(is |are )?not supported)|(unexpected|expected last) role/i;
+  /Jinja Exception: |roles must alternate|no user query found|system (role|messages?) (must|(is |are )?not supported)|(unexpected|expected last) role/i;
 /** Some servers report the operator's mistakes with status 400. */
 const MISCONFIGURED =
   /^model .{0,200}not found|^invalid model|^(invalid|incorrect) api key|^api key not valid/i;

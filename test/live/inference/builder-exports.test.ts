@@ -1,12 +1,13 @@
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { trialIds } from '../../../live/inference/batcher.ts';
+import { tryLanguageModel } from '../../../live/inference/decoder-trials.ts';
 import { LANES } from '../../../live/inference/lane-graph.ts';
 import type { Progress } from '../../../live/inference/model.ts';
 import { relativeError } from '../../../live/inference/session.ts';
 import { selectFiles } from '../../../live/models/hub-layout.ts';
 import { answersOf, expectAnswers, withModel } from './builder-models.ts';
-import { BUILDER, complete, failureOf, readJson, useVariants } from './tiny-models.ts';
+import { BUILDER, chat, complete, failureOf, readJson, useVariants } from './tiny-models.ts';
 
 const LLAMA = join(BUILDER, 'llama-fp32-cpu');
 /** Two layers have a key and a value for two heads of 16 floats. */
@@ -56,6 +57,54 @@ describe("exports of onnxruntime-genai's builder", function () {
         .and.not.deep.equal(greedy);
     });
   });
+
+  it("follow a request's temperature despite the earlier default of top_k: 1", () =>
+    withModel(
+      variant(LLAMA, { 'genai_config.json': { search: { do_sample: false, top_k: 1 } } }),
+      {},
+      async (model) => {
+        const run = (seed: number) =>
+          collect(model.run({ task: complete('The river', { temperature: 1.5, seed }), maxTokens: 9 }));
+        expect(await run(1)).not.to.deep.equal(await run(2));
+      },
+    ));
+
+  it('start an answer with the <think> that their template leaves open', () =>
+    withModel(
+      variant(LLAMA, {
+        'chat_template.jinja': "{{ '<think>\\n' }}{% if messages[0].content == 'no' %}</think>{% endif %}",
+      }),
+      {},
+      async (model) => {
+        const texts = [];
+        for (const one of [chat('yes'), chat('no'), complete('<think>\n')])
+          texts.push(
+            (await collect(model.run({ task: one, maxTokens: 3 }))).map(({ text }) => text).join(''),
+          );
+        expect(texts.map((text) => text.lastIndexOf('<think>\n'))).to.deep.equal([0, -1, -1]);
+      },
+    ));
+
+  it("show a device's error in the trial, although the logits share a large offset", () =>
+    withModel(LLAMA, {}, async ({ parts: { decoder } }) => {
+      const append = decoder.append.bind(decoder);
+      const tryScaled = (scale: number) => {
+        decoder.append = async (steps) =>
+          (await append(steps)).map((row) => row.map((logit) => scale * logit + 100));
+        return tryLanguageModel(decoder, trialIds(8), 64);
+      };
+      expect(relativeError(await tryScaled(0.5), await tryScaled(1))).to.be.closeTo(0.5, 0.01);
+    }));
+
+  it('run an unlimited answer in every slot at once, and leave room after a long prompt', () =>
+    withModel(LLAMA, { kvCacheBytes: 40 * TOKEN_BYTES, kvCacheSlots: 4 }, async (model) => {
+      const all = await Promise.all([1, 2, 3, 4].map(() => collect(model.run({ task, maxTokens: 0 }))));
+      expect(all.flat().some(({ hasWaited }) => hasWaited)).to.equal(false);
+      expect(all[0].at(-1)!.finishReason).to.equal('length');
+      const reports = await collect(model.run({ task: complete('~'.repeat(20)), maxTokens: 0 }));
+      expect(reports.filter(({ generatedTokens }) => generatedTokens > 0)).to.have.length(5);
+      expect(model.description.notes.join()).to.contain('within 10 tokens');
+    }));
 
   it("keep their own configuration in a repository's subfolder", () => {
     const companions = ['genai_config.json', 'tokenizer.json'];

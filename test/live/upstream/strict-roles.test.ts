@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import type { ChatMessage } from '../../../live/inference/task.ts';
 import { simplifyRoles } from '../../../live/upstream/strict-roles.ts';
+import { errorOf, TemplateRejection } from '../../../live/upstream/errors.ts';
 
 function messageOf([role, hasImage]: [ChatMessage['role'], boolean], i: number): ChatMessage {
   const call = { id: `<call${i}>`, type: 'function', function: { name: 'f', arguments: '' } } as const;
@@ -16,6 +17,12 @@ function messageOf([role, hasImage]: [ChatMessage['role'], boolean], i: number):
 }
 
 describe('simplifying the roles of a conversation', () => {
+  it("follows vLLM's report that Qwen3.5 found no user message", () => {
+    const error = { message: 'No user query found in messages.', type: 'BadRequestError', code: 400 };
+    expect(errorOf(400, { error })).to.be.instanceOf(TemplateRejection);
+    expect(simplifyRoles([{ role: 'system', content: 'a' }])).to.deep.equal([{ role: 'user', content: 'a' }]);
+  });
+
   it("ends within two steps, loses nothing, and leaves it the model's turn", () => {
     const turns = fc.array(fc.tuple(fc.constantFrom('system', 'user', 'assistant', 'tool'), fc.boolean()), {
       minLength: 1,

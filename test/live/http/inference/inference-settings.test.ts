@@ -52,16 +52,21 @@ describe("a node's inference settings", function () {
     expect(error).to.include({ status: 400, code: 'context_length_exceeded' });
   });
 
-  it('make a request wait while the KV cache has no room for it', async () => {
+  it('make a request wait while the KV cache has no room for its token limit', async () => {
     const order: number[] = [];
     const accelerator = host.runtime!.live['accelerator']!;
     const job = {
       model: accelerator.modelNames.find((name) => name.startsWith(CHAT))!,
       task: chat(LONG_PROMPT),
-      maxTokens: 0,
+      maxTokens: 100,
     };
     await Promise.all([0, 1].map((i) => accelerator.run({ ...job, onText: () => order.push(i) })));
     expect(order.join('')).to.match(/^0{9,}1{9,}$/);
+    order.length = 0;
+    await Promise.all(
+      [0, 1].map((i) => accelerator.run({ ...job, maxTokens: 0, onText: () => order.push(i) })),
+    );
+    expect(order.length, 'without a limit, each gets an eighth of the cache').to.be.within(2, 40);
   });
 
   it("give the core one conversation key for each of a single user's chats", async () => {
