@@ -71,7 +71,7 @@ async function describeStorage(): Promise<HTMLElement> {
 async function signOut(account: string): Promise<void> {
   if (
     !confirm(
-      'Sign out, and erase your key, chats and receipts from this browser? You can only sign in again with your recovery file.',
+      'Sign out, and erase your key, chats and receipts from this browser? You can only sign in again with your recovery file.\n\nThe recovery file also holds your key, and stays in this device’s downloads. On a shared computer, take a copy with you, then delete the file and empty the bin.',
     )
   )
     return;

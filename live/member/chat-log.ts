@@ -1,7 +1,7 @@
 /** Shows the open conversation, and keeps it in step with the browser's storage and with other tabs. */
 import { splitReasoning } from './chat-prompt.ts';
 import { Conversations, type Conversation, type Turn } from './conversations.ts';
-import { element, fold, note, problem, stack } from './elements.ts';
+import { copyButton, element, fold, note, problem, stack } from './elements.ts';
 import { formatMarkdown } from './markdown.ts';
 import { describeError } from './wording.ts';
 
@@ -96,6 +96,7 @@ function formatReply(turn: Turn, isActive: boolean): HTMLElement {
       note('This chat is too long for the model, so it did not see the oldest part.'),
     reasoning !== '' && !isActive && fold('Reasoning', () => formatMarkdown(reasoning)),
     answer !== '' && formatMarkdown(answer),
+    answer !== '' && copyButton('Copy answer', answer),
     turn.error !== undefined && problem(turn.error),
     ending !== undefined && note(ending),
     turn.place !== undefined && element('div', {}, note(turn.place), note(turn.cost ?? '')),

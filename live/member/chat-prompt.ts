@@ -28,8 +28,16 @@ const NO_ANSWER = '…';
 
 /** Separates the reasoning that some models write before their answer. */
 export function splitReasoning(output: string): { reasoning: string; answer: string } {
-  const [all = '', reasoning = ''] = /^\s*<think>(.*?)(?:<\/think>\s*|$)/s.exec(output) ?? [];
+  const [all = '', reasoning = ''] =
+    /^\s*<think>(.*?)(?:<\/think>\s*|$)/s.exec(output) ?? findUnopenedReasoning(output);
   return { reasoning: reasoning.trim(), answer: output.slice(all.length) };
+}
+
+/** If an upstream's chat template writes `<think>`, the output has only the closing tag. A quoted tag ends nothing. */
+function findUnopenedReasoning(output: string): string[] {
+  const [all = '', reasoning = ''] = /^(.*?)(?<!`)<\/think>\s*/s.exec(output) ?? [];
+  const isInCode = (reasoning.match(/^ *```/gm) ?? []).length % 2 === 1;
+  return isInCode || reasoning.includes('<think>') ? [] : [all, reasoning];
 }
 
 /** Calls `ask` with ever less of the conversation until the model accepts it. The new message is never shortened. */

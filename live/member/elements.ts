@@ -188,11 +188,23 @@ export function filesAction(
 
 export function copyable(label: string, value: string): HTMLElement {
   const box = element('textarea', { value, readOnly: true, rows: Math.min(5, Math.ceil(value.length / 28)) });
-  const copy = async (): Promise<Child> => {
-    await navigator.clipboard.writeText(value);
+  return action('Copy', () => copyText(value), '', field(label, box));
+}
+
+export function copyButton(label: string, text: string): HTMLElement {
+  return Object.assign(
+    action(label, () => copyText(text)),
+    { className: 'copy' },
+  );
+}
+
+async function copyText(text: string): Promise<Child> {
+  try {
+    await navigator.clipboard.writeText(text);
     return note('Copied.');
-  };
-  return action('Copy', copy, '', field(label, box));
+  } catch {
+    return problem('This browser does not let the page copy. Select the text, and copy it yourself.');
+  }
 }
 
 export function download(name: string, contents: Blob | Uint8Array | string): Child {

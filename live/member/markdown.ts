@@ -1,14 +1,17 @@
 /** Formats a model's Markdown. Elements are built from the parser's tokens, so no string is ever parsed as HTML. */
 import MarkdownIt, { type Token } from 'markdown-it';
-import { element } from './elements.ts';
+import { copyButton, element } from './elements.ts';
+import { maskFormulas, unmaskFormulas } from './formulas.ts';
 
 const parser = new MarkdownIt({ html: false, linkify: true, breaks: true });
 // Any other link stays text.
 parser.validateLink = (url) => /^(https?:\/\/|mailto:)/i.test(url);
+const normalizeLink = parser.normalizeLink.bind(parser);
+parser.normalizeLink = (url) => normalizeLink(unmaskFormulas(url));
 
 export function formatMarkdown(text: string): HTMLElement {
   const root = element('div', { className: 'answer', dir: 'auto' });
-  appendTokens(root, parser.parse(text, {}));
+  appendTokens(root, parser.parse(maskFormulas(text), {}));
   return root;
 }
 
@@ -44,14 +47,21 @@ function createContainer(token: Token): HTMLElement {
 }
 
 function createLeaf(token: Token): Node | string {
-  const { type, content } = token;
-  if (type === 'fence' || type === 'code_block') return element('pre', { tabIndex: 0, dir: 'ltr' }, content);
+  const { type } = token;
+  const content = unmaskFormulas(token.content);
+  if (type === 'fence' || type === 'code_block') return createCodeBlock(content);
   if (type === 'code_inline') return element('code', {}, content);
   if (type === 'softbreak' || type === 'hardbreak') return element('br', {});
   if (type === 'hr') return element('hr', {});
   // Loading an image would send its address, which may quote the conversation, to another site.
   if (type === 'image') return createLink(String(token.attrGet('src')), `Image: ${content}`);
   return content;
+}
+
+function createCodeBlock(code: string): HTMLElement {
+  // A final line break would make a terminal run the pasted command.
+  const copy = copyButton('Copy code', code.replace(/\n+$/, ''));
+  return element('div', { className: 'code' }, element('pre', { tabIndex: 0, dir: 'ltr' }, code), copy);
 }
 
 function createLink(href: string, text = ''): HTMLElement {

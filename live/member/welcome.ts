@@ -103,6 +103,9 @@ export function showRecoveryStep(proceed: () => void): HTMLElement {
       'The recovery file takes the place of a password. You need it on another device, or if this browser forgets you. Nobody can replace it for you.',
     ),
     paragraph('Keep a copy somewhere safe, and never share it. Anyone who has it can use your account.'),
+    paragraph(
+      'The file is not encrypted. On a shared computer, move it to your own device and delete it from the downloads. Signing out does not remove it.',
+    ),
     action('Save recovery file', save, 'primary'),
     next,
   );

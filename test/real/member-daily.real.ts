@@ -162,6 +162,26 @@ describe('the member page in daily use @browser', function () {
     await see(phone, 'Danube');
   });
 
+  it('keeps formulas, folds reasoning that the template opened, and copies an answer and its code', async () => {
+    const formulas = String.raw`2*3*4 is \(\{a\}_1 *b* <b>\)`;
+    const text = `${formulas}\n\n[Sum](https://example.org/2*3)\n\n~~~sh\necho $((2*3*4))\n~~~`;
+    await phone.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+    await press(phone, 'New chat');
+    model.script = answer(`Let me see.\n</think>\n\n${text}`);
+    await converse('Multiply');
+    expect(await phone.locator('.answer p').first().innerText()).to.equal(formulas);
+    expect(await phone.locator('.answer a').getAttribute('href')).to.equal('https://example.org/2*3');
+    for (const [button, copied] of [
+      ['Copy code', 'echo $((2*3*4))'],
+      ['Copy answer', text],
+    ]) {
+      await press(phone, button);
+      await see(phone, 'Copied.');
+      expect(await phone.evaluate('navigator.clipboard.readText()')).to.equal(copied);
+    }
+    await checkScreen(phone, 'copy');
+  });
+
   it('drops old turns when an upstream refuses their length, and says so', async () => {
     for (const error of TOO_LONG) {
       await press(phone, 'New chat');
@@ -367,7 +387,8 @@ describe('the member page in daily use @browser', function () {
     await visit(phone, 'Account');
     expect(await phone.evaluate('window.persistence'), 'asked for, and denied').to.equal(false);
     await see(phone, 'This browser may erase');
-    await press(phone, 'Sign out');
+    const [dialog] = await Promise.all([phone.waitForEvent('dialog'), press(phone, 'Sign out')]);
+    expect(dialog.message()).to.match(/recovery file also holds your key.*shared computer/);
     await see(phone, 'Already a member?');
     expect(await phone.evaluate('indexedDB.databases()')).to.deep.equal([]);
   });

@@ -22,6 +22,13 @@ describe("the member page's prompt", () => {
     expect(await fit(earlier, 'd', 99)).to.deep.include({ history: ['a', 'b', 'c', '…'], isTrimmed: false });
   });
 
+  it('omits reasoning that the chat template opened, but keeps an answer that quotes the tag', async () => {
+    const resent = async (answer: string) => (await fit([{ question: 'a', answer }], 'c', 99)).history[1];
+    expect(await resent('Hm.\n</think>\n\nb')).to.equal('b');
+    for (const answer of ['Use `</think>`.', 'Use <think>a</think>.', '```\n</think>\n```'])
+      expect(await resent(answer)).to.equal(answer);
+  });
+
   it("loses its oldest turns to fit the context, or the gateway's body limit", async () => {
     for (const characters of [8_000, Infinity]) {
       const { history, isTrimmed } = await fit(long, 'next', characters);
