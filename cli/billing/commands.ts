@@ -221,22 +221,38 @@ function addLedgerCommands(program: CliCommand): void {
   add(
     'import',
     'Import payments from a CSV file',
-    'Without --enter, this only shows a preview. Rows that were imported before are not entered again.',
+    'Without --enter, this only shows a preview. Rows that were imported before are not entered again. A row is flagged and left out unless its direction, completion and member are certain.',
   )
     .argument('<file>', 'CSV file from a bank or a spreadsheet')
     .option('--enter', 'enter the new payments')
     .option('--assign <line=account>', 'credit a row to this account (repeatable)', repeatable)
     .option('--accept <lines>', 'enter these flagged rows anyway, e.g. 4,7-9', repeatable)
     .option('--skip <lines>', 'leave these rows out', repeatable)
-    .option('--date-column <name>', 'column with the booking date')
-    .option('--amount-column <name>', 'column with the amount received')
-    .option('--name-column <name>', "column with the payer's name")
-    .option('--text-column <name>', 'column to search for names and ids')
-    .option('--direction-column <name>', 'column that marks outgoing rows, e.g. with D')
-    .option('--currency-column <name>', 'column with the currency')
+    .option('--remember <lines>', "save these rows' decisions for their payers", repeatable)
+    .option('--confirm-columns', "save this bank's columns and notation")
+    .option('--rules <file>', "rules file (default: bank-rules.yaml in your key's folder)")
+    .optionsGroup('Columns, by name or number:')
+    .option('--date-column <name>', 'booking date')
+    .option('--amount-column <name>', 'amount received')
+    .option('--debit-column <name>', 'amount paid out, if it has its own column')
+    .option('--name-column <name>', "payer's name")
+    .option('--text-column <name>', 'text to search for ids and names (repeatable)', repeatable)
+    .option('--direction-column <name>', 'marks rows as incoming or outgoing (repeatable)', repeatable)
+    .option('--status-column <name>', 'marks rows as completed or pending (repeatable)', repeatable)
+    .option('--currency-column <name>', 'currency')
+    .option('--ignore-column <name>', 'has no bearing on payments (repeatable)', repeatable)
+    .optionsGroup('Notation:')
+    .option('--incoming <value>', 'direction of money received (repeatable)', repeatable)
+    .option('--outgoing <value>', 'direction of money paid out (repeatable)', repeatable)
+    .option('--completed <value>', 'status of a booked row (repeatable)', repeatable)
+    .option('--pending <value>', 'status of a pending or failed row (repeatable)', repeatable)
     .addOption(new Option('--dates <order>', 'how to read 01/02/2027').choices(['day-first', 'month-first']))
     .addOption(new Option('--decimal <mark>', 'decimal mark').choices(['point', 'comma']))
-    .examples('ledger import bank.csv', 'ledger import bank.csv --assign 7=Ann --skip 9 --enter')
+    .examples(
+      'ledger import bank.csv',
+      'ledger import bank.csv --name-column Sender --confirm-columns',
+      'ledger import bank.csv --assign 7=Ann --remember 7 --skip 9 --enter',
+    )
     .action(operatorAction(async () => (await import('./ledger-import.ts')).importPayments));
   add('pay', 'Record a payment from a user', UNDO)
     .argument('<id>', ACCOUNT_HELP)

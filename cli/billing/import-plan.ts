@@ -1,44 +1,57 @@
 /**
- * Decides which rows of a bank statement are new.
+ * Decides which rows of a bank statement are new, and flags those that are uncertain.
  *
  * A payment is identified by its account, day and amount, and by its number among the payments that share these. Every
  * operator thus derives the same ledger document from a row, whatever the file's format and order, and the ledger
  * stores it once. Nothing in the document depends on the bank's text.
  */
 import type { Payment } from '../../core/economy/ledger/documents.ts';
+import { isAccountClosure, subscriptionAt } from '../../core/economy/ledger/records.ts';
 import { append } from '../../core/kernel/lists.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { memosOf, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { DAY_US } from '../../sim/scenario/data/timestamps.ts';
 import { labelOf, type NamedAccounts } from './account-names.ts';
-import type { BankPayment } from './bank-statement.ts';
+import type { BankPayment, BankTransfer, OtherRow, Statement } from './bank-statement.ts';
 import { entryId } from './ledger-format.ts';
-import { createMatcher } from './payer-matching.ts';
+import { isCertain, type Match, type PayerMatcher } from './payer-matching.ts';
 
 const REFERENCE = 'bank import';
 /** A manual entry is dated when it is typed, which may be weeks after the bank's date. */
 const MANUAL_BEFORE_US = 7 * DAY_US;
 const MANUAL_AFTER_US = 45 * DAY_US;
+/** How long before its account opened a payment can plausibly arrive. */
+const ADVANCE_US = 90 * DAY_US;
 
 type Terms = Omit<Payment, 'genesis' | 'signatures'>;
-type Books = NamedAccounts & { readonly ledger: Pick<LedgerReport, 'documents' | 'records' | 'memos'> };
+type Books = NamedAccounts & {
+  readonly ledger: Pick<LedgerReport, 'documents' | 'records' | 'memos' | 'wallUs'>;
+};
+
+/** A payment in the ledger. */
+interface Entry extends Terms {
+  readonly name: string;
+  readonly isReversed: boolean;
+  /** True if an operator decided on the row, directly or by a rule. */
+  readonly isAssigned: boolean;
+}
 
 /** The operator's decisions, by line. */
 export interface Choices {
   readonly assigned: ReadonlyMap<number, Peer>;
   readonly accepted: ReadonlySet<number>;
+  readonly skipped: ReadonlySet<number>;
 }
 
-export interface PlannedRow extends BankPayment {
-  state: 'new' | 'known' | 'reversed' | 'flagged';
-  /** Why the row is flagged. */
-  reason: string;
+export interface PlannedPayment extends BankPayment, Match {
+  /** A `doubtful` row was imported before without an operator's decision, but would now be flagged. */
+  state: 'new' | 'known' | 'doubtful' | 'reversed' | 'flagged' | 'ignored';
+  reasons: string[];
   /** The payment to enter, if the row is new. */
   terms: Terms | null;
-  readonly candidates: readonly Peer[];
-  /** True if the row alone determines the account. */
-  readonly isCertain: boolean;
 }
+
+export type PlannedRow = PlannedPayment | OtherRow | (OtherRow & BankTransfer);
 
 export function isImported({ reference }: Terms): boolean {
   return new RegExp(`^${REFERENCE} \\d+$`).test(reference);
@@ -53,89 +66,257 @@ export function formatDay(wallUs: number): string {
   return new Date(wallUs / 1_000).toISOString().slice(0, 10);
 }
 
-export function planImport(books: Books, payments: readonly BankPayment[], choices: Choices): PlannedRow[] {
-  const { documents, records } = books.ledger;
-  const { assigned, accepted } = choices;
-  const match = createMatcher(books);
-  const rows = payments.map((row): PlannedRow => {
-    const peer = assigned.get(row.line);
-    const found = peer === undefined ? match(row) : { candidates: [peer], isCertain: false };
-    return { ...row, ...found, state: 'flagged', reason: '', terms: null };
+/** Returns all rows of the statement, in order. */
+export function planImport(
+  books: Books,
+  statement: Statement,
+  matcher: PayerMatcher,
+  choices: Choices,
+): PlannedRow[] {
+  const isKept = ({ line }: { line: number }): boolean => !choices.skipped.has(line);
+  const entries = listEntries(books);
+  const payments = statement.payments.filter(isKept).map((row): PlannedPayment => {
+    const peer = choices.assigned.get(row.line);
+    const match: Match = peer === undefined ? matcher.match(row) : { candidates: [peer], basis: 'assigned' };
+    if (match.basis === 'rule' && match.candidates.length === 0)
+      return { ...row, ...match, state: 'ignored', reasons: ['remembered as not a member'], terms: null };
+    const reasons = [...row.doubts, ...findAccountDoubts(books, match, row.wallUs)];
+    return { ...row, ...match, state: 'flagged', reasons, terms: null };
   });
-  const keyOf = (one: Terms): string => `${one.subscriber} ${one.wallUs} ${one.micros} ${one.reference}`;
-  const stored = new Map(
-    [...documents].flatMap(([name, { payment }]) => (payment ? [[keyOf(payment), name]] : [])),
+  decidePayments(books, entries, payments, {
+    matcher,
+    accepted: choices.accepted,
+    isConfirmed: statement.layout.doubt === '',
+    returns: findReturns(payments, statement.outgoing.filter(isKept), matcher),
+  });
+  const outgoing = planOutgoing(books, entries, payments, statement.outgoing.filter(isKept), matcher);
+  const skipped = [...statement.payments, ...statement.outgoing, ...statement.others]
+    .filter((row) => !isKept(row))
+    .map((row): OtherRow => ({ ...row, state: 'ignored', reasons: ['--skip'] }));
+  return [...payments, ...outgoing, ...statement.others.filter(isKept), ...skipped].sort(
+    (left, right) => left.line - right.line,
   );
-  const counts = new Map<string, number>();
-  const groupOf = (row: PlannedRow): string => `${row.candidates[0]} ${row.wallUs} ${row.micros}`;
-  const numberOf = (row: PlannedRow): number => (counts.get(groupOf(row)) ?? 0) + 1;
-  const termsOf = (row: PlannedRow): Terms => ({
-    subscriber: row.candidates[0],
-    wallUs: row.wallUs,
-    micros: row.micros,
-    reference: `${REFERENCE} ${numberOf(row)}`,
-  });
-  // The rows that are entered most readily claim the stored payments first, so a repeated command enters nothing.
-  const rankOf = ({ line, isCertain }: PlannedRow): number =>
-    accepted.has(line) ? 0 : isCertain ? 1 : assigned.has(line) ? 2 : 3;
-  const ranked = rows.toSorted((left, right) => rankOf(left) - rankOf(right));
-  const claimed = new Set<string>();
-  for (const row of ranked) {
-    const name = row.candidates.length === 1 ? stored.get(keyOf(termsOf(row))) : undefined;
-    if (name === undefined) continue;
-    claimed.add(name);
-    counts.set(groupOf(row), numberOf(row));
-    row.state = records!.reversed?.has(name) === true ? 'reversed' : 'known';
-  }
-  const findDuplicate = createDuplicateFinder(books, claimed);
-  for (const row of ranked.filter(({ state }) => state === 'flagged')) {
-    const doubts = [
-      row.isCertain || assigned.has(row.line) ? '' : describeCandidates(books, row),
-      findDuplicate(row),
-    ];
-    row.reason =
-      accepted.has(row.line) && row.candidates.length === 1 ? '' : doubts.filter(Boolean).join('; ');
-    if (row.reason !== '') continue;
-    [row.state, row.terms] = ['new', termsOf(row)];
-    counts.set(groupOf(row), numberOf(row));
-  }
-  return rows;
 }
 
-function describeCandidates(books: Books, { candidates }: PlannedRow): string {
-  if (candidates.length === 0) return 'no account matches';
-  const labels = candidates.slice(0, 4).map((peer) => labelOf(books, peer));
-  if (candidates.length === 1) return `the name only resembles ${labels[0]}`;
-  return `ambiguous: ${labels.join(' or ')}${candidates.length > labels.length ? ' or others' : ''}`;
-}
-
-/** Returns a function that describes the entry which a row may repeat, or ''. `claimed` entries belong to other rows. */
-function createDuplicateFinder(books: Books, claimed: ReadonlySet<string>): (row: PlannedRow) => string {
-  const { ledger, ids } = books;
+function listEntries({ ledger }: Books): Entry[] {
   const assigned = new Set(memosOf(ledger, 'assignment').map(({ subject }) => subject));
+  return [...ledger.documents].flatMap(([name, { payment }]) =>
+    payment === null
+      ? []
+      : {
+          ...payment,
+          name,
+          isReversed: ledger.records!.reversed?.has(name) === true,
+          isAssigned: assigned.has(name),
+        },
+  );
+}
+
+function openedAtUs({ ledger }: Books, peer: Peer): number {
+  return ledger.records!.subscriptions.get(peer)?.[0].fromWallUs ?? 0;
+}
+
+function isClosed(books: Books, peer: Peer): boolean {
+  const { records, wallUs } = books.ledger;
+  const subscription = subscriptionAt(records!, peer, wallUs);
+  return subscription === null ? openedAtUs(books, peer) <= wallUs : isAccountClosure(subscription);
+}
+
+function describeAccounts(books: Books, peers: readonly Peer[]): string {
+  const labels = peers
+    .slice(0, 4)
+    .map((peer) => (isClosed(books, peer) ? 'the closed account ' : '') + labelOf(books, peer));
+  return labels.join(' or ') + (peers.length > labels.length ? ' or others' : '');
+}
+
+function findAccountDoubts(books: Books, { candidates, basis }: Match, wallUs: number): string[] {
+  const doubts =
+    basis === 'outdated rule' ? ['the accounts have changed since this payer was remembered'] : [];
+  const accounts = describeAccounts(books, candidates);
+  if (candidates.length === 0) return [...doubts, 'no account matches'];
+  if (candidates.length > 1) return [...doubts, `ambiguous: ${accounts}`];
+  if (basis === 'text') doubts.push(`only the text names ${accounts}`);
+  else if (!isCertain({ candidates, basis })) doubts.push(`the name only resembles ${accounts}`);
+  const openedUs = openedAtUs(books, candidates[0]);
+  if (wallUs < openedUs - ADVANCE_US)
+    doubts.push(`dated long before ${accounts} opened on ${formatDay(openedUs)}`);
+  return doubts;
+}
+
+interface Evidence {
+  readonly matcher: PayerMatcher;
+  readonly accepted: ReadonlySet<number>;
+  readonly isConfirmed: boolean;
+  /** The line of the outgoing row that may return a payment. */
+  readonly returns: ReadonlyMap<PlannedPayment, number>;
+}
+
+/** Sets the state of each row that is still flagged. */
+function decidePayments(
+  books: Books,
+  entries: readonly Entry[],
+  rows: readonly PlannedPayment[],
+  { matcher, accepted, isConfirmed, returns }: Evidence,
+): void {
+  const groupOf = ({ subscriber, wallUs, micros }: Omit<Terms, 'reference'>): string =>
+    `${subscriber} ${wallUs} ${micros}`;
+  const keyOf = (terms: Terms): string => `${groupOf(terms)} ${terms.reference}`;
+  const unclaimed = new Map(entries.map((entry) => [keyOf(entry), entry]));
+  const taken = new Map<string, Terms[]>();
+  const nextTerms = ({ wallUs, micros }: BankPayment, subscriber: Peer): Terms => {
+    const count = taken.get(groupOf({ subscriber, wallUs, micros }))?.length ?? 0;
+    return { subscriber, wallUs, micros, reference: `${REFERENCE} ${count + 1}` };
+  };
+  // The rows that are entered most readily claim the stored payments first, so a repeated command enters nothing.
+  const rankOf = (row: PlannedPayment): number => {
+    if (accepted.has(row.line)) return 0;
+    if (row.reasons.length > 0 || returns.has(row)) return 3;
+    return row.basis === 'assigned' ? 2 : 1;
+  };
+  const ranked = rows.toSorted((left, right) => rankOf(left) - rankOf(right));
+  for (const row of ranked) {
+    // After a member's move to a new account, earlier rows match both accounts, but were entered for the closed one.
+    const owners = row.candidates.filter((peer) => row.candidates.length === 1 || isClosed(books, peer));
+    const entry = owners.map((peer) => unclaimed.get(keyOf(nextTerms(row, peer)))).find(Boolean);
+    if (entry === undefined) continue;
+    unclaimed.delete(keyOf(entry));
+    append(taken, groupOf(entry), entry);
+    const isDoubtful = row.reasons.length > 0 && row.candidates.length === 1 && !entry.isAssigned;
+    row.state = entry.isReversed ? 'reversed' : isDoubtful ? 'doubtful' : 'known';
+    if (isDoubtful) row.reasons.push(`if it is wrong: watershed ledger reverse ${entryId(entry.name)}`);
+  }
+  const findDuplicate = createDuplicateFinder(books, [...unclaimed.values()], matcher);
+  for (const row of ranked.filter(({ state }) => state === 'flagged')) {
+    const { candidates, reasons } = row;
+    if (!isConfirmed) reasons.push('the columns are not confirmed');
+    if (returns.has(row)) reasons.push(`line ${returns.get(row)} may return this payment; if so, skip both`);
+    if (isCertain(row) && isClosed(books, candidates[0]))
+      reasons.push(
+        `${labelOf(books, candidates[0])} is closed; if the member has a new account, assign the row to it`,
+      );
+    reasons.push(...findDuplicate(row));
+    if (candidates.length !== 1 || (reasons.length > 0 && !accepted.has(row.line))) continue;
+    row.state = 'new';
+    row.terms = nextTerms(row, candidates[0]);
+    append(taken, groupOf(row.terms), row.terms);
+  }
+}
+
+/** Returns a function that describes the entry which a row may repeat. `entries` belong to no other row. */
+function createDuplicateFinder(
+  books: Books,
+  entries: readonly Entry[],
+  matcher: PayerMatcher,
+): (row: PlannedPayment) => string[] {
+  const renamed = findRenamed(books);
+  const manual = new Map<string, Entry[]>();
+  const imported = new Map<string, Entry[]>();
+  for (const entry of entries) {
+    if (isImported(entry)) append(imported, `${entry.wallUs} ${entry.micros}`, entry);
+    else if (!entry.isReversed) append(manual, `${entry.subscriber} ${entry.micros}`, entry);
+  }
+  return (row) => {
+    const former = row.candidates
+      .flatMap((peer) => matcher.findNamesakes(peer))
+      .filter((peer) => isClosed(books, peer));
+    const typed = [...row.candidates, ...former]
+      .flatMap((peer) => manual.get(`${peer} ${row.micros}`) ?? [])
+      .find((entry) => isNear(entry.wallUs, row.wallUs));
+    if (typed) return [`may repeat the manual entry ${entryId(typed.name)} of ${formatDay(typed.wallUs)}`];
+    const equal = imported.get(`${row.wallUs} ${row.micros}`);
+    if (equal === undefined) return [];
+    // A certain row may have matched another account before: by an operator's decision, under an earlier name, before
+    // a move to a new account, or when other columns were read.
+    const mentioned = matcher.findMentioned(row);
+    const other = equal.find(({ subscriber, isReversed, isAssigned }) => {
+      if (isClosed(books, subscriber)) return true;
+      // A payment to the wrong account is corrected by reversing it and importing the row again.
+      if (isReversed) return false;
+      if (!isCertain(row) || row.basis === 'assigned') return true;
+      return isAssigned || renamed.has(books.ids.idOf(subscriber)) || mentioned.includes(subscriber);
+    });
+    if (other === undefined) return [];
+    const note = other.isReversed ? ' and reversed' : '';
+    return [
+      `may repeat ${entryId(other.name)}, imported for ${describeAccounts(books, [other.subscriber])}${note}`,
+    ];
+  };
+}
+
+/** Returns the ids of the accounts that have had more than one name. */
+function findRenamed({ ledger, ids }: Books): Set<string> {
   const named = new Set<string>();
   const renamed = new Set<string>();
   for (const { subscription } of ledger.documents.values())
     if (subscription?.redemption?.voucher.invitee) named.add(ids.idOf(subscription.subscriber));
   for (const { subject } of memosOf(ledger, 'name')) (named.has(subject) ? renamed : named).add(subject);
-  const [manual, imported, movable] = [0, 1, 2].map(() => new Map<string, [string, Payment][]>());
-  for (const [name, { payment }] of ledger.documents) {
-    if (payment === null || claimed.has(name) || ledger.records!.reversed?.has(name) === true) continue;
-    const { subscriber, micros, wallUs } = payment;
-    if (!isImported(payment)) append(manual, `${subscriber} ${micros}`, [name, payment]);
-    else append(imported, `${wallUs} ${micros}`, [name, payment]);
-    // After an assignment or a change of name, the payment's row may match another account with certainty.
-    if (isImported(payment) && (assigned.has(name) || renamed.has(ids.idOf(subscriber))))
-      append(movable, `${wallUs} ${micros}`, [name, payment]);
-  }
-  return ({ candidates, micros, wallUs, isCertain }) => {
-    const typed = candidates
-      .flatMap((peer) => manual.get(`${peer} ${micros}`) ?? [])
-      .find(([, one]) => isNear(one.wallUs, wallUs));
-    if (typed) return `may repeat the manual entry ${entryId(typed[0])} of ${formatDay(typed[1].wallUs)}`;
-    const other = (isCertain ? movable : imported).get(`${wallUs} ${micros}`)?.[0];
-    return other
-      ? `may repeat ${entryId(other[0])}, imported for ${labelOf(books, other[1].subscriber)}`
-      : '';
+  return renamed;
+}
+
+/** Returns a function that finds the latest payment which an outgoing row may return. It finds each payment once. */
+function createOriginFinder<T extends Pick<Terms, 'wallUs' | 'micros'>>(
+  payments: readonly T[],
+  accountsOf: (payment: T) => readonly Peer[],
+): (row: BankTransfer, accounts: readonly Peer[]) => T | undefined {
+  const byDate = (left: T, right: T): number => left.wallUs - right.wallUs;
+  const index = new Map<string, T[]>();
+  for (const payment of payments.toSorted(byDate))
+    for (const peer of accountsOf(payment)) append(index, `${peer} ${payment.micros}`, payment);
+  const found = new Set<T>();
+  return (row, accounts) => {
+    const isEligible = (payment: T): boolean => payment.wallUs <= row.wallUs && !found.has(payment);
+    const origin = accounts
+      .flatMap((peer) => index.get(`${peer} ${-row.micros}`)?.findLast(isEligible) ?? [])
+      .sort(byDate)
+      .at(-1);
+    if (origin !== undefined) found.add(origin);
+    return origin;
   };
+}
+
+function findReturns(
+  payments: readonly PlannedPayment[],
+  outgoing: readonly BankTransfer[],
+  matcher: PayerMatcher,
+): Map<PlannedPayment, number> {
+  const findOrigin = createOriginFinder(payments, ({ candidates }) => candidates);
+  const returns = new Map<PlannedPayment, number>();
+  for (const row of outgoing) {
+    const origin = findOrigin(row, matcher.findPayees(row));
+    if (origin !== undefined) returns.set(origin, row.line);
+  }
+  return returns;
+}
+
+/** Flags the outgoing rows that match a member. Only the treasurer can tell a returned debit from repaid expenses. */
+function planOutgoing(
+  books: Books,
+  entries: readonly Entry[],
+  payments: readonly PlannedPayment[],
+  outgoing: readonly BankTransfer[],
+  matcher: PayerMatcher,
+): (OtherRow & BankTransfer)[] {
+  const unentered = payments.filter(({ state }) => state === 'flagged' || state === 'new');
+  const findOrigin = createOriginFinder([...entries, ...unentered], (one) =>
+    'line' in one ? one.candidates : [one.subscriber],
+  );
+  return outgoing.map((row) => {
+    const candidates = matcher.findPayees(row);
+    if (candidates.length === 0) return { ...row, state: 'ignored', reasons: ['outgoing'] };
+    const reasons = [
+      `outgoing, and matches ${describeAccounts(books, candidates)}`,
+      describeReturn(findOrigin(row, candidates)),
+    ];
+    return { ...row, state: 'flagged', reasons };
+  });
+}
+
+function describeReturn(origin: Entry | PlannedPayment | undefined): string {
+  if (origin === undefined)
+    return 'if it is a returned debit, undo the payment with watershed ledger reverse';
+  if ('line' in origin) return `may return the payment in line ${origin.line}`;
+  const payment = `the payment of ${formatDay(origin.wallUs)}`;
+  return origin.isReversed
+    ? `may return ${payment}, which is already reversed`
+    : `to undo ${payment}: watershed ledger reverse ${entryId(origin.name)}`;
 }

@@ -1,30 +1,33 @@
 /** `watershed ledger import`: previews the payments in a CSV file, and enters them with --enter. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import { MAX_PER_MESSAGE } from '../../core/economy/ledger/state.ts';
-import { append } from '../../core/kernel/lists.ts';
-import type { Peer } from '../../core/kernel/peers.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf } from '../../live/client/ledger-client.ts';
 import { decodeCsv } from '../../sim/scenario/data/csv.ts';
-import { DataError, listed, quoted } from '../../sim/scenario/data/data-error.ts';
-import type { ClusterOptions } from '../connection/cluster-client.ts';
+import { DataError, quoted } from '../../sim/scenario/data/data-error.ts';
+import { keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { readInput } from '../terminal/files.ts';
-import { counted, escapeControls, printError, printLine, printNote } from '../terminal/lines.ts';
+import { counted, printError, printLine, printNote } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { findSubscriber, labelOf } from './account-names.ts';
+import { NO_ACCOUNT, RulesFile } from './bank-rules.ts';
 import { readStatement, type Statement, type StatementOptions } from './bank-statement.ts';
-import { formatDay, planImport, type Choices, type PlannedRow } from './import-plan.ts';
+import { draftBankRule, draftPayerRules, readChoices, type ChoiceOptions } from './import-choices.ts';
+import { planImport, type PlannedPayment } from './import-plan.ts';
+import { printColumns, printRows } from './import-preview.ts';
 import { requireMemos, withLedger, type Session } from './ledger-entry.ts';
+import { PayerMatcher } from './payer-matching.ts';
 
-interface ImportOptions extends ClusterOptions, StatementOptions {
+interface ImportOptions extends ClusterOptions, StatementOptions, ChoiceOptions {
   readonly enter?: boolean;
-  readonly assign?: readonly string[];
-  readonly accept?: readonly string[];
-  readonly skip?: readonly string[];
+  readonly rules?: string;
+  readonly confirmColumns?: boolean;
+  readonly remember?: readonly string[];
 }
 
+const RULES_FILE = 'bank-rules.yaml';
 const MAX_BYTES = 20_000_000;
 /** A row takes up to two documents. */
 const BATCH_ROWS = MAX_PER_MESSAGE / 2;
@@ -33,121 +36,88 @@ const PROGRESS_MS = 2_000;
 export function importPayments(file: string, options: ImportOptions): Promise<number> {
   if (statSync(file).size > MAX_BYTES)
     throw new UsageError(`${file} is larger than 20 MB; export a shorter period`);
+  const { enter = false, confirmColumns = false, remember = [] } = options;
+  const isSaving = confirmColumns || remember.length > 0;
+  if (options.rules !== undefined && !isSaving && !existsSync(options.rules))
+    throw new UsageError(
+      `--rules ${options.rules}: no such file; --confirm-columns or --remember creates it`,
+    );
   return withLedger(options, async (session) => {
     requireMemos(session);
-    const statement = readFile(session, file, options);
-    const { skipped, ...choices } = readChoices(session, statement, options);
-    const isKept = ({ line }: { line: number }): boolean => !skipped.has(line);
-    const rows = planImport(session, statement.payments.filter(isKept), choices);
-    const others = statement.others.filter(isKept);
-    printLine(`Columns read: ${listed(statement.columns, 20)}`);
-    printRows(session, rows, [
-      ...others,
-      ...[...skipped].map((line) => ({ line, state: 'ignored' as const, reason: '--skip' })),
-    ]);
-    const fresh = rows.filter(({ state }) => state === 'new');
-    const flagged = [...rows, ...others].filter(({ state }) => state === 'flagged').length;
+    const rules = new RulesFile(
+      options.rules ?? join(keyFolder(options, session.log.genesis.cluster), RULES_FILE),
+    );
+    let statement = readFile(session, file, options, rules);
+    if (confirmColumns) {
+      rules.set(draftBankRule(statement, options));
+      statement = { ...statement, layout: { ...statement.layout, doubt: '' } };
+    }
+    const choices = readChoices(session, statement, options);
+    const payers = draftPayerRules(statement, new PayerMatcher(session, rules.payers), choices, remember);
+    for (const rule of payers) rules.set(rule);
+    const rows = planImport(session, statement, new PayerMatcher(session, rules.payers), choices);
+    const ignored = rows.find(({ line, state }) => state === 'ignored' && choices.accepted.has(line));
+    if (ignored !== undefined)
+      throw new UsageError(`--accept ${ignored.line}: the payer is remembered as not a member; use --assign`);
+    if (isSaving) rules.save();
+
+    if (existsSync(rules.path)) printLine(`${isSaving ? 'Rules saved' : 'Rules'}: ${rules.path}`);
+    for (const { payer, account } of payers)
+      printLine(`  ${quoted(payer)} ${account === NO_ACCOUNT ? 'is not a member' : `pays for ${account}`}`);
+    printColumns(statement);
+    printRows(session, rows);
+    printLine();
+    const fresh = rows.filter((row): row is PlannedPayment => row.state === 'new');
     const total = formatAmount(
       fresh.reduce((sum, { micros }) => sum + micros, 0),
       currencyOf(session.ledger),
     );
     const summary = `${counted(fresh.length, 'new payment')}, ${total} in total`;
-    printLine();
-    if (options.enter === true) await enterRows(session, fresh);
+    if (enter) await enterRows(session, fresh);
     printLine(
-      options.enter === true
+      enter
         ? `Entered ${summary}.`
         : `Preview: ${summary}.${fresh.length > 0 ? ' To enter, add --enter.' : ''}`,
     );
+    const flagged = rows.filter(({ state }) => state === 'flagged').length;
     if (flagged === 0) return 0;
     printLine(
-      `${counted(flagged, 'flagged row is', 'flagged rows are')} left out. Decide with --assign LINE=ACCOUNT, --accept LINE or --skip LINE.`,
+      `${counted(flagged, 'flagged row is', 'flagged rows are')} left out. ${describeRemedy(statement)}`,
     );
-    return options.enter === true ? 1 : 0;
+    return enter ? 1 : 0;
   });
 }
 
-function readFile({ ledger }: Session, file: string, options: StatementOptions): Statement {
+function describeRemedy({ layout, outgoing }: Statement): string {
+  if (layout.doubt === '')
+    return 'Decide with --assign LINE=ACCOUNT, --accept LINE or --skip LINE. Add --remember LINE to apply a decision to all rows of that payer, now and later.';
+  const warning = outgoing.length === 0 ? ' No row is read as outgoing.' : '';
+  return `${layout.doubt}${warning} Check the columns above, and correct them with options such as --direction-column, --status-column and --name-column. Then add --confirm-columns, once for this bank.`;
+}
+
+function readFile(
+  { ledger }: Session,
+  file: string,
+  options: StatementOptions,
+  { banks }: RulesFile,
+): Statement {
   const currency = currencyOf(ledger);
   if (currency === '')
     throw new UsageError('the cluster has no tariff yet; enter one with watershed ledger tariff');
   try {
-    return readStatement(decodeCsv(readInput(file), file, printNote), currency, ledger.wallUs, options);
+    return readStatement(
+      decodeCsv(readInput(file), file, printNote),
+      currency,
+      ledger.wallUs,
+      options,
+      banks,
+    );
   } catch (error) {
     throw error instanceof DataError ? new UsageError(`${file}: ${error.message}`) : error;
   }
 }
 
-function readChoices(
-  session: Session,
-  { payments, others }: Statement,
-  { assign = [], accept = [], skip = [] }: ImportOptions,
-): Choices & { skipped: Set<number> } {
-  const readLines = (option: string, text: string, rows: readonly { line: number }[] = payments): number[] =>
-    text.split(',').flatMap((range) => {
-      const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(range.trim()) ?? [];
-      if (first === undefined) throw new UsageError(`${option} ${text}: expected line numbers, e.g. 4,7-9`);
-      const lines = rows
-        .map(({ line }) => line)
-        .filter((line) => line >= Number(first) && line <= Number(last));
-      if (lines.length === 0)
-        throw new UsageError(`${option} ${range}: the file has no readable incoming payment there`);
-      return lines;
-    });
-  const pairs = assign.flatMap((text) => {
-    const [, lines, who] = /^(.+?)=(.+)$/.exec(text) ?? [];
-    if (who === undefined) throw new UsageError(`--assign ${text}: expected LINE=ACCOUNT, e.g. 7=Ann`);
-    const peer = findSubscriber(session, who);
-    return readLines('--assign', lines).map((line): [number, Peer] => [line, peer]);
-  });
-  const assigned = new Map(pairs);
-  const accepted = new Set(accept.flatMap((text) => readLines('--accept', text)));
-  const skipped = new Set(skip.flatMap((text) => readLines('--skip', text, [...payments, ...others])));
-  const conflict =
-    pairs.find(([line, peer]) => assigned.get(line) !== peer)?.[0] ??
-    [...skipped].find((line) => assigned.has(line) || accepted.has(line));
-  if (conflict !== undefined)
-    throw new UsageError(`the options for line ${conflict} contradict each other; keep one`);
-  return { assigned, accepted, skipped };
-}
-
-function printRows(session: Session, rows: readonly PlannedRow[], others: Statement['others']): void {
-  const all = [...rows, ...others].sort((left, right) => left.line - right.line);
-  for (const [state, title] of [
-    ['new', 'New'],
-    ['flagged', 'Flagged'],
-  ]) {
-    const some = all.filter((row) => row.state === state);
-    if (some.length > 0) printLine(`${title}:`);
-    for (const row of some) {
-      const place = `  line ${String(row.line).padEnd(String(all.at(-1)!.line).length)}`;
-      if ('micros' in row) {
-        const who = row.terms
-          ? labelOf(session, row.terms.subscriber)
-          : quoted([row.payer, row.text].filter(Boolean).join(': '));
-        printLine(`${place}  ${formatDay(row.wallUs)}  ${formatAmount(row.micros, '').padStart(8)}  ${who}`);
-      }
-      if (row.reason !== '') printLine(`${'micros' in row ? '  ' : place}  ${escapeControls(row.reason)}`);
-    }
-  }
-  const groups = new Map<string, number[]>();
-  for (const { state, reason, line } of all) {
-    if (state === 'known') append(groups, 'Already imported', line);
-    if (state === 'reversed') append(groups, 'Imported and then reversed, so not entered again', line);
-    if (state === 'ignored') append(groups, `Ignored (${reason})`, line);
-  }
-  for (const [title, lines] of groups) printLine(`${title}: ${formatLines(lines)}`);
-}
-
-/** Formats ascending line numbers, e.g. `lines 2-5, 9`. */
-function formatLines(lines: readonly number[]): string {
-  const parts = lines.map((line, i) =>
-    lines[i - 1] !== line - 1 ? `, ${line}` : lines[i + 1] === line + 1 ? '' : `-${line}`,
-  );
-  return (lines.length === 1 ? 'line' : 'lines') + parts.join('').slice(1);
-}
-
-async function enterRows({ treasurer, ids }: Session, rows: readonly PlannedRow[]): Promise<void> {
+async function enterRows({ treasurer, ids }: Session, rows: readonly PlannedPayment[]): Promise<void> {
   let shownMs = performance.now();
   for (let done = 0; done < rows.length; done += BATCH_ROWS) {
     const progress = `${done} of ${counted(rows.length, 'payment')}`;
@@ -155,9 +125,10 @@ async function enterRows({ treasurer, ids }: Session, rows: readonly PlannedRow[
       printError(`Entered ${progress}…`);
       shownMs = performance.now();
     }
-    const documents = rows.slice(done, done + BATCH_ROWS).flatMap(({ terms, isCertain, wallUs }) => {
+    const documents = rows.slice(done, done + BATCH_ROWS).flatMap(({ terms, basis, reasons, wallUs }) => {
       const payment = treasurer.sign(treasurer.draft('payment', terms!));
-      return isCertain
+      // The memo tells operators with other rules that the row alone did not determine this payment.
+      return (basis === 'id' || basis === 'name') && reasons.length === 0
         ? [payment]
         : [treasurer.signMemo('assignment', nameOfDocument(ids, payment), wallUs), payment];
     });

@@ -38,6 +38,8 @@ export interface CsvOptions {
   readonly headerNames?: readonly string[];
   /** Defaults to one million. */
   readonly maxRows?: number;
+  /** Reads a blank cell at the end of the header as a column without a name. */
+  readonly allowsBlankLastName?: boolean;
 }
 
 /** In order of preference. Commas come last, because they also occur in numbers. */
@@ -89,7 +91,8 @@ export function readCsv(input: string | Texts, options: CsvOptions = {}): CsvTab
   const { headerNames = [], maxRows = 1_000_000 } = options;
   const batches: CsvTable[] = [];
   let count = 0;
-  for (const batch of readBatches(typeof input === 'string' ? () => [textOf(input)] : input, headerNames)) {
+  const texts = typeof input === 'string' ? () => [textOf(input)] : input;
+  for (const batch of readBatches(texts, headerNames, options.allowsBlankLastName)) {
     batches.push(batch);
     count += batch.rows.length;
     if (count > maxRows)
@@ -99,7 +102,13 @@ export function readCsv(input: string | Texts, options: CsvOptions = {}): CsvTab
 }
 
 /** Streams a table in CSV or JSON Lines. There is at least one batch, and the last has the footer. Throws DataError. */
-export function readBatches(texts: Texts, headerNames: readonly string[]): Iterable<CsvTable> {
+export function readBatches(
+  texts: Texts,
+  headerNames: readonly string[],
+  allowsBlankLastName = false,
+): Iterable<CsvTable> {
+  const widthOf = (row: CsvRow): number =>
+    Math.min(row.cells.length, extentOf(row) + (allowsBlankLastName ? 1 : 0));
   const keys = new Set(headerNames.map(nameKey));
   function* read(): Generator<CsvTable> {
     let body: CsvRow[] = [];
@@ -112,10 +121,10 @@ export function readBatches(texts: Texts, headerNames: readonly string[]): Itera
       if (header === undefined) {
         header =
           fields === null
-            ? body.splice(0, headerIndex(body.slice(0, SAMPLE_ROWS), keys) + 1).at(-1)!
+            ? body.splice(0, headerIndex(body.slice(0, SAMPLE_ROWS), keys, widthOf) + 1).at(-1)!
             : { line: body[0].line, cells: fields };
         const units = fields === null && body.length > 0 && isUnitsRow(body[0]) ? body.shift()!.cells : [];
-        columns = header.cells.slice(0, extentOf(header)).map((name, i) => withUnit(name, units[i] ?? ''));
+        columns = header.cells.slice(0, widthOf(header)).map((name, i) => withUnit(name, units[i] ?? ''));
       }
       const late = fields?.slice(columns.length).find((name) => keys.has(nameKey(name)));
       if (late !== undefined)
@@ -326,11 +335,11 @@ function knownNames({ cells }: CsvRow, keys: ReadonlySet<string>): number {
   return keys.size === 0 ? 0 : cells.filter((cell) => keysOf(cell).some((key) => keys.has(key))).length;
 }
 
-function headerIndex(rows: readonly CsvRow[], keys: ReadonlySet<string>): number {
+function headerIndex(rows: readonly CsvRow[], keys: ReadonlySet<string>, widthOf = extentOf): number {
   const extents = rows.map(extentOf);
   const widestFirst = extents.toSorted((a, b) => b - a);
   const usual = quantileOfSorted(widestFirst, 0.5)!;
-  const known = rows.map((row, i) => (extents[i]! >= usual ? knownNames(row, keys) : 0));
+  const known = rows.map((row) => (widthOf(row) >= usual ? knownNames(row, keys) : 0));
   const most = Math.max(...known);
   return most > 0 ? known.indexOf(most) : extents.findIndex((extent) => extent >= usual);
 }

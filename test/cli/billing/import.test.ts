@@ -1,14 +1,19 @@
 import { expect } from 'chai';
 import { readStatement, type StatementOptions } from '../../../cli/billing/bank-statement.ts';
 import { formatDay } from '../../../cli/billing/import-plan.ts';
-import { createMatcher } from '../../../cli/billing/payer-matching.ts';
+import { isCertain, PayerMatcher } from '../../../cli/billing/payer-matching.ts';
 import { LiveIds } from '../../../live/base/identity.ts';
 
 function read(csv: string, options?: StatementOptions): string[] {
-  const { payments, others } = readStatement(csv, 'EUR', Date.UTC(2027, 0) * 1_000, options);
+  const { payments, outgoing, others } = readStatement(csv, 'EUR', Date.UTC(2027, 0) * 1_000, options);
   return [
-    ...payments.map((one) => `${formatDay(one.wallUs)} ${one.micros / 1e6} ${one.payer || one.text}`),
-    ...others.map(({ state, reason }) => (state === 'flagged' ? state : reason)),
+    ...payments.map((one) =>
+      one.doubts.length > 0
+        ? 'uncertain'
+        : `${formatDay(one.wallUs)} ${one.micros / 1e6} ${one.payer || one.text}`,
+    ),
+    ...others.map(({ state, reasons }) => (state === 'flagged' ? state : reasons[0])),
+    ...outgoing.map(() => 'outgoing'),
   ];
 }
 
@@ -17,8 +22,8 @@ describe('a bank statement', () => {
   const FILES: Record<string, [csv: string, ...others: string[]]> = {
     'a preamble and a balance': [
       'Konto;DE02\nSaldo;9,00;EUR\n\nBuchung;Valuta;Auftraggeber/Empfänger;Saldo;Währung;Betrag;Währung\n02.03.26;03.03.26;Ann Lee;1,00;EUR;1.200,50;EUR\n02.03.26;03.03.26;Strom;1,00;EUR;40,00-;EUR\n31.03.26;;Endsaldo;;;9,00;EUR',
-      'outgoing',
       'balance',
+      'outgoing',
     ],
     'debit and credit columns': [
       'Date;Libellé;Débit euros;Crédit euros\n02/03/2026;Ann Lee;;+1\u202f200,50 €\n13/03/2026;EDF;40,00;',
@@ -35,6 +40,31 @@ describe('a bank statement', () => {
       'not booked',
       'outgoing',
       'outgoing',
+    ],
+    'unknown and missing directions': [
+      'Date,Name,Amount,Type\n2026-03-02,Ann Lee,1200.5,Credit\n2026-03-02,Bo,5,Payout\n2026-03-02,Bo,5,',
+      'uncertain',
+      'uncertain',
+    ],
+    'unknown and missing statuses': [
+      'Date,Name,Amount,Status\n2026-03-02,Ann Lee,1200.5,Completed\n2026-03-02,Bo,5,On hold\n2026-03-02,Bo,5,',
+      'uncertain',
+      'uncertain',
+    ],
+    'markers in the text': [
+      'Date,Name,Amount,Note\n2026-03-02,Ann Lee,1200.5,spending\n2026-03-02,Bo,5,still pending\n2026-03-02,Bo,5,DEBIT',
+      'uncertain',
+      'uncertain',
+    ],
+    'both a credit and a debit': [
+      'Date,Name,Credit,Debit\n2026-03-02,Ann Lee,1200.5,0.00\n2026-03-02,Bo,5,5\n2026-03-02,Bo,5,x',
+      'uncertain',
+      'uncertain',
+    ],
+    'unknown and conflicting currencies': [
+      'Date,Name,Amount,Currency\n2026-03-02,Ann Lee,1200.5,Euro\n2026-03-02,Bo,5,US Dollar\n2026-03-02,Bo,€5,USD',
+      'flagged',
+      'flagged',
     ],
     'a spreadsheet’s dates and damaged cells': [
       'Date\tFirst name\tSurname\tAmount\n46083\tAnn\tLee\t1200.5\n46083\tBo\t\t3-50\n###\tBo\t\t5\n2030-01-01\tBo\t\t5',
@@ -55,15 +85,49 @@ describe('a bank statement', () => {
     expect(read(csv, { ...options, dates: 'month-first' })).to.deep.equal(['2026-02-03 1200 Ann']);
   });
 
-  it('matches a row with certainty only by one whole name or an id', () => {
+  it('is read with a direction under a blank last header', () => {
+    const csv =
+      'Bank\n\nBuchungstag;Name;Umsatz;" "\n02.03.2026;Ann Lee;1.200,50;H\n02.03.2026;Bo;5,00;S\n02.03.2026;Bo;5,00;S';
+    expect(read(csv, { directionColumn: '4' })).to.deep.equal([PAID, 'outgoing', 'outgoing']);
+  });
+
+  it('is refused without a header, with a second table, or with options that cannot apply', () => {
+    const row = '2026-03-02,Ann,5\n';
+    const csv = `Date,Name,Amount\n${row}`;
+    expect(() => read(row + row, { dateColumn: '1', nameColumn: '2', amountColumn: '3' })).to.throw(
+      'not a header',
+    );
+    expect(() => read(`${csv}Date,Payee,Paid\n${row}`)).to.throw('other columns');
+    expect(() => read(csv, { incoming: ['K'] })).to.throw('--direction-column');
+    expect(() => read(csv, { nameColumn: '2', ignoreColumn: 'Name' })).to.throw('keep one');
+  });
+
+  it('needs confirming unless every column with values is understood', () => {
+    const doubtOf = (header: string, rest = ''): string =>
+      readStatement(`${header}\n2026-03-02,Ann,5${rest}`, 'EUR', Infinity).layout.doubt;
+    expect(doubtOf('Date,Name,Amount,Value date,Balance,Code,', ',2026-03-03,9,,')).to.equal('');
+    for (const extra of ['Code', 'Payee', 'Paid', ''])
+      expect(doubtOf(`Date,Name,Amount,${extra}`, ',50')).to.contain('not read');
+    expect(doubtOf('Date,Name,Amount (cents)')).to.contain('unit');
+    expect(doubtOf('Date,Payee,Amount')).to.contain('money that you paid');
+  });
+
+  it('matches a row with certainty only by an id, or by a payer equal to one name', () => {
     const ids = new LiveIds([]);
     const names = new Map(
-      ['Zoë Müller', 'Ann Lee', 'Ann', 'May', ''].map((name, i) => [ids.peerOf(`a${i}`.repeat(32)), name]),
+      ['Zoë Müller', 'Ann Lee', 'Ann', 'May', '', 'Mr J Smith'].map((name, i) => [
+        ids.peerOf(`a${i}`.repeat(32)),
+        name,
+      ]),
     );
-    const match = createMatcher({ ids, names });
+    const matcher = new PayerMatcher({ ids, names });
     for (const [payer, text, expected] of [
       ['MUELLER, Zoe', 'fee for May', 'Zoë Müller'],
-      ['', 'VIR SEPA MME MULLER ZOE', 'Zoë Müller'],
+      ['', 'VIR SEPA MME MULLER ZOE', 'Zoë Müller?'],
+      ['ANNA ZOE MULLER', 'ANNA ZOE MULLER', 'Zoë Müller?'],
+      ['ZOE MULLER-SCHULZ', '', 'Zoë Müller?'],
+      ['Town', 'grant for Ann Lee', 'Ann Lee?'],
+      ['MRS J SMITH', '', 'Mr J Smith?'],
       ['Mrs Ann Lee', '', 'Ann Lee'],
       ['Ann Lee', 'A3A3A3A3', 'May'],
       ['Ann Lee', 'for Zoë Müller', 'Ann Lee/Zoë Müller?'],
@@ -72,8 +136,10 @@ describe('a bank statement', () => {
       ['Joann Lee', '', '?'],
       ['', '', '?'],
     ]) {
-      const { candidates, isCertain } = match({ line: 1, wallUs: 0, micros: 1, payer, text });
-      expect(candidates.map((one) => names.get(one)).join('/') + (isCertain ? '' : '?')).to.equal(expected);
+      const match = matcher.match({ payer, text });
+      expect(
+        match.candidates.map((one) => names.get(one)).join('/') + (isCertain(match) ? '' : '?'),
+      ).to.equal(expected);
     }
   });
 });

@@ -9,6 +9,9 @@ import { startFederation, type Federation } from '../../../live/pilot/federation
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from '../../live/support/pilot.ts';
 import { runCommandLine } from '../../live/support/terminal.ts';
 
+const NOW_MS = Date.now();
+const daysAgo = (days: number): string => new Date(NOW_MS - days * 864e5).toISOString().slice(0, 10);
+
 describe('the treasurer', function () {
   this.timeout(120_000);
   const ann = ephemeralIdentity();
@@ -64,10 +67,14 @@ describe('the treasurer', function () {
   });
 
   it('imports identical rows twice, but overlapping and reversed rows once', async () => {
-    const row = '02.03.2020;MÜLLER, Zoë;3,50;DE02120300 secret';
+    const row = `${daysAgo(9).split('-').reverse().join('.')};MÜLLER, Zoë;3,50;DE02120300 secret`;
     expect(await load([row, row], '')).to.contain('Preview: 2 new payments');
     expect(await load([row])).to.contain('Entered 1 new');
-    const resaved = ['2020-03-03;Ann Lee;1', '2020-03-02;Zoe Mueller;3.5', '2020-03-02;Zoe Mueller;3.5'];
+    const resaved = [
+      `${daysAgo(8)};Ann Lee;1`,
+      `${daysAgo(9)};Zoe Mueller;3.5`,
+      `${daysAgo(9)};Zoe Mueller;3.5`,
+    ];
     expect(await load(resaved, '--enter --node france/two')).to.contain('Entered 2 new payments, 4.50');
     const entries = await type('ledger reverse');
     expect(entries).to.not.match(/DE02|secret/);
@@ -88,7 +95,7 @@ describe('the treasurer', function () {
   });
 
   it('does not enter an assigned row again for its payer', async () => {
-    const rows = ['2020-06-02;Ann Lee;7'];
+    const rows = [`${daysAgo(5)};Ann Lee;7`];
     for (const count of [1, 0])
       expect(await load(rows, '--enter --assign "2=Zoe Muller"')).to.contain(`Entered ${count} new`);
     expect(await load(rows, '--enter', 1))
