@@ -19,7 +19,8 @@ import { ANSWER, FIND_OFFERS, type CROSS, type OFFERED } from '../schema/kinds.t
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED, REFUSAL_UNPEERED } from '../base/refusals.ts';
 import { reply, send } from '../base/send.ts';
-import { integer, record, type Of } from '../kernel/shape.ts';
+import { integer, list, peer, record, shared, table, type Of } from '../kernel/shape.ts';
+import { MAX_MODELS, name } from '../schema/manifest.ts';
 import { slotsFor, type Priority } from '../schema/priority.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import {
@@ -67,6 +68,8 @@ export const bridgeShape = record({
   outward: searcherShape,
   inward: searcherShape,
   nextOffersUs: integer,
+  /** The models that each index node last listed. */
+  offers: table(peer, record({ models: shared(list(name, MAX_MODELS)), heardUs: integer })),
   /** Recent answers in both directions. A request may arrive again as a duplicate or through another bridge (R5.2-4). */
   answered: duplicateCacheShape,
 });
@@ -80,6 +83,7 @@ export function createBridge(): Bridge {
     outward: createSearcher(),
     inward: createSearcher(),
     nextOffersUs: NEVER_US,
+    offers: new Map(),
     answered: createDuplicateCache(),
   };
 }
@@ -244,8 +248,14 @@ function findPeeredNamed({ agreements }: Bridge, name: string | undefined): stri
   return peeredKeys(agreements).find(isNamed) ?? null;
 }
 
+/** Exports the models that any index node has listed in this round or the last, because one may miss a provider (R3-8). */
 export function onOffered(step: Step, bridge: Bridge, envelope: Envelope<typeof OFFERED>): void {
-  const { models } = envelope.body;
+  const { offers } = bridge;
+  const { monoUs } = step.now;
+  offers.set(envelope.from, { models: [...envelope.body.models], heardUs: monoUs });
+  for (const [index, { heardUs }] of offers)
+    if (monoUs - heardUs > 1.5 * step.node.config.parameters.offersUs) offers.delete(index);
+  const models = [...new Set([...offers.values()].flatMap((one) => one.models))].sort().slice(0, MAX_MODELS);
   const withheld = step.node.config.decided?.withheldModels ?? [];
   const offered = models.filter((model) => !withheld.includes(model));
   setOffers(step, bridge, offered);

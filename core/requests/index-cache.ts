@@ -2,7 +2,7 @@ import { NOBODY, type Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { indexNodesOf } from '../membership/members.ts';
 import { name } from '../schema/manifest.ts';
-import { foundShape, type Found } from '../schema/kinds.ts';
+import { foundShape, MAX_BRIDGES, MAX_CANDIDATES, type Found } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { integer, list, peer, record, shared, table, upTo, type Of } from '../kernel/shape.ts';
 import type { Search } from './search-state.ts';
@@ -29,6 +29,19 @@ export type IndexCache = Of<typeof indexCacheShape>;
 
 export function createIndexCache(): IndexCache {
   return { answers: [], silentUntilUs: new Map() };
+}
+
+/** Adds to a lookup result the nodes that only the search's earlier results have listed. */
+export function mergeLookups({ candidates, bridges, foundUs }: Search, now: Now, found: Found): Found {
+  if (candidates === null) return found;
+  const earlier = candidates
+    .filter(({ peer }) => found.candidates.every((one) => one.peer !== peer))
+    .map((one) => ({ ...one, ageUs: Math.min(one.ageUs + now.monoUs - foundUs, Number.MAX_SAFE_INTEGER) }));
+  return {
+    candidates: [...found.candidates, ...earlier].slice(0, MAX_CANDIDATES),
+    bridges: [...new Set([...found.bridges, ...bridges])].slice(0, MAX_BRIDGES),
+    isModelKnown: found.isModelKnown || earlier.length > 0,
+  };
 }
 
 export function cacheLookup(

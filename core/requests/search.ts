@@ -51,7 +51,7 @@ import {
   type Searcher,
 } from './search-state.ts';
 import { endSpillover, isSpillingOver } from './spillover.ts';
-import { cacheLookup, recordIndexTimeout } from './index-cache.ts';
+import { cacheLookup, mergeLookups, recordIndexTimeout } from './index-cache.ts';
 import { advance, isPastDeadline, estimateRetryUs } from './stages.ts';
 import { slotsFor, type Priority } from '../schema/priority.ts';
 import { STREAM_STALL_US, type RequestSpec } from '../schema/request-spec.ts';
@@ -154,7 +154,7 @@ export function onFound(
   envelope: Envelope<typeof kinds.FOUND>,
 ): Outcome | null {
   if (!search.isFinding) return null;
-  const found = envelope.body;
+  const found = mergeLookups(search, step.now, envelope.body);
   releasePeer(searcher, search);
   cacheLookup(step.node, searcher.recall, step.now, envelope.from, search.want, found);
   search.candidates = found.candidates;

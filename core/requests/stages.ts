@@ -3,6 +3,7 @@ import { drawBelow } from '../kernel/rng.ts';
 import type { Now } from '../kernel/time.ts';
 import { isNonMember, membersOf, memberStateOf } from '../membership/members.ts';
 import { DEAD, isLiveState, LEFT } from '../membership/member.ts';
+import { isPathDoubtful } from '../membership/paths.ts';
 import { memoryOf } from '../models/registry.ts';
 import {
   AGENT,
@@ -81,7 +82,7 @@ export function advance(step: Step, searcher: Searcher, search: Search): Outcome
   if (search.stage === STAGE_CLUSTER) {
     if (search.candidates === null && askIndex(step, searcher, search)) return null;
     if (search.candidates === null) useCachedAnswer(node, searcher, search, now);
-    if (askOneOf(step, searcher, search, currentCandidates(node, search, now, local))) return null;
+    if (askInCluster(step, searcher, search, currentCandidates(node, search, now, local))) return null;
     search.stage = STAGE_FEDERATION;
   }
   if (search.scope === SCOPE_ALL && askBridge(step, searcher, search)) return null;
@@ -99,6 +100,26 @@ export function advance(step: Step, searcher: Searcher, search: Search): Outcome
     : describeBorderRefusal(search.struck);
   const code = errorOfRejections(search.struck);
   return refusal(code, detail, search.struck, code === OVERLOADED ? estimateRetryUs(search) : 0);
+}
+
+/**
+ * Tries the candidates that this node reaches, then the next index node, and then the other candidates (R3-8). An index
+ * node lists only the nodes whose heartbeats reach it, so one result does not show that the cluster cannot serve.
+ */
+function askInCluster(
+  step: Step,
+  searcher: Searcher,
+  search: Search,
+  candidates: readonly Candidate[],
+): boolean {
+  const { node, now } = step;
+  const reached = candidates.filter(({ peer }) => !isPathDoubtful(node, now, peer));
+  if (askOneOf(step, searcher, search, reached)) return true;
+  // A request that is merely offered to another cluster already has a node at home.
+  const isOffer = search.waitUs > 0;
+  if (isOffer && search.scope === SCOPE_ALL) return false;
+  if (!isOffer && mayAttempt(node, searcher, search) && askIndex(step, searcher, search)) return true;
+  return reached.length < candidates.length && askOneOf(step, searcher, search, candidates);
 }
 
 /** An idle node with shorter jobs than this serves its own requests without comparing other nodes. */
@@ -253,8 +274,10 @@ function askBridge(step: Step, searcher: Searcher, search: Search): boolean {
   if (check !== null) assertEjections(ejected, bridges, targets, monoUs, parameters);
 
   const last = findLastTurn(searcher.history, search.want, monoUs)?.peer;
+  const reached = bridges.filter(({ peer }) => !isPathDoubtful(node, now, peer));
+  const choices = reached.length > 0 ? reached : bridges;
   const { peer: bridge } =
-    bridges.find(({ peer }) => peer === last) ?? bridges[drawBelow(node.random, bridges.length)];
+    choices.find(({ peer }) => peer === last) ?? choices[drawBelow(node.random, choices.length)];
   const body: Cross = {
     want: forwarded(search, now),
     path: [],

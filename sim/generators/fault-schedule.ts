@@ -15,6 +15,7 @@ import { drawHardware, type Hardware } from './hardware.ts';
 import { drawAccountKeepers, withGateways, type GatewayChanges } from './economy/account-keepers.ts';
 import { withAccomplices } from './adversaries/roles.ts';
 import { drawBilling, withBilling, type Economies } from './economy/billing.ts';
+import { drawHomeNetwork } from './faults/home-networks.ts';
 import { drawPlannedFaults } from './faults/planned-faults.ts';
 import { drawSlowRepairs } from './faults/slow-repairs.ts';
 import { drawScripts } from './membership/event-scripts.ts';
@@ -156,6 +157,8 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   const longRequests = profile.isLong ? drawLongRequests(varied, window, seed, schedule) : {};
 
   const queues = isQuiet ? addShortQueues(varied, draft) : {};
+  if (uses(profile, 'requests', 'membership', 'pods', 'models'))
+    for (const fault of drawHomeNetwork(varied, window, seed)) schedule.add({ faults: [fault] });
 
   const most = Math.min(
     window.most,

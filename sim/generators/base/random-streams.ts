@@ -81,6 +81,7 @@ export const STREAM_KEYS = {
   authority: 961,
   safeguards: 962,
   linkCuts: 971,
+  homeNetworks: 972,
   replacements: 981,
   jointDepartures: 982,
   shortQueues: 983,

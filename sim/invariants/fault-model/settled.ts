@@ -24,6 +24,8 @@ const STEP_US = 10_000;
 /** The highest packet loss of a network that counts as sound. */
 const MOST_LOSS_PPM = 20_000;
 
+type FaultFilter = (armed: ArmedFault) => boolean;
+
 /** When each node was last seen unhealthy. */
 const unhealthyUs = new WeakMap<Machine, number>();
 
@@ -71,22 +73,25 @@ function sharesComputer({ machines }: World, { spec, computer }: Machine, names:
 }
 
 /** Returns true if all of a cluster's nodes are up, and it has been steady since well before `sinceUs`. */
-export function isSettled(world: World, cluster: number, sinceUs: number): boolean {
+export function isSettled(world: World, cluster: number, sinceUs: number, isAccepted?: FaultFilter): boolean {
   return (
-    world.machines.every((one) => one.cluster !== cluster || one.isUp) && isSteady(world, cluster, sinceUs)
+    world.machines.every((one) => one.cluster !== cluster || one.isUp) &&
+    isSteady(world, cluster, sinceUs, isAccepted)
   );
 }
 
 /**
  * Returns true if a cluster has been free of faults, attacks, boots, orders, decisions and late renewals since well
- * before `sinceUs`. Nodes that have been off for all that time do not disturb it.
+ * before `sinceUs`. Nodes that have been off for all that time do not disturb it, nor do the faults that `isAccepted` selects.
  */
-export function isSteady(world: World, cluster: number, sinceUs: number): boolean {
+export function isSteady(world: World, cluster: number, sinceUs: number, isAccepted?: FaultFilter): boolean {
   const { machines, scenario, nowUs } = world;
   const isOwn = (name: string): boolean => name.split('/')[0] === scenario.clusters[cluster].name;
   const isNews = (atUs = Infinity): boolean => atUs <= nowUs && atUs > sinceUs - NEWS_US;
   const isDisturbing = (armed: ArmedFault): boolean =>
-    isInCluster(world, armed, cluster) && !isOutageSince(armed, sinceUs - RECOVERY_US);
+    isInCluster(world, armed, cluster) &&
+    !isOutageSince(armed, sinceUs - RECOVERY_US) &&
+    isAccepted?.(armed) !== true;
   const isUnsteady = (machine: Machine): boolean => {
     const { anchorUs, wallOffsetUs, busyUntilUs, spec } = machine;
     return (

@@ -1,3 +1,4 @@
+import { MAX_MODELS } from '../../../core/schema/manifest.ts';
 import type { Exports, PeeringNews, Session } from '../../../core/schema/border-bodies.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Agreement } from '../../../core/peering/agreements.ts';
@@ -107,7 +108,14 @@ export class PeeringUpdatesCheck extends InternalCheck {
       const withheld = machine.node.config.decided?.withheldModels ?? [];
       const models = heard.body.models.filter((model) => !withheld.includes(model));
       const { ownModels } = bridge.sessions;
-      const isTaken = models.length === ownModels.length && models.every((one, i) => one === ownModels[i]);
+      // Other index nodes may list further models.
+      const others = [...bridge.offers].flatMap(([index, offer]) =>
+        index === heard.from ? [] : offer.models,
+      );
+      const isTruncated = new Set([...heard.body.models, ...others]).size > MAX_MODELS;
+      const isTaken =
+        (isTruncated || models.every((one) => ownModels.includes(one))) &&
+        ownModels.every((one) => models.includes(one) || (others.includes(one) && !withheld.includes(one)));
       if (!isTaken && machine.node.membership !== null && acceptsFrom(world, machine, heard.from))
         this.violate(
           world,

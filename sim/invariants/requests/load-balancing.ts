@@ -1,3 +1,4 @@
+import { PROBED_INDIRECTLY, PROBED_NO_REPLY } from '../../../core/membership/probe-results.ts';
 import { RUN, type Candidate } from '../../../core/schema/kinds.ts';
 import type { RoutingPure } from '../../../core/requests/router.ts';
 import type { Search, Searcher } from '../../../core/requests/search-state.ts';
@@ -68,10 +69,14 @@ function findFault(
     .candidates!.filter(
       (one) => one.peer !== router.peer && isEligible(world, router, request, one, mayDisplace),
     )
+    // A second lookup lists the nodes again that have already refused.
+    .filter(({ peer }) => peer === asked || !tried.includes(peer))
     .map((one) => boundsOf(one, searcher, search));
   const chosen = all.find(({ peer }) => peer === asked);
   const isSkipped = ({ peer }: Bounds): boolean =>
-    (searcher.targets.get(peer)?.ejections ?? 0) > 0 || (tried.length > 1 && isGone(world, router, peer));
+    (searcher.targets.get(peer)?.ejections ?? 0) > 0 ||
+    hasMissedProbe(router, peer) ||
+    ((tried.length > 1 || hasLeft) && isGone(world, router, peer));
   if (chosen === undefined || all.some(isSkipped)) return null;
   // A small table may have made room for the chosen node, and forgotten the round trips that the choice was based on.
   const isNew = searcher.targets.get(asked!)?.rttUs === 0;
@@ -100,6 +105,12 @@ function findFault(
     ({ leastWaitUs, mostUs }) => leastWaitUs > Math.max(leaveAfterUs, LEAST_GAIN * mostUs) + 1,
   );
   return mayLeave && isLong ? 'makes it wait without asking another cluster' : null;
+}
+
+/** A router may avoid a node that did not answer its last direct probe (R3-8). */
+function hasMissedProbe({ node: { membership } }: Machine, peer: number): boolean {
+  const row = membership?.table.find(peer) ?? -1;
+  return row >= 0 && [PROBED_INDIRECTLY, PROBED_NO_REPLY].includes(membership!.table.probedAt(row));
 }
 
 function boundsOf(

@@ -4,6 +4,7 @@ import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { onceSettled, NEWS_US } from '../fault-model/limits.ts';
+import { areConnected, isLayoutSettled, lacksPath } from '../fault-model/paths.ts';
 import { isSettled, isInService } from '../fault-model/settled.ts';
 import { AUTHORITY_CHANGES, hasDecided } from '../fault-model/votes.ts';
 import { NO_NODE_CODES, OVERLOADED, PEER, COMMUNITY } from '../support/constants.ts';
@@ -27,12 +28,12 @@ interface Overload {
   readonly untilUs: number;
 }
 
-/** Compares refusals with the true queues and quotas (R3-6). */
+/** Compares refusals with the true queues, quotas and paths (R3-6, R3-8). */
 export class SpareCapacityCheck extends Guarantee {
   readonly name = 'capacity-used';
   readonly holds = onceSettled();
   readonly promise =
-    'a node calls its queue too slow only if the durations of its jobs support that; in settled clusters, a node cites a queue or quota only if it is used up, and no request is refused while a node that may serve it, at home or at a peer, has had room for longer than the age of a load report';
+    'a node calls its queue too slow only if the durations of its jobs support that; in settled clusters, a node cites a queue or quota only if it is used up, and no request is refused while a node that may serve it, at home or at a peer, has had room for longer than the age of a load report; with lasting missing paths, this holds if that node, the gateway and an index node reach each other';
   readonly watches = WORK_WATCHES;
   private readonly work = new OpenWork();
   private readonly times = new PerBoot(() => new JobTimes());
@@ -82,7 +83,13 @@ export class SpareCapacityCheck extends Guarantee {
     if (isFinal) excused.push({ by, isRouter });
     if (isTrue === null && !isFinal) return;
     const isInexcusable = ALWAYS_TRUE.includes(reason) && isTrue === false && by.adversary === null;
-    if (!isInexcusable && !isSettled(world, by.cluster, request.askedUs)) return;
+    const { askedUs } = request;
+    if (
+      !isInexcusable &&
+      !isSettled(world, by.cluster, askedUs) &&
+      !isLayoutSettled(world, by.cluster, askedUs)
+    )
+      return;
     this.checked++;
     const complain = (what: string): void =>
       this.violate(world, `${labelOf(request)}: ${by.spec.name} refuses it ${what}`, request);
@@ -90,7 +97,8 @@ export class SpareCapacityCheck extends Guarantee {
     // The hosts of a request's pods have reasons of their own, which `pods-served` checks.
     if (!isFinal || !NO_NODE_CODES.includes(code) || request.want.pods.length > 0) return;
     // Failed attempts use up the retries, and a congested link causes them without any fault.
-    if (struck.some((one) => FAILED_CANDIDATES.includes(one.reason))) return;
+    const failed = struck.filter((one) => FAILED_CANDIDATES.includes(one.reason));
+    if (failed.some(({ peer }) => !lacksPath(world, by, world.machines[peer]))) return;
     if (
       struck.some((one) => one.cluster !== by.spec.cluster) &&
       code !== OVERLOADED &&
@@ -191,6 +199,14 @@ export class SpareCapacityCheck extends Guarantee {
       hasAll(gateway.cluster, 'bridge') &&
       hasAll(cluster, 'bridge') &&
       isOpen(cluster);
+    const hasPaths = (one: Machine): boolean =>
+      one.cluster === gateway.cluster &&
+      hasAll(one.cluster, 'index') &&
+      isLayoutSettled(world, one.cluster, askedUs) &&
+      !hasDecided(world, one.cluster, SERVICE_CHANGES) &&
+      nodesOf(world, one.cluster, 'index').some((index) =>
+        areConnected(world, [gateway, index, one], askedUs),
+      );
     const model = world.scenario.models.find(({ name }) => name === want.model);
     if (model === undefined || modelApproval > 0) return undefined;
     return world.own.find(
@@ -203,8 +219,7 @@ export class SpareCapacityCheck extends Guarantee {
         isCovered(one.spec.region, want.allowedRegions) &&
         isAble(one, want.minTrust) &&
         isAble(gateway, routerTrust) &&
-        isOpen(gateway.cluster) &&
-        (one.cluster === gateway.cluster || isInReach(one)),
+        (isOpen(gateway.cluster) ? one.cluster === gateway.cluster || isInReach(one) : hasPaths(one)),
     );
   }
 }
