@@ -8,6 +8,7 @@ import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { RENEW_COMMAND } from '../cluster/deadlines.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { rosterOf, type RosterEntry } from '../node/roster.ts';
+import { findMissingPaths } from './missing-paths.ts';
 import { parseReply, PeerCalls } from './peer-calls.ts';
 import { listNames, shellWord } from './problem.ts';
 import { grantedLevelOf, serviceReportSchema, type ServiceReport } from './service-report.ts';
@@ -39,6 +40,8 @@ export interface ClusterView {
   readonly members: readonly MemberView[];
   /** The peerings that both sides have signed, and neither has ended. */
   readonly peerings: readonly PeeringView[];
+  /** The pairs of running members that cannot reach each other. */
+  readonly missingPaths: readonly (readonly [MemberView, MemberView])[];
 }
 
 export async function viewCluster(live: LiveNode, own: ServiceReport): Promise<ClusterView> {
@@ -53,7 +56,13 @@ export async function viewCluster(live: LiveNode, own: ServiceReport): Promise<C
       report: member.peer === node.self ? own : asked.has(member) ? await fetchReport(live, member) : null,
     })),
   );
-  return { node, now: live.driver.readClocks(), members, peerings: viewPeerings(live, members) };
+  return {
+    node,
+    now: live.driver.readClocks(),
+    members,
+    peerings: viewPeerings(live, members),
+    missingPaths: findMissingPaths(members, ({ report }) => report?.unreached),
+  };
 }
 
 export async function fetchReport(live: LiveNode, member: RosterEntry): Promise<ServiceReport | null> {

@@ -24,11 +24,21 @@ import {
   type MemberView,
   type PeeringView,
 } from './cluster-view.ts';
+import { advisePath, describePath, lacksPath } from './path-checks.ts';
 import { error, shellWord, warning, type Problem } from './problem.ts';
 import { MEMBER_TRUST } from './service-report.ts';
 
 interface Obstacle {
-  readonly rule: 'region' | 'trust' | 'decision' | 'revoked' | 'provider' | 'upstream' | 'index' | 'peering';
+  readonly rule:
+    | 'region'
+    | 'trust'
+    | 'decision'
+    | 'revoked'
+    | 'provider'
+    | 'upstream'
+    | 'index'
+    | 'peering'
+    | 'path';
   readonly cause: string;
   readonly remedy: string;
   /** True if the operators chose this state, e.g. by retiring the model. It is a problem only if no other model works. */
@@ -142,6 +152,8 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
     const cause = `${name}, which ${isPinned ? 'provides' : 'may provide'} it, is down`;
     return [ban ?? { rule: 'provider', cause, remedy: adviseStart([member]) }];
   }
+  const missingPath = findPathObstacle(query, member);
+  if (missingPath !== null) return [ban ?? missingPath];
   if (report === null) return isPinned && ban !== null ? [ban] : null;
   const { region, trust, memoryBytes: gpuMemoryBytes, isDraining: draining } = report;
   const isOffered = report.offered.includes(model);
@@ -184,6 +196,20 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
     found.push({ rule: 'upstream', cause: `the upstream of ${name} is down`, remedy });
   }
   return found;
+}
+
+/** The gateway must reach the provider, and both must reach the same index node (R3-8). */
+function findPathObstacle(query: Query, provider: MemberView): Obstacle | null {
+  const { gateway } = query;
+  if (provider === gateway) return null;
+  const between = (left: MemberView, right: MemberView): Obstacle | null =>
+    lacksPath(query, left, right)
+      ? { rule: 'path', cause: describePath(left, right), remedy: advisePath(left, right) }
+      : null;
+  const lookups = withRole(query, 'index')
+    .filter(isUp)
+    .map((index) => between(gateway, index) ?? between(index, provider));
+  return between(gateway, provider) ?? (lookups.includes(null) ? null : (lookups[0] ?? null));
 }
 
 /** Returns the obstacles on each session with a peered cluster. That cluster's own routing is not visible here. */

@@ -17,6 +17,7 @@ import { checkCouncil, checkPeerings, checkPodHosts, checkValidators } from './c
 import { SERVICE_PATH, viewCluster, type ClusterView } from './cluster-view.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
 import { checkRoutes, routeModels, type ModelRoute } from './model-routes.ts';
+import { checkPaths } from './path-checks.ts';
 import { warning, type Problem } from './problem.ts';
 import { reuseRecent } from './recent.ts';
 import { MEMBER_TRUST, reportService, type ServiceSettings } from './service-report.ts';
@@ -75,6 +76,7 @@ export class ServiceCheck {
     const problems = [
       ...checkRoutes(view, routes),
       ...this.checkRefusals(view, routes),
+      ...checkPaths(view),
       ...checkMajorities(view, live.names),
       ...checkPodHosts(view),
       ...checkPeerings(view),

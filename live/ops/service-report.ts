@@ -11,6 +11,7 @@ import { COMMUNITY, ownTrust } from '../../core/trust/attestation.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { countReplicas, countShortfall } from '../node/pod-counts.ts';
 import { rosterOf } from '../node/roster.ts';
+import { listUnreached, unreachedSchema } from './missing-paths.ts';
 import { amountSchema, textSchema } from './neighbours.ts';
 import { billingSumOf } from '../../core/economy/ledger/billing-sum.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
@@ -58,6 +59,8 @@ export const serviceReportSchema = z.object({
     .nullable(),
   /** Tells a node that has lost records when it has caught up. Absent before release 0.5.0. */
   records: z.object({ ledgerSum: z.number(), decisions: amountSchema, isRecovering: z.boolean() }).optional(),
+  /** Absent before release 0.5.0. */
+  unreached: unreachedSchema.optional(),
 });
 export type ServiceReport = z.output<typeof serviceReportSchema>;
 
@@ -100,6 +103,7 @@ export function reportService(live: LiveNode, settings: ServiceSettings): Servic
     })),
     pods: node.pods && reportPods(live, node.pods, now),
     records: summariseRecords(live),
+    unreached: listUnreached(live),
   };
 }
 

@@ -39,10 +39,17 @@ describe('a pilot that has lost two of three hosts', function () {
     await asOwner('key', 'create', 'before', '--region', 'eu');
     await eventually('all replicas', async () => (await statusOf(lost[1].folder)).stop?.isSafe === true);
 
-    for (const host of lost) await host.stop('SIGKILL');
+    await lost[1].stop('SIGKILL');
+    await eventually('both warnings', async () =>
+      expect((await statusOf(paris.folder)).problems.map(({ message }) => message).join(' '))
+        .to.include('Without town/nice, the majority of pod hosts depends on town/lyon.')
+        .and.include('Without town/nice, the majority of key hosts depends on town/lyon.'),
+    );
+    await lost[0].stop('SIGKILL');
     await eventually('both errors', async () => expect(await lacking()).to.have.length(2));
     for (const { message, remedy } of await lacking()) {
       expect(message).to.include('town/lyon').and.include('town/nice');
+      expect(remedy).to.include('only the role `compute`');
       expect(remedy).to.match(/may undo revocations.*: watershed node reset-majority DIR$/);
     }
     await asOwner('pod', 'read', 'note', '--out', `${file}.read`);
