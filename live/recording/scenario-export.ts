@@ -70,9 +70,15 @@ class ScenarioExport {
       comment(
         `The cluster ${name} and its peers, exported on ${now.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Values are measured or read from the nodes, unless a comment says "assumed" or "estimated". The file contains aggregates only.`,
         'Not exported: pods, agents, billing, governance, and the requests that peered clusters send to this one.',
+        'Bandwidths are not measured, and default to 1Gb/s. For each node on a slower line, remove the "# " before its `bandwidth`, and enter its upload rate.',
       ),
-      [`scenario: ${name}-export`, `duration: ${this.minutes + extraMinutes}min`, 'start: settled'],
-      this.whatIf(file),
+      [
+        `scenario: ${name}-export`,
+        `duration: ${this.minutes + extraMinutes}min`,
+        'start: settled',
+        ...(this.survey.hasBoards === true ? ['boards: true'] : []),
+      ],
+      this.faults(file),
       this.clusters(),
       this.peerings(),
       section(
@@ -102,17 +108,24 @@ class ScenarioExport {
     return clamp(deadlineUs, 1, this.survey.parameters.maxDeadlineUs ?? PARAMETERS.maxDeadlineUs.default);
   }
 
-  private whatIf(file: string): string[] {
+  /** Writes the missing paths, and an outage that is commented out. */
+  private faults(file: string): string[] {
     const { survey, minutes } = this;
     const own = this.nodesOf(survey.cluster);
     const work = ({ id }: PlacedNode): number =>
       sumOf(this.serversWhere((server) => server.id === id).map(({ count }) => count));
     const { site } = own.toSorted((left, right) => work(right) - work(left))[0]!;
     const names = own.filter((node) => node.site === site).map((node) => this.selectorOf(node));
+    const cuts = (survey.missingPaths ?? [])
+      .map((ids) => own.filter(({ id }) => ids.includes(id)).map((node) => this.selectorOf(node)))
+      .filter(({ length }) => length === 2)
+      .map((pair) => `- { at: 0s, cut: { between: ${list(pair)} } } # cannot reach each other`);
+    const lines = cuts.length === 0 ? 'the next two lines' : 'the line with the crash';
     return [
-      ...comment(`What if the site ${site} goes down? Remove the "# " from the next two lines, and run:`),
+      ...section('faults', cuts),
+      ...comment(`What if the site ${site} goes down? Remove the "# " from ${lines}, and run:`),
       `#     watershed run ${file.replace(/\p{Cc}|\p{Zl}|\p{Zp}/gu, '?')}`,
-      '# faults:',
+      ...(cuts.length === 0 ? ['# faults:'] : []),
       `#   - { at: ${minutes / 3}min, for: ${minutes / 3}min, crash: ${list(names)} }`,
     ];
   }
@@ -154,6 +167,7 @@ class ScenarioExport {
       `types: ${list(node.types)}${member === undefined && node.types.includes('index') ? ' # index is assumed' : ''}`,
       `region: ${quote(node.site)}${member?.source === 'none' ? assumed : ''}`,
       `trust: ${TRUST_LEVELS[member?.trust ?? 4]}${assumed}`,
+      '# bandwidth: 10Mb/s',
     ];
     if (node.types.includes('compute')) {
       lines.push(

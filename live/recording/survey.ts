@@ -3,6 +3,8 @@ import { z } from 'zod';
 import { coversRegion } from '../../core/schema/regions.ts';
 import { DEFAULT_PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { rosterOf } from '../node/roster.ts';
+import { findMissingPaths, listUnreached, unreachedSchema } from '../ops/missing-paths.ts';
 import { GRANT_HEADER, type Grant } from '../ops/grant.ts';
 import {
   amountSchema,
@@ -26,6 +28,8 @@ const measurementsSchema = z.object({
   description: descriptionSchema,
   roundTrips: z.array(z.tuple([idSchema, amountSchema])),
   demands: z.array(demandSchema),
+  /** Absent before release 0.5.0. */
+  unreached: unreachedSchema.optional(),
 });
 type Measurements = z.output<typeof measurementsSchema>;
 
@@ -36,6 +40,9 @@ export interface Survey extends Topology {
   readonly modelBytes: readonly (readonly [string, number])[];
   /** The parameters that differ from their defaults. */
   readonly parameters: Partial<Record<ParameterName, number>>;
+  /** The ids of members that cannot reach each other. This field and the next are absent before release 0.5.0. */
+  readonly missingPaths?: readonly (readonly [string, string])[];
+  readonly hasBoards?: boolean;
 }
 
 /** Returns this node's part of a survey. */
@@ -53,6 +60,7 @@ export async function measure(live: LiveNode, traffic: TrafficLog): Promise<Meas
     description: describe(live),
     roundTrips: roundTrips.filter(([, us]) => us < Infinity),
     demands: traffic.summarize(live),
+    unreached: listUnreached(live),
   };
 }
 
@@ -60,7 +68,7 @@ export async function surveyCluster(live: LiveNode, traffic: TrafficLog, grant: 
   const answers = new Map<string, Measurements>();
   const own = measure(live, traffic).then((found) => answers.set(live.identity.id, found));
   const others = membersOf(live).map(async (member) => {
-    const calls = new PeerCalls(live, member);
+    const calls = new PeerCalls(live, member, { mayTunnel: true });
     const reply = await calls.get('/v1/reports/measurements', { [GRANT_HEADER]: grant.text });
     calls.close();
     const found = parseReply(reply, measurementsSchema);
@@ -74,8 +82,11 @@ export async function surveyCluster(live: LiveNode, traffic: TrafficLog, grant: 
   const demands = [...answers].flatMap(([gateway, found]) =>
     found.demands.map((one) => ({ ...one, gateway })),
   );
+  const missing = findMissingPaths(rosterOf(live), ({ id }) => answers.get(id)?.unreached);
   return {
     ...topology,
+    missingPaths: missing.map(([left, right]) => [left.id, right.id]),
+    hasBoards: live.board !== null,
     roundTrips: [...answers].flatMap(([from, found]) =>
       found.roundTrips.map((trip) => [from, ...trip] as const),
     ),

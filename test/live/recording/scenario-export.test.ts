@@ -105,6 +105,27 @@ describe('an exported scenario', function () {
     expect(faults[0]).to.deep.include({ kind: 'crash', nodes: ['france/lyon-1'] });
   });
 
+  it('has boards and missing paths, and stays valid with its outage and bandwidths uncommented', () => {
+    const survey: WhatIf = {
+      ...SURVEY,
+      members: [...SURVEY.members, member('nas', ['index'])],
+      missingPaths: [['nas', 'lyon']],
+      hasBoards: true,
+    };
+    const text = write(survey);
+    const run = simulate(load(text.replace(/duration: .*/, 'duration: 80s')));
+    expect(run.verdict().reasons).to.deep.equal([]);
+    expect([...new Set(run.world.users.requests.map(({ code }) => code))]).to.deep.equal([OK]);
+
+    const { faults, nodes, hasBoards } = load(text.replace(/# (?= {2}- |bandwidth:)/g, ''));
+    expect(hasBoards).to.equal(true);
+    expect(faults.map(({ kind }) => kind)).to.deep.equal(['cut', 'crash']);
+    expect(faults[0]).to.deep.include({ from: ['france/lyon-1'], to: ['france/nas-1'], untilUs: null });
+    expect(nodes[0]!.bandwidthBytesPerSecond).to.equal(1_250_000);
+    const smaller: WhatIf = { ...survey, removed: ['nas'] };
+    expect(load(write(smaller)).faults).to.deep.equal([]);
+  });
+
   it('is valid whatever other nodes call themselves, their regions and their models', () => {
     const name = fc.oneof(
       fc.string({ minLength: 1, unit: 'binary', maxLength: 8 }),
