@@ -18,6 +18,7 @@ import { POD_MESSAGES } from '../pods/messages.ts';
 import { REQUEST_MESSAGES } from '../requests/messages.ts';
 import { FEATURE_MESSAGES } from './feature-steps.ts';
 import { SHARED_MESSAGES } from './shared-messages.ts';
+import { TRANSFER_MESSAGES } from './transfers.ts';
 import { MAJORITY_MESSAGES } from './majorities.ts';
 
 const TABLES: readonly (readonly { readonly kind: Kind }[])[] = [
@@ -34,6 +35,7 @@ const TABLES: readonly (readonly { readonly kind: Kind }[])[] = [
   JOINING_MESSAGES,
   MAJORITY_MESSAGES,
   SHARED_MESSAGES,
+  TRANSFER_MESSAGES,
   FEATURE_MESSAGES,
 ];
 

@@ -21,6 +21,7 @@ import {
   type WithOptional,
 } from '../kernel/shape.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
+import { podId } from './pod-terms.ts';
 
 export const condition = upTo(DISK_CONDITIONS.length - 1);
 /** Requests the page of entries after this key, in key order; '' starts from the beginning. */
@@ -116,3 +117,7 @@ export type Dial = Readonly<Of<typeof dialBody>>;
 export type Dialled = Readonly<Of<typeof dialledBody>>;
 export type Route = Readonly<Of<typeof routeBody>>;
 export type Noted = Readonly<Of<typeof notedBody>>;
+
+/** Describes an envelope whose blobs are moving to or from `peer`. The report has that envelope's request id. `pod` may be ''. */
+export const transferringBody = record({ kind: integer, peer, pod: podId, isIncoming: flag });
+export type Transferring = Of<typeof transferringBody>;

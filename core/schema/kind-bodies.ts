@@ -22,6 +22,7 @@ import type {
   Dial,
   Dialled,
   Route,
+  Transferring,
 } from './device-bodies.ts';
 import type { ResetMajority, MajorityReset } from './host-sets.ts';
 import type {
@@ -184,6 +185,7 @@ declare module '../kernel/payload.ts' {
     [kinds.HOLDER]: Holder;
     [kinds.MODEL_STATE]: ModelState;
     [kinds.POD_UPLOADED]: PodUploaded;
+    [kinds.POD_WORKING]: EmptyBody;
     [kinds.MAJORITY_RESET]: MajorityReset;
     [kinds.ROWS]: Rows;
     [kinds.POD_COPY]: PodCopied;
@@ -238,5 +240,6 @@ declare module '../kernel/payload.ts' {
     [kinds.KEYS_VERIFIED]: VerifyKeys;
     [kinds.VERIFY_RECORDS]: VerifyRecords;
     [kinds.RECORDS_VERIFIED]: RecordsVerified;
+    [kinds.TRANSFERRING]: Transferring;
   }
 }

@@ -107,6 +107,7 @@ export const HOLDER = kindOf('RESPONSE', 24);
 export const MODEL_STATE = kindOf('RESPONSE', 25);
 export const POD_UPLOADED = kindOf('RESPONSE', 32);
 export const MAJORITY_RESET = kindOf('RESPONSE', 33);
+export const POD_WORKING = kindOf('RESPONSE', 34);
 
 export const MEMBERS = kindOf('REPLICATE', 0);
 export const ROWS = kindOf('REPLICATE', 1);
@@ -168,6 +169,7 @@ export const VERIFY_KEYS = kindOf('DEVICE', 34);
 export const KEYS_VERIFIED = kindOf('DEVICE', 35);
 export const VERIFY_RECORDS = kindOf('DEVICE', 36);
 export const RECORDS_VERIFIED = kindOf('DEVICE', 37);
+export const TRANSFERRING = kindOf('DEVICE', 38);
 
 /** The pod requests that users send through a gateway. */
 export const POD_REQUESTS = [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT] as const;

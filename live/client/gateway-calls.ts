@@ -8,6 +8,7 @@ import { fieldsOf, parseJson } from '../base/json-shape.ts';
 import { codeOf, explain, reasonField, type Reason, type CodedReason } from '../../core/wording/reason.ts';
 import { reasonOfJson } from '../../core/wording/released.ts';
 import { adoptTime, gatewayNowMs, hasClockJumped, MAX_CORRECTION_MS } from './gateway-clock.ts';
+import { MIN_BYTES_PER_MS } from '../base/minimum-rate.ts';
 
 /** A gateway refused the request, or no gateway responded. */
 export class GatewayRefused extends Error {
@@ -65,8 +66,10 @@ export interface Call {
   readonly headersFor?: (gateway: Gateway) => Readonly<Record<string, string>>;
   /** The Idempotency-Key. Every mutating request has one, so that retries are safe. */
   readonly key?: string;
-  /** Total time allowed for retries. */
+  /** Total time allowed for retries. The time in which data is moving does not count. */
   readonly patienceMs: number;
+  /** The most data that nodes move for this pod call. It is repeated while they make progress, at the minimum rate or more. */
+  readonly transferBytes?: number;
   /** How long a gateway may wait for the result. Default 10,000. */
   readonly waitMs?: number;
   /**
@@ -93,6 +96,8 @@ const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 60_000;
 /** Allowance for the round trip and for the gateway's work after its own timeout. */
 const ROUND_TRIP_MS = 5_000;
+/** After a transfer has outlasted a call, transfers ask for the longest wait for this long, because a repetition resends the body. */
+const SLOW_LINK_MS = 300_000;
 const PAUSE_MS = 500;
 /** Retry limit when no gateway is reachable at all. It is long enough for a node to restart. */
 const ABSENT_MS = 8_000;
@@ -102,10 +107,17 @@ const NOT_A_NODE = 'NOT_A_NODE';
 const OLD_GATEWAY = 'OLD_GATEWAY';
 const WRONG_CLOCK = 'WRONG_CLOCK';
 
+/** When retries end: in any case, and if no gateway is reachable. */
+interface Patience {
+  endMs: number;
+  absentMs: number;
+}
+
 export class GatewayCalls {
   private readonly identity: Identity;
   private readonly urls: readonly string[];
   private readonly known = new Map<string, Gateway>();
+  private slowUntilMs = 0;
 
   constructor(identity: Identity, urls: readonly string[]) {
     this.identity = identity;
@@ -124,8 +136,7 @@ export class GatewayCalls {
 
   /** Like `ask`, but also returns the URL of the gateway that answered. */
   async askAny(call: Call): Promise<{ answer: Uint8Array; url: string }> {
-    const endMs = performance.now() + call.patienceMs;
-    const absentMs = performance.now() + ABSENT_MS;
+    const patience = { endMs: performance.now() + call.patienceMs, absentMs: performance.now() + ABSENT_MS };
     let isDoubtful = false;
     let hasData = false;
     let attempt = call;
@@ -141,7 +152,7 @@ export class GatewayCalls {
       let isAnybodyThere = false;
       for (const url of urls) {
         try {
-          return { answer: await this.askOne(url, { ...attempt, onData }, endMs), url };
+          return { answer: await this.askWhileMoving(url, { ...attempt, onData }, patience), url };
         } catch (error) {
           if (!(error instanceof GatewayRefused) || hasData) throw error;
           if (error.definite && !error.retryable && !isGatewaySpecific(error)) throw error;
@@ -150,6 +161,7 @@ export class GatewayCalls {
           last = moreInformative(last, error);
         }
       }
+      const { endMs, absentMs } = patience;
       const lastMs = isAnybodyThere ? endMs : Math.min(endMs, absentMs);
       // Do not retry if the gateway's retry delay, e.g. for a full disk, ends after our deadline.
       const soonestMs = performance.now() + Math.max(PAUSE_MS, last.retryAfterMs);
@@ -176,6 +188,31 @@ export class GatewayCalls {
       }
     }
     throw last;
+  }
+
+  /** Repeats a call at one gateway while its transfer makes progress (R5.2-5), and adds that time to the patience. */
+  private async askWhileMoving(url: string, call: Call, patience: Patience): Promise<Uint8Array> {
+    if (call.transferBytes === undefined) return this.askOne(url, call, patience.endMs);
+    const lastMs = performance.now() + MAX_WAIT_MS + call.transferBytes / MIN_BYTES_PER_MS;
+    for (let isDoubtful = false; ;) {
+      const startMs = performance.now();
+      const isSlow = startMs < this.slowUntilMs;
+      const waitMs = isSlow ? MAX_WAIT_MS : DEFAULT_WAIT_MS;
+      try {
+        return await this.askOne(url, { ...call, waitMs }, isSlow ? Infinity : patience.endMs);
+      } catch (error) {
+        if (!(error instanceof GatewayRefused)) throw error;
+        const nowMs = performance.now();
+        const isMoving = error.reason?.code === 'transfer-in-progress' && nowMs < lastMs;
+        // Any time beyond the gateway's wait was spent on this client's own link.
+        const movingMs = Math.max(0, nowMs - startMs - (isMoving ? 0 : waitMs + ROUND_TRIP_MS));
+        patience.endMs += movingMs;
+        if (movingMs > 0) patience.absentMs = nowMs + ABSENT_MS;
+        this.slowUntilMs = isMoving ? nowMs + SLOW_LINK_MS : 0;
+        isDoubtful ||= !error.definite;
+        if (!isMoving) throw new GatewayRefused({ ...error, detail: error.message, definite: !isDoubtful });
+      }
+    }
   }
 
   private async askOne(url: string, call: Call, endMs: number): Promise<Uint8Array> {

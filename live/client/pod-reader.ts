@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { permissionShape, type Permission } from '../../core/schema/consent-documents.ts';
 import { podFoundBody, type PodFound } from '../../core/schema/pod-records.ts';
 import {
+  CHUNK_BYTES,
   chunksOf,
   contextAfterRead,
   isSameRequest,
@@ -166,6 +167,7 @@ export class PodReader {
         permission === null ? {} : { 'Watershed-Consent': calls.toHeader(permissionShape, permission) },
       headersFor: (gateway) => (owner === calls.identity.id ? calls.decryptionHeader(number, gateway) : {}),
       patienceMs: calls.patienceMs,
+      transferBytes: CHUNK_BYTES,
       ...(signal && { signal }),
     };
   }

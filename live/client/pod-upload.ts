@@ -37,7 +37,7 @@ export const MAX_FILE_BYTES = MAX_CHUNKS * CHUNK_BYTES;
 const MIB = 1024 * 1024;
 /** The size of a large version's last chunk. It is small, because it is resent until a second host has the version. */
 const TAIL_BYTES = 1_024;
-/** The slowest copy between hosts that an upload waits for, in bytes per ms (2 Mbit/s). */
+/** The slowest copy that an upload waits for if hosts report no progress, in bytes per ms (2 Mbit/s). */
 const MIN_COPY_RATE = 250;
 const MAX_REWINDS = 8;
 
@@ -92,6 +92,7 @@ async function uploadOnce(
     method: 'PUT',
     path: `${calls.pathOf(number)}/${part}`,
     patienceMs: calls.patienceMs,
+    transferBytes: index === count ? size : CHUNK_BYTES,
     body: packParcel(fields, [await readChunk(index)]),
     ...(index === count && { key }),
     ...(signal && { signal }),

@@ -1,6 +1,6 @@
 /**
  * Content encryption and key wrapping for the KEYS device (R6.1-4). Contents use AES-256-GCM (NIST SP 800-38D) with a
- * random 96-bit nonce, and additional data that binds them to a pod and a write. Keys are wrapped the same way, under a
+ * random or pseudorandom 96-bit nonce, and additional data that binds them to a pod and a write. Keys are wrapped the same way, under a
  * key from ephemeral X25519 (RFC 7748) and HKDF-SHA-256 (RFC 5869).
  */
 import {
@@ -17,7 +17,7 @@ import {
 import { hashBytes, type Identity } from '../base/identity.ts';
 
 export const KEY_BYTES = 32;
-const NONCE_BYTES = 12;
+export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 /** The number of bytes that encryption adds. */
 export const ENCRYPTION_OVERHEAD = NONCE_BYTES + TAG_BYTES;
@@ -67,8 +67,14 @@ export function idOfKey(key: Uint8Array): number {
 }
 
 /** Returns the nonce, ciphertext and tag, which are 28 bytes longer than the input. */
-export function encryptContent(key: Uint8Array, bytes: Uint8Array, pod: string, bound: string): Buffer {
-  return encrypt(key, bytes, dataOf(CONTENT_DOMAIN, pod, bound));
+export function encryptContent(
+  key: Uint8Array,
+  bytes: Uint8Array,
+  pod: string,
+  bound: string,
+  nonce?: Uint8Array,
+): Buffer {
+  return encrypt(key, bytes, dataOf(CONTENT_DOMAIN, pod, bound), nonce);
 }
 
 /** Returns null if the key, pod or write does not match, or the ciphertext was modified. */
@@ -116,8 +122,12 @@ function dataOf(domain: string, ...parts: readonly string[]): Buffer {
   return Buffer.from([domain, ...parts].join('\0'));
 }
 
-function encrypt(key: Uint8Array, bytes: Uint8Array, data: Buffer): Buffer {
-  const nonce = randomBytes(NONCE_BYTES);
+function encrypt(
+  key: Uint8Array,
+  bytes: Uint8Array,
+  data: Buffer,
+  nonce: Uint8Array = randomBytes(NONCE_BYTES),
+): Buffer {
   const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(data);
   return Buffer.concat([nonce, cipher.update(bytes), cipher.final(), cipher.getAuthTag()]);
 }
@@ -129,7 +139,9 @@ function decrypt(key: Uint8Array, sealed: Uint8Array, data: Buffer): Buffer | nu
   const decipher = createDecipheriv('aes-256-gcm', key, nonce).setAAD(data).setAuthTag(tag);
   const opened = decipher.update(sealed.subarray(NONCE_BYTES, sealed.length - TAG_BYTES));
   try {
-    return Buffer.concat([opened, decipher.final()]);
+    // GCM has no padding, so this only checks the tag.
+    decipher.final();
+    return opened;
   } catch {
     return null;
   }

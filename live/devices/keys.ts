@@ -1,3 +1,4 @@
+import { createHmac } from 'node:crypto';
 import { join } from 'node:path';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
@@ -13,6 +14,7 @@ import {
   idOfKey,
   decryptContent,
   encryptContent,
+  NONCE_BYTES,
   unwrapKey,
   wrapKey,
 } from './encryption.ts';
@@ -31,6 +33,7 @@ export class Keys implements Device {
   private readonly fail: (error: Error) => void;
   /** New for each boot, so keys that were wrapped for an earlier boot cannot be unwrapped. */
   private readonly agreement = createAgreement();
+  private readonly nonceKey = createKey();
   private readonly sealed = new Map<number, number>();
   private opened: KeyFiles | null = null;
 
@@ -163,9 +166,18 @@ export class Keys implements Device {
       const sealed = this.sealed.get(keyId) ?? 0;
       if (sealed >= MAX_ENCRYPTIONS_PER_KEY) return null;
       this.sealed.set(keyId, sealed + 1);
-      const made = encryptContent(key, bytes, pod, bound);
+      const made = encryptContent(key, bytes, pod, bound, this.nonceFor(asked));
       return this.give(refOf(made, keyId), made);
     });
+  }
+
+  /**
+   * Derives a nonce from everything that is encrypted or authenticated, like the synthetic IV of RFC 5297. A repeated write
+   * thus has the same ciphertext, and its transfer can continue. Any other input gets an independent nonce.
+   */
+  private nonceFor({ pod, keyId, bound, content }: kinds.Seal): Buffer {
+    const input = JSON.stringify([pod, keyId, bound, content.hash]);
+    return createHmac('sha256', this.nonceKey).update(input).digest().subarray(0, NONCE_BYTES);
   }
 
   private open(asked: kinds.Open): Ref | null {

@@ -111,6 +111,11 @@ export class PodStore {
     return done;
   }
 
+  /** Returns true if the pod's records refer to the chunk. */
+  has(pod: string, { hash, sizeBytes }: Ref): boolean {
+    return this.chunksOf(pod).get(hash)?.sizeBytes === sizeBytes;
+  }
+
   /** Reads a chunk's file, even if the bytes are in memory (R6.1-9). */
   async verify(pod: string, chunk: Ref): Promise<boolean> {
     const check = (): Promise<boolean> => this.files.read(pod, chunk, () => undefined);

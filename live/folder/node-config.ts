@@ -60,6 +60,7 @@ export function liveConfigOf(
     name,
     ...(listenerOf(settings) ?? { host: '127.0.0.1', port: 0 }),
     ...(users !== undefined && { users }),
+    ...(settings.uploadRate !== undefined && { uploadBytesPerSecond: settings.uploadRate }),
     provider: compute?.provider ?? 'cpu',
     cpuThreads: compute?.threads ?? 1,
     ...(compute?.promptCache !== undefined && { promptCacheBytes: compute.promptCache }),

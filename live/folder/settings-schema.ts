@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import { z } from 'zod';
 import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import {
+  bandwidthField,
   choiceField,
   countField,
   durationField,
@@ -31,6 +32,8 @@ export const REMOTE = 'remote';
 
 /** The core accepts orders from 16 keys, one of which is the admin socket's. */
 const MAX_ADMINS = 15;
+/** In bytes per second. It keeps 15 simultaneous transfers above their minimum rate. */
+const MIN_UPLOAD_RATE = 62_500;
 const NODE_NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/;
 const WILDCARDS = ['0.0.0.0', '::'];
 
@@ -156,6 +159,12 @@ export const settingsSchema = mapField('a node', {
     host: textField('its interface', 'an address such as 127.0.0.1').default('127.0.0.1'),
     port: countField('its port', 0, 65_535).default(METRICS_PORT),
   }).optional(),
+  uploadRate: bandwidthField(
+    'the upload limit for bulk data',
+    MIN_UPLOAD_RATE,
+    undefined,
+    'at least 500kbit/s',
+  ).optional(),
   journals: sizeField('disk space for journals').default(64e6),
   drainTimeout: durationField('the wait for open requests', 0, 3_600e6, 'at most 1h').default(20e6),
   logLevel: choiceField('the least severe level that is logged', ['info', 'warn', 'error']).default('info'),

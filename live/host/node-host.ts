@@ -101,9 +101,10 @@ export class NodeHost implements AdminHost {
       log.error({ reason }, `${SETTINGS_FILE} is invalid; the settings are unchanged`);
       return;
     }
-    const { logLevel, drainTimeout, users } = settings;
+    const { logLevel, drainTimeout, uploadRate, users } = settings;
     log.level = logLevel;
-    this.settings = { ...this.settings, logLevel, drainTimeout };
+    this.settings = { ...this.settings, logLevel, drainTimeout, uploadRate };
+    if (runtime !== null) runtime.live.transport.carrier.pacer.bytesPerSecond = uploadRate ?? Infinity;
     const isApplied = await runtime?.reload(users === undefined ? {} : { users });
     if (isApplied === true && runtime?.users !== null) this.settings = { ...this.settings, users };
     log.info('reloaded');

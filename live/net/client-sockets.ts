@@ -36,7 +36,7 @@ export class ClientSockets {
     const to = this.ids.idOf(envelope.to);
     const reply = this.replies.get(to);
     if (reply === undefined || this.isNode(to)) return false;
-    const contents = this.transport.carrier.pack(envelope.kind, refsOf(envelope));
+    const contents = this.transport.carrier.pack(refsOf(envelope));
     if (typeof contents !== 'string') reply({ bytes, contents });
     return true;
   }

@@ -1,6 +1,8 @@
 /** Download tokens. The recipient of an envelope that refers to a large blob may fetch it for a limited time. */
 import { randomBytes } from 'node:crypto';
+import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
+import { MIN_BYTES_PER_MS } from '../base/minimum-rate.ts';
 
 const TOKEN_BYTES = 16;
 const TOKEN = /^[0-9a-f]{32}$/;
@@ -15,8 +17,11 @@ export interface Grant {
   readonly content: Ref;
   /** The pod that the blob belongs to, or null for a model's chunk or a prompt. */
   readonly pod: string | null;
-  readonly untilMs: number;
+  readonly givenMs: number;
+  untilMs: number;
   leftBytes: number;
+  /** The message that tells this node's core of the download's progress. */
+  report?: Envelope;
 }
 
 export class ContentGrants {
@@ -25,8 +30,9 @@ export class ContentGrants {
   /** Issues the token that is sent in place of the bytes. */
   give(content: Ref, pod: string | null = null): string {
     const token = randomBytes(TOKEN_BYTES).toString('hex');
-    const untilMs = performance.now() + GRANT_MS;
-    this.grants.set(token, { content, pod, untilMs, leftBytes: MAX_TIMES * content.sizeBytes });
+    const givenMs = performance.now();
+    const untilMs = givenMs + GRANT_MS;
+    this.grants.set(token, { content, pod, givenMs, untilMs, leftBytes: MAX_TIMES * content.sizeBytes });
     if (this.grants.size > MAX_GRANTS) this.grants.delete(this.grants.keys().next().value!);
     return token;
   }
@@ -36,6 +42,23 @@ export class ContentGrants {
     const grant = this.grants.get(token);
     if (grant === undefined || grant.content.hash !== hash) return null;
     return performance.now() < grant.untilMs && grant.leftBytes > 0 ? grant : null;
+  }
+
+  watch(token: string | undefined, report: Envelope): void {
+    const grant = this.grants.get(token ?? '');
+    if (grant !== undefined) grant.report = report;
+  }
+
+  /** Extends a grant whose download makes progress, for as long as it would take at the minimum rate. */
+  renew(token: string): Grant | null {
+    const grant = this.grants.get(token);
+    if (grant === undefined || performance.now() >= grant.untilMs) return null;
+    const { sizeBytes } = grant.content;
+    grant.untilMs = Math.min(performance.now(), grant.givenMs + sizeBytes / MIN_BYTES_PER_MS) + GRANT_MS;
+    grant.leftBytes = MAX_TIMES * sizeBytes;
+    this.grants.delete(token);
+    this.grants.set(token, grant);
+    return grant;
   }
 
   spend(token: string, bytes: number): void {

@@ -2,7 +2,7 @@
 import { WIRE_VERSION } from '../../core/node/codec.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { NETWORK_KINDS } from '../../core/node/protocol.ts';
-import { POD_CHUNK, RESET_MAJORITY } from '../../core/schema/kinds.ts';
+import { POD_CHUNK, POD_WORKING, RESET_MAJORITY } from '../../core/schema/kinds.ts';
 import { isExtendedKind } from '../../core/schema/message-types.ts';
 
 export interface Greeting {
@@ -50,6 +50,11 @@ export function knowsChunks(greeting: Greeting | undefined): boolean {
 /** Returns true if a peer counts majorities over an agreed set of hosts, which releases up to 0.4.0 do not. */
 export function knowsHostSets(greeting: Greeting | undefined): boolean {
   return greeting?.kinds.includes(RESET_MAJORITY) === true;
+}
+
+/** Returns true if a peer downloads any blob, also through a tunnel, and acknowledges bytes. Releases up to 0.4.0 do not. */
+export function knowsProgress(greeting: Greeting | undefined): boolean {
+  return greeting?.kinds.includes(POD_WORKING) === true;
 }
 
 function describe({ release, wire: [oldest, newest] }: Greeting): string {

@@ -16,9 +16,11 @@ interface Lane {
 
 export class Lanes {
   private readonly width: number;
+  private readonly maxWaitMs: number;
   private readonly lanes = new Map<string, Lane>();
 
-  constructor(width: number) {
+  constructor(width: number, maxWaitMs = MAX_WAIT_MS) {
+    this.maxWaitMs = maxWaitMs;
     this.width = width;
   }
 
@@ -48,7 +50,7 @@ export class Lanes {
 
   private proceed(name: string, { running, waiting }: Lane): void {
     for (const [key, { sinceMs, start }] of waiting) {
-      const isOld = performance.now() - sinceMs > MAX_WAIT_MS;
+      const isOld = performance.now() - sinceMs > this.maxWaitMs;
       if (!isOld && running.size >= this.width) break;
       waiting.delete(key);
       if (!isOld) running.add(key);

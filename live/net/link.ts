@@ -8,8 +8,9 @@ import { MAX_CARRIED_BYTES } from '../../core/pods/access/contents.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
 import { emitParcel, type Parcel } from './downgrade.ts';
-import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
+import { knowsProgress, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import type { Instance } from './instances.ts';
+import { LinkWatch } from './link-watch.ts';
 import { PeerAgent, withHttps } from './peer-tls.ts';
 import { Tunnel } from './tunnel.ts';
 
@@ -26,6 +27,8 @@ const MAX_PAUSE_MS = 2_000;
 const DIAL_TIMEOUT_MS = 3_000;
 /** Further time for a peer that has proved its key. A new handshake would only add to the load that delays it. */
 const GREETING_TIMEOUT_MS = 15_000;
+/** An outbound-only node sends at least this often, because only a sender notices a dropped connection. */
+const KEEP_ALIVE_MS = 1_500;
 const CHALLENGE_BYTES = 32;
 /** Release 0.2.0 expects a nonce from both ends of a link. TLS prevents replay, so its value is never used. */
 export const LINK_NONCE = Buffer.alloc(32);
@@ -44,6 +47,8 @@ export interface LinkEvents {
   onConflict(conflict: unknown): void;
   /** Called for a frame from the peer, which uses this connection if it has no address for us. */
   onFrame(frame: unknown[]): void;
+  /** Called when the peer reports that its downloads with these tokens make progress. */
+  onReceiving(tokens: unknown): void;
   /** Called when the peer opens a stream in the connection. Returns false to refuse it. */
   onStream(stream: Duplex): boolean;
   /** Called when the peer has authenticated at this address. */
@@ -58,7 +63,7 @@ export interface LinkEvents {
 export class Link {
   /** The address of the current connection or attempt. */
   address = '';
-  /** The time of the last `send`. */
+  /** The time of the last `send` or keep-alive. */
   usedMs = performance.now();
   /** True once the peer has proved its key and sent a compatible greeting. */
   isSpeaking = false;
@@ -70,6 +75,7 @@ export class Link {
   private greeting: PeerGreeting | null = null;
   private socket: Socket | null = null;
   private tunnel: Tunnel | null = null;
+  private watch: LinkWatch | null = null;
   private queue: QueuedParcel[] = [];
   private timer: NodeJS.Timeout | undefined;
   /** Failed attempts since the last successful connection. */
@@ -121,8 +127,23 @@ export class Link {
     return null;
   }
 
+  /** Sends an event other than a frame, if the connection is open. */
+  signal(event: 'alive' | 'receiving', ...details: unknown[]): void {
+    if (!this.isSpeaking || isStalled(this.socket!.io.engine)) return;
+    this.socket!.emit(event, ...details);
+    this.watch?.noteSent();
+  }
+
+  keepAlive(): void {
+    if (this.watch === null || performance.now() < this.usedMs + KEEP_ALIVE_MS) return;
+    this.usedMs = performance.now();
+    this.signal('alive');
+  }
+
   close(): void {
     clearTimeout(this.timer);
+    this.watch?.stopWaiting();
+    this.watch = null;
     const { socket } = this;
     this.isSpeaking = false;
     this.socket = null;
@@ -145,13 +166,14 @@ export class Link {
     });
     socket.once('disconnect', () => this.openNext());
     socket.once('nonce', (_nonce: unknown, _key: unknown, greeting: unknown) =>
-      this.greet(readGreeting(greeting)),
+      this.greet(readGreeting(greeting), agent),
     );
     socket.on('conflict', (conflict: unknown, confirm: unknown) => {
       this.events.onConflict(conflict);
       if (typeof confirm === 'function') confirm();
     });
     socket.on('bare', (...frame: unknown[]) => this.events.onFrame(frame));
+    socket.on('receiving', (tokens: unknown) => this.events.onReceiving(tokens));
     this.tunnel = new Tunnel(socket, (stream) => this.events.onStream(stream));
     this.timer = setTimeout(() => {
       if (agent.foundId === this.peer) this.timer = setTimeout(() => this.openNext(), GREETING_TIMEOUT_MS);
@@ -182,13 +204,16 @@ export class Link {
   }
 
   /** The agent has already compared the peer's key. */
-  private greet(greeting: PeerGreeting): void {
+  private greet(greeting: PeerGreeting, agent: PeerAgent): void {
     this.events.onGreeted(greeting);
     if (greeting.fault !== null) return this.openNext();
     clearTimeout(this.timer);
     this.failures = 0;
     this.isSpeaking = true;
     this.greeting = greeting;
+    const connection = agent.latestSocket!;
+    const probe = (): Promise<boolean> => agent.probe(withHttps(urlOf(this.address)));
+    if (knowsProgress(greeting)) this.watch = new LinkWatch(connection, probe, () => connection.destroy());
     this.events.onMet(this.address);
     this.flushQueue();
   }
@@ -205,7 +230,9 @@ export class Link {
 
   private emit(parcel: Parcel): string | null {
     const socket = this.socket!;
-    return isStalled(socket.io.engine) ? 'peer too slow' : emitParcel(socket, this.greeting!, parcel);
+    const reason = isStalled(socket.io.engine) ? 'peer too slow' : emitParcel(socket, this.greeting!, parcel);
+    if (reason === null) this.watch?.noteSent();
+    return reason;
   }
 }
 

@@ -9,6 +9,7 @@ import type { IncomingMessage } from 'node:http';
 import { Agent, createServer, type RequestOptions, type Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { connect, createSecureContext, TLSSocket, type SecureContext } from 'node:tls';
+import { urlToHttpOptions } from 'node:url';
 import { bitString, certificatePem, commonName, der, oid, sequence } from '../base/der.ts';
 import { idOfPublicKey, type Identity } from '../base/identity.ts';
 import { sendRequest } from '../base/http-client.ts';
@@ -67,17 +68,18 @@ export class WrongPeer extends Error {
 export class PeerAgent extends Agent {
   /** The id that the server proved on the latest connection, even if it was the wrong one. */
   foundId: string | null = null;
+  latestSocket: Duplex | null = null;
   private readonly context: SecureContext;
   private readonly expectedId: string | null;
   private readonly protocolName: string;
-  private readonly openStream: (() => Duplex | null) | undefined;
+  private readonly openStream: (() => Duplex | null | undefined) | undefined;
 
-  /** A null `expectedId` accepts any node. `openStream` replaces TCP for a node that accepts no connections. */
+  /** A null `expectedId` accepts any node. `openStream` replaces TCP, unless it returns undefined. */
   constructor(
     identity: Identity,
     expectedId: string | null,
     isRelay = false,
-    openStream?: () => Duplex | null,
+    openStream?: () => Duplex | null | undefined,
     keepAlive = isRelay,
   ) {
     super({ keepAlive, timeout: keepAlive ? 2_000 : undefined });
@@ -86,6 +88,22 @@ export class PeerAgent extends Agent {
     this.expectedId = expectedId;
     this.openStream = openStream;
     this.protocolName = isRelay ? RELAY_PROTOCOL : 'http/1.1';
+  }
+
+  /** Resolves to true if the node completes a handshake on a new connection, which is then closed. */
+  probe(url: URL): Promise<boolean> {
+    const { hostname, port = 443 } = urlToHttpOptions(url);
+    return new Promise((resolve) => {
+      this.createConnection({ host: hostname, port }, (error, socket) => {
+        resolve(error === null);
+        if (error !== null) return;
+        socket
+          .on('error', () => undefined)
+          .resume()
+          .end();
+        setTimeout(() => socket.destroy(), HANDSHAKE_MS).unref();
+      });
+    });
   }
 
   override createConnection(
@@ -116,6 +134,7 @@ export class PeerAgent extends Agent {
         return;
       }
       clearTimeout(timer);
+      this.latestSocket = socket;
       handOver(null, socket.off('error', fail));
     });
     return undefined;

@@ -1,34 +1,26 @@
 /**
  * Transfers pod data. Between members, a frame carries a token for each large blob, and the receiver downloads the blob on
  * another connection once it has room, so probes never wait behind it. Clients and nodes of earlier releases cannot
- * download, and an outbound-only node cannot serve downloads. Those frames carry the bytes.
+ * download, so their frames carry the bytes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pure } from '../../core/kernel/peers.ts';
 import { MAX_CARRIED_BYTES } from '../../core/pods/access/contents.ts';
+import { POD_FOUND, POD_WRITE } from '../../core/schema/kinds.ts';
 import { totalBytesOf } from '../../core/schema/pod-version.ts';
 import type { FrameContent } from '../base/frames.ts';
 import { MAX_CHUNK_BYTES, type Contents } from '../devices/contents.ts';
 import type { ContentSource } from './content-fetch.ts';
 import { isGrant } from './content-grants.ts';
-import {
-  checkInline,
-  fault,
-  NO_ROOM,
-  NOT_HELD,
-  refsOf,
-  type ContentTransfer,
-  type Fault,
-} from './content-transfer.ts';
+import { fault, NO_ROOM, NOT_HELD, SUPERSEDED, type Fault } from './content-faults.ts';
+import { checkInline, refsOf, type ContentTransfer } from './content-transfer.ts';
 import { Lanes } from './lanes.ts';
 import { budgetOf, isBulk, placeOf, podOf, type PodDataEnvelope } from './pod-data.ts';
 
-const DOWNLOADS_PER_LANE = 6;
 /** A frame with data from the disk waits until less than this is queued on its connection. */
 const MAX_BACKLOG_BYTES = 256 * 1024;
 const BACKLOG_POLL_MS = 5;
 const BACKLOG_WAIT_MS = 10_000;
-const SUPERSEDED = 'pod transfer repeated or late';
 
 /** The connection to the receiver of an envelope. */
 export interface Outlet {
@@ -43,7 +35,6 @@ export class PodTransfer {
   private readonly contents: Contents;
   private readonly carrier: ContentTransfer;
   private readonly pure: Pure;
-  private readonly downloads = new Lanes(DOWNLOADS_PER_LANE);
   /** One at a time, so that a lane holds one frame in memory. */
   private readonly reads = new Lanes(1);
 
@@ -75,7 +66,7 @@ export class PodTransfer {
     };
     return this.reads
       .run(...placeOf(outlet.id, pod, envelope), readAndEmit)
-      .then((reason) => (reason === undefined ? SUPERSEDED : reason));
+      .then((reason) => (reason === undefined ? SUPERSEDED.reason : reason));
   }
 
   /**
@@ -88,7 +79,7 @@ export class PodTransfer {
     source: ContentSource | undefined,
   ): Fault | null | Promise<Fault | null> {
     const refs = refsOf(envelope);
-    const { pods } = this.contents;
+    const { pods, podStore } = this.contents;
     const budget = budgetOf(envelope);
     if (carried.length !== refs.length) return fault('content missing');
     if (refs.some(({ sizeBytes }) => sizeBytes > MAX_CHUNK_BYTES)) return fault('content too large');
@@ -96,26 +87,29 @@ export class PodTransfer {
       const found = isBulk(content) && isGrant(carried[i]) ? null : checkInline(content, carried[i]);
       if (found !== null) return found;
     }
-    const blobs = [...carried] as (Uint8Array | string)[];
+    const blobs = carried as readonly (Uint8Array | string)[];
     if (!blobs.some(isGrant))
       return refs.every((content, i) => pods.offer(budget, content, blobs[i] as Uint8Array)) ? null : NO_ROOM;
     if (totalBytesOf(refs.filter(isBulk)) > MAX_CARRIED_BYTES) return fault('content too large');
     if (source === undefined) return fault('nowhere to fetch content from');
-    const download = async (): Promise<Fault | null> => {
-      const found = await pods.withRoom(budget, totalBytesOf(refs), async () => {
-        for (const [i, sent] of blobs.entries()) {
-          const fetched =
-            typeof sent === 'string' ? await this.carrier.download(source, refs[i]!, sent) : sent;
-          if (!(fetched instanceof Uint8Array)) return fetched;
-          blobs[i] = fetched;
-        }
-        refs.forEach((content, i) => pods.add(budget, content, blobs[i] as Uint8Array));
-        return null;
-      });
-      return found === undefined ? NO_ROOM : found;
-    };
-    return this.downloads
-      .run(...placeOf(source.id, podOf(this.pure, envelope), envelope), download)
-      .then((found) => (found === undefined ? fault(SUPERSEDED) : found));
+    const { kind } = envelope;
+    const pod = podOf(this.pure, envelope);
+    const download = this.carrier.downloads.fetch({
+      source,
+      place: placeOf(source.id, pod, envelope),
+      pod,
+      blobs: blobs.flatMap((token, i) => (isGrant(token) ? { content: refs[i]!, token } : [])),
+      withRoom: (fill) => pods.withRoom(budget, totalBytesOf(refs), fill),
+      // A write is repeated until a second host has it.
+      readLocally: async (chunk) =>
+        kind === POD_WRITE && podStore?.has(pod, chunk) === true ? podStore.readWhole(pod, chunk) : undefined,
+      isRepeatable: kind === POD_WRITE || kind === POD_FOUND,
+    });
+    return download.then((fetched) => {
+      if (!Array.isArray(fetched)) return fetched;
+      let next = 0;
+      blobs.forEach((sent, i) => pods.add(budget, refs[i]!, isGrant(sent) ? fetched[next++]! : sent));
+      return null;
+    });
   }
 }

@@ -1,31 +1,30 @@
 /**
- * Sends envelopes between live nodes over socket.io. link.ts manages outgoing connections, and content-transfer.ts
- * and pod-transfer.ts move contents. Mutual TLS (peer-tls.ts) proves the sender, so a frame holds only the envelope and its
+ * Sends envelopes between live nodes over socket.io. link.ts manages outgoing connections, and frame-blobs.ts
+ * moves contents. Mutual TLS (peer-tls.ts) proves the sender, so a frame holds only the envelope and its
  * contents. Invalid frames are rejected and counted by reason, and never throw.
  */
 import type { IncomingMessage, Server as HttpServer } from 'node:http';
-import type { Server as HttpsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { Server, type Socket } from 'socket.io';
 import { decodeEnvelope, Encoder, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
-import { Envelope, createEnvelope } from '../../core/kernel/envelope.ts';
+import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
-import { WORKING } from '../../core/schema/kinds.ts';
-import { carriesPrompt, ContentTransfer, inlinePromptBytes, refsOf, type Fault } from './content-transfer.ts';
-import type { Contents } from '../devices/contents.ts';
-import { readBareFrame, type FrameContent } from '../base/frames.ts';
+import type { Fault } from './content-faults.ts';
+import type { ContentTransfer } from './content-transfer.ts';
+import { FrameBlobs } from './frame-blobs.ts';
+import { readBareFrame } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../../formats/host-check.ts';
-import { PeerTableFull, signHello, type Identity, type LiveIds } from '../base/identity.ts';
+import { PeerTableFull, signHello, type Identity } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, unsentBytesOf, urlOf } from './link.ts';
 import { downgrade, emitParcel, omitNewFields, unbatch, type Parcel } from './downgrade.ts';
-import { knowsChunks, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
+import { knowsProgress, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
 import { peerIdOf } from './peer-tls.ts';
-import { carriesPodData } from './pod-data.ts';
-import { PodTransfer } from './pod-transfer.ts';
-import { isWelcome, maySend, type KnownPeers, type PeerClass } from './standing.ts';
+import { acknowledgeBytes } from './link-watch.ts';
+import type { TransportOptions } from './transport-options.ts';
+import { isWelcome, maySend, type PeerClass } from './standing.ts';
 import { Tunnel } from './tunnel.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 
@@ -40,7 +39,6 @@ const MAX_CHALLENGE_BYTES = 64;
 const LINK_MS = 250;
 /** How long a newly admitted or peered node may read the decision log while it still counts as a stranger. */
 const WELCOME_MS = 60_000;
-const DOWNLOAD_KEEP_ALIVE_MS = 500;
 const NOWHERE: readonly string[] = [];
 /** The peer port accepts any Host header, because its callers pin the node's key. */
 export const PEER_SITE: Site = { names: null };
@@ -49,26 +47,6 @@ export const PEER_SITE: Site = { names: null };
 export interface SentCount {
   sent: number;
   dropped: number;
-}
-
-export interface TransportOptions {
-  /** A server made by `createPeerServer`. */
-  readonly http: HttpsServer;
-  readonly identity: Identity;
-  readonly ids: LiveIds;
-  readonly contents: Contents;
-  /** This node's advertised address. */
-  readonly address: string;
-  /** Classifies the keys that connections prove. */
-  readonly tls: KnownPeers;
-  /** Returns a cluster member's address from the membership table, or ''. */
-  readonly addressOf: (id: string) => string;
-  /** Delivers a verified envelope whose blobs are stored. Returns null, or the reason for rejecting it. */
-  readonly deliver: (envelope: Envelope, bytes: Uint8Array) => string | null;
-  /** Called when an envelope is dropped because its blobs do not match their hashes. */
-  readonly onFalse?: (envelope: Envelope) => void;
-  /** Called when a message's destination refuses connections. */
-  readonly onUnreached?: (id: string) => void;
 }
 
 /** A frame whose sender has been verified. */
@@ -99,7 +77,7 @@ export class Transport {
   readonly identity: Identity;
   readonly guard: PeerGuard;
   readonly instances: Instances;
-  private readonly pods: PodTransfer;
+  private readonly blobs: FrameBlobs;
   private isClosed = false;
   private readonly linkTimer: NodeJS.Timeout;
   /** The time of the last welcome (see standing.ts), by node id. */
@@ -114,8 +92,8 @@ export class Transport {
 
   constructor(options: TransportOptions) {
     this.options = options;
-    this.carrier = new ContentTransfer(options.contents);
-    this.pods = new PodTransfer(options.contents, this.carrier, options.ids);
+    this.blobs = new FrameBlobs(options, this);
+    this.carrier = this.blobs.carrier;
     const { tls, http, address } = options;
     this.server = this.serveSockets(http, PEER_SITE);
     this.identity = options.identity;
@@ -155,10 +133,21 @@ export class Transport {
     return this.options.tls.standingOf(id);
   }
 
-  /** Opens a stream to an outbound-only member. Returns null if the member is not connected. */
+  /** Opens a stream in the connection of a peer that this node cannot dial. Returns null if there is none. */
   tunnelTo(id: string): Duplex | null {
     const back = this.inboundFrom(id);
     return back === null ? null : (back.tunnel ??= new Tunnel(back.socket)).open();
+  }
+
+  unsentBytesTo(id: string): number {
+    const back = this.inboundFrom(id);
+    return back === null ? (this.links.get(id)?.unsentBytes ?? 0) : unsentBytesOf(back.socket.conn);
+  }
+
+  reportReceiving(id: string, tokens: readonly string[]): void {
+    const back = this.inboundFrom(id);
+    if (back === null) this.links.get(id)?.signal('receiving', tokens);
+    else if (!isStalled(back.socket.conn)) back.socket.emit('receiving', tokens);
   }
 
   /** Adds a candidate address for a node, without connecting yet. Throws if the address is invalid. */
@@ -195,7 +184,7 @@ export class Transport {
   async close(): Promise<void> {
     this.isClosed = true;
     clearInterval(this.linkTimer);
-    this.carrier.close();
+    this.carrier.downloads.close();
     this.guard.close();
     for (const link of this.links.values()) link.close();
     await this.server.close();
@@ -227,6 +216,9 @@ export class Transport {
     const from = peerIdOf(socket.request.socket)!;
     this.instances.accept(from, socket);
     socket.on('bare', (...frame: unknown[]) => this.receiveBare(from, frame, back));
+    socket.on('receiving', (tokens: unknown) => this.blobs.onReceiving(tokens));
+    if (back.acceptsReplies && knowsProgress(back.greeting))
+      acknowledgeBytes(socket.request.socket, () => isStalled(socket.conn) || socket.emit('heard'));
     // Remember the connection now, because an outbound-only member must be reachable even if it sends nothing.
     if (back.acceptsReplies && this.announcedBy(from) === null) this.rememberInbound(from, back);
     socket.once('disconnect', () => this.returns.get(from) === back && this.returns.delete(from));
@@ -246,35 +238,20 @@ export class Transport {
     if (this.options.address !== NO_ADDRESS) return;
     for (const id of this.options.tls.members()) {
       const address = this.announcedBy(id);
-      if (address !== null) this.linkTo(id, [address]);
+      if (address !== null) this.linkTo(id, [address]).keepAlive();
     }
   }
 
   private trySend(envelope: Envelope, bytes: Uint8Array, to: string): string | null | Promise<string | null> {
     if (bytes.length > MAX_ENVELOPE_BYTES) return 'too large';
-    const { ids, address, contents } = this.options;
+    const { ids } = this.options;
     const head = {
       kind: envelope.kind,
       bytes,
       legacyBytes: downgrade(envelope, ids),
       bytesWithoutNewFields: omitNewFields(envelope, ids),
     };
-    const emit = (blobs: FrameContent[]): string | null => this.emit(to, { ...head, contents: blobs });
-    const isMember = this.standingOf(to) === 'member';
-    const isUpgraded = knowsChunks(this.greetings.get(to));
-    if (!carriesPodData(envelope)) {
-      const promptBytes = inlinePromptBytes(isUpgraded, isMember);
-      const packed = this.carrier.pack(envelope.kind, refsOf(envelope), address !== NO_ADDRESS, promptBytes);
-      return typeof packed === 'string' ? packed : emit(packed);
-    }
-    const canServe = address !== NO_ADDRESS && contents.podStore !== null;
-    const canDownload = canServe && isMember && isUpgraded;
-    return this.pods.send(envelope, { id: to, canDownload, unsentBytes: () => this.unsentBytesTo(to), emit });
-  }
-
-  private unsentBytesTo(id: string): number {
-    const back = this.inboundFrom(id);
-    return back === null ? (this.links.get(id)?.unsentBytes ?? 0) : unsentBytesOf(back.socket.conn);
+    return this.blobs.send(envelope, to, (contents) => this.emit(to, { ...head, contents }));
   }
 
   private emit(to: string, parcel: Parcel): string | null {
@@ -317,10 +294,10 @@ export class Transport {
         onConflict: (conflict) => this.instances.note(this.identity.id, conflict),
         onGreeted: (greeting) => this.greetings.set(id, greeting),
         onStream: (stream) =>
-          this.options.address === NO_ADDRESS &&
-          this.standingOf(id) === 'member' &&
+          this.standingOf(id) === (this.options.address === NO_ADDRESS ? 'member' : 'bridge') &&
           this.options.http.emit('connection', stream),
         onFrame: (frame) => this.receiveBare(id, frame, null),
+        onReceiving: (tokens) => this.blobs.onReceiving(tokens),
         onMet: (address) => this.route(id, address, true),
         onLost: (reason) => this.countLost(id, reason),
         onUnreached: () => this.options.onUnreached?.(id),
@@ -396,24 +373,11 @@ export class Transport {
     if (KINDS[envelope.kind]!.type === 'DEVICE') return 'device envelope';
     if (!isClient && !maySend(standing, envelope.kind, this.isWelcomed(from))) return 'not a member';
     if (back?.acceptsReplies === true && this.announcedBy(from) === null) this.rememberInbound(from, back);
-    const source = address === undefined ? undefined : { id: from, address, identity };
-    const fault = carriesPodData(envelope)
-      ? this.pods.receive(envelope, contents, source)
-      : this.carrier.unpack(envelope.kind, refsOf(envelope), contents, from, source);
+    const fault = this.blobs.receive(envelope, contents, from, address);
     if (!(fault instanceof Promise)) return this.finish(envelope, bytes, fault);
-    if (carriesPrompt(envelope.kind)) this.keepCallerWaiting(envelope, fault);
     // The envelope is counted when the download ends.
     void fault.then((late) => this.count(this.finish(envelope, bytes, late)));
     return undefined;
-  }
-
-  /** Sends a request's keep-alives while its prompt downloads, because the core does not know the request yet. */
-  private keepCallerWaiting(request: Envelope, download: Promise<unknown>): void {
-    const { from, to } = request;
-    const working = createEnvelope({ ...request, from: to, to: from }, WORKING, { by: to, ahead: 0 });
-    const bytes = new Encoder(this.options.ids).envelope(working);
-    const timer = setInterval(() => this.send(working, bytes), DOWNLOAD_KEEP_ALIVE_MS);
-    void download.finally(() => clearInterval(timer));
   }
 
   /** Delivers an envelope unless its blobs failed to arrive. Returns null, or the reason for rejecting it. */

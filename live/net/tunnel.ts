@@ -1,11 +1,10 @@
 /**
- * Byte streams inside the connection that an outbound-only node keeps to a gateway. The gateway opens one in place of a
- * TCP connection, to relay a user's request to that node. TLS runs inside it, so the node's usual guards apply.
+ * Byte streams inside the connection of a node that cannot be dialled. Its peer opens one in place of a TCP connection, to
+ * download a blob or to relay a user's request. TLS runs inside it, so the node's usual guards apply.
  */
 import { Duplex } from 'node:stream';
+import { SendWindow } from './send-window.ts';
 
-/** A writer waits while this many bytes are unacknowledged, so that it cannot crowd out envelopes. */
-const WINDOW_BYTES = 1024 * 1024;
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 const MAX_STREAMS = 64;
 
@@ -15,10 +14,20 @@ interface Connection {
   on(event: string, listener: (...words: unknown[]) => void): unknown;
 }
 
+interface Write {
+  readonly n: number;
+  readonly data: Buffer;
+  readonly done: () => void;
+}
+
 export class Tunnel {
   private readonly connection: Connection;
   private readonly streams = new Map<unknown, Duplex>();
   private nextN = 1;
+  private readonly window = new SendWindow();
+  /** The unsent data, at most one write per stream. */
+  private readonly writes: Write[] = [];
+  private readonly unacknowledged = new Set<{ readonly n: number; readonly bytes: number }>();
 
   /** @param accept returns false to refuse a stream that the other end has opened */
   constructor(connection: Connection, accept: (stream: Duplex) => boolean = () => false) {
@@ -30,14 +39,16 @@ export class Tunnel {
     });
     connection.on('tunnel-data', (n, data, acknowledge) => {
       const stream = this.streams.get(n);
-      if (stream === undefined || typeof acknowledge !== 'function') return;
+      if (typeof acknowledge !== 'function') return;
       acknowledge();
+      if (stream === undefined) return;
       if (data instanceof Uint8Array && stream.readableLength < MAX_UNREAD_BYTES) stream.push(data);
       else stream.destroy();
     });
     connection.on('tunnel-close', (n) => {
       this.streams.get(n)?.push(null);
       this.streams.delete(n);
+      this.writeOff(n);
     });
     connection.on('disconnect', () => this.close());
   }
@@ -52,26 +63,49 @@ export class Tunnel {
     for (const stream of this.streams.values()) stream.destroy();
   }
 
+  /** Fills the window with one piece of each stream in turn. */
+  private sendPieces(): void {
+    while (this.writes.length > 0) {
+      const size = this.window.nextPieceBytes(performance.now());
+      if (size === 0) return;
+      const { n, data, done } = this.writes.shift()!;
+      const isOpen = this.streams.has(n);
+      if (isOpen) this.sendPiece(n, data.subarray(0, size));
+      if (isOpen && data.length > size) this.writes.push({ n, data: data.subarray(size), done });
+      else done();
+    }
+  }
+
+  private sendPiece(n: number, data: Buffer): void {
+    const sentMs = performance.now();
+    const piece = { n, bytes: data.length };
+    this.unacknowledged.add(piece);
+    this.window.noteSent(piece.bytes);
+    this.connection.emit('tunnel-data', n, Buffer.from(data), () => {
+      if (this.unacknowledged.delete(piece))
+        this.window.noteAcknowledged(piece.bytes, sentMs, performance.now());
+      this.sendPieces();
+    });
+  }
+
+  /** Frees a closed stream's part of the window, because releases up to 0.4.0 do not acknowledge its data. */
+  private writeOff(n: unknown): void {
+    for (const piece of this.unacknowledged)
+      if (piece.n === n && this.unacknowledged.delete(piece)) this.window.writeOff(piece.bytes);
+    this.sendPieces();
+  }
+
   private add(n: number): Duplex {
-    let unacknowledged = 0;
-    let resume: (() => void) | null = null;
     const stream = new Duplex({
       allowHalfOpen: false,
       read: () => undefined,
       write: (data: Buffer, _encoding, done) => {
-        if (!this.streams.has(n)) return done();
-        unacknowledged += data.length;
-        this.connection.emit('tunnel-data', n, Buffer.from(data), () => {
-          unacknowledged -= data.length;
-          const waiting = resume;
-          resume = null;
-          waiting?.();
-        });
-        if (unacknowledged < WINDOW_BYTES) done();
-        else resume = done;
+        this.writes.push({ n, data, done });
+        this.sendPieces();
       },
       destroy: (error, done) => {
         if (this.streams.delete(n)) this.connection.emit('tunnel-close', n);
+        this.writeOff(n);
         done(error);
       },
     });

@@ -56,6 +56,8 @@ export interface LiveConfig extends ComputeOptions {
   readonly node: unknown;
   /** The port for people and operators. */
   readonly users?: UsersConfig;
+  /** The limit for bulk data. The default is no limit. */
+  readonly uploadBytesPerSecond?: number;
   /** Defaults to `JOURNAL_LIMITS`. */
   readonly journals?: JournalLimits;
 }

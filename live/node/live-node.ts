@@ -270,8 +270,10 @@ export class LiveNode {
         return this.driver.deliver(envelope, bytes);
       },
       onFalse: (envelope) => this.reportBadContent(envelope),
+      onTransferring: (report) => this.driver.deliverOwn(report),
       onUnreached: (id) => this.reportUnreachable(id),
     });
+    this.transport.carrier.pacer.bytesPerSecond = config.uploadBytesPerSecond ?? Infinity;
     this.network = new NetworkDevice(this.ids, this.transport);
   }
 

@@ -24,6 +24,7 @@ import { forgetRemovedHosts, isUnawareOfRemoval } from '../metadata/removals.ts'
 import { findWriterFault } from '../access/write-checks.ts';
 import { because } from '../../wording/reason.ts';
 import { askNext, finish, ROUND_US } from './attempts.ts';
+import { explainExpiry } from './progress.ts';
 
 /** A change to one of these may let a host serve a waiting request. */
 const HOST_STATUS = ['boot', 'region', 'trust', 'agreement', 'isLeaving', 'isQuarantined'] as const;
@@ -73,6 +74,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope<k
     misses: 0,
     isDoubtful: false,
     dueUs: now.monoUs + Math.min(timeLeftUs, MAX_DEADLINE_US),
+    movingUntilUs: 0,
     stage: AT_HOST,
     asking: 0,
     opened: [],
@@ -172,7 +174,7 @@ export function onPodClientAlarm(step: Step, client: PodClient): void {
     const isDoubtful = due.isDoubtful || mayBeApplied(due);
     const code = isDoubtful ? UNKNOWN_OUTCOME : due.asked === NOBODY ? due.code : DEADLINE_EXCEEDED;
     const isRefused = !isDoubtful && due.asked === NOBODY;
-    const detail = isRefused ? due.detail : NO_ANSWER;
+    const detail = isRefused ? due.detail : explainExpiry(due, now, NO_ANSWER);
     const retryAfterUs = isRefused ? due.retryAfterUs : 0;
     finish(step, client, due, kinds.REFUSED, { code, retryAfterUs, detail, struck: [] });
   }

@@ -28,6 +28,7 @@ import { isStray, mergeReadReplies } from '../replication/strays.ts';
 import { because, codeOf } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
 import { askNext, decryptNext, finish, recordFault, sendToHost, skipHost } from './attempts.ts';
+import { explainExpiry } from './progress.ts';
 
 /** Handles a pod host's reply. Returns false if no request is waiting for it. */
 export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): boolean {
@@ -85,6 +86,7 @@ function onHostRefusal(
     const mayBeApplied = request.isDoubtful && request.kind === kinds.POD_WRITE;
     mark('write-in-doubt', mayBeApplied);
     const refusal = { ...body, code: mayBeApplied ? UNKNOWN_OUTCOME : code };
+    if (code === UNKNOWN_OUTCOME) refusal.detail = explainExpiry(request, step.now, body.detail);
     finish(step, client, request, kind, refusal);
     return;
   }

@@ -35,6 +35,8 @@ const pendingRequestShape = record({
   /** True if a host may have applied the request without confirming it. */
   isDoubtful: flag,
   dueUs: integer,
+  /** Until this time, the request's bytes count as moving between nodes. */
+  movingUntilUs: integer,
   stage: upTo(DECRYPTING),
   /** Id of the pending KEYS request. `opened` holds the decrypted contents in version order. */
   asking: integer,

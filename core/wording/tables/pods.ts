@@ -24,6 +24,7 @@ export const PODS = {
   'no-host-in-required-region': 'no pod host of this cluster is in the required region',
   'host-regions-unknown': 'some pod hosts have not reported their region yet',
   'pod-request-timed-out': 'no answer in time',
+  'transfer-in-progress': 'the data is still moving between nodes; repeat the request to continue',
   'gateway-pod-request-limit': 'the gateway has too many open pod requests',
   'plaintext-expected': 'send plaintext, because the gateway encrypts it',
   'decryption-key-missing': 'the key to decrypt the pod is missing',

@@ -1,10 +1,7 @@
-/** Limits a request body by its progress, so that a slow upload finishes and a stalled one frees its buffers. */
+/** Limits the bodies of requests and responses by their progress, so that a slow transfer finishes and a stalled one frees its buffers. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { MIN_KBIT_PER_S, MIN_WINDOW_BYTES, RATE_WINDOW_MS } from '../../base/minimum-rate.ts';
 
-const MIN_KBIT_PER_S = 32;
-/** The rate is measured in each window separately, so a fast start does not excuse a later trickle. */
-const WINDOW_MS = 120_000;
-const MIN_WINDOW_BYTES = (MIN_KBIT_PER_S * WINDOW_MS) / 8;
 /** Ends an endless body, which Node reads and discards after a refusal. The largest valid body needs at most 2.5 hours. */
 export const MAX_BODY_MS = 3 * 3_600_000;
 
@@ -13,7 +10,7 @@ const REFUSAL = JSON.stringify({
   definite: true,
   retryable: true,
   retryAfterMs: 0,
-  detail: `the request body arrived at less than ${MIN_KBIT_PER_S} kbit/s for ${WINDOW_MS / 1_000} s; check the connection and retry`,
+  detail: `the request body arrived at less than ${MIN_KBIT_PER_S} kbit/s for ${RATE_WINDOW_MS / 1_000} s; check the connection and retry`,
   struck: [],
 });
 const REPLY = [
@@ -38,7 +35,22 @@ export function requireProgress(request: IncomingMessage, response: ServerRespon
     if (!response.headersSent) response.socket?.write(REPLY);
     socket.destroy();
     stop();
-  }, WINDOW_MS).unref();
+  }, RATE_WINDOW_MS).unref();
   const stop = (): void => clearInterval(timer);
   request.once('close', stop);
+}
+
+/** Closes the connection if data waits for the client, and the client reads it at less than the minimum rate. */
+export function requireReading({ socket }: IncomingMessage, response: ServerResponse): void {
+  /** The bytes that must have been sent by the next check. Null while the client keeps up. */
+  let dueBytes: number | null = null;
+  const timer = setInterval(() => {
+    // Node counts a write as unsent until all of it is sent, so the client may have read nearly all of `bytesWritten`.
+    const { bytesWritten, writableLength } = socket;
+    if (writableLength === 0) dueBytes = null;
+    else if (dueBytes !== null && bytesWritten < dueBytes) socket.destroy();
+    else dueBytes = Math.max(dueBytes ?? 0, bytesWritten - writableLength) + MIN_WINDOW_BYTES;
+    if (socket.destroyed) clearInterval(timer);
+  }, RATE_WINDOW_MS).unref();
+  response.once('close', () => clearInterval(timer));
 }

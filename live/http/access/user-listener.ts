@@ -17,7 +17,7 @@ import type { LiveConfig } from '../../node/config.ts';
 import { closeIfIdle, type LiveNode } from '../../node/live-node.ts';
 import { usersSchema, type UsersConfig } from '../../node/users-config.ts';
 import { loadCertificate, type UserCertificate } from './user-certificate.ts';
-import { MAX_BODY_MS, requireProgress } from './slow-bodies.ts';
+import { MAX_BODY_MS, requireProgress, requireReading } from './slow-bodies.ts';
 import { ClientSockets } from '../../net/client-sockets.ts';
 import { formatGatewayInvitation } from '../../base/gateway-invitation.ts';
 import { hashCertificate } from '../../base/http-client.ts';
@@ -85,6 +85,7 @@ export class UserListener {
     const serve: RequestListener = (request, response) => {
       listeners.set(request, this);
       requireProgress(request, response);
+      requireReading(request, response);
       live.handler(request, response);
     };
     this.server =

@@ -12,7 +12,6 @@ import { isPublisher } from '../../../core/trust/authority.ts';
 import { readBareFrame, toBase64 } from '../../base/frames.ts';
 import { fieldsOf, JsonError } from '../../base/json-shape.ts';
 import { MAX_CARRIED_BYTES } from '../../../core/pods/access/contents.ts';
-import { refsOf } from '../../net/content-transfer.ts';
 import type { LiveNode, SignedClients } from '../../node/live-node.ts';
 import { readDocument, sendRequestError, type Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
@@ -81,7 +80,7 @@ class EnvelopeCalls implements SignedClients {
       return sendError(response, 403, 'NOT_ADMITTED', `this key may not send ${nameOfKind(kind)}`);
     const conflict = findCharterConflict(driver.node, envelope);
     if (conflict !== null) return sendError(response, 409, 'BAD_REQUEST', explain(conflict));
-    const lack = await transport.carrier.unpack(kind, refsOf(envelope), read.contents, '', undefined);
+    const lack = await transport.carrier.unpack(envelope, read.contents);
     if (lack !== null) throw new JsonError(`frame: ${lack.reason}`);
     // This node assigns the request number, because two programs may sign with the same key.
     const n = this.nextN++;

@@ -5,10 +5,9 @@ import { verifyUpload } from '../../node/content-upload.ts';
 import { isContentOf, MAX_CONTENT_BYTES } from '../../devices/contents.ts';
 import { sendError } from '../base/http-replies.ts';
 import type { LiveNode } from '../../node/live-node.ts';
+import { requireReading } from '../access/slow-bodies.ts';
 
 const PATH = '/v1/contents/:hash';
-/** A download that makes no progress for this long is ended, which frees its file and memory. */
-const STALLED_MS = 30_000;
 
 export function routeContents(app: Express, live: LiveNode): void {
   app.get(PATH, (request, response) => serveContent(live, request, response));
@@ -63,9 +62,9 @@ async function serveContent(
     }
     carrier.grants.spend(token, part.length);
     carrier.servedBytes += part.length;
-    return write(response, part);
+    return carrier.pacer.write(response, part);
   };
-  response.setTimeout(STALLED_MS, () => response.destroy());
+  requireReading(request, response);
   try {
     if (bytes !== undefined) await send(bytes, 0);
     else if ((await contents.podStore?.read(pod!, content, send)) !== true)
@@ -74,17 +73,6 @@ async function serveContent(
   } catch {
     // The receiver has closed the connection.
   }
-}
-
-/** Resolves once the bytes have left this process, and rejects if the connection closes first. */
-function write(response: Response, bytes: Uint8Array): Promise<void> {
-  return new Promise((resolve, reject) => {
-    response.once('close', reject).write(bytes, (error) => {
-      response.off('close', reject);
-      if (error) reject(error);
-      else resolve();
-    });
-  });
 }
 
 function sendGone(response: Response): void {

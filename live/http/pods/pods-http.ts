@@ -134,7 +134,7 @@ class PodHandlers {
       ? this.documentOf(visit, records.podFoundBody, { ...found, copy })
       : this.documentOfRead(visit, request, { ...found, copy });
     const head = { ...document, receipts: found.copy.receipts.length };
-    response.type(PARCEL_TYPE).send(packParcel(head, contents as Uint8Array[]));
+    await this.sendParcel(response, [packParcel(head, []), ...(contents as Uint8Array[])]);
   }
 
   async rule(request: Request, response: Response): Promise<void> {
@@ -261,6 +261,17 @@ class PodHandlers {
       if (this.keys.find(place, asked) === undefined) this.keys.remember(place, n, asked);
     }
     return this.visitors.ask({ person, boot, n, kind, body, waitMs });
+  }
+
+  private async sendParcel(response: Response, parts: readonly Uint8Array[]): Promise<void> {
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
+    response.type(PARCEL_TYPE).setHeader('Content-Length', length);
+    try {
+      for (const part of parts) await this.live.transport.carrier.pacer.write(response, part);
+      response.end();
+    } catch {
+      // The client has closed the connection.
+    }
   }
 
   private send(response: Response, visit: SignedPodCall, said: PodOutcome, shape: Shape, status = 200): void {

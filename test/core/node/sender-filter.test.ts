@@ -51,6 +51,7 @@ const MEMBERS_ONLY = [
   'REQUEST/chunk',
   'RESPONSE/lease',
   'RESPONSE/pod-key',
+  'RESPONSE/pod-working',
   'RESPONSE/offered',
   'RESPONSE/agent',
   'RESPONSE/agents',

@@ -107,7 +107,16 @@ describe('the KEYS device of a live node', () => {
     expect(sealed).to.deep.include({ keyId, sizeBytes: 10 + 28 });
     expect(Buffer.from(gateway.contents.get(sealed)!).includes('diary')).to.equal(false);
     const again = gateway.ask<kinds.Sealed>(kinds.SEAL, asked).content!;
-    expect(again.hash, 'each encryption uses a new nonce').not.to.equal(sealed.hash);
+    expect(again.hash, 'a repeated write can continue its transfer').to.equal(sealed.hash);
+    const others = [
+      { bound: hashBytes('another write') },
+      { content: gateway.contents.put(Buffer.from('Dear Diary')) },
+    ];
+    const nonces = [{}, ...others].map((changes) => {
+      const { content } = gateway.ask<kinds.Sealed>(kinds.SEAL, { ...asked, ...changes });
+      return gateway.contents.get(content!)!.subarray(0, 12).join();
+    });
+    expect(new Set(nonces).size, 'any other input gets another nonce').to.equal(3);
     const elsewhere = new Asked(join(folder, 'elsewhere'));
     gateway.give(sealed, elsewhere);
     const opening = { ...asked, content: sealed, wrapped: wrapFor(second, elsewhere) };

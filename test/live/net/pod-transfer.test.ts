@@ -91,11 +91,7 @@ describe('pod chunks between nodes', function () {
     return { sender, receiver, probe, sendChunks };
   }
 
-  for (const [outbound, downloadedBytes] of [
-    [null, ALL_BYTES],
-    ['receiver', ALL_BYTES],
-    ['sender', 0],
-  ] as const)
+  for (const outbound of [null, 'receiver', 'sender'] as const)
     it(`arrive after a later probe, and stay in no buffer${outbound === null ? '' : `, if the ${outbound} is outbound-only`}`, async () => {
       const { sender, receiver, probe, sendChunks } = await connect(outbound);
       sendChunks();
@@ -104,7 +100,7 @@ describe('pod chunks between nodes', function () {
       expect(receiver.arrivals).to.have.members(['probe', ...REFS.map(({ hash }) => hash)]);
       expect([receiver.arrivals[0], receiver.transport.carrier.fetchedBytes]).to.deep.equal([
         'probe',
-        downloadedBytes,
+        ALL_BYTES,
       ]);
       await new Promise(setImmediate);
       for (const { contents } of [sender.disk, receiver.disk])
@@ -149,7 +145,7 @@ describe('pod chunks between nodes', function () {
         ...receiver.transport.refused.keys(),
       ];
       await until(() => losses().length > 0, 20_000);
-      expect(losses()).to.deep.equal([outbound === null ? 'content did not come' : 'content no longer held']);
+      expect(losses()).to.deep.equal(['content did not come']);
       expect([receiver.arrivals, sender.disk.damage[0]]).to.deep.equal([[], [POD, REFS[0]!.hash]]);
     });
 
