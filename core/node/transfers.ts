@@ -53,9 +53,9 @@ function onTransferring(step: Step, report: Report): void {
   else prolongSearch(step, report);
 }
 
-function prolongPodPull({ node: { pods, config }, now }: Step, pod: string, source: Peer): void {
+function prolongPodPull({ node: { pods, config }, now }: Step, pod: string, supplier: Peer): void {
   const pull = pods?.pulls.get(pod);
-  if (pods === null || pull?.source.to !== source) return;
+  if (pods === null || pull?.supplier !== supplier) return;
   pull.silences = 0;
   pull.dueUs = Math.max(pull.dueUs, now.monoUs + config.parameters.podSilenceUs);
   pods.entries.get(pod)!.staged!.pulledUntilUs = now.monoUs + config.parameters.podUploadUs;

@@ -218,6 +218,7 @@ describe('dialling', function () {
       onFrame: ignore,
       onStream: ignore,
       onMet: ignore,
+      onReceiving: ignore,
       onLost: ignore,
       onUnreached: ignore,
     };

@@ -7,6 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect } from 'chai';
 import pino from 'pino';
 import { UserListener } from '../../../../live/http/access/user-listener.ts';
+import { UploadPacer } from '../../../../live/net/upload-pacer.ts';
 import type { LiveNode } from '../../../../live/node/live-node.ts';
 import { makeFolder, removeFolder } from '../../support/pilot.ts';
 
@@ -66,6 +67,28 @@ describe('the user port with a slow client', () => {
       expect(reply.statusCode).to.equal(408);
       expect(JSON.parse(await text(reply)).detail).to.contain('32 kbit/s');
     });
+
+  for (const [verb, bytes] of Object.entries({ stalls: 0, trickles: 1_000, 'keeps reading': 6_000_000 }))
+    it(`R5.2-5: ${bytes > 1_000 ? 'continues' : 'ends'} a download whose client ${verb}`, async () => {
+      client.end();
+      await text(incoming);
+      const piece = Buffer.alloc(4_000_000);
+      const sendForever = async (): Promise<void> => {
+        for (const pacer = new UploadPacer(); ;) await pacer.write(outgoing, piece);
+      };
+      const released = sendForever().catch(() => undefined);
+      const reply: IncomingMessage = (await once(client, 'response'))[0].on('error', () => undefined);
+      for (let minute = 0; minute < 12 && !incoming.socket.destroyed; minute++) {
+        for (let left = bytes; left > 0; await nextTurn())
+          left -= reply.read(Math.min(bytes, 60_000))?.length ?? 0;
+        // Let the sender fill the kernel's buffers.
+        for (let turn = 0; turn < 100; turn++) await nextTurn();
+        mock.timers.tick(60_000);
+      }
+      expect(incoming.socket.destroyed).to.equal(bytes <= 1_000);
+      client.destroy();
+      await released;
+    }).timeout(60_000);
 
   it('keeps an idle connection for more than two minutes', async () => {
     client.end();
