@@ -16,6 +16,7 @@ import { hashBytes } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { ENCRYPTION_OVERHEAD } from '../devices/encryption.ts';
 import { storedHashOf } from '../http/base/pod-parcel.ts';
+import { ChunkPipeline } from './chunk-pipeline.ts';
 import { GatewayRefused, type Call } from './gateway-calls.ts';
 import { fieldsOfAnswer, type PodCalls } from './pod-calls.ts';
 import type {
@@ -126,18 +127,30 @@ export class PodReader {
   ): AsyncGenerator<Uint8Array> {
     const whole = createHash('sha256');
     const count = chunksOf(stored).length;
-    for (let index = 0, bytes = 0; index < count; index++) {
-      signal?.throwIfAborted();
-      const piece = carried ?? (await this.fetchChunk(stored, index, signal));
-      if (file !== null) whole.update(piece);
-      if (file !== null && index === count - 1 && whole.digest('hex') !== file.sha256)
-        throw corrupt('their stored SHA-256');
-      onProgress?.({ phase: 'receiving', bytes: (bytes += piece.length), totalBytes: content.sizeBytes });
-      yield piece;
+    const chunks = new ChunkPipeline(
+      async (index, stop) => carried ?? this.fetchChunk(stored, index, stop),
+      signal,
+    );
+    try {
+      for (let index = 0, bytes = 0; index < count; index++) {
+        const piece = await chunks.take(index, count);
+        // `unpack` has compared a carried version with its hash.
+        if (file !== null && !carried) whole.update(piece);
+        if (
+          file !== null &&
+          index === count - 1 &&
+          file.sha256 !== (carried ? stored.content.hash : whole.digest('hex'))
+        )
+          throw corrupt('their stored SHA-256');
+        onProgress?.({ phase: 'receiving', bytes: (bytes += piece.length), totalBytes: content.sizeBytes });
+        yield piece;
+      }
+    } finally {
+      chunks.cancel();
     }
   }
 
-  private async fetchChunk(version: Version, index: number, signal?: AbortSignal): Promise<Uint8Array> {
+  private async fetchChunk(version: Version, index: number, signal: AbortSignal): Promise<Uint8Array> {
     const chunks = chunksOf(version);
     const { hash, keyId } = chunks[index]!;
     const { host, epoch, n } = version.dot;
@@ -150,7 +163,7 @@ export class PodReader {
       hash,
     };
     const query = Object.entries(fields).map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
-    const call = { ...this.callFor('/chunks', query), ...(signal && { signal }) };
+    const call = { ...this.callFor('/chunks', query), signal };
     const [first] = this.unpack(await this.calls.persist(call)).carried;
     // The gateway authenticates an encrypted chunk and its position when it decrypts it.
     if (first === undefined || (keyId === 0 && first[0].content.hash !== hash)) throw corrupt('their hash');

@@ -17,6 +17,7 @@ import { hashBytes } from '../base/identity.ts';
 import { fieldsOf, fromJson } from '../base/json-shape.ts';
 import { ENCRYPTION_OVERHEAD } from '../devices/encryption.ts';
 import { packParcel } from '../http/base/pod-parcel.ts';
+import { ChunkPipeline } from './chunk-pipeline.ts';
 import { GatewayRefused, type Call } from './gateway-calls.ts';
 import { fieldsOfAnswer, type PodCalls } from './pod-calls.ts';
 import { cleanDetails } from './pod-details.ts';
@@ -40,6 +41,8 @@ const TAIL_BYTES = 1_024;
 /** The slowest copy that an upload waits for if hosts report no progress, in bytes per ms (2 Mbit/s). */
 const MIN_COPY_RATE = 250;
 const MAX_REWINDS = 8;
+/** After this many chunks have reached the host too early, the rest go one by one. Release 0.4.0 does not order them. */
+const MAX_OVERTAKES = 3;
 
 export async function upload(
   calls: PodCalls,
@@ -112,23 +115,33 @@ async function uploadOnce(
 
   // A chunk creates no version, so the outcome is certain until the completing write is sent.
   let mayBeApplied = false;
-  try {
-    for (let index = 0, rewinds = 0; rewinds <= MAX_REWINDS;) {
-      const isLast = index === count;
-      report(isLast ? 'replicating' : 'sending', isLast ? index + 1 : index);
-      const call = await (isLast
-        ? callFor('upload', { ...head, details, chunks: count }, index)
-        : callFor('chunks', { ...head, upload: key, index, totalBytes }, index));
-      const sent = calls.persist(call, isLast ? size / MIN_COPY_RATE : 0).catch((error: unknown) => {
+  const pipeline = new ChunkPipeline(async (index, stop) => {
+    const isLast = index === count;
+    const call = await (isLast
+      ? callFor('upload', { ...head, details, chunks: count }, index)
+      : callFor('chunks', { ...head, upload: key, index, totalBytes }, index));
+    return calls
+      .persist({ ...call, signal: stop }, isLast ? size / MIN_COPY_RATE : 0)
+      .catch((error: unknown) => {
         mayBeApplied ||= isLast && error instanceof GatewayRefused && !error.definite;
         throw error;
       });
-      const answer = fieldsOfAnswer(await sent);
+  }, signal);
+  try {
+    for (let index = 0, rewinds = 0, overtakes = 0; rewinds <= MAX_REWINDS;) {
+      const isLast = index === count;
+      report(isLast ? 'replicating' : 'sending', isLast ? index + 1 : index);
+      const wasAhead = pipeline.hasStarted(index);
+      const answer = fieldsOfAnswer(await pipeline.take(index, overtakes < MAX_OVERTAKES ? count : 0));
       if ('vector' in fieldsOf(answer['said'], 'answer')) return resultOf(calls, answer);
       // A former primary may have applied the write.
       mayBeApplied ||= isLast;
       const { chunks } = fromJson(podUploadedBody, answer['said'], calls.ids, 'answer');
-      if (chunks <= index) rewinds++;
+      if (chunks <= index) {
+        pipeline.cancel();
+        if (wasAhead) overtakes++;
+        else rewinds++;
+      }
       // Only a derived key proves that the chunks of an earlier attempt have the same contents.
       index = Math.min(chunks, count, givenKey === undefined ? count : index + 1);
     }
@@ -137,6 +150,8 @@ async function uploadOnce(
   } catch (error) {
     if (!(error instanceof GatewayRefused)) throw error;
     throw new GatewayRefused({ ...error, detail: error.message, definite: !mayBeApplied });
+  } finally {
+    pipeline.cancel();
   }
 }
 
@@ -161,13 +176,20 @@ function checkHostLimits(hosts: readonly ReplicaState[], bytes: number): void {
 /** Hashes the source. `readChunk` then throws if a chunk has changed, because no download could verify the mixture. */
 async function hashChunks(source: ByteSource, bounds: readonly number[], onChunk: (index: number) => void) {
   const whole = createHash('sha256');
-  const hashes: string[] = [];
+  const key = await crypto.subtle.generateKey({ name: 'AES-GCM', length: 128 }, false, ['encrypt']);
+  const fingerprints: string[] = [];
   const readChunk = async (index: number): Promise<Uint8Array> => {
     const start = bounds[index]!;
     const end = bounds[index + 1]!;
     const bytes = await source.read(start, end);
-    const hash = hashBytes(bytes);
-    if (bytes.length !== end - start || hash !== (hashes[index] ??= hash))
+    // A GMAC tag is many times cheaper than a hash. The nonce may repeat, because no tag leaves this function.
+    const gmac = {
+      name: 'AES-GCM',
+      iv: new Uint8Array(12),
+      additionalData: bytes as Uint8Array<ArrayBuffer>,
+    };
+    const fingerprint = Buffer.from(await crypto.subtle.encrypt(gmac, key, new Uint8Array())).toString('hex');
+    if (bytes.length !== end - start || fingerprint !== (fingerprints[index] ??= fingerprint))
       throw GatewayRefused.definitely('FILE_CHANGED', 'the file changed during the upload; write it again');
     return bytes;
   };

@@ -1,4 +1,4 @@
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { createCipheriv, createHmac, randomBytes } from 'node:crypto';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { MAX_CHUNKS, MAX_POD_CHUNKS } from '../../core/schema/pod-version.ts';
 import type { ContentFiles } from './content-files.ts';
@@ -24,8 +24,7 @@ const HOLD_MS = 200_000;
 const PROMPT_NEEDED_MS = 60_000;
 const OUTPUT_NEEDED_MS = 5_000;
 const PRIVATE_PREFIX = 'private-';
-/** Encrypts hashes with a per-boot key. The cipher is deterministic, because equal blobs need equal references. */
-const HASH_CIPHER = 'aes-256-ecb';
+const FINGERPRINT_NONCE = Buffer.alloc(12);
 
 interface Held {
   readonly bytes: Uint8Array;
@@ -42,7 +41,8 @@ export class Contents {
   /** Least recently used first. */
   private readonly held = new Map<string, Held>();
   private readonly maxTotalBytes: number;
-  private readonly secret = randomBytes(32);
+  private readonly fingerprintKey = randomBytes(32);
+  private readonly nameKey = randomBytes(32);
   totalBytes = 0;
   /** The on-disk store, or null if there is none. */
   files: ContentFiles | null = null;
@@ -76,18 +76,21 @@ export class Contents {
     return this.offerPod(this.privateRefOf(bytes), bytes);
   }
 
-  /** Returns a reference with an encrypted hash, so the journal reveals nothing of a pod's plaintext. For this node only. */
+  /**
+   * Returns a reference for this boot only, so that the journal reveals nothing of a pod's plaintext. GMAC is many times faster
+   * than SHA-256. Its nonce may repeat because the HMAC hides every tag, so two blobs collide with a probability below 2^−109.
+   */
   privateRefOf(bytes: Uint8Array): Ref {
-    const cipher = createCipheriv(HASH_CIPHER, this.secret, null).setAutoPadding(false);
-    const hash = PRIVATE_PREFIX + cipher.update(hashBytes(bytes), 'hex', 'hex');
-    return { hash, sizeBytes: bytes.length, keyId: 0 };
+    const gmac = createCipheriv('aes-256-gcm', this.fingerprintKey, FINGERPRINT_NONCE).setAAD(bytes);
+    gmac.final();
+    const name = createHmac('sha256', this.nameKey).update(gmac.getAuthTag()).digest('hex');
+    return { hash: PRIVATE_PREFIX + name, sizeBytes: bytes.length, keyId: 0 };
   }
 
-  /** Turns a private reference into one with the plain SHA-256. Any other reference is returned as it is. */
+  /** Turns the private reference of a blob in memory into one with its SHA-256. Any other reference is returned as it is. */
   reveal(content: Ref): Ref {
-    if (!content.hash.startsWith(PRIVATE_PREFIX)) return content;
-    const decipher = createDecipheriv(HASH_CIPHER, this.secret, null).setAutoPadding(false);
-    return { ...content, hash: decipher.update(content.hash.slice(PRIVATE_PREFIX.length), 'hex', 'hex') };
+    const bytes = content.hash.startsWith(PRIVATE_PREFIX) ? this.pods.get(content) : undefined;
+    return bytes === undefined ? content : { ...content, hash: hashBytes(bytes) };
   }
 
   get(content: Ref): Uint8Array | undefined {

@@ -22,6 +22,7 @@ import { IdempotencyKeys, requestIdOfKey } from '../base/idempotency-keys.ts';
 import { fieldsOf, fromJson, JsonError, parseJson, toJson } from '../../base/json-shape.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { packParcel, PARCEL_TYPE, readParcel, tooLarge } from '../base/pod-parcel.ts';
+import { ChunkOrder, type Turn } from './chunk-order.ts';
 import { readOptionsOf, readWriteHead, type WriteHead, type WritePart } from './pod-fields.ts';
 import type { PodOutcome, PodRequests } from './pod-requests.ts';
 import {
@@ -78,6 +79,7 @@ class PodHandlers {
   private readonly authenticator: Authenticator;
   private readonly visitors: PodRequests;
   private readonly keys: IdempotencyKeys;
+  private readonly order = new ChunkOrder();
 
   constructor(live: LiveNode, authenticator: Authenticator, visitors: PodRequests) {
     this.live = live;
@@ -90,6 +92,7 @@ class PodHandlers {
     const visit = this.authenticator.admit(request, response);
     if (visit === null) return;
     let head: WriteHead | null = null;
+    let turn: Turn | undefined;
     try {
       const announced = Number(request.headers['content-length'] ?? 0);
       if (announced > MAX_CONTENT_BYTES + DOCUMENT_LIMIT) throw tooLarge(MAX_CONTENT_BYTES);
@@ -97,13 +100,17 @@ class PodHandlers {
       const parts = request.iterator({ destroyOnReturn: false });
       const { content, hash } = await readParcel(parts, MAX_CONTENT_BYTES, (json) => {
         head = readWriteHead(this.live, visit, part, json);
+        if (head.chunk) turn = this.order.enter(head.chunk);
       });
       if (hash !== visit.bodyHash) throw new SignatureError(BODY_MISMATCH);
       const opening = this.readConsent(request, 'Watershed-Opening', consentShape);
+      await turn?.wait();
       await this.take(visit, head!, content, opening, response);
     } catch (error) {
       request.resume();
       sendRequestError(this.live, response, visit, error);
+    } finally {
+      turn?.end();
     }
   }
 

@@ -143,13 +143,15 @@ describe('large files in pods', function () {
     const stop = new AbortController();
     const offsets: number[] = [];
     const onProgress = ({ phase, bytes }: TransferProgress): void => {
-      if (phase === 'sending' && offsets.push(bytes / MIB) === 4) stop.abort(new Error('stopped'));
+      if (phase === 'sending' && offsets.push(bytes / MIB) && bytes === 3 * MIB)
+        stop.abort(new Error('stopped'));
     };
     const error = await ann.upload(policy, LARGE, { onProgress, signal: stop.signal }).catch(String);
     expect(error).to.include('stopped');
     expect((await ann.where(6)).flatMap(({ sizes }) => sizes)).to.deep.equal([]);
     for (let i = 0; i < 2; i++) await ann.upload(policy, LARGE, { onProgress });
-    expect(offsets).to.deep.equal([0, 1, 2, 3, 0, 3, 4, 5, 0]);
+    // Up to two further chunks were on their way at the abort, and a chunk that overtakes another is sent again.
+    expect(offsets.join('')).to.match(/^0[12]+30[345]+0$/);
     expect(await hashesOf(6)).to.deep.equal([SHA256]);
   });
 
