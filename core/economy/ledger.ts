@@ -1,10 +1,11 @@
 /**
- * The economy (R2) has four parts:
+ * The economy (R2) has five parts:
  * - ledger/ replicates operator-signed tariffs, subscriptions, payments and spending to every member, and redeems vouchers.
  * - usage/ meters answers and storage, replicates the usage records, and sets each request's priority.
  *   It also tells a gateway whether its bills are complete.
  * - billing/ has pure functions that derive bills and double-entry books from those two sets of documents.
  * - settlement/ lets the bridges of two clusters agree on what the clusters owe each other.
+ * - erasure/ lets pod hosts erase pods on the operators' order, after notice.
  */
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { mark } from '../kernel/marks.ts';
@@ -59,6 +60,9 @@ import {
 import { startCounting, storage } from './usage/storage-metering.ts';
 import { because, type Reason } from '../wording/reason.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
+import { erasure } from './erasure/erasure.ts';
+import { updateTimers } from './erasure/timers.ts';
+import { readMeasure } from './ledger/measures.ts';
 
 /** An operator submits documents to any node. The reply has an error for each, or '' once it is on disk. */
 export const LEDGER_SUBMIT = kindOf('REQUEST', 11);
@@ -271,6 +275,8 @@ function confirm(step: LedgerStep, n: number, isKept: boolean): void {
   const name = state.storing.get(n);
   if (name === undefined) return;
   if (isKept) state.storing.delete(n);
+  if (isKept && readMeasure(state.documents.get(name)!.reversal)?.kind === 'notice')
+    updateTimers(new Step(erasure, step));
   for (const one of state.waiting) {
     const isMatch = one.names.map((other) => other === name);
     one.names = one.names.map((other, i) => (isMatch[i] ? '' : other));

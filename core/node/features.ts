@@ -10,6 +10,7 @@ import { rulings } from '../rulings/rulings.ts';
 import { settings } from '../settings/settings.ts';
 import type { RegisteredFeature } from './feature.ts';
 import { voiding } from '../voiding/voiding.ts';
+import { erasure } from '../economy/erasure/erasure.ts';
 
 export const FEATURES: readonly RegisteredFeature[] = [
   // One feature per line. If two change the same configuration value, the later one wins.
@@ -24,4 +25,5 @@ export const FEATURES: readonly RegisteredFeature[] = [
   catchUp,
   apiKeys,
   voiding,
+  erasure,
 ];

@@ -16,6 +16,8 @@ import { onAbsent, onMemberChanged } from './member-changes.ts';
 import { isReportedDemoted } from '../rulings/bridge-reports.ts';
 import { findAccountFault } from '../economy/usage/storage-quota.ts';
 import { learnVoiding } from '../voiding/voiding.ts';
+import { isErasureOrdered } from '../economy/erasure/tombstones.ts';
+import { isSharingSuspended } from '../economy/ledger/restrictions.ts';
 
 /** The callbacks through which lower layers call higher ones. `createNode` gives them to every node. */
 export const HOOKS: FeatureHooks = {
@@ -32,6 +34,8 @@ export const HOOKS: FeatureHooks = {
   findExportFault,
   isReportedDemoted,
   findAccountFault,
+  isSharingSuspended,
+  isErasureOrdered,
   learnVoiding,
   configInForce,
   ownFeatures,

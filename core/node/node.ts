@@ -7,7 +7,7 @@
  */
 import { createRandom } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { rejectsRole, rejectsSender } from './sender-filter.ts';
+import { rejectsAccount, rejectsRole, rejectsSender } from './sender-filter.ts';
 import { isDeparting, nextAffiliationUs } from '../membership/affiliation.ts';
 import { onAffiliationAlarm } from '../joining/messages.ts';
 import { nextDetectorUs, onDetectorAlarm } from '../membership/detector.ts';
@@ -114,7 +114,7 @@ function dispatch(step: Step, envelope: Envelope): void {
   const { node } = step;
   const message = KINDS[envelope.kind];
   if (message === undefined) countRefusal(node, REFUSAL_UNKNOWN);
-  else if (rejectsRole(step, message, envelope)) return;
+  else if (rejectsRole(step, message, envelope) || rejectsAccount(step, message, envelope)) return;
   else if (message.on === undefined || message.on(step, envelope.body, envelope) === false)
     countRefusal(node, REFUSAL_MISPLACED);
 }

@@ -26,6 +26,8 @@ import { because } from '../wording/reason.ts';
 import type { Senders, TesterRule } from '../base/message.ts';
 import { ACCELERATOR, DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
 import { isIndexNode } from '../membership/members.ts';
+import { findRestriction } from '../economy/ledger/restrictions.ts';
+import { KEY_SPEND } from '../economy/api-keys/api-keys.ts';
 
 /** The retry delay, long enough for a starting node to learn the members. */
 const AGAIN_US = 500_000;
@@ -62,6 +64,15 @@ export function rejectsRole(step: Step, { saidBy, denial }: KindEntry, envelope:
   countRefusal(step.node, saidBy === 'operators' ? REFUSAL_UNADMITTED : REFUSAL_MISPLACED);
   if (denial !== undefined)
     reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail: denial, struck: [] });
+  return true;
+}
+
+/** Refuses a user's request if a lock, a block or a closure forbids it (R2-14). Work that has begun may finish. */
+export function rejectsAccount(step: Step, { isOfUsers }: KindEntry, envelope: Envelope): boolean {
+  if (!isOfUsers || envelope.kind === KEY_SPEND) return false;
+  const fault = findRestriction(step.node, step.now, envelope);
+  if (fault === null || (envelope.from === envelope.origin && isUnderWay(step.node, envelope))) return false;
+  reply(step, envelope, REFUSED, { code: fault.code, retryAfterUs: 0, detail: fault.detail, struck: [] });
   return true;
 }
 

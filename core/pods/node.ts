@@ -5,6 +5,7 @@ import type { MembershipHooks } from '../membership/node.ts';
 import type { PodClient } from './client/state.ts';
 import type { PodHost } from './base/state.ts';
 import type { Reason } from '../wording/reason.ts';
+import type { PodDeletion } from '../schema/pod-terms.ts';
 import type { StepContext } from '../kernel/step.ts';
 
 export interface Node extends peering.Node {
@@ -21,6 +22,10 @@ export type Step = StepContext<Node>;
 export interface PodHooks extends MembershipHooks {
   /** Explains why an owner may not add this many bytes and pods on this host, or returns null. */
   findAccountFault(node: Node, now: Now, owner: Peer, bytes: number, pods: number): Reason | null;
+  /** Returns true if a lock, a block or a closure keeps this reader from using the pod (R2-14, R6.2-5). */
+  isSharingSuspended(node: Node, now: Now, owner: Peer, number: number, reader: Peer): boolean;
+  /** Returns true if a tombstone carries the operators' order to erase its pod (R6.2-5). */
+  isErasureOrdered(node: Node, tombstone: PodDeletion): boolean;
   /** Merges the `voidedWallUs` in another host's reply. Returns false if the reply must be ignored. */
   learnVoiding(step: Step, wallUs: number | null): boolean;
 }

@@ -118,6 +118,8 @@ export interface NodeConfig {
   /** True if the queue may exceed `queueLimit` while it holds little work. Set unless the operator chose a limit. */
   readonly isQueueElastic?: boolean;
   readonly parameters: Parameters;
+  /** A shorter notice period for erasures, in simulations. It is no parameter, so that operators cannot change it. */
+  readonly erasureNoticeUs?: number | undefined;
   /** The installed models that an upstream server computes. */
   readonly upstreams?: readonly Upstream[];
   /** True once the node's owner supplies its signed documents at run time; see `core/documents/`. */
@@ -173,6 +175,7 @@ export function plainConfig(config: NodeConfig): NodeConfig {
     parameters,
     ...(config.gateways === undefined ? {} : { gateways: config.gateways }),
     ...(config.upstreams === undefined ? {} : { upstreams: config.upstreams }),
+    ...(config.erasureNoticeUs === undefined ? {} : { erasureNoticeUs: config.erasureNoticeUs }),
     ...(config.isQueueElastic === true ? { isQueueElastic: true } : {}),
     ...(config.obeysOperators === true ? { obeysOperators: true } : {}),
   };

@@ -19,7 +19,7 @@ import {
 import { agreementKey, MAX_POD_KEYS } from './key-bodies.ts';
 import { consentLogShape, permissionShape, USES } from './consent-documents.ts';
 import { AUTHORISATIONS, consentShape } from './authorisations.ts';
-import { podDeletionShape, podId, podPolicyShape } from './pod-terms.ts';
+import { podDeletionShape, podId, podPolicyShape, tombstoneShape } from './pod-terms.ts';
 import { MAX_DEADLINE_US } from './request-spec.ts';
 import {
   dotShape,
@@ -91,7 +91,7 @@ export const podMetadataShape = record({
   pod: podId,
   /** Null once the pod is deleted. */
   policy: optional(podPolicyShape),
-  deletion: optional(podDeletionShape),
+  deletion: optional(tombstoneShape),
   /** The consent log; empty once the pod is deleted. */
   book: consentLogShape,
 });

@@ -24,3 +24,8 @@ export type PodPolicy = Readonly<Of<typeof podPolicyShape>>;
 /** The owner's signed, irrevocable order to delete a pod. */
 export const podDeletionShape = record({ owner: peer, number: integer, signature: text(256) });
 export type PodDeletion = Readonly<Of<typeof podDeletionShape>>;
+
+/** Starts the `signature` of a tombstone that operators have ordered. Their signed order follows (R6.2-5). */
+export const ORDERED = 'order ';
+/** A deletion as pod hosts store it. It has room for an order in place of the owner's signature. */
+export const tombstoneShape = record({ owner: peer, number: integer, signature: text(16_384) });

@@ -67,8 +67,9 @@ export class ApiKeyClient {
     return { id, token: formatToken(id, secret), grant };
   }
 
-  async list(): Promise<ListedKey[]> {
-    const { keys } = await this.read();
+  /** An operator may give the id of another account. */
+  async list(account?: string): Promise<ListedKey[]> {
+    const { keys } = await this.read(account === undefined ? '' : `?owner=${account}`);
     return keys.map((key) => ({ ...key, grant: fromJson(grantShape, key.grant, this.ids, 'grant') }));
   }
 
@@ -78,8 +79,8 @@ export class ApiKeyClient {
     return this.submit({ grant, revocation: signHash(this.owner, hash) });
   }
 
-  private async read(): Promise<KeysResponse> {
-    const answer = await this.calls.ask({ method: 'GET', path: '/v1/keys', patienceMs: PATIENCE_MS });
+  private async read(query = ''): Promise<KeysResponse> {
+    const answer = await this.calls.ask({ method: 'GET', path: `/v1/keys${query}`, patienceMs: PATIENCE_MS });
     const response = JSON.parse(Buffer.from(answer).toString('utf8')) as KeysResponse;
     this.cluster = response.cluster;
     return response;

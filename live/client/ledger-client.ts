@@ -184,7 +184,9 @@ export function mergeLedgers(
   const money = readBillingInfo(all[0], ids, 'answer');
   // An entry that was just made may have reached only one gateway.
   const documents = all
-    .flatMap((answer) => [answer['documents'], answer['reversed']].flatMap((list) => list ?? []))
+    .flatMap((answer) =>
+      [answer['documents'], answer['reversed'], answer['measures']].flatMap((list) => list ?? []),
+    )
     .map((one, i) => readLedgerDocument(one, ids, `answer: documents[${i}]`));
   const byName = new Map(documents.map((document) => [nameOfDocument(ids, document), document]));
   const records = { ...collectRecords(ids, byName.values()), tariffs: money.tariffs };

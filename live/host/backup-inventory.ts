@@ -7,7 +7,7 @@ import { Encoder } from '../../core/node/codec.ts';
 import { NO_CONSENT_LOG } from '../../core/pods/metadata/metadata.ts';
 import { outlivesBackup, recordOf } from '../../core/schema/disk-records.ts';
 import { KNOWN_HOSTS_KEY, metadataKey } from '../../core/schema/pod-records.ts';
-import { podDeletionShape } from '../../core/schema/pod-terms.ts';
+import { tombstoneShape } from '../../core/schema/pod-terms.ts';
 import { LiveIds } from '../base/identity.ts';
 import { chunkPathOf } from '../devices/chunk-files.ts';
 import { refsOf } from '../devices/content-files.ts';
@@ -64,13 +64,13 @@ export class LogSnapshot {
     );
   }
 
-  /** The owners' signed deletions, encoded, by pod. */
+  /** The signed deletions, encoded, by pod. */
   get tombstones(): Map<string, Buffer> {
     const encoder = new Encoder(this.ids);
     const found = new Map<string, Buffer>();
     for (const { record } of this.log.records.values())
       if (record.podLaw?.deletion)
-        found.set(record.podLaw.pod, Buffer.from(encoder.document(podDeletionShape, record.podLaw.deletion)));
+        found.set(record.podLaw.pod, Buffer.from(encoder.document(tombstoneShape, record.podLaw.deletion)));
     return found;
   }
 
@@ -79,7 +79,7 @@ export class LogSnapshot {
     let lines = '';
     for (const [pod, encoded] of tombstones) {
       if (this.metadataOf(pod)?.deletion) continue;
-      const deletion = decodeDocument(encoded, podDeletionShape, this.ids);
+      const deletion = decodeDocument(encoded, tombstoneShape, this.ids);
       if (deletion === null) throw new BackupError('the key file has an invalid tombstone; use another copy');
       const record = recordOf({ podLaw: { pod, policy: null, deletion, book: NO_CONSENT_LOG } });
       lines += this.log.lineOf([{ key: metadataKey(pod), record }]);

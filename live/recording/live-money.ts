@@ -145,6 +145,8 @@ function summarizeMonths(
   const isOver = (one: { readonly wallUs: number }): boolean => one.wallUs <= wallUs;
   for (const payment of records.payments.filter(isOver))
     sumsOf(payment.wallUs).incomeMicros += payment.micros;
+  for (const refund of records.refunds?.filter(isOver) ?? [])
+    if (refund.to === null) sumsOf(refund.wallUs).incomeMicros -= refund.micros;
   for (const { purpose, micros, isImport, ...one } of records.spendings.filter(isOver)) {
     const { spentMicros, leakedMicros } = sumsOf(one.wallUs);
     spentMicros[PURPOSES[purpose]!] += micros;

@@ -19,7 +19,12 @@ import type {
   ResolvedOperators,
   ResolvedScenario,
 } from '../scenario/resolved.ts';
-import { SharedConfig, type ClusterConfig, type CertificateAuthority } from './shared-config.ts';
+import {
+  SharedConfig,
+  SIMULATED_NOTICE_US,
+  type ClusterConfig,
+  type CertificateAuthority,
+} from './shared-config.ts';
 /** One shared empty list, to save memory. */
 const NONE: never[] = [];
 
@@ -61,6 +66,7 @@ export function configureNodes(
   });
   const listed = listSeeds(scenario, cast);
   const office = createAuthority(scenario, cast, geneses, pure, sign, startWallUs);
+  const hasNotices = scenario.orders?.some(({ kind }) => kind === 'erasePods' || kind === 'sparePods');
   const clusters = new Map(
     scenario.clusters.map(
       ({ name, operators, auditors = NONE, detector = 'swim' }): [string, ClusterConfig] => [
@@ -76,6 +82,7 @@ export function configureNodes(
           models,
           publishers: cast.publishers ?? NONE,
           parameters: parametersFor(scenario, operators),
+          erasureNoticeUs: hasNotices ? SIMULATED_NOTICE_US : undefined,
           office,
         },
       ],

@@ -9,6 +9,9 @@ import type { ResolvedNode } from '../scenario/resolved.ts';
 const UNLIMITED_BYTES = 2 ** 50;
 const NONE: never[] = [];
 
+/** The notice period in a scenario whose operators erase pods. */
+export const SIMULATED_NOTICE_US = 8_000_000;
+
 export interface CertificateAuthority {
   manifestOf(node: ResolvedNode, peer: Peer): Manifest;
   attestationsOf(node: ResolvedNode, peer: Peer): readonly Attestation[];
@@ -32,6 +35,7 @@ type ClusterWide = Pick<
   | 'models'
   | 'publishers'
   | 'parameters'
+  | 'erasureNoticeUs'
 >;
 
 export interface ClusterConfig extends ClusterWide {
@@ -146,6 +150,10 @@ export class SharedConfig implements NodeConfig {
 
   get models(): NodeConfig['models'] {
     return this.cluster.models;
+  }
+
+  get erasureNoticeUs(): number | undefined {
+    return this.cluster.erasureNoticeUs;
   }
 
   get parameters(): NodeConfig['parameters'] {

@@ -1,4 +1,4 @@
-import { subscriptionOf } from '../ledger/accounts.ts';
+import { recordsOf, subscriptionOf } from '../ledger/accounts.ts';
 import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { SECOND_US, type Now } from '../../kernel/time.ts';
@@ -8,6 +8,7 @@ import { otherHostsOf } from './hosts.ts';
 import type { ApiKeys, Entry, KeyRecord } from './state.ts';
 import { formsMajority } from '../../majority/counting.ts';
 import { isVoid } from '../../schema/config.ts';
+import { isRevokedByOperators } from '../ledger/standing.ts';
 
 /** The longest time for which a gateway accepts a key after its revocation was confirmed. */
 export const KEY_LEASE_US = 30 * SECOND_US;
@@ -42,6 +43,7 @@ export function keyStatusOf(node: Node, now: Now, id: string): KeyStatus {
   if (entry.revocation !== null || isVoid(node.config, entry.grant.issuedWallUs)) return 'revoked';
   if (now.wallUs >= untilWallUs) return 'expired';
   if (!mayOwnKeys(node, owner, now.wallUs)) return 'no-account';
+  if (isRevokedByOperators(recordsOf(node), id, entry.grant, now.wallUs)) return 'revoked';
   if (quotaTokens !== null && spentTokensOf(entry) >= quotaTokens) return 'used-up';
   return hasLease(node, now, keys, entry) ? 'active' : 'unverified';
 }

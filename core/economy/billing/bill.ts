@@ -152,7 +152,7 @@ export function billsOf(
   return bills;
 }
 
-/** Returns payments plus rebates minus charges (R2-8), or null on overflow. Credits count up to `paidUntilWallUs`. */
+/** Returns payments plus rebates minus charges and refunds (R2-8), or null on overflow. Credits count up to `paidUntilWallUs`. */
 export function balanceOf(
   records: Records,
   billing: Billing,
@@ -180,8 +180,14 @@ export function balanceAfter(
   const credits = [...records.payments, ...rebates].filter(
     (one) => one.subscriber === subscriber && one.wallUs <= paidUntilWallUs,
   );
-  const [paid, charged] = [credits, bills].map((all) => all.reduce((sum, { micros }) => sum + micros, 0));
+  const refunds = (records.refunds ?? []).filter(({ wallUs }) => wallUs <= paidUntilWallUs);
+  const paid = sumOf(credits) + sumOf(refunds.filter(({ to }) => to === subscriber));
+  const charged = sumOf(bills) + sumOf(refunds.filter(({ from }) => from === subscriber));
   return isExact(paid) && isExact(charged) ? closingBalance(0, paid, charged) : null;
+}
+
+function sumOf(amounts: readonly { readonly micros: number }[]): number {
+  return amounts.reduce((sum, { micros }) => sum + micros, 0);
 }
 
 /** Returns an account's balance at the end of a period. It is negative if the subscriber owes money. */

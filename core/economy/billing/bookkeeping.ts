@@ -6,7 +6,7 @@ import { PURPOSES, type Payment, type Spending } from '../ledger/documents.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { BillTotal } from './meter.ts';
 import type { TariffTerms } from '../ledger/tariffs.ts';
-import type { Records } from '../ledger/records.ts';
+import { reversedRefundsOf, type Records, type Refund } from '../ledger/records.ts';
 
 /** A posting to an account. As in plain-text accounting, liabilities and income are negative. */
 interface Entry {
@@ -50,6 +50,7 @@ export function deriveBooks(
     ...others,
     ...records.payments.map((payment) => receive(pure, payment, names.get(payment.subscriber))),
     ...records.spendings.map((spending) => spend(pure, spending)),
+    ...(records.refunds ?? []).map((refund) => repay(pure, refund)),
   ];
   for (const [subscriber, account] of names) {
     const bills = billsOf(records, billing, subscriber, untilWallUs);
@@ -76,10 +77,17 @@ function spend(pure: Pure, spending: Spending): Transaction {
   return move(spending.wallUs, nameOf(pure, 'spending', spending), spending.micros, from, to);
 }
 
-/** Returns each reversed payment or spending and its counter-entry. They share a date, so no balance is affected. */
-export function reversedTransactions(pure: Pure, { reversed }: Records): Transaction[] {
-  return [...(reversed?.values() ?? [])].flatMap(({ document: { payment, spending } }) => {
-    const entry = payment !== null ? receive(pure, payment) : spending && spend(pure, spending);
+function repay(pure: Pure, { name, from, to, micros, wallUs }: Refund): Transaction {
+  return move(wallUs, name, micros, to === null ? 'cash' : accountOf(pure, to), accountOf(pure, from));
+}
+
+/** Returns each reversed transaction and its counter-entry. They share a date, so no balance is affected. */
+export function reversedTransactions(pure: Pure, records: Records): Transaction[] {
+  const reversed = [...(records.reversed?.values() ?? [])].map(({ document: { payment, spending } }) =>
+    payment !== null ? receive(pure, payment) : spending && spend(pure, spending),
+  );
+  const refunds = reversedRefundsOf(pure, records).map((refund) => repay(pure, refund));
+  return [...reversed, ...refunds].flatMap((entry) => {
     if (entry === null) return [];
     const entries = entry.entries.map(({ account, micros }) => ({ account, micros: -micros }));
     return [entry, { wallUs: entry.wallUs, about: `${entry.about} reversed`, entries }];

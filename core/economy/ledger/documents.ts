@@ -166,7 +166,7 @@ const reversalTerms = {
 };
 export const reversalTermsShape = record(reversalTerms);
 /** A counter-entry that cancels a ledger entry. Both stay in the ledger. It needs as many signatures as the entry. */
-const reversalShape = record({ ...reversalTerms, signatures });
+export const reversalShape = record({ ...reversalTerms, signatures });
 export type Reversal = Readonly<Of<typeof reversalShape>>;
 
 /** A ledger document. Exactly one field is set. */

@@ -35,8 +35,8 @@ export function invitationSubjectOf(
   return `${nonce} ${untilWallUs} ${ids.idOf(gateway)}`;
 }
 
-export function isMemo({ entry }: Reversal): boolean {
-  return entry.includes(' ');
+export function isMemo({ entry, subscriber }: Reversal): boolean {
+  return subscriber === null && entry.includes(' ');
 }
 
 export function hasMemo({ features }: Node, topic: MemoTopic, subject: string): boolean {

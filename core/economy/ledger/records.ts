@@ -13,6 +13,7 @@ import {
 } from './documents.ts';
 import { nameOf } from './names.ts';
 import type { TariffInForce } from './tariffs.ts';
+import { isReversible, readMeasure, type Measure } from './measures.ts';
 
 /** A cluster's billing documents, deduplicated and sorted independently of arrival order. */
 export interface Records {
@@ -24,6 +25,20 @@ export interface Records {
   readonly uses: ReadonlyMap<Peer, readonly UsageRecord[]>;
   /** Reversed entries by hash. The lists above omit them. */
   readonly reversed?: ReadonlyMap<string, Reversed>;
+  /** Each account's measures by date, including those that were lifted. */
+  readonly measures?: ReadonlyMap<Peer, readonly Measure[]>;
+  /** The refunds and transfers of credit that are in force, by date. */
+  readonly refunds?: readonly Refund[];
+}
+
+/** Credit that leaves an account. `to` is the account that gets it, or null if the money is paid out. */
+export interface Refund {
+  readonly name: string;
+  readonly from: Peer;
+  readonly to: Peer | null;
+  readonly micros: number;
+  readonly wallUs: number;
+  readonly reference: string;
 }
 
 /** A cancelled ledger entry, and the earliest reversal that cancelled it. */
@@ -40,8 +55,10 @@ export function subscriberOf({ subscription, payment, spending, reversal }: Ledg
   return (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
 }
 
-/** The index in ENTRY_KINDS, or -1 for a reversal. */
+/** The index in ENTRY_KINDS, or -1 for a document that cannot be reversed. */
 export function entryKindOf(document: LedgerDocument): number {
+  const action = readMeasure(document.reversal);
+  if (action !== null && isReversible(action)) return document.reversal!.sort;
   return ENTRY_KINDS.findIndex((sort) => document[sort] !== null);
 }
 
@@ -63,6 +80,9 @@ export function collectRecords(
   const byName = new Map<string, LedgerDocument>();
   for (const document of documents) byName.set(nameOfDocument(pure, document), document);
   const reversed = findReversed(pure, byName, decided);
+  const measures = findMeasures(byName, reversed);
+  const byAccount = new Map<Peer, Measure[]>();
+  for (const measure of measures) append(byAccount, measure.account, measure);
   for (const name of reversed.keys()) byName.delete(name);
   const all = [...byName.values()];
   const subscriptions = all.flatMap(({ subscription }) => subscription ?? []);
@@ -73,7 +93,38 @@ export function collectRecords(
     spendings: all.flatMap(({ spending }) => spending ?? []).sort(ofSpendings(pure)),
     uses: bySubscriber(mergeUses(pure, uses)),
     reversed,
+    measures: byAccount,
+    refunds: measures.flatMap((one) =>
+      one.kind === 'refund' && one.liftedWallUs === null ? refundOf(pure, one) : [],
+    ),
   };
+}
+
+function findMeasures(
+  byName: ReadonlyMap<string, LedgerDocument>,
+  reversed: ReadonlyMap<string, Reversed>,
+): Measure[] {
+  const measures: Measure[] = [];
+  for (const [name, { reversal: signed }] of byName) {
+    const action = readMeasure(signed);
+    if (signed === null || action === null) continue;
+    const liftedWallUs = reversed.get(name)?.reversal.wallUs ?? null;
+    measures.push({ ...action, name, account: signed.subscriber!, signed, liftedWallUs });
+  }
+  return measures.sort(
+    (left, right) => left.signed.wallUs - right.signed.wallUs || (left.name < right.name ? -1 : 1),
+  );
+}
+
+function refundOf(pure: Pure, { name, account, to, micros, signed }: Measure<'refund'>): Refund {
+  const { wallUs, reason } = signed;
+  return { name, from: account, to: to === null ? null : pure.peerOf(to), micros, wallUs, reference: reason };
+}
+
+export function reversedRefundsOf(pure: Pure, { measures }: Records): Refund[] {
+  return [...(measures?.values() ?? [])]
+    .flat()
+    .flatMap((one) => (one.kind === 'refund' && one.liftedWallUs !== null ? refundOf(pure, one) : []));
 }
 
 function findReversed(

@@ -1,5 +1,5 @@
 import type { Node } from '../../feature/node.ts';
-import type { Pure } from '../../kernel/peers.ts';
+import type { Peer, Pure } from '../../kernel/peers.ts';
 import { HOUR_US } from '../../kernel/time.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
 import type { DecidedTariffs } from '../../schema/config.ts';
@@ -26,6 +26,9 @@ import {
 import { findTariffFault, type TariffInForce } from './tariffs.ts';
 import { isRedeemed } from './vouchers.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { readMeasure, type Action } from './measures.ts';
+import { findOrderFault, hasGround } from './notices.ts';
+import { measuresOf } from './standing.ts';
 
 /**
  * Validates a document from any source, and returns the error or null. The result does not depend on the clock: by
@@ -112,6 +115,9 @@ export function findEntryFault(node: Node, wallUs: number, document: LedgerDocum
 export function findTermsFault(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
   const { parameters, decided } = node.config;
   const { tariff, payment, spending, reversal } = document;
+  const action = readMeasure(reversal);
+  if (action !== null)
+    return findMeasureFault(node.pure, recordsOf(node), reversal!.subscriber!, action, wallUs);
   if (reversal) return findReversalFault(reversal, recordsOf(node), decided?.tariffs ?? null, wallUs);
   if (tariff !== null) {
     const tariffs = tariffsOf(node);
@@ -122,6 +128,20 @@ export function findTermsFault(node: Node, wallUs: number, document: LedgerDocum
   if (entry === null) return null;
   const sum = totalOf(node, payment !== null ? 'paidMicros' : 'spentMicros') + entry.micros;
   return isExact(sum) ? null : because('total-overflow');
+}
+
+export function findMeasureFault(
+  pure: Pure,
+  records: Records,
+  account: Peer,
+  action: Action,
+  wallUs: number,
+): Reason | null {
+  if (action.kind === 'order') return findOrderFault(pure, records, account, action, wallUs);
+  if (action.kind === 'notice')
+    return hasGround(pure, records, account, action, wallUs) ? null : because('notice-groundless');
+  if (action.kind !== 'refund') return null;
+  return action.serial < measuresOf(records, account, 'refund').length ? because('refund-outdated') : null;
 }
 
 /** Returns the submission deadline. The first tariff gets an extra hour for signing, since it replaces no price. */

@@ -8,6 +8,7 @@ import {
   EMERGENCY,
   EMPTY_CONSENT_LOG,
   FIRST_LOCK,
+  SECOND_LOCK,
   READING_USE,
 } from '../../schema/consent-documents.ts';
 import { visibleLog, withoutVoidPatterns } from '../../consent/consent-log.ts';
@@ -82,7 +83,10 @@ function checkUse(
   const spent = isCounted ? [] : (entry?.wanted?.spent ?? []);
   const book = entry?.law.book ?? EMPTY_CONSENT_LOG;
   const today = { wallUs: now.wallUs, emergencyUs, voidedWallUs: config.voidedWallUs };
-  return decideUse(pure, today, asked, permission, book, spent);
+  const verdict = decideUse(pure, today, asked, permission, book, spent);
+  if (verdict.failedLock === 0 && node.hooks.isSharingSuspended(node, now, owner, number, asked.reader))
+    return { failedLock: SECOND_LOCK, reason: because('sharing-suspended') };
+  return verdict;
 }
 
 function lockFault(verdict: UseVerdict): Fault | null {

@@ -35,6 +35,7 @@ import { isMajority } from './majority.ts';
 import type { HostReport } from '../../schema/host-sets.ts';
 import { hostsIn } from '../../majority/host-set.ts';
 import { isOtherDisk, mergeReport, noteAllData, reportOf } from '../../majority/state.ts';
+import { ORDERED } from '../../schema/pod-terms.ts';
 
 /**
  * Returns true if this host holds a policy lease (R6.1-3).
@@ -231,12 +232,14 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
   if (wantsLaws && majority?.hasNews === true) askLease(step, pods.peerHosts, envelope.from, true);
 }
 
-/** Limits a page by its consent logs, which can be large. */
+/** Limits a page by its consent logs and erasure orders, which can be large. */
 function firstPageOf(news: readonly PodEntry[], takesMany: boolean): PodEntry[] {
+  const isLarge = ({ book, deletion }: PodEntry['law']): boolean =>
+    !isEmptyLog(book) || deletion?.signature.startsWith(ORDERED) === true;
   let logs = 0;
   return news
     .slice(0, takesMany ? MAX_METADATA_PER_REPLY : FEW_METADATA)
-    .filter(({ law }) => (logs += Number(!isEmptyLog(law.book))) <= FEW_METADATA);
+    .filter(({ law }) => (logs += Number(isLarge(law))) <= FEW_METADATA);
 }
 
 /** Returns true if the node has received new attestations since it was configured. */

@@ -97,7 +97,10 @@ function isSigned(
 ): boolean {
   const { pure } = node;
   if (deletion !== null)
-    return podIdOf(pure, deletion.owner, deletion.number) === pod && isDeletionSigned(pure, deletion);
+    return (
+      podIdOf(pure, deletion.owner, deletion.number) === pod &&
+      (node.hooks.isErasureOrdered(node, deletion) || isDeletionSigned(pure, deletion))
+    );
   if (policy === null) return false;
   const { owner, number } = policy.terms;
   return (

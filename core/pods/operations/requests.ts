@@ -6,7 +6,7 @@ import type { POD_DELETE, POD_RULE } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { isDurablePlace } from '../../schema/location-policy.ts';
 import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
-import type { PodPolicy } from '../../schema/pod-terms.ts';
+import type { PodDeletion, PodPolicy } from '../../schema/pod-terms.ts';
 import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
 import { HOSTS_UNKNOWN } from '../client/candidates.ts';
 import { isFullyEncrypted } from '../access/exports.ts';
@@ -53,6 +53,20 @@ export function onPodDelete(step: Step, pods: PodHost, envelope: Envelope<typeof
     if (entry !== null) addWitnessed(entry, circle);
     startMetadataUpdate(step, pods, envelope, metadata, DELETING, time);
   }
+}
+
+/** Stores, spreads and certifies the tombstone of an erasure to which a majority of hosts has agreed (R6.2-5). */
+export function startErasure(
+  step: Step,
+  pods: PodHost,
+  envelope: Envelope,
+  deletion: PodDeletion,
+  timeLeftUs: number,
+): void {
+  const pod = podIdOf(step.node.pure, deletion.owner, deletion.number);
+  const metadata = { pod, policy: null, deletion, book: NO_CONSENT_LOG };
+  const time = { timeLeftUs, notAfterWallUs: step.now.wallUs + timeLeftUs };
+  startMetadataUpdate(step, pods, envelope, metadata, DELETING, time);
 }
 
 /** Adds the hosts that the gateway knows to those that must confirm the deletion. */

@@ -28,6 +28,22 @@ export const BILLING = {
   'has-account': 'this key already has an account, so the invitation was not used',
   'account-closed':
     "this key's account is closed, and only an operator can open it; the invitation was not used",
+  'account-locked': (reason: string) => `an operator has locked this account: ${reason}`,
+  'closed-account': 'your account is closed, so it cannot create pods or set legal holds',
+  'sharing-suspended': 'the pod is blocked, or an account is locked or closed; ask the owner',
+  'refund-outdated':
+    'another refund or transfer from this account was entered after this one was drafted; draft it again',
+  'notice-groundless': 'a notice needs a blocked pod, or a closed account that no later entry reopens',
+  'notice-void': 'the notice is unknown, was withdrawn, or became void by an unblocking or a reopening',
+  'notice-running': 'the notice period has not ended on a pod host, or a jump of its clock is unconfirmed',
+  'order-unknown': 'the erasure order has not reached a pod host; retry later',
+  'order-omits-lock': 'the account was locked during the notice period, and the order does not say so',
+  'order-omits-hold': 'the pod is under a legal hold, and the order does not override it',
+  'pod-not-ordered': 'the notice or the order does not cover this pod',
+  'erase-operator-only': 'only an operator in office may request an erasure, and only at a pod host',
+  'erasure-needs-upgrade': 'a pod host runs release 0.4.0 or earlier; upgrade it first',
+  'erasure-unconfirmed':
+    'no majority of pod hosts has agreed to the erasure yet; check that they are running',
   'lifeline-too-small': (lifelineRequests: number) =>
     `a tariff must include at least ${lifelineRequests} free requests a day`,
   'tariff-block-order': 'each block must end later than the one before, and cost no less',

@@ -31,10 +31,14 @@ const DENIALS: Readonly<Record<Exclude<KeyStatus, 'active'>, ConstructorParamete
   revoked: [
     401,
     'INVALID_API_KEY',
-    'this API key has been revoked, by its owner or after a node lost records; create another with `watershed key create`',
+    'this API key has been revoked, by its owner, by an operator or after a node lost records; create another with `watershed key create`',
   ],
   expired: [401, 'INVALID_API_KEY', 'this API key has expired; create another with `watershed key create`'],
-  'no-account': [403, 'NOT_ADMITTED', 'the account of this API key has ended; ask an operator to renew it'],
+  'no-account': [
+    403,
+    'NOT_ADMITTED',
+    'the account of this API key has ended; ask an operator to renew it, then create a new key',
+  ],
   'used-up': [
     429,
     'INSUFFICIENT_QUOTA',

@@ -14,6 +14,8 @@ import { rolesOf, type Role } from './roles.ts';
 import { ROUTES, type RouteRule } from './route-policy.ts';
 import { userPortOf } from './user-listener.ts';
 import { PEER_SITE } from '../../net/transport.ts';
+import { findLockFault } from '../../../core/economy/ledger/restrictions.ts';
+import { explain } from '../../../core/wording/reason.ts';
 
 export interface Principal {
   readonly peer: Peer;
@@ -102,6 +104,8 @@ function admit(
   // An API key or a tester must not see what a public route shows only to known callers.
   if (needs.length === 0 && (caller.key !== undefined || caller.roles.includes('tester'))) return true;
   const unmet = needs.find((allowed) => !caller.roles.some((role) => allowed.includes(role)));
+  if (unmet !== undefined && caller.roles.includes('locked'))
+    throw new Denied(403, 'ACCOUNT_LOCKED', explain(findLockFault(live.driver.node, caller.peer)!));
   if (unmet !== undefined) throw new Denied(403, 'NOT_ADMITTED', describeNeed(caller, unmet));
   // The replay check comes last, so that strangers cannot fill its table.
   if (isSigned(request.get('Authorization')) && authenticator.admitPerson(request, response) === null)
@@ -152,6 +156,7 @@ function identifyNode({ transport, ids }: LiveNode, { socket }: Request): Princi
 const ROLE_NAMES: Readonly<Record<Role, string>> = {
   user: 'users with an account',
   former: 'former users',
+  locked: 'locked accounts',
   key: 'API keys',
   operator: 'operators in office',
   publisher: 'model publishers',

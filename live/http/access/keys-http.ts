@@ -1,4 +1,4 @@
-/** `/v1/keys`: an owner lists API keys, and submits signed grants and revocations. */
+/** `/v1/keys`: an owner lists API keys, and submits signed grants and revocations. Operators list with `?owner=ID`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express } from 'express';
 import { KEY_SUBMIT, KEY_SUBMITTED } from '../../../core/economy/api-keys/api-keys.ts';
@@ -28,6 +28,7 @@ import { sendError, sendRefused } from '../base/http-replies.ts';
 import { requestIdOfKey } from '../base/idempotency-keys.ts';
 import type { Reason } from '../../../core/wording/reason.ts';
 import { defaultRegionsOf } from './user-listener.ts';
+import { isOperator } from '../../../core/economy/ledger/accounts.ts';
 
 const BODY_LIMIT = 16 * 1024;
 const REPLY_MS = 2_000;
@@ -63,11 +64,15 @@ export function routeKeys(
     const { node } = live.driver;
     if (node.phase !== READY)
       return sendRefused(live, response, NOT_READY, refusal(NOT_READY, 'the gateway is starting'), {});
+    const asked = request.query['owner'];
+    const owner = asked === undefined ? call.person : live.ids.find(String(asked));
+    if (owner !== call.person && !isOperator(node, call.person))
+      return sendError(response, 403, 'NOT_ADMITTED', 'only their owner and operators may list API keys');
     await passHorizon(node);
     const { genesis, manifest } = node.config;
     const now = live.driver.readClocks();
     const keys = [...(apiKeysIn(node)?.entries ?? [])]
-      .filter(([, { grant }]) => grant.owner === call.person)
+      .filter(([, { grant }]) => grant.owner === owner)
       .sort(([, left], [, right]) => left.grant.issuedWallUs - right.grant.issuedWallUs)
       .map(([id, entry]) => ({
         id,

@@ -4,10 +4,12 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { isAttestor, isAuditor, isOperatorInOffice, isPublisher } from '../../../core/trust/authority.ts';
 import { isRemoved } from '../../../core/trust/genesis.ts';
+import { findLockFault } from '../../../core/economy/ledger/restrictions.ts';
 
 /**
  * - `user`: has an account that is in force.
  * - `former`: had an account that has ended, and may still fetch bills and fetch or delete data.
+ * - `locked`: has an account that an operator has locked, and may only read why.
  * - `key`: presents a valid API key.
  * - `operator`: is an operator in office.
  * - `publisher`: may publish models.
@@ -20,6 +22,7 @@ import { isRemoved } from '../../../core/trust/genesis.ts';
 export type Role =
   | 'user'
   | 'former'
+  | 'locked'
   | 'key'
   | 'operator'
   | 'publisher'
@@ -36,7 +39,8 @@ export function rolesOf(node: Node, peer: Peer): Role[] {
   const wallUs = Date.now() * 1_000;
   const roles: Role[] = [];
   const subscriptions = recordsOf(node).subscriptions.get(peer) ?? [];
-  if (subscriptionOf(node, peer, wallUs) !== null) roles.push('user');
+  if (findLockFault(node, peer) !== null) roles.push('locked');
+  else if (subscriptionOf(node, peer, wallUs) !== null) roles.push('user');
   else if (subscriptions.some(({ fromWallUs }) => fromWallUs <= wallUs)) roles.push('former');
   if (isOperatorInOffice(node.config, peer)) roles.push('operator');
   if (isPublisher(node.config, peer)) roles.push('publisher');

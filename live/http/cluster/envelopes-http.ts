@@ -19,11 +19,13 @@ import { tariffsOf } from '../../../core/economy/ledger/accounts.ts';
 import { findCancelledTariff } from '../../../core/economy/ledger/validation.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { explain, type Reason } from '../../../core/wording/reason.ts';
+import { POD_ERASE } from '../../../core/economy/erasure/erasure.ts';
 
 /** Message kinds that clients may send. The core authorises each by its signatures or by the sender's role. */
 const CLIENT_KINDS: ReadonlySet<number> = new Set([
   GOVERNANCE_SUBMIT,
   LEDGER_SUBMIT,
+  POD_ERASE,
   REMITTANCE,
   RULE,
   kinds.FIND_CLUSTERS,

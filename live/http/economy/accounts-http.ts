@@ -12,7 +12,6 @@ import {
   tariffShape,
 } from '../../../core/economy/ledger/documents.ts';
 import { isMemo } from '../../../core/economy/ledger/memos.ts';
-import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import type { Records } from '../../../core/economy/ledger/records.ts';
 import { findKeepers, accountStatusOf, historyOf } from '../../../core/economy/usage/account-status.ts';
 import { summariseBill, summariseBills } from '../../../core/economy/usage/charges.ts';
@@ -31,6 +30,9 @@ import { nameOf, sendError } from '../base/http-replies.ts';
 import type { Authenticator } from '../access/authenticator.ts';
 import { awaitCatchUp, describeGap } from './billing-gap.ts';
 import { findLines, itemise } from './itemised-bills.ts';
+import { readMeasure } from '../../../core/economy/ledger/measures.ts';
+import { shownDocumentsOf, shownSubscription } from './cleared-names.ts';
+import { routeStanding } from './standing-http.ts';
 
 /** With `?from=`, a response of `/v1/receipts` has at most this many receipts, unless they all belong to one month. */
 const PAGE_RECEIPTS = 20_000;
@@ -43,6 +45,7 @@ export function routeAccounts(
   bookkeeper: Bookkeeper,
 ): void {
   const answers = new AccountAnswers(live);
+  routeStanding(app, live, authenticator);
   app.get('/v1/ledger', async (request, response) => {
     const visit = isSigned(request.get('Authorization'))
       ? authenticator.admitPerson(request, response)
@@ -167,25 +170,26 @@ class AccountAnswers {
     }));
   }
 
-  /** Reversed entries and their reversals are listed apart, so a client that does not know reversals still gets the right sums. */
-  documents(): { documents: unknown[]; reversed: unknown[] } {
+  /** Measures, reversed entries and reversals are listed apart, because older clients do not know them. */
+  documents(): { documents: unknown[]; reversed: unknown[]; measures: unknown[] } {
     const { node } = this.live.driver;
-    const ledger = node.features['ledger'] as Ledger | null;
     const { reversed } = recordsOf(node);
-    const told = { documents: [] as unknown[], reversed: [] as unknown[] };
-    for (const [name, document] of ledger?.documents ?? []) {
+    const told = { documents: [] as unknown[], reversed: [] as unknown[], measures: [] as unknown[] };
+    for (const [name, document] of shownDocumentsOf(node)) {
+      const isMeasure = readMeasure(document.reversal) !== null;
       // A reversal without effect is left out.
-      if (document.reversal && reversed?.has(document.reversal.entry) !== true) continue;
+      if (document.reversal && !isMeasure && reversed?.has(document.reversal.entry) !== true) continue;
       const fields = this.toJson(ledgerDocumentShape, document) as Record<string, unknown>;
       const list = document.reversal || reversed?.has(name) === true ? told.reversed : told.documents;
-      list.push(Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null)));
+      (isMeasure ? told.measures : list).push(
+        Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null)),
+      );
     }
     return told;
   }
 
   memos(): object[] {
-    const ledger = this.live.driver.node.features['ledger'] as Ledger | null;
-    return [...(ledger?.documents.values() ?? [])].flatMap(({ reversal: one }) =>
+    return [...shownDocumentsOf(this.live.driver.node).values()].flatMap(({ reversal: one }) =>
       one && isMemo(one) ? { entry: one.entry, reason: one.reason, wallUs: one.wallUs } : [],
     );
   }
@@ -240,7 +244,9 @@ class AccountAnswers {
 
   account(subscriber: Peer, wallUs: number): string[] {
     const status = accountStatusOf(this.live.driver.node, subscriber, wallUs);
-    const subscription = status.subscription && this.toJson(subscriptionShape, status.subscription);
+    const subscription =
+      status.subscription &&
+      this.toJson(subscriptionShape, shownSubscription(this.live.driver.node, status.subscription));
     return [JSON.stringify({ ...this.about(subscriber), ...status, subscription })];
   }
 
@@ -286,12 +292,20 @@ class AccountAnswers {
   }
 
   /** Returns the operator-signed documents of an account. */
-  private signedAbout({ subscriptions, payments, spendings }: Records, subscriber: Peer): object {
+  private signedAbout(
+    { subscriptions, payments, spendings, refunds = [] }: Records,
+    subscriber: Peer,
+  ): object {
+    const { ids, driver } = this.live;
+    const shown = (subscriptions.get(subscriber) ?? []).map((one) => shownSubscription(driver.node, one));
     const isOwn = (one: { readonly subscriber: Peer | null }): boolean => one.subscriber === subscriber;
     return {
-      subscriptions: this.listJson(subscriptionShape, subscriptions.get(subscriber) ?? []),
+      subscriptions: this.listJson(subscriptionShape, shown),
       payments: this.listJson(paymentShape, payments.filter(isOwn)),
       rebates: this.listJson(spendingShape, spendings.filter(isOwn)),
+      refunds: refunds
+        .filter(({ from, to }) => from === subscriber || to === subscriber)
+        .map((one) => ({ ...one, from: ids.idOf(one.from), to: one.to === null ? null : ids.idOf(one.to) })),
     };
   }
 

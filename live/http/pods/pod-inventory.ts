@@ -2,7 +2,7 @@
 import type { Express, Response } from 'express';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Of } from '../../../core/kernel/shape.ts';
-import { podPolicyShape } from '../../../core/schema/pod-terms.ts';
+import { ORDERED, podPolicyShape } from '../../../core/schema/pod-terms.ts';
 import { currentVersionsOf, sizeOf } from '../../../core/schema/pod-version.ts';
 import { isDamaged } from '../../../core/pods/base/staging.ts';
 import { storedHashOf } from '../base/pod-parcel.ts';
@@ -14,6 +14,7 @@ import { describeAbsence } from '../../node/pod-counts.ts';
 import { toJson } from '../../base/json-shape.ts';
 import type { Authenticator, SignedPodCall } from '../access/authenticator.ts';
 import { rosterOf } from '../../node/roster.ts';
+import { routeAccountPods } from './account-pods.ts';
 
 /** Returns true if this node is a pod host and the caller is the owner. Otherwise it sends an error response. */
 function requireOwner({ driver }: LiveNode, visit: SignedPodCall, response: Response): boolean {
@@ -28,6 +29,7 @@ const PODS_PER_PAGE = 256;
 
 /** `GET /v1/pods/OWNER`: lists all the owner's pods in the cluster. `?from=NUMBER` paginates, with cursor `next`. */
 export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authenticator): void {
+  routeAccountPods(app, live, authenticator);
   app.get('/v1/pods/:owner', (request, response) => {
     const visit = authenticator.admit(request, response);
     if (visit === null || !requireOwner(live, visit, response)) return;
@@ -50,7 +52,7 @@ export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authen
       pods: page.map(({ number, policy, deletion, copy }) => ({
         number,
         policy: policy === null ? null : toJson(podPolicyShape, policy as Of<typeof podPolicyShape>, idOf),
-        deletion: deletion?.signature ?? null,
+        deletion: deletion?.signature.startsWith(ORDERED) ? '' : (deletion?.signature ?? null),
         versions: currentVersionsOf(copy?.versions ?? []).map(({ wallUs, details = null }) => ({
           wallUs,
           details,

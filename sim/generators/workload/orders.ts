@@ -284,6 +284,10 @@ const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   verify: () => null,
   inviteMember: () => null,
   refuseMember: () => null,
+  // sanctions.ts generates these three orders.
+  lockOwners: () => null,
+  erasePods: () => null,
+  sparePods: () => null,
   // testers.ts generates this order.
   inviteTester: () => null,
   // maintenance.ts generates these two orders.

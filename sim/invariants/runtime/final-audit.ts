@@ -16,6 +16,7 @@ import { COMMUNITY, PEER } from '../support/constants.ts';
 import { Guarantee, isCovered, OK } from '../support/invariant.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
 import { surelyHasTrust } from '../trust/attested-trust.ts';
+import { mayBeSuspended } from '../fault-model/restrictions.ts';
 
 /** The reason for rejecting a candidate that was tried and failed. */
 const REJECTED_REFUSED = 8;
@@ -185,6 +186,7 @@ function findSharingFault(world: World, { pod, offset, step, write, flow, visit 
   const isPossible =
     up.every((host) => isAble(world, host, 1)) &&
     gateways.every((one) => isAble(world, one, COMMUNITY)) &&
+    (step !== 'visit' || !mayBeSuspended(world, pod, finalAudit.fromUs)) &&
     !mayLackMajority(world, cluster) &&
     isDue(world, operation, { up, isWhole: true }) &&
     (flow === null || hasConsentRoom(world, pod, [flow.proposer]));

@@ -18,6 +18,7 @@ import { VouchSubmitter } from './vouchers.ts';
 import { isStanding, receiptFrom, type Receipt } from '../base/receipt.ts';
 import { READY } from '../../../core/node/node-state.ts';
 import { MajorityResets } from './majority-resets.ts';
+import { Sanction } from './sanctions.ts';
 
 /** Retry delay if an owner still has an open request. */
 const BUSY_US = 1_000_000;
@@ -40,6 +41,9 @@ export class Orders implements Actor {
   readonly counts = new Map<string, number>();
   readonly keyOwners: KeyOwners;
   readonly majorityResets: MajorityResets;
+  /** The sanctions that have begun, by task. */
+  readonly sanctions = new Map<number, Sanction>();
+  readonly hasSanctions: boolean;
   private readonly world: World;
   private readonly tasks: readonly Task[];
   /** The holders of each task's vouchers. */
@@ -52,6 +56,7 @@ export class Orders implements Actor {
     this.keyOwners = new KeyOwners(world);
     this.majorityResets = new MajorityResets(world);
     const { orders = [], vouches = [] } = world.scenario;
+    this.hasSanctions = orders.some(({ kind }) => ['lockOwners', 'erasePods', 'sparePods'].includes(kind));
     const submitted = vouches
       .filter(({ isSubmitted }) => isSubmitted)
       .map((vouch): Task => {
@@ -168,6 +173,13 @@ export class Orders implements Actor {
         if (!podOwners.order(podOwners.pods[pod], policy)) this.schedule(slot, world.nowUs + BUSY_US);
         return;
       }
+      case 'lockOwners':
+      case 'erasePods':
+      case 'sparePods':
+        if (isFirst) this.sanctions.set(slot, new Sanction(world, order.kind, podOwners.pods[pod]));
+        this.sanctions.get(slot)!.act();
+        this.schedule(slot, world.nowUs + BUSY_US);
+        return;
       case 'withdrawConsents':
         consentFlows.withdrawAll(podOwners.pods[pod]);
         return;

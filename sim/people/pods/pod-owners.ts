@@ -258,8 +258,8 @@ export class PodOwners implements Population {
     return true;
   }
 
-  /** Sends a request of the final audit through the gateway at this offset: as the owner, or under a visitor's consent. */
-  probe(pod: OwnedPod, act: 'read' | 'write', gateway: number, flow: ConsentFlow | null = null): PodRequest {
+  /** Sends an extra request through the gateway at this offset: as the owner, or under a visitor's consent. */
+  probe(pod: OwnedPod, act: PodAction, gateway: number, flow: ConsentFlow | null = null): PodRequest {
     const { open } = pod;
     this.ask(pod, act, flow?.proposer ?? pod.owner, true, flow, gateway);
     const request = pod.open!;

@@ -110,6 +110,13 @@ const orderFields = {
     'Operators order these nodes to continue without the hosts that a majority lacks.',
   ).optional(),
   takeReceipts: podsField('Owners collect the access receipts of these pods.').optional(),
+  lockOwners: podsField('Operators lock the accounts of the owners of these pods for 8s.').optional(),
+  erasePods: podsField(
+    'Operators erase these pods, after a notice period that is shortened to 8s.',
+  ).optional(),
+  sparePods: podsField(
+    'Operators try to erase these pods under a void notice and with too few signatures.',
+  ).optional(),
   stopAgents: placesField('Owners stop all their agents in these clusters.').optional(),
   revokeAgents: placesField('Owners revoke the consent for all their agents in these clusters.').optional(),
   askAgents: placesField(

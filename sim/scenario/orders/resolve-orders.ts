@@ -111,7 +111,7 @@ const ofPods = (
   words: readonly string[],
   place: SourcePath,
   stage: OrderContext,
-  kind: 'deletePods' | 'withdrawConsents' | 'takeReceipts',
+  kind: 'deletePods' | 'withdrawConsents' | 'takeReceipts' | 'lockOwners' | 'erasePods' | 'sparePods',
 ): Effect[] => {
   return [{ kind, pods: findPods(words, place, stage).map(({ number }) => `p${number}`) }];
 };
@@ -187,6 +187,9 @@ const RESOLVE: Resolve = {
   releasePods: toNodes,
   resetMajority: toNodes,
   takeReceipts: ofPods,
+  lockOwners: ofPods,
+  erasePods: ofPods,
+  sparePods: ofPods,
   stopAgents: inClusters,
   revokeAgents: inClusters,
   askAgents: inClusters,

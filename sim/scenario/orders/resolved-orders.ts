@@ -62,6 +62,8 @@ export type ResolvedOrder =
       readonly kind: 'deletePods' | 'withdrawConsents' | 'takeReceipts';
       readonly pods: readonly string[];
     } & Timed)
+  /** Operators lock the pods' owners, erase the pods after notice, or try to erase them without a valid order. */
+  | ({ readonly kind: 'lockOwners' | 'erasePods' | 'sparePods'; readonly pods: readonly string[] } & Timed)
   /** All agent owners in these clusters stop their agents, revoke consent, or query their status. */
   | ({
       readonly kind: 'stopAgents' | 'revokeAgents' | 'askAgents';

@@ -136,6 +136,8 @@ function check(
     subscription !== null ||
     (isDecided && tariff !== null);
   if (signers.size < (isEntry ? 1 : threshold)) return 'too few operators have signed it';
+  // These documents are valid only while their block or closure stands.
+  if (/^(notice|order) /.test(reversal?.entry ?? '')) return null;
   if (reversal?.sort === TARIFF && indexOfLedger(machine)?.tariffs.has(reversal.entry) !== true)
     return 'it names no known tariff';
   const fault = spending === null ? '' : checkSpending(spending);

@@ -22,6 +22,7 @@ import { endOf, mayBeExpired } from '../support/retention-period.ts';
 import { storesWithdrawal } from './consent.ts';
 import { knowsAlive } from '../../support/host-views.ts';
 import { mayBeVoid } from '../../fault-model/salvages.ts';
+import { mayBeSuspended } from '../../fault-model/restrictions.ts';
 
 /** When the consent for one pod of a running job was last queried and confirmed, on the node's monotonic clock. */
 interface PodUse {
@@ -172,6 +173,7 @@ export class RunningJobsCheck extends Guarantee {
         report('confirms a running job’s consent after it has ended');
       return;
     }
+    if (mayBeSuspended(world, pod)) return;
     const isWithdrawn = withdrawAskedUs < Infinity || round.veto !== null || pod.revokedTo > 0;
     const isVoid = mayBeVoid(world, (pattern?.terms ?? round.decided)?.wallUs ?? Infinity);
     if (!isExpired && !isWithdrawn && !isVoid && pod.deletedUs === Infinity && !mayBeExpired(world, pod))

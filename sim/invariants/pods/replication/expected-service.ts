@@ -16,6 +16,7 @@ import { mayBeExpired } from '../support/retention-period.ts';
 import { hasLostChunk, isBeyondRepair, storesIntact } from '../support/stored-data.ts';
 import type { StableHosts } from './stable-hosts.ts';
 import { COMMUNITY } from '../../support/constants.ts';
+import { mayBeLocked, mayBeSuspended } from '../../fault-model/restrictions.ts';
 
 const AGENT_USE = 1;
 /** Below these counts, a host has room for one more concurrent version, version or receipt. */
@@ -43,6 +44,9 @@ export interface PodOperation {
 export function isDue(world: World, operation: PodOperation, stable: Omit<StableHosts, 'sinceUs'>): boolean {
   const { pod, kind, atUs } = operation;
   const { policies } = pod;
+  if (mayBeLocked(world, operation.origin, atUs)) return false;
+  const isRestrictable = kind === POD_RULE || (kind === POD_READ && operation.origin !== pod.owner);
+  if (isRestrictable && mayBeSuspended(world, pod, atUs)) return false;
   if (kind === POD_DELETE) return stable.isWhole && !policies.some(isHold);
   const policy = policies[policies.length - 1];
   const isDamaged = kind === POD_READ ? hasLostChunk : isBeyondRepair;

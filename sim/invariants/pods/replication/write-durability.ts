@@ -13,6 +13,7 @@ import { canRead } from '../support/stored-data.ts';
 import { isHold, nameOf, homeOf } from '../../support/pod-policies.ts';
 import { endOf, isErasedEarly, mayBeExpired } from '../support/retention-period.ts';
 import { isMemberOnDisk } from '../../support/written-membership.ts';
+import { ORDERED } from '../../../../core/schema/pod-terms.ts';
 
 const COPY = 'pod/';
 
@@ -83,9 +84,13 @@ export class WriteDurabilityCheck extends Guarantee {
     for (const pod of world.podOwners.pods) {
       // `checkErasure` covers erasure under an outdated policy.
       if (mayBeExpired(world, pod)) continue;
+      // `erasure-noticed` checks that an erasure by operators may override the hold.
       const isDeleted =
-        this.unguarded.has(pod) &&
-        world.machines.some((host) => (policiesOn(host, pod.id)?.deletion ?? null) !== null);
+        pod.deletedUs < Infinity &&
+        world.machines.some((host) => {
+          const deletion = policiesOn(host, pod.id)?.deletion;
+          return deletion && (this.unguarded.has(pod) || deletion.signature.startsWith(ORDERED));
+        });
       for (const write of isDeleted ? [] : heldWrites(pod))
         this.checkStored(world, write, 'is under legal hold');
       const last = lastSafeWrite(pod);

@@ -1,0 +1,26 @@
+/** Operators' measures suspend the promise of service to the people and pods that they name (R2-14, R6.2-5). */
+import type { Peer } from '../../../core/kernel/peers.ts';
+import { SECOND_US } from '../../../core/kernel/time.ts';
+import type { Sanction } from '../../people/operators/sanctions.ts';
+import type { OwnedPod } from '../../people/pods/owned-pod.ts';
+import type { World } from '../../world/world.ts';
+
+function sanctionsSince({ orders }: World, owner: Peer, sinceUs: number): Sanction[] {
+  return [...orders.sanctions.values()].filter(
+    ({ pod, activeUs }) => pod.owner === owner && sinceUs <= activeUs + SECOND_US,
+  );
+}
+
+/** Returns true if some node may have held this person's account as locked since a time. */
+export function mayBeLocked(world: World, person: Peer, sinceUs: number): boolean {
+  return sanctionsSince(world, person, sinceUs).some(({ kind }) => kind === 'lockOwners');
+}
+
+/** Returns true if some node may have suspended a pod's sharing since a time, for a lock, a block or a closure. */
+export function mayBeSuspended(world: World, pod: OwnedPod, sinceUs = 0): boolean {
+  const { economy } = world.scenario.clusters[world.podOwners.clusterOf(pod.owner)];
+  if (economy !== undefined && world.payers.closesUs(pod.owner, economy.people) !== null) return true;
+  return sanctionsSince(world, pod.owner, sinceUs).some(
+    (one) => one.pod === pod || one.restrictions.some(({ kind }) => kind !== 'block'),
+  );
+}
