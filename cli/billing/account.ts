@@ -43,6 +43,7 @@ import { AGAIN, warnIfIncomplete } from './incomplete.ts';
 import { createKey, listKeys, revokeKey } from './keys.ts';
 import { describePrices } from './prices.ts';
 import { DEFAULT_OWNER, UsageError, USAGE } from '../terminal/usage.ts';
+import { askStanding, isLockRefusal, warnOfMeasures } from '../connection/standing.ts';
 
 interface AccountOptions {
   readonly at?: string;
@@ -186,7 +187,12 @@ function recover(file: string, { owner }: AccountOptions): number {
 
 async function showAccount(options: AccountOptions): Promise<number> {
   const subscriber = new Subscriber(options);
-  const told = await subscriber.read('/v1/account');
+  const warn = async (): Promise<void> =>
+    warnOfMeasures(await askStanding(subscriber.identity, gatewaysAt(options.at)));
+  const told = await subscriber.read('/v1/account').catch(async (error: unknown) => {
+    if (isLockRefusal(error)) await warn();
+    throw error;
+  });
   const money = readBillingInfo(told, subscriber.ids, 'answer');
   const { tariffs, wallUs, cluster } = money;
   const currency = currencyOf(money);
@@ -208,6 +214,7 @@ async function showAccount(options: AccountOptions): Promise<number> {
   const prepaid = subscription === null ? 0 : Number(fieldsOf(subscription, 'answer')['prepaidTokens']);
   if (prepaid > 0) printLine(`  prepaid    ${counted(prepaid, 'token')} a month`);
   describePrices(money);
+  await warn();
   return warnIfIncomplete(money, 'The balance') ? AGAIN : 0;
 }
 

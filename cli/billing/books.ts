@@ -183,7 +183,7 @@ function describeBooks(ledger: LedgerReport, books: Books, records: Records, ids
 
 function textsOf(
   { billing }: LedgerReport,
-  { payments, spendings, reversed }: Records,
+  { payments, spendings, reversed, measures }: Records,
   transfers: readonly Transfer[],
   ids: LiveIds,
 ): (about: string) => string {
@@ -201,6 +201,12 @@ function textsOf(
     const text = [PURPOSES[purpose]!, payee, reference].filter((one) => one !== '').join(': ');
     texts.set(nameOf(ids, 'spending', spending), text);
   }
+  for (const one of [...(measures?.values() ?? [])].flat())
+    if (one.kind === 'refund')
+      texts.set(
+        one.name,
+        [one.to === null ? 'refund' : 'transfer', one.signed.reason].filter(Boolean).join(': '),
+      );
   for (const transfer of transfers) texts.set(transactionOf(transfer).about, transfer.reference);
   return (about) => {
     const [, month] = /^bill \S+ (\d+)$/.exec(about) ?? [];

@@ -10,11 +10,10 @@ import {
   type CliCommand,
 } from '../terminal/command.ts';
 import type { AccountVerb } from './account.ts';
+import { ACCOUNT_HELP, addMeasureCommands, OUT_HELP } from './measure-commands.ts';
 
 const UNDO = 'To correct a mistake, use `watershed ledger reverse`.';
-const OUT_HELP = 'collect further signatures only in this file, not through `cluster sign`';
 const REFERENCE_HELP = 'reference on the bank statement';
-const ACCOUNT_HELP = "account's name, or at least the first four characters of its id";
 const DATE_HELP = 'date of the payment (default: now)';
 
 export function addBillingCommands(program: CliCommand): void {
@@ -213,7 +212,11 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--force', FORCE_HELP)
     .examples('ledger accounts', 'ledger accounts --as-of 2026-12-31 --csv accounts.csv')
     .action(operatorAction(async () => (await import('./ledger-accounts.ts')).listAccounts));
-  add('name', 'Name or rename an account', 'Only operators see the name. It stays in the ledger permanently.')
+  add(
+    'name',
+    'Name or rename an account',
+    "Other members do not see the name. An empty name clears all earlier ones from every output, but not from the nodes' disks.",
+  )
     .argument('<account>', ACCOUNT_HELP)
     .argument('<name>', 'new name, ideally as the bank writes it')
     .examples('ledger name Ann "Ann Lee"')
@@ -272,6 +275,7 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--force', FORCE_HELP)
     .examples('ledger spend 4EUR operations --to "City Power"')
     .action(operatorAction(async () => (await import('./ledger.ts')).enterSpending));
+  addMeasureCommands(add);
   add('settle', 'Show debts between clusters, or record a payment')
     .argument('[cluster]', 'show only this cluster')
     .argument('[amount]', 'record that the cluster has paid this amount')
@@ -283,7 +287,7 @@ function addLedgerCommands(program: CliCommand): void {
   add(
     'reverse',
     'Undo a mistaken entry',
-    'A signed counter-entry cancels a tariff, subscription, payment or expense.',
+    'A signed counter-entry cancels a tariff, subscription, payment, expense, refund, transfer or notice.',
   )
     .argument('[entry]', 'id of the entry; omit it to list the entries')
     .option('--reason <text>', 'why the entry is reversed')

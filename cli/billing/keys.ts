@@ -92,8 +92,13 @@ function describeLimits({ regions, minTrust, requestsPerMinute, untilWallUs }: G
 
 export async function listKeys(options: KeyOptions): Promise<number> {
   const keys = await clientOf(options).list();
-  if (options.json === true) console.log(JSON.stringify(keys.map(keyToJson), null, 2));
-  else if (keys.length === 0) printLine('You have no API keys. Create one with: watershed key create NAME');
+  printKeys(keys, options.json === true, 'You have no API keys. Create one with: watershed key create NAME');
+  return 0;
+}
+
+export function printKeys(keys: readonly ListedKey[], asJson: boolean, ifNone: string): void {
+  if (asJson) console.log(JSON.stringify(keys.map(keyToJson), null, 2));
+  else if (keys.length === 0) printLine(ifNone);
   else
     for (const { id, status, spentTokens, grant } of keys) {
       const quota = grant.quotaTokens === null ? '' : ` of ${formatNumber(grant.quotaTokens)}`;
@@ -103,7 +108,6 @@ export async function listKeys(options: KeyOptions): Promise<number> {
       );
       printLine(`  ${describeLimits(grant)}`);
     }
-  return 0;
 }
 
 function keyToJson({ id, status, spentTokens, grant }: ListedKey): object {
@@ -128,7 +132,11 @@ function keyToJson({ id, status, spentTokens, grant }: ListedKey): object {
 
 export async function revokeKey(word: string, options: KeyOptions): Promise<number> {
   const client = clientOf(options);
-  const { id, grant } = findKey(await client.list(), word);
+  const { id, grant } = findKey(
+    await client.list(),
+    word,
+    'you have no API key with this id or name; see watershed key list',
+  );
   await client.revoke(grant).catch(explain('some gateways may still accept the key; run this command again'));
   const seconds = KEY_LEASE_US / 1_000_000;
   printLine(`Revoked API key ${id.slice(0, SHORT_ID)} (${escapeControls(grant.label)}).`);
@@ -137,7 +145,7 @@ export async function revokeKey(word: string, options: KeyOptions): Promise<numb
 }
 
 /** Errors do not repeat `word`, because it may be a whole token. */
-function findKey(keys: readonly ListedKey[], word: string): ListedKey {
+export function findKey(keys: readonly ListedKey[], word: string, ifNone: string): ListedKey {
   const prefix = /^(?:wsk_)?([0-9a-f]{4,64})(?:_\w*)?$/.exec(word.trim().toLowerCase())?.[1];
   const matches = keys.filter(
     ({ id, grant }) => grant.label === word.normalize() || (prefix !== undefined && id.startsWith(prefix)),
@@ -146,8 +154,7 @@ function findKey(keys: readonly ListedKey[], word: string): ListedKey {
   const open = matches.filter(({ status }) => status !== 'revoked' && status !== 'expired');
   const found = open.length > 0 ? open : matches.slice(-1);
   if (found.length === 1) return found[0]!;
-  if (found.length === 0)
-    throw new UsageError('you have no API key with this id or name; see watershed key list');
+  if (found.length === 0) throw new UsageError(ifNone);
   const ids = found.map(({ id }) => id.slice(0, SHORT_ID)).join(', ');
   throw new UsageError(`several keys match; give one of their ids: ${ids}`);
 }

@@ -14,6 +14,7 @@ import { checkName, findSubscriber, labelOf } from './account-names.ts';
 import { amountOf, toCsv } from './books.ts';
 import { AGAIN } from './incomplete.ts';
 import { requireMemos, withLedger, type Session } from './ledger-entry.ts';
+import { measuresInForce } from '../../core/economy/ledger/standing.ts';
 
 interface AccountsOptions extends ClusterOptions {
   readonly asOf?: string;
@@ -28,6 +29,8 @@ interface AccountRow {
   readonly id: string;
   readonly name: string;
   readonly state: 'open' | 'overdue' | 'closed' | 'not started';
+  /** True if the account is locked now. */
+  readonly isLocked: boolean;
   readonly balanceMicros: number | null;
   readonly overdueMicros: number | null;
 }
@@ -84,11 +87,15 @@ export function listAccounts(options: AccountsOptions): Promise<number> {
   return withLedger(options, list, endUs);
 }
 
-function rowsOf({ ledger, ids, names }: Session, wallUs: number): AccountRow[] {
+export function rowsOf({ ledger, ids, names }: Session, wallUs: number): AccountRow[] {
   const records = ledger.records!;
   const credits = new Map<Peer | null, number>();
   for (const one of [...records.payments, ...records.spendings])
     if (one.wallUs <= wallUs) credits.set(one.subscriber, (credits.get(one.subscriber) ?? 0) + one.micros);
+  for (const { from, to, micros } of records.refunds?.filter((one) => one.wallUs <= wallUs) ?? []) {
+    credits.set(from, (credits.get(from) ?? 0) - micros);
+    credits.set(to, (credits.get(to) ?? 0) + micros);
+  }
   const rows = [...names].map(([peer, name]): AccountRow => {
     const id = ids.idOf(peer);
     const paid = credits.get(peer) ?? 0;
@@ -102,6 +109,7 @@ function rowsOf({ ledger, ids, names }: Session, wallUs: number): AccountRow[] {
       id,
       name,
       state: isOpen ? (isOverdue ? 'overdue' : 'open') : hasStarted ? 'closed' : 'not started',
+      isLocked: measuresInForce(records, peer, 'lock').length > 0,
       balanceMicros: charges === undefined ? null : paid - charges.micros,
       overdueMicros: charges === undefined ? null : isOverdue ? late : 0,
     };
@@ -120,7 +128,7 @@ function printAccounts(title: string, accounts: readonly AccountRow[]): void {
   const rows = accounts.map((one) => [
     escapeControls(one.name) || '-',
     one.id.slice(0, 8),
-    one.state,
+    one.isLocked ? `${one.state}, locked` : one.state,
     ...sumsOf([one]),
   ]);
   const table = [
@@ -134,15 +142,21 @@ function printAccounts(title: string, accounts: readonly AccountRow[]): void {
 export function nameAccount(who: string, name: string, options: ClusterOptions): Promise<number> {
   checkName(name);
   return withLedger(options, async (session) => {
-    const { ledger, ids, names, treasurer } = session;
     requireMemos(session);
-    const peer = findSubscriber(session, who);
-    // The latest name wins, also if the previous one was dated by a faster clock.
-    const wallUs = Math.max(ledger.wallUs, (memosOf(ledger, 'name').at(-1)?.wallUs ?? 0) + 1);
-    if (names.get(peer) !== name)
-      await treasurer.bring(treasurer.signMemo('name', ids.idOf(peer), wallUs, name));
-    printLine(
-      `${labelOf(session, peer)} ${name === '' ? 'has no name now' : `is now named ${escapeControls(name)}`}.`,
-    );
+    await setName(session, findSubscriber(session, who), name);
+    if (name === '') printLine("Commands no longer show its earlier names, but the nodes' disks keep them.");
   });
+}
+
+export async function setName(session: Session, peer: Peer, name: string): Promise<void> {
+  const { ledger, ids, names, treasurer } = session;
+  // The latest name wins, also if the previous one was dated by a faster clock.
+  const wallUs = Math.max(ledger.wallUs, (memosOf(ledger, 'name').at(-1)?.wallUs ?? 0) + 1);
+  if (names.get(peer) !== name)
+    await treasurer.bring(treasurer.signMemo('name', ids.idOf(peer), wallUs, name));
+  printLine(
+    name === ''
+      ? `${labelOf({ ids }, peer)} has no name now.`
+      : `${labelOf(session, peer)} is now named ${escapeControls(name)}.`,
+  );
 }

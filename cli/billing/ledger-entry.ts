@@ -2,12 +2,13 @@
 import {
   announcedUntil,
   findChangedBasis,
+  findMeasureFault,
   findReversalFault,
   findSpendingFault,
 } from '../../core/economy/ledger/validation.ts';
 import { ledgerDocumentShape, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
-import { nameOfDocument } from '../../core/economy/ledger/records.ts';
+import { entryKindOf, nameOfDocument } from '../../core/economy/ledger/records.ts';
 import { findTariffFault } from '../../core/economy/ledger/tariffs.ts';
 import { numberOfChange } from '../../core/governance/documents/changes.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
@@ -31,6 +32,7 @@ import { draftHash, endorseDraft } from '../../core/board/drafts.ts';
 import { draftsShape, fingerprintOf, jsonOf } from '../../core/board/shapes.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
+import { readMeasure } from '../../core/economy/ledger/measures.ts';
 
 const POST_MS = 15_000;
 
@@ -100,6 +102,7 @@ export async function signAndSubmit(
   const document = treasurer.sign(drafted);
   const lacking = treasurer.lacking(document);
   checkReversal(session, document);
+  checkMeasure(session, document);
   if (lacking === 0) {
     await treasurer.bring(document).catch((error: unknown) => {
       throw error instanceof CallFailed && error.reason !== null
@@ -110,7 +113,7 @@ export async function signAndSubmit(
     });
     for (const line of describeDocument(session, document)) printLine(line);
     if (isProposal) await proposeTariff(session, document);
-    else if (document.reversal) printLine(`Entered in ${escapeControls(ledger.cluster)}.`);
+    else if (entryKindOf(document) < 0) printLine(`Entered in ${escapeControls(ledger.cluster)}.`);
     else
       printLine(
         `Entered in ${escapeControls(ledger.cluster)}. To undo it: watershed ledger reverse ${entryId(name)}`,
@@ -119,7 +122,7 @@ export async function signAndSubmit(
   }
   checkDraft(session, document);
   if (lacking === treasurer.lacking(drafted)) printLine('You have already signed this entry.');
-  const path = out ?? `${entryOf(document)[0]}-${entryId(name)}.json`;
+  const path = out ?? `${readMeasure(document.reversal)?.kind ?? entryOf(document)[0]}-${entryId(name)}.json`;
   const json = toJson(ledgerDocumentShape, document, (peer) => caller.ids.idOf(peer));
   writeOutput(path, Buffer.from(`${JSON.stringify({ format: 1, document: json, basis }, null, 1)}\n`), force);
   printLine(`Not entered yet in ${escapeControls(ledger.cluster)}:`);
@@ -188,7 +191,7 @@ export function printKnownEntry(session: Session, name: string): void {
 
 /** Operators must be able to read the entry whose reversal they sign. */
 function checkReversal({ ledger, log }: Session, { reversal }: LedgerDocument): void {
-  if (!reversal) return;
+  if (!reversal || readMeasure(reversal) !== null) return;
   const entry = ledger.documents.get(reversal.entry);
   if (entry === undefined) throw new UsageError(`${ledger.cluster} has no entry ${entryId(reversal.entry)}`);
   if (
@@ -198,6 +201,13 @@ function checkReversal({ ledger, log }: Session, { reversal }: LedgerDocument): 
   )
     throw new CallFailed('this tariff has not been adopted; to stop it, vote no on its proposal');
   const fault = findReversalFault(reversal, ledger.records!, null, log.wallUs);
+  if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${explain(fault)}`);
+}
+
+function checkMeasure({ ids, ledger }: Session, { reversal }: LedgerDocument): void {
+  const action = readMeasure(reversal);
+  const fault =
+    action && findMeasureFault(ids, ledger.records!, reversal!.subscriber!, action, ledger.wallUs);
   if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${explain(fault)}`);
 }
 

@@ -1,5 +1,5 @@
 /** Describes ledger documents to the operators who sign them. */
-import { PURPOSES, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { PURPOSES, type LedgerDocument, type Reversal } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { isAccountClosure } from '../../core/economy/ledger/records.ts';
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
@@ -10,6 +10,7 @@ import { formatTime } from '../../live/client/times.ts';
 import { currencyOf, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { counted, escapeControls } from '../terminal/lines.ts';
 import { labelOf } from './account-names.ts';
+import { readMeasure, type Action } from '../../core/economy/ledger/measures.ts';
 
 interface Reader {
   readonly ledger: Pick<LedgerReport, 'documents' | 'tariffs' | 'wallUs'>;
@@ -25,6 +26,8 @@ export function entryId(name: string): string {
 export function describeDocument(session: Reader, document: LedgerDocument): string[] {
   const { ledger, ids } = session;
   const { tariff, subscription, payment, spending, reversal } = document;
+  const action = readMeasure(reversal);
+  if (action !== null) return describeMeasure(session, action, reversal!);
   if (reversal) {
     const entry = ledger.documents.get(reversal.entry);
     const reason = reversal.reason === '' ? '' : ` (${escapeControls(reversal.reason)})`;
@@ -60,4 +63,41 @@ export function describeDocument(session: Reader, document: LedgerDocument): str
   const to = subscriber === null ? escapeControls(payee) : whom(subscriber);
   const away = isImport ? ', outside the region' : '';
   return [`${amount} paid to ${to} for ${PURPOSES[purpose]}${note}${away}.`];
+}
+
+export function describePods(pod: number | null): string {
+  return pod === null ? 'all pods' : `pod ${pod}`;
+}
+
+function describeMeasure(
+  session: Reader,
+  action: Action,
+  { subscriber, wallUs, reason }: Reversal,
+): string[] {
+  const { ledger, ids } = session;
+  const whom = labelOf(session, subscriber!);
+  const note = `at ${formatTime(wallUs, ledger.wallUs)}${reason === '' ? '' : ` (${escapeControls(reason)})`}.`;
+  switch (action.kind) {
+    case 'lock':
+      return [`${whom} locked ${note}`];
+    case 'block':
+      return [`Pod ${action.pod} of ${whom} blocked ${note}`];
+    case 'revocation':
+      return [`API key ${escapeControls(entryId(action.key))} of ${whom} revoked ${note}`];
+    case 'refund': {
+      const amount = formatAmount(action.micros, currencyOf(ledger));
+      if (action.to === null) return [`${amount} refunded to ${whom} ${note}`];
+      return [`${amount} moved from ${whom} to ${labelOf(session, ids.peerOf(action.to))} ${note}`];
+    }
+    case 'notice':
+      return [
+        `Notice that ${describePods(action.pod)} of ${whom} may be erased after 30 days, given ${note}`,
+      ];
+    case 'order':
+      return [
+        `Order to erase ${describePods(action.pod)} of ${whom} permanently, under notice ${escapeControls(entryId(action.notice))}, given ${note}`,
+        ...(action.overridesHold ? ['It overrides legal holds.'] : []),
+        ...(action.overridesLock ? ['It applies although a lock prevented the export.'] : []),
+      ];
+  }
 }

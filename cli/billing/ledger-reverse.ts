@@ -5,8 +5,9 @@ import { checkLength } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { signAndSubmit, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
-import { counted, printLine } from '../terminal/lines.ts';
+import { counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { readMeasure } from '../../core/economy/ledger/measures.ts';
 
 export interface ReverseOptions extends ClusterOptions, OutOptions {
   readonly reason?: string;
@@ -20,7 +21,9 @@ export function reverseEntry(id: string | undefined, options: ReverseOptions): P
   const { reason = '' } = options;
   checkLength('--reason', reason);
   return withLedger(options, async (session) => {
-    const entries = [...session.ledger.documents].filter(([, document]) => !document.reversal);
+    const entries = [...session.ledger.documents].filter(
+      ([, { reversal }]) => !reversal || readMeasure(reversal) !== null,
+    );
     if (id === undefined) return listEntries(session, entries, options.all === true);
     const found = entries.filter(([name]) => name.startsWith(id.toLowerCase()));
     if (found.length !== 1 || id.length < LEAST_LETTERS)
@@ -30,6 +33,10 @@ export function reverseEntry(id: string | undefined, options: ReverseOptions): P
           : `${id} is too short to identify an entry; type more of the id`,
       );
     const [entry, document] = found[0]!;
+    if (entryKindOf(document) < 0)
+      throw new UsageError(
+        'a revocation or an erasure order cannot be reversed; to stop an order, reverse its notice',
+      );
     const { treasurer, log } = session;
     const terms = {
       entry,
@@ -47,7 +54,9 @@ function listEntries(session: Session, entries: [string, LedgerDocument][], isAl
   const shown = isAll ? inOrder : inOrder.slice(-LISTED);
   for (const [name, document] of shown) {
     const [first, ...more] = describeDocument(session, document);
-    const note = session.ledger.records!.reversed?.has(name) === true ? '(reversed) ' : '';
+    const reversal = session.ledger.records!.reversed?.get(name)?.reversal;
+    const note = reversal === undefined ? '' : '(reversed) ';
+    if (document.reversal && reversal?.reason) more.push(`Lifted: ${escapeControls(reversal.reason)}`);
     printLine(`${entryId(name)}  ${note}${first}`);
     for (const line of more) printLine(`  ${line}`);
   }
@@ -58,6 +67,6 @@ function listEntries(session: Session, entries: [string, LedgerDocument][], isAl
   );
 }
 
-function dateOf({ tariff, subscription, payment, spending }: LedgerDocument): number {
-  return (tariff ?? subscription)?.fromWallUs ?? (payment ?? spending)!.wallUs;
+function dateOf({ tariff, subscription, payment, spending, reversal }: LedgerDocument): number {
+  return (tariff ?? subscription)?.fromWallUs ?? (payment ?? spending ?? reversal)!.wallUs;
 }

@@ -1,7 +1,12 @@
 /** The `watershed ledger` subcommands that enter tariffs, subscriptions, payments and expenses. */
 import { isSameText } from '../../live/client/name-matching.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
-import { PURPOSES, type Subscription, type Tariff } from '../../core/economy/ledger/documents.ts';
+import {
+  PURPOSES,
+  type LedgerDocument,
+  type Subscription,
+  type Tariff,
+} from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { isAccountClosure, subscriptionAt } from '../../core/economy/ledger/records.ts';
 import { numberOfChange } from '../../core/governance/documents/changes.ts';
@@ -37,6 +42,9 @@ import { entryId } from './ledger-format.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { readInput, readJsonInput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { noticesOf } from '../../core/economy/ledger/notices.ts';
+import { findEnding, measuresInForce } from '../../core/economy/ledger/standing.ts';
+import { confirmEverywhere } from './measure-delivery.ts';
 
 export type TariffOptions = ClusterOptions & TariffInput & OutOptions;
 
@@ -141,13 +149,26 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
       throw new UsageError(
         `different subscription terms already start at ${from}; start a minute later, or undo them with watershed ledger reverse`,
       );
-    await signAndSubmit(
-      session,
-      treasurer.draft('subscription', { subscriber, fromWallUs, untilWallUs, prepaidTokens }),
-    );
+    const draft = treasurer.draft('subscription', { subscriber, fromWallUs, untilWallUs, prepaidTokens });
+    await signAndSubmit(session, draft);
+    await explainReopening(session, draft);
     const next = known.find((one) => one.fromWallUs > fromWallUs && one.fromWallUs < untilWallUs);
     if (next !== undefined) printLine(describeSuccessor(next, log.wallUs));
   });
+}
+
+/** Says what a reopening does not restore. It also voids a notice, which the pod hosts must know. */
+async function explainReopening(session: Session, draft: LedgerDocument): Promise<void> {
+  const { ledger, ids, treasurer } = session;
+  const records = ledger.records!;
+  const { subscriber, fromWallUs } = draft.subscription!;
+  if (findEnding(records, subscriber, Math.min(fromWallUs, ledger.wallUs)) === null) return;
+  printLine('Its earlier API keys stay revoked.');
+  if (measuresInForce(records, subscriber, 'lock').length > 0)
+    printLine('It is still locked; see watershed ledger unlock.');
+  if (!noticesOf(ids, records, subscriber, ledger.wallUs).some(({ pod }) => pod === null)) return;
+  printLine('The notice for all its pods is void. Pods that are already erased do not return.');
+  await confirmEverywhere(session, ['pod-host'], [treasurer.sign(draft)]);
 }
 
 /** Warns about a subscription that starts later. It takes precedence, even though it was entered earlier. */
@@ -159,7 +180,11 @@ function describeSuccessor(next: Subscription, nowUs: number): string {
 }
 
 /** Closes an account by replacing its subscription with one that lasts a single microsecond. */
-async function endSubscription(session: Session, who: string, date: string | undefined): Promise<void> {
+export async function endSubscription(
+  session: Session,
+  who: string,
+  date: string | undefined,
+): Promise<void> {
   const { ledger, log, treasurer } = session;
   const subscriber = findSubscriber(session, who);
   const untilWallUs = date === undefined ? log.wallUs : readDate(date);
@@ -238,6 +263,8 @@ export function enterSpending(amount: string, purpose: string, options: SpendOpt
       nameOf(session.ids, 'spending', one),
     );
     await signAndSubmit(session, treasurer.draft('spending', terms), options);
+    if (subscriber !== null)
+      printLine('A rebate adds credit. To pay credit out, use watershed ledger refund.');
   });
 }
 
@@ -278,7 +305,7 @@ export function signDocument(file: string, options: ClusterOptions): Promise<num
   });
 }
 
-function readPositive(amount: string, ledger: LedgerReport): number {
+export function readPositive(amount: string, ledger: LedgerReport): number {
   const currency = currencyOf(ledger);
   if (currency === '')
     throw new UsageError('the cluster has no tariff yet; enter one with watershed ledger tariff');

@@ -1,0 +1,164 @@
+/** `watershed ledger pods`, `block` and `unblock`. */
+import { NOTICE_US, noticesOf } from '../../core/economy/ledger/notices.ts';
+import { measuresInForce, measuresOf } from '../../core/economy/ledger/standing.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { CallFailed, readFrom } from '../../live/client/caller.ts';
+import { readGrant } from '../../live/client/pod-grants.ts';
+import { PodOwner } from '../../live/client/pod-owner.ts';
+import { formatTime } from '../../live/client/times.ts';
+import type { HostedPod, HostedPods } from '../../live/http/pods/account-pods.ts';
+import type { ClusterOptions } from '../connection/cluster-client.ts';
+import { formatBytes } from '../federation/models/progress.ts';
+import { alignColumns, COLUMNS, printError, printLine } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
+import { findSubscriber, labelOf } from './account-names.ts';
+import { AGAIN } from './incomplete.ts';
+import { withLedger, type Session } from './ledger-entry.ts';
+import { describePods, entryId } from './ledger-format.ts';
+import type { ReasonOptions } from './locks.ts';
+import {
+  checkReason,
+  draftLiftings,
+  draftMeasure,
+  ENFORCERS,
+  enterEverywhere,
+  findUpgradedGateways,
+  ignoreFailedCall,
+  listNames,
+  surveyNodes,
+  type SurveyedNode,
+} from './measure-delivery.ts';
+
+/** Longer than any name or id. */
+const SHORTEST_CODE = 100;
+
+export interface Inventory {
+  readonly pods: readonly HostedPod[];
+  /** The hosts that answered, and those that did not. */
+  readonly hosts: readonly (SurveyedNode & HostedPods)[];
+  readonly missing: readonly SurveyedNode[];
+}
+
+export async function readInventory(session: Session, account: Peer): Promise<Inventory> {
+  const { caller, ids } = session;
+  const all = await surveyNodes(session, ['pod-host']);
+  const path = `/v1/accounts/${ids.idOf(account)}/pods`;
+  const answers = await Promise.all(
+    all.map(async ({ state, url, id }) =>
+      state === 'current' ? readFrom(url, path, caller.identity, id).catch(ignoreFailedCall) : null,
+    ),
+  );
+  const hosts = all.flatMap((host, i) => {
+    const { pods, noticesLeftUs = {} } = (answers[i] ?? {}) as Partial<HostedPods>;
+    return pods === undefined ? [] : [{ ...host, pods, noticesLeftUs }];
+  });
+  // A tombstone wins, and then the largest replica.
+  const rankOf = ({ state, sizeBytes }: HostedPod): number =>
+    state === 'stored' ? sizeBytes : Number.MAX_SAFE_INTEGER;
+  const ranked = hosts
+    .flatMap(({ pods }) => pods)
+    .sort((left, right) => left.number - right.number || rankOf(left) - rankOf(right));
+  return {
+    pods: [...new Map(ranked.map((pod) => [pod.number, pod])).values()],
+    hosts,
+    missing: all.filter(({ id }) => hosts.every((host) => host.id !== id)),
+  };
+}
+
+export function readPodNumber(word: string): number {
+  if (/^\d+$/.test(word) && Number.isSafeInteger(Number(word))) return Number(word);
+  throw new UsageError(`${word}: expected the number of a pod; watershed ledger pods lists them`);
+}
+
+export function listAccountPods(
+  who: string,
+  options: ClusterOptions & { readonly json?: boolean },
+): Promise<number> {
+  return withLedger(options, async (session) => {
+    const { ledger, ids } = session;
+    await findUpgradedGateways(session);
+    const account = findSubscriber(session, who, true);
+    const { pods: hosted, missing } = await readInventory(session, account);
+    const blocked = measuresInForce(ledger.records!, account, 'block').map(({ pod }) => pod);
+    const pods = hosted.map((pod) => ({
+      ...pod,
+      state: pod.state === 'stored' && blocked.includes(pod.number) ? 'blocked' : pod.state,
+    }));
+    const notices = noticesOf(ids, ledger.records!, account, ledger.wallUs).map(({ name, pod, signed }) => ({
+      id: name,
+      number: pod,
+      reason: signed.reason,
+      earliestWallUs: signed.wallUs + NOTICE_US,
+    }));
+    if (options.json === true)
+      console.log(JSON.stringify({ pods, notices, missing: missing.map(({ name }) => name) }, null, 1));
+    else if (pods.length === 0) printLine(`No pod of ${labelOf(session, account)} was found.`);
+    else {
+      const rows = pods.map(({ number, state, sizeBytes, createdWallUs, hasLegalHold }) => [
+        String(number),
+        state,
+        ...(createdWallUs === null
+          ? []
+          : [formatBytes(sizeBytes), formatTime(createdWallUs, 0), hasLegalHold ? 'yes' : 'no']),
+      ]);
+      for (const line of alignColumns([['Pod', 'state', 'size', 'created', 'legal hold'], ...rows], COLUMNS))
+        printLine(line);
+      for (const { id, number, earliestWallUs } of notices)
+        printLine(
+          `Notice ${entryId(id)} for ${describePods(number)}: no erasure before ${formatTime(earliestWallUs, 0)}.`,
+        );
+    }
+    if (missing.length > 0) printError(`The list may be incomplete; start or upgrade ${listNames(missing)}.`);
+    return missing.length > 0 ? AGAIN : 0;
+  });
+}
+
+export function blockPod(who: string, word: string | undefined, options: ReasonOptions): Promise<number> {
+  const { reason } = options;
+  checkReason(reason);
+  if (word === undefined && who.length < SHORTEST_CODE)
+    throw new UsageError("give the pod's number after the account, or a sharing code instead of both");
+  return withLedger(options, async (session) => {
+    const { ledger, caller } = session;
+    await findUpgradedGateways(session);
+    const grant = word === undefined ? readGrant(new PodOwner(caller.identity, []), who) : null;
+    const account = findSubscriber(session, grant?.owner ?? who, true);
+    const pod = readPodNumber(word ?? String(grant!.number));
+    const label = labelOf(session, account);
+    const { pods, missing } = await readInventory(session, account);
+    if (missing.length === 0 && !pods.some(({ number, state }) => number === pod && state === 'stored'))
+      throw new UsageError(`${label} has no pod ${pod}; watershed ledger pods lists them`);
+    const known = measuresInForce(ledger.records!, account, 'block').find(
+      (one) => one.pod === pod && one.signed.reason === reason,
+    );
+    const block =
+      ledger.documents.get(known?.name ?? '') ??
+      draftMeasure(session, account, { kind: 'block', pod }, reason);
+    return enterEverywhere(
+      session,
+      ENFORCERS,
+      [block],
+      `Pod ${pod} of ${label} is blocked. Only its owner can read it.`,
+    );
+  });
+}
+
+export function unblockPod(who: string, word: string, options: ReasonOptions): Promise<number> {
+  checkReason(options.reason);
+  const pod = readPodNumber(word);
+  return withLedger(options, async (session) => {
+    const { ledger, ids } = session;
+    await findUpgradedGateways(session);
+    const account = findSubscriber(session, who, true);
+    const label = `Pod ${pod} of ${labelOf(session, account)}`;
+    const blocks = measuresOf(ledger.records!, account, 'block').filter((one) => one.pod === pod);
+    if (blocks.length === 0)
+      throw new UsageError(`${label} is not blocked; watershed ledger pods lists the pods`);
+    const { pods } = await readInventory(session, account);
+    if (pods.some(({ number, state }) => number === pod && state === 'erased'))
+      throw new CallFailed(`${label} has been erased, which cannot be undone`);
+    const hasNotice = noticesOf(ids, ledger.records!, account, ledger.wallUs).some((one) => one.pod === pod);
+    const result = `${label} is unblocked${hasNotice ? ', and its notice is void' : ''}.`;
+    return enterEverywhere(session, ENFORCERS, draftLiftings(session, blocks, options.reason), result);
+  });
+}

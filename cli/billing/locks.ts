@@ -1,0 +1,111 @@
+/** `watershed ledger lock`, `unlock`, `keys` and `revoke`. */
+import { measuresInForce, measuresOf } from '../../core/economy/ledger/standing.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { ApiKeyClient, type ListedKey } from '../../live/client/api-keys.ts';
+import { CallFailed } from '../../live/client/caller.ts';
+import { GatewayRefused } from '../../live/client/gateway-calls.ts';
+import type { ClusterOptions } from '../connection/cluster-client.ts';
+import { escapeControls, printLine } from '../terminal/lines.ts';
+import { findSubscriber, labelOf } from './account-names.ts';
+import { findKey, printKeys } from './keys.ts';
+import { withLedger, type Session } from './ledger-entry.ts';
+import {
+  checkReason,
+  draftLiftings,
+  draftMeasure,
+  ENFORCERS,
+  enterEverywhere,
+  findUpgradedGateways,
+} from './measure-delivery.ts';
+
+export interface ReasonOptions extends ClusterOptions {
+  readonly reason?: string;
+}
+
+export function lockAccount(who: string, options: ReasonOptions): Promise<number> {
+  const { reason } = options;
+  checkReason(reason);
+  return withLedger(options, async (session) => {
+    const { ledger, log } = session;
+    await findUpgradedGateways(session);
+    const account = findSubscriber(session, who);
+    const known = measuresInForce(ledger.records!, account, 'lock').at(-1);
+    const isRepeated = known !== undefined && known.signed.reason === reason;
+    const lock = isRepeated
+      ? ledger.documents.get(known.name)!
+      : draftMeasure(session, account, { kind: 'lock' }, reason);
+    const powers = log.authority.operators.includes(account)
+      ? ' The key keeps its powers as an operator.'
+      : '';
+    return enterEverywhere(
+      session,
+      ENFORCERS,
+      [lock],
+      `${labelOf(session, account)} is locked, and its API keys are revoked.${powers}`,
+    );
+  });
+}
+
+export function unlockAccount(who: string, options: ReasonOptions): Promise<number> {
+  checkReason(options.reason);
+  return withLedger(options, async (session) => {
+    await findUpgradedGateways(session);
+    const account = findSubscriber(session, who);
+    const label = labelOf(session, account);
+    const locks = measuresOf(session.ledger.records!, account, 'lock');
+    if (locks.length === 0) return printLine(`${label} is not locked, so nothing has changed.`);
+    const liftings = draftLiftings(session, locks, options.reason);
+    return enterEverywhere(
+      session,
+      ENFORCERS,
+      liftings,
+      `${label} is unlocked. Its earlier API keys stay revoked.`,
+    );
+  });
+}
+
+async function readKeys(session: Session, account: Peer): Promise<ListedKey[]> {
+  // An earlier release would ignore the account, and list the operator's own keys.
+  const client = new ApiKeyClient(session.caller.identity, await findUpgradedGateways(session));
+  return client.list(session.ids.idOf(account)).catch((error: unknown) => {
+    throw error instanceof GatewayRefused ? new CallFailed(error.message) : error;
+  });
+}
+
+export function listAccountKeys(
+  who: string,
+  options: ClusterOptions & { readonly json?: boolean },
+): Promise<number> {
+  return withLedger(options, async (session) => {
+    const account = findSubscriber(session, who);
+    printKeys(
+      await readKeys(session, account),
+      options.json === true,
+      `${labelOf(session, account)} has no API keys.`,
+    );
+  });
+}
+
+export function revokeAccountKey(who: string, word: string, options: ReasonOptions): Promise<number> {
+  checkReason(options.reason);
+  return withLedger(options, async (session) => {
+    const { ledger } = session;
+    const account = findSubscriber(session, who);
+    const keys = await readKeys(session, account);
+    const { id, grant } = findKey(
+      keys,
+      word,
+      'the account has no API key with this id or name; see watershed ledger keys',
+    );
+    const known = measuresOf(ledger.records!, account, 'revocation').find(({ key }) => key === id);
+    const revocation =
+      ledger.documents.get(known?.name ?? '') ??
+      draftMeasure(session, account, { kind: 'revocation', key: id }, options.reason);
+    return enterEverywhere(
+      session,
+      ['gateway'],
+      [revocation],
+      `Revoked the API key "${escapeControls(grant.label)}" of ${labelOf(session, account)}.`,
+    );
+  });
+}

@@ -1,0 +1,102 @@
+/** `watershed ledger refund` and `transfer`. */
+import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
+import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { measuresOf } from '../../core/economy/ledger/standing.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { formatAmount } from '../../live/client/amount-text.ts';
+import { CallFailed } from '../../live/client/caller.ts';
+import { currencyOf } from '../../live/client/ledger-client.ts';
+import type { ClusterOptions } from '../connection/cluster-client.ts';
+import { UsageError } from '../terminal/usage.ts';
+import { findSubscriber, labelOf } from './account-names.ts';
+import { checkLength } from './bank-reference.ts';
+import { rowsOf } from './ledger-accounts.ts';
+import { signAndSubmit, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
+import { entryId } from './ledger-format.ts';
+import { readPositive } from './ledger.ts';
+import { draftMeasure, requireUpgrade } from './measure-delivery.ts';
+
+interface RefundOptions extends ClusterOptions, OutOptions {
+  readonly reference?: string;
+}
+
+/** Like `withLedger`, with every account's charges. Throws unless all gateways count refunds. */
+export function withBalances(
+  where: ClusterOptions,
+  act: (session: Session) => Promise<void>,
+): Promise<number> {
+  const checked = async (session: Session): Promise<void> => {
+    await requireUpgrade(session, ['gateway'], 'moving credit');
+    await act(session);
+  };
+  return withLedger(where, checked, Number.MAX_SAFE_INTEGER);
+}
+
+/** Returns an account's balance. Throws if a gateway may know of further charges or refunds. */
+export function requireBalance(session: Session, account: Peer): number {
+  const { ledger, ids } = session;
+  const { balanceMicros } = rowsOf(session, ledger.wallUs).find(({ id }) => id === ids.idOf(account))!;
+  const gap = ledger.silent.length > 0 ? `${ledger.silent.join(', ')} did not answer` : ledger.incomplete;
+  if (gap === null && balanceMicros !== null) return balanceMicros;
+  throw new CallFailed(
+    `the balance may be incomplete, so no credit was moved: ${gap ?? 'no gateway reported its charges'}; retry when all gateways run`,
+  );
+}
+
+export function draftRefund(
+  session: Session,
+  from: Peer,
+  to: Peer | null,
+  micros: number,
+  reference: string,
+): LedgerDocument {
+  const serial = measuresOf(session.ledger.records!, from, 'refund').length;
+  return draftMeasure(
+    session,
+    from,
+    { kind: 'refund', serial, micros, to: to === null ? null : session.ids.idOf(to) },
+    reference,
+  );
+}
+
+export function refundCredit(
+  who: string,
+  amount: string | undefined,
+  options: RefundOptions,
+): Promise<number> {
+  return transferCredit(who, null, amount, options);
+}
+
+/** Without a recipient, the credit is paid out. */
+export function transferCredit(
+  who: string,
+  recipient: string | null,
+  amount: string | undefined,
+  options: RefundOptions,
+): Promise<number> {
+  const { reference = '' } = options;
+  checkLength('--reference', reference);
+  return withBalances(options, async (session) => {
+    const { ledger } = session;
+    const from = findSubscriber(session, who);
+    const to = recipient === null ? null : findSubscriber(session, recipient);
+    if (from === to) throw new UsageError('both arguments name the same account; give two different ones');
+    const currency = currencyOf(ledger);
+    const balance = requireBalance(session, from);
+    // A bank cannot pay out a fraction of a cent.
+    const whole = to === null ? balance - (balance % minorUnitOf(currency)) : balance;
+    const micros = amount === undefined ? whole : readPositive(amount, ledger);
+    const same = ledger.records!.refunds?.find(
+      (one) => one.from === from && one.to === to && one.micros === micros && one.reference === reference,
+    );
+    if (same !== undefined)
+      throw new UsageError(
+        `already entered as ${entryId(same.name)}, so nothing has changed. To enter a second one, give a different --reference`,
+      );
+    if (micros <= 0 || micros > balance)
+      throw new CallFailed(
+        `${labelOf(session, from)} has too little credit: its balance is ${formatAmount(balance, currency)}`,
+      );
+    await signAndSubmit(session, draftRefund(session, from, to, micros, reference), options);
+  });
+}
