@@ -41,7 +41,7 @@ export interface BatchResult extends Record<FileOutcome, string[]> {
   stoppedBy: Error | null;
 }
 
-interface BatchOptions {
+export interface BatchOptions {
   readonly onProgress: (progress: BatchProgress) => void;
   readonly signal?: AbortSignal;
 }

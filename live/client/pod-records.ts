@@ -8,7 +8,7 @@ import { vectorShape, type Vector } from '../../core/schema/pod-version.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import { withLock } from '../base/file-lock.ts';
 import { fieldsOf, JsonError } from '../base/json-shape.ts';
-import { GatewayRefused, type KnownPod, type PodOwner } from './pod-owner.ts';
+import { GatewayRefused, type KnownPod, type PodDeletionState, type PodOwner } from './pod-owner.ts';
 import { pathOf } from './file-paths.ts';
 import { findNamed } from './name-matching.ts';
 
@@ -112,6 +112,18 @@ export class PodRecords {
   setVectors(vectors: ReadonlyMap<number, Vector>): void {
     this.change(() => {
       for (const pod of this.noted) pod.vector = [...(vectors.get(pod.number) ?? pod.vector)];
+    });
+  }
+
+  /** Records deletion certificates, by pod number. */
+  markDeleted(certificates: ReadonlyMap<number, PodDeletionState>): void {
+    this.change(() => {
+      for (const pod of this.noted) {
+        const certificate = certificates.get(pod.number);
+        if (certificate === undefined) continue;
+        pod.goneWallUs = certificate.atWallUs;
+        pod.isQualified = certificate.isQualified || null;
+      }
     });
   }
 

@@ -91,10 +91,6 @@ export class LanguageModel implements LoadedModel {
     if (contextTokens === cacheTokens)
       notes.push(`compute.kvCache limits the context to ${cacheTokens} tokens.`);
     this.#slotTokens = Math.max(2, Math.floor(cacheTokens / kvCacheSlots));
-    if (this.#slotTokens < contextTokens)
-      notes.push(
-        `Answers without max_tokens end within ${this.#slotTokens} tokens; to allow more, raise compute.kvCache or lower compute.slots.`,
-      );
     this.description = { task: 'generation', contextTokens, hasChatTemplate, pooling: null, notes };
   }
 

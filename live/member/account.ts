@@ -18,6 +18,7 @@ import {
   selectDays,
   stack,
 } from './elements.ts';
+import { showOwnData } from './own-data.ts';
 import { DAY_US, eraseFiles, type Session } from './session.ts';
 import { saveRecoveryFile } from './welcome.ts';
 import { counted, formatDate } from './wording.ts';
@@ -32,7 +33,11 @@ const STATUSES: Readonly<Record<ListedKey['status'], string>> = {
   unknown: 'Unknown',
 };
 
-export function showAccount({ identity }: Session): HTMLElement {
+/** A download or deletion continues while the member visits another tab. */
+let ownData: HTMLElement | undefined;
+
+export function showAccount(session: Session): HTMLElement {
+  const { identity } = session;
   const client = new ApiKeyClient(identity, [location.origin]);
   const keys = loaded(async (reload) =>
     stack(...(await client.list()).map((key) => showKey(client, key, reload))),
@@ -56,6 +61,7 @@ export function showAccount({ identity }: Session): HTMLElement {
       copyable('Your member ID', identity.id),
       note('Others need this ID to share a file with you. It is not secret.'),
     ),
+    (ownData ??= showOwnData(session)),
     action('Sign out', () => signOut(identity.id), 'danger'),
   );
 }

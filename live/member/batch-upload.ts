@@ -5,7 +5,7 @@ import { cleanPath } from '../client/file-paths.ts';
 import { FolderUpload, type LocalFile, type UploadPlan } from '../client/folder-upload.ts';
 import type { PodOwner } from '../client/pod-owner.ts';
 import { button, note, paged, paragraph, problem, stack, type Child, type Show } from './elements.ts';
-import { withProgressBar } from './transfers.ts';
+import { withBatchProgress } from './transfers.ts';
 import { counted, describeError, formatSize } from './wording.ts';
 
 interface Batch extends UploadPlan {
@@ -29,16 +29,9 @@ export function uploadBatch(batch: Batch, chosen: readonly File[], show: Show): 
 }
 
 function storeFiles(batch: Batch, files: readonly LocalFile[], show: Show): Promise<HTMLElement> {
-  return withProgressBar(show, async (update, signal) => {
+  return withBatchProgress(show, async (progress) => {
     const upload = new FolderUpload(batch.owner, await batch.owner.pods(), batch);
-    const result = await transferFiles(files, (file, options) => upload.store(file, options), {
-      signal,
-      onProgress: ({ files: done, totalFiles, bytes, totalBytes }) =>
-        update(
-          (bytes + done) / (totalBytes + totalFiles),
-          `${done.toLocaleString('en')} of ${counted(totalFiles, 'file')}, ${formatSize(bytes)} of ${formatSize(totalBytes)}…`,
-        ),
-    });
+    const result = await transferFiles(files, (file, options) => upload.store(file, options), progress);
     const different = new Set(result.different);
     return stack(
       ...describeResult(result, upload),

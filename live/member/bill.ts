@@ -53,7 +53,7 @@ export function showBill(session: Session): HTMLElement {
 }
 
 async function loadAccount(session: Session): Promise<HTMLElement> {
-  const json = await session.readAccount('/v1/account');
+  const json = await session.client.readAccount('/v1/account');
   const info = readBillingInfo(json, session.ids, 'account');
   const { billing, tariffs, wallUs } = info;
   const hasPrices = tariffs.some(({ fromWallUs }) => fromWallUs <= wallUs);
@@ -93,7 +93,7 @@ function describeMonth(billing: Billing, month: number): string {
 
 async function loadBill(session: Session, billing: Billing, month: number): Promise<HTMLElement> {
   const { ids } = session;
-  const json = await session.readAccount(`/v1/bill?month=${formatMonth(billing, month)}`);
+  const json = await session.client.readAccount(`/v1/bill?month=${formatMonth(billing, month)}`);
   for (const [i, receipt] of (json['receipts'] as unknown[]).entries()) {
     readReceipt(receipt, ids, 'The bill cannot be verified');
     if (i % RECEIPTS_PER_TURN === 0) await new Promise((resolve) => setTimeout(resolve));

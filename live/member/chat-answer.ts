@@ -84,7 +84,7 @@ async function describeCost(session: Session, { billing }: BillingInfo, use: Usa
   const tokens = counted(tokensOf(use), 'token');
   for (const pauseMs of COST_PAUSES_MS) {
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
-    const json = await session.readAccount(`/v1/bill?month=${month}&at=${use.wallUs}`);
+    const json = await session.client.readAccount(`/v1/bill?month=${month}&at=${use.wallUs}`);
     const [bill] = json['bills'] as { lines: (Omit<BillLine, 'use'> & { id: string })[] }[];
     const line = bill?.lines.find(({ id }) => id === use.id);
     if (line === undefined) continue;

@@ -78,7 +78,7 @@ function showSaved(
 }
 
 async function createForm(session: Session, log: ChatLog): Promise<HTMLElement> {
-  const account = await session.readAccount('/v1/account');
+  const account = await session.client.readAccount('/v1/account');
   if (account['subscription'] === null)
     throw new Error(
       'Your account has ended. You can still see your bills, and download or delete your files.',

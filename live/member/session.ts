@@ -1,10 +1,7 @@
 /** A signed-in member: the clients that act with the member's key, and the data that this browser stores. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { LiveIds, type Identity } from '../base/identity.ts';
-import { relayPathOf } from '../base/relay-path.ts';
 import { AccountClient } from '../client/account-client.ts';
-import { GatewayRefused } from '../client/gateway-calls.ts';
-import type { Member } from '../client/members.ts';
 import { PodOwner } from '../client/pod-owner.ts';
 import { PodRecords } from '../client/pod-records.ts';
 import { Receipts } from '../client/receipts.ts';
@@ -43,19 +40,6 @@ export class Session {
   /** The list is read afresh, because another tab may have changed it. */
   get records(): PodRecords {
     return new PodRecords(FOLDER, this.owner);
-  }
-
-  /** Reads a billing route. Only two gateways store an account, so the page's gateway may have to relay the request. */
-  async readAccount(path: string): Promise<Record<string, unknown>> {
-    try {
-      return await this.client.read(path);
-    } catch (error) {
-      if (!(error instanceof GatewayRefused) || error.code !== 'ELSEWHERE') throw error;
-      const members = (await this.client.read('/v1/members'))['members'] as Member[];
-      const gateways = members.filter(({ types, isAlive }) => isAlive && types.includes('gateway'));
-      const urls = gateways.map(({ id }) => location.origin + relayPathOf(id));
-      return new AccountClient(this.identity, urls).read(path);
-    }
   }
 
   receiptsOf(genesis: string, month: number): Receipts {

@@ -1,7 +1,8 @@
 /** The progress bar and the Cancel button of an upload or a download. */
+import type { BatchOptions } from '../client/file-batch.ts';
 import type { OpenVersion, TransferOptions, TransferProgress } from '../client/pod-responses.ts';
 import { button, element, note, stack, type Show } from './elements.ts';
-import { formatSize } from './wording.ts';
+import { counted, formatSize } from './wording.ts';
 
 const PHASES: Readonly<Record<TransferProgress['phase'], string>> = {
   hashing: 'Preparing',
@@ -29,7 +30,20 @@ export function transfer<T>(show: Show, run: (options: TransferOptions) => Promi
   });
 }
 
-export async function withProgressBar<T>(
+export function withBatchProgress<T>(show: Show, run: (options: BatchOptions) => Promise<T>): Promise<T> {
+  return withProgressBar(show, (update, signal) =>
+    run({
+      signal,
+      onProgress: ({ files, totalFiles, bytes, totalBytes }) =>
+        update(
+          (bytes + files) / (totalBytes + totalFiles),
+          `${files.toLocaleString('en')} of ${counted(totalFiles, 'file')}, ${formatSize(bytes)} of ${formatSize(totalBytes)}…`,
+        ),
+    }),
+  );
+}
+
+async function withProgressBar<T>(
   show: Show,
   run: (update: (share: number, label: string) => void, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {

@@ -70,7 +70,7 @@ function signInCard(proceed: () => void): HTMLElement {
   const signIn = async (file: File): Promise<void> => {
     const bytes = new Uint8Array(await file.slice(0, MAX_RECOVERY_BYTES).arrayBuffer());
     const recovery = readRecoveryFile(bytes, file.name);
-    await new Session(recovery.identity).readAccount('/v1/account').catch((error: unknown) => {
+    await new Session(recovery.identity).client.readAccount('/v1/account').catch((error: unknown) => {
       if (!(error instanceof GatewayRefused) || !['NOT_ADMITTED', 'ELSEWHERE'].includes(error.code))
         throw error;
       throw new Error(`This account was not found here. The file was saved at ${recovery.gateway}/member/.`);

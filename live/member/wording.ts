@@ -27,10 +27,13 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'stream-broke': 'The answer was interrupted, and the part that was written may be billed. Try again later.',
   'version-key-missing':
     'No available computer has the key of this file. Try again later, or tell your operator.',
+  'legal-hold':
+    'This file is under a legal hold. To delete it, first lift the hold with the command watershed pod policy.',
   'pod-deleted': 'This file has been deleted.',
 };
 
 export function describeError(error: unknown): string {
+  if (error instanceof GatewayRefused && error.code === 'INCOMPLETE') return error.message;
   if (error instanceof GatewayRefused)
     return (
       REFUSALS[error.reason?.code ?? ''] ?? REFUSALS[error.code] ?? `That did not work: ${error.message}.`

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
 import { eventually, Hosts, must, type Host } from '../live/hosts.ts';
 import { TINY_CHAT } from '../live/inference/tiny-models.ts';
@@ -180,6 +181,13 @@ describe('the member page in daily use @browser', function () {
       expect(await phone.evaluate('navigator.clipboard.readText()')).to.equal(copied);
     }
     await checkScreen(phone, 'copy');
+  });
+
+  it('includes the chats in the download of all data', async () => {
+    await visit(phone, 'Account');
+    const files = unzipSync(readFileSync(await download(phone, 'Download all my data')));
+    expect(Buffer.from(files['chats.json']).toString()).to.contain('Danube').and.contain('Multiply');
+    await visit(phone, 'Chat');
   });
 
   it('drops old turns when an upstream refuses their length, and says so', async () => {

@@ -2,6 +2,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
 import { eventually, Hosts, must } from '../live/hosts.ts';
 import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
@@ -11,7 +12,7 @@ const COUNT = Number(process.env['MEMBER_FILES'] ?? 110);
 
 describe('the member page with many files @browser', function () {
   this.timeout(240_000);
-  let chromium: TestBrowser, hosts: Hosts, page: Page, asMember: string[];
+  let chromium: TestBrowser, hosts: Hosts, page: Page, asMember: string[], asOperator: string[];
   const at = (...names: string[]): string => join(hosts.root, ...names);
   const search = (text: string) => page.getByLabel('Search by name').fill(text);
   const uploadByCommand = (name: string) =>
@@ -33,13 +34,13 @@ describe('the member page with many files @browser', function () {
     const gate = await hosts.init('hall', 'gateway,index,pod-host');
     configure(gate, ({ users }) => ({ users: { ...users, memberPage: true } }));
     const { keys } = await hosts.form('village', [gate]);
-    const link = await eventually('a link', () =>
-      must('ledger', 'invite', '--key', keys[0], ...gate.gateway),
-    );
+    asOperator = ['--key', keys[0], ...gate.gateway];
+    const link = await eventually('a link', () => must('ledger', 'invite', 'Ann', ...asOperator));
     const context = await chromium.browser.newContext({
       viewport: { width: 375, height: 740 },
       ignoreHTTPSErrors: true,
     });
+    context.setDefaultTimeout(120_000);
     context.on('dialog', (dialog) => void dialog.accept());
     page = await context.newPage();
     await page.goto(link.out.trim());
@@ -114,5 +115,33 @@ describe('the member page with many files @browser', function () {
     const { out } = await must('pod', 'download-folder', '/', hosts.root, ...asMember);
     expect(out).to.match(/\s3\s+downloaded/);
     expect(readFileSync(at('IMG_1.jpg'), 'utf8')).to.equal('x');
+  });
+
+  it('marks a download of all data as incomplete if parts fail', async () => {
+    await must('ledger', 'subscribe', 'Ann', '--end', ...asOperator);
+    await visit(page, 'Account');
+    await page.route(/\/(contents|keys)\?/, (route) => route.fulfill({ status: 502, body: 'Bad gateway' }));
+    const files = unzipSync(readFileSync(await download(page, 'Download all my data')));
+    await see(page, 'The download is incomplete');
+    expect(Buffer.from(files['README.txt']).toString()).to.match(
+      /INCOMPLETE:\n- API keys.*\n- [\d,]+ remaining files/,
+    );
+    await checkScreen(page, 'incomplete-download');
+    await page.unrouteAll();
+  });
+
+  it('downloads all data of a closed account, and then deletes all its files', async () => {
+    const total = COUNT + 11;
+    const files = unzipSync(readFileSync(await download(page, 'Download all my data')));
+    await see(page, 'The download is complete');
+    expect(Object.keys(files).filter((path) => path.startsWith('files/'))).to.have.length(total);
+    expect(Buffer.from(files['files/Trip/day 1/IMG_2.jpg']).toString()).to.equal('edited');
+    expect(Buffer.from(files['ledger.json']).toString()).to.contain('"entry": "invitation ');
+    await press(page, 'Delete all my files');
+    await see(page, `Deleted ${total.toLocaleString('en')} files. You have no files left.`);
+    expect(JSON.parse(readFileSync(await download(page, 'Save certificates'), 'utf8'))).to.have.length(total);
+    await checkScreen(page, 'all-deleted');
+    await visit(page, 'Files');
+    await see(page, 'You have no files here');
   });
 });

@@ -4,6 +4,7 @@ import {
   summariseBatch,
   transferFiles,
   type BatchFile,
+  type BatchOptions,
   type BatchProgress,
   type BatchResult,
   type FileOutcome,
@@ -22,6 +23,10 @@ export function runBatch<File extends BatchFile>(
   batch: readonly File[],
   transfer: (file: File, options: TransferOptions) => Promise<FileOutcome>,
 ): Promise<BatchResult> {
+  return withBatchProgress((options) => transferFiles(batch, transfer, options));
+}
+
+export function withBatchProgress<T>(run: (options: BatchOptions) => Promise<T>): Promise<T> {
   let loggedMs = performance.now();
   const onProgress = ({ files, totalFiles, bytes, totalBytes }: BatchProgress): void => {
     const [done, total] = [bytes, totalBytes].map((count) => formatNumber(Math.round(count / 1e6)));
@@ -31,7 +36,7 @@ export function runBatch<File extends BatchFile>(
     loggedMs = performance.now();
     console.error(text);
   };
-  return transferFiles(batch, transfer, { onProgress }).finally(clearProgressLine);
+  return run({ onProgress }).finally(clearProgressLine);
 }
 
 /** Prints the result, and returns the exit code. */

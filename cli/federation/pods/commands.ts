@@ -36,6 +36,15 @@ export function addPodCommands(program: CliCommand): void {
   addArchiveCommands(pod.commandsGroup('Import and export:'));
   addHostCommands(pod.commandsGroup('Pod hosts:'));
   pod.commandsGroup('Help:').helpCommand('help [command]', "Show a command's options and examples");
+  add(
+    program,
+    'takeout <dir>',
+    'Download all your data',
+    'The folder receives your files, policies, consents, receipts, account, ledger entries, usage and list of API keys. To continue after an interruption, repeat the command.',
+  )
+    .option('--json', 'print the report as JSON')
+    .examples('takeout ./my-data')
+    .action((folder: string, options: Where) => run('takeout', options, folder, options));
 }
 
 /** Adds a command that does not contact a federation. */
@@ -119,6 +128,16 @@ function addDataCommands(pod: CliCommand): void {
     .action((name: string, options: Where & { force?: boolean }) =>
       run('delete', options, name, options.force === true),
     );
+  add(
+    pod,
+    'delete-all',
+    'Delete all your pods permanently',
+    'Pods under a legal hold stay. To save a copy first, use `watershed takeout`. To continue after an interruption, repeat the command.',
+  )
+    .option('--yes', 'do not ask for confirmation')
+    .option('--json', 'print the result and the certificates as JSON')
+    .examples('pod delete-all')
+    .action((options: Where) => run('deleteAll', options, options));
   add(pod, 'certificate <name>', 'Check that all hosts have confirmed a deletion')
     .examples('pod certificate diary')
     .action((name: string, where: Where) => run('certificate', where, name));

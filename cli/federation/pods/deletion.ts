@@ -10,7 +10,7 @@ import { printNote } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
-const BACKUP_LIMIT =
+export const BACKUP_LIMIT =
   "the certificate does not cover operators' backups. An encrypted pod becomes unreadable in them once each host has made its next backup.";
 
 /** Deletes a pod. Repeating the command is safe, and reports the progress of the deletion. */
@@ -87,7 +87,13 @@ export async function confirmExpiry(
   output.write(
     `${name} was created ${dateOf(terms.sinceWallUs)}, so this policy deletes it now, permanently.\n`,
   );
-  if (input.isTTY !== true) return true;
+  return input.isTTY !== true || askToContinue(input, output);
+}
+
+export async function askToContinue(
+  input: NodeJS.ReadableStream,
+  output: NodeJS.WritableStream,
+): Promise<boolean> {
   output.write('Continue? [y/N] ');
   for await (const line of createInterface({ input })) return /^y(es)?$/i.test(line.trim());
   return false;

@@ -20,6 +20,7 @@ import {
 } from './policy-options.ts';
 import { deletePod, showCertificate } from './deletion.ts';
 import { downloadFolder, uploadFolder, type UploadFolderOptions } from './folders.ts';
+import { deleteAllPods, takeOut, type OwnDataOptions } from './own-data.ts';
 import { showOrSetPolicy } from './policy.ts';
 import { explainEmptyPod, warnOfGrant } from './empty-pods.ts';
 import { describeFileFault } from '../../terminal/files.ts';
@@ -281,6 +282,14 @@ class PodCommands {
 
   delete(name: string, isForced: boolean): Promise<number> {
     return deletePod(this.owner, this.records, name, isForced);
+  }
+
+  deleteAll(options: OwnDataOptions): Promise<number> {
+    return deleteAllPods(this.owner, this.records, options);
+  }
+
+  takeout(folder: string, options: OwnDataOptions): Promise<number> {
+    return takeOut(this.owner, this.agentsOfOwner, folder, options);
   }
 
   certificate(name: string): Promise<number> {

@@ -59,6 +59,7 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'get', path: '/v1/accounts/:id/pods', allow: ['operator'] },
   { method: 'get', path: '/v1/bill', allow: OWNERS },
   { method: 'get', path: '/v1/receipts', allow: OWNERS },
+  { method: 'get', path: '/v1/account/entries', allow: OWNERS },
   { method: 'get', path: '/v1/ledger', allow: OWNERS },
   { method: 'get', path: '/v1/vouchers', allow: ['operator'] },
   { method: 'post', path: '/v1/vouchers', allow: 'public', checks: 'a voucher that an operator has signed' },

@@ -103,7 +103,6 @@ describe("exports of onnxruntime-genai's builder", function () {
       expect(all[0].at(-1)!.finishReason).to.equal('length');
       const reports = await collect(model.run({ task: complete('~'.repeat(20)), maxTokens: 0 }));
       expect(reports.filter(({ generatedTokens }) => generatedTokens > 0)).to.have.length(5);
-      expect(model.description.notes.join()).to.contain('within 10 tokens');
     }));
 
   it("keep their own configuration in a repository's subfolder", () => {

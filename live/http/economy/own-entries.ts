@@ -1,0 +1,39 @@
+/** `GET /v1/account/entries`: every ledger document about the caller, including reversed entries and operators' memos. */
+import type { Express } from 'express';
+import { ledgerDocumentShape, type LedgerDocument } from '../../../core/economy/ledger/documents.ts';
+import { subscriberOf } from '../../../core/economy/ledger/records.ts';
+import type { Ledger } from '../../../core/economy/ledger/state.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import { toJson } from '../../base/json-shape.ts';
+import type { LiveNode } from '../../node/live-node.ts';
+import type { Authenticator } from '../access/authenticator.ts';
+import { awaitCatchUp, describeGap } from './billing-gap.ts';
+
+export function routeOwnEntries(app: Express, live: LiveNode, authenticator: Authenticator): void {
+  app.get('/v1/account/entries', async (request, response) => {
+    const call = authenticator.admitPerson(request, response);
+    if (call === null) return;
+    await awaitCatchUp(live);
+    const entries = findEntries(live, call.person).map(([hash, document]) => {
+      const json = toJson(ledgerDocumentShape, document, (peer) => live.ids.idOf(peer)) as object;
+      return { hash, ...Object.fromEntries(Object.entries(json).filter(([, value]) => value !== null)) };
+    });
+    response.json({ entries, incomplete: describeGap(live)?.message });
+  });
+}
+
+function findEntries({ driver, ids }: LiveNode, person: Peer): [hash: string, LedgerDocument][] {
+  const all = [...((driver.node.features['ledger'] as Ledger | null)?.documents ?? [])];
+  // A memo has no subscriber. Its subject is the account's id, an entry's hash or an invitation's nonce.
+  const subjects = new Set([ids.idOf(person)]);
+  for (const [hash, document] of all) {
+    if (subscriberOf(document) !== person) continue;
+    subjects.add(hash);
+    const voucher = document.subscription?.redemption?.voucher;
+    if (voucher !== undefined) subjects.add(voucher.nonce);
+  }
+  return all.filter(
+    ([hash, { reversal }]) =>
+      subjects.has(hash) || reversal?.entry.split(' ').some((word) => subjects.has(word)),
+  );
+}
