@@ -14,6 +14,7 @@ export type { ByteSource } from './base/byte-source.ts';
 export { openFileSource, spoolStream, type FileSource } from './base/file-source.ts';
 export type { PodOwner } from './client/pod-owner.ts';
 export type { OpenOptions } from './client/pod-reader.ts';
+export type { ListingOptions } from './client/pod-replicas.ts';
 export type {
   FileDetails,
   OpenPod,

@@ -57,8 +57,9 @@ export function hasExpired({ terms }: PodPolicy, nowMs: number): boolean {
 /** Throws GatewayRefused if the cluster has pod hosts, and none of them responds. */
 export async function listLibrary(owner: PodOwner, records: PodRecords): Promise<Library> {
   const silent = new Set<string>();
+  const erased: number[] = [];
   const known = await owner
-    .pods((host) => silent.add(host))
+    .pods({ onSilence: (host) => silent.add(host), onErased: (number) => erased.push(number) })
     .catch((error: unknown) => {
       if (!(error instanceof GatewayRefused) || error.code !== 'NO_POD_HOST') throw error;
       if (silent.size > 0) throw temporaryGap(LIST, `no answer from ${[...silent].join(', ')}`).error;
@@ -72,7 +73,7 @@ export async function listLibrary(owner: PodOwner, records: PodRecords): Promise
   const gaps = [...silent].map((host) =>
     temporaryGap(LIST, `${host} does not answer, and may have more files`),
   );
-  const listed = new Set(known.map(({ number }) => number));
+  const listed = new Set(known.map(({ number }) => number).concat(erased));
   for (const { name, number, policy, isBegun, goneWallUs } of records.pods) {
     if (listed.has(number) || !isBegun || goneWallUs > 0 || hasExpired(policy, owner.nowMs())) continue;
     const detail = 'no host here lists it; if it is in another cluster, use a gateway of that cluster';

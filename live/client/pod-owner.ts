@@ -51,7 +51,7 @@ import type {
 import { PodCalls } from './pod-calls.ts';
 import { PodReader, type OpenOptions } from './pod-reader.ts';
 import { upload, type UploadOptions } from './pod-upload.ts';
-import { PodReplicas } from './pod-replicas.ts';
+import { PodReplicas, type ListingOptions } from './pod-replicas.ts';
 import { sourceOf, type ByteSource } from '../base/byte-source.ts';
 
 export { GatewayRefused };
@@ -204,12 +204,9 @@ export class PodOwner {
     return this.places.of(this.calls.pathOf(number));
   }
 
-  /**
-   * Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no pod host responds.
-   * @param onSilence receives the name of each host that did not send its whole list
-   */
-  pods(onSilence?: (host: string) => void): Promise<KnownPod[]> {
-    return this.places.pods(this.calls.cipher, onSilence);
+  /** Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no pod host responds. */
+  pods(options: ListingOptions = {}): Promise<KnownPod[]> {
+    return this.places.pods(this.calls.cipher, options);
   }
 
   /**

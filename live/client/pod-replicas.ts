@@ -18,6 +18,13 @@ interface HostReply<T> {
   readonly told: T | null;
 }
 
+export interface ListingOptions {
+  /** Receives the name of each host that did not send its whole list. */
+  readonly onSilence?: (host: string) => void;
+  /** Receives each pod that a host reports as erased by operators. The owner has not signed that, so it is unverified. */
+  readonly onErased?: (number: number) => void;
+}
+
 export class PodReplicas {
   private readonly identity: Identity;
   private readonly ids: LiveIds;
@@ -72,7 +79,7 @@ export class PodReplicas {
   }
 
   /** Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no host responds. */
-  async pods(cipher: DetailsCipher, onSilence?: (host: string) => void): Promise<KnownPod[]> {
+  async pods(cipher: DetailsCipher, { onSilence, onErased }: ListingOptions): Promise<KnownPod[]> {
     const latest = new Map<number, NonNullable<PodListEntry['versions']>[number]>();
     const known = new Map<number, KnownPod>();
     const unlisted = new Set<number>();
@@ -86,6 +93,7 @@ export class PodReplicas {
       const entries = pages.flatMap(({ pods }) => pods);
       const checked = await Promise.all(entries.map((told) => this.readListedPod(told)));
       for (const [i, told] of entries.entries()) {
+        if (told.deletion === '') onErased?.(told.number);
         if (told.versions === undefined) unlisted.add(told.number);
         const pod = checked[i] ?? null;
         const other = pod === null ? undefined : known.get(pod.number);

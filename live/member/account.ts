@@ -20,6 +20,7 @@ import {
 } from './elements.ts';
 import { showOwnData } from './own-data.ts';
 import { DAY_US, eraseFiles, type Session } from './session.ts';
+import { describeOperators, describeTheft } from './standing.ts';
 import { saveRecoveryFile } from './welcome.ts';
 import { counted, formatDate } from './wording.ts';
 
@@ -49,6 +50,7 @@ export function showAccount(session: Session): HTMLElement {
       paragraph('It signs you in on another device. It does not contain your chats.'),
       loaded(describeStorage),
       action('Save recovery file', saveRecoveryFile),
+      fold('If your file or device is stolen', describeTheft),
     ),
     card(
       'API keys',
@@ -62,6 +64,7 @@ export function showAccount(session: Session): HTMLElement {
       note('Others need this ID to share a file with you. It is not secret.'),
     ),
     (ownData ??= showOwnData(session)),
+    card('What operators can do', describeOperators()),
     action('Sign out', () => signOut(identity.id), 'danger'),
   );
 }

@@ -10,6 +10,7 @@ import { showCommunity } from './community.ts';
 import { element, problem, screen } from './elements.ts';
 import { showPods } from './pods.ts';
 import { FOLDER, Session, STAGE } from './session.ts';
+import { showStanding } from './standing.ts';
 import { isTransferring } from './transfers.ts';
 import { showInvitation, showRecoveryStep, showSignIn } from './welcome.ts';
 
@@ -27,7 +28,7 @@ const TABS: Readonly<Record<string, (session: Session) => HTMLElement>> = {
   Account: showAccount,
 };
 
-function chooseScreen(): [content: HTMLElement, navigation?: HTMLElement] {
+function chooseScreen(): [content: HTMLElement, navigation?: HTMLElement, standing?: HTMLElement] {
   if (!isSecureContext)
     throw new Error('This page needs a secure address. Ask your operator for one that starts with https://.');
   const stage = localStorage.getItem(STAGE);
@@ -43,7 +44,8 @@ function chooseScreen(): [content: HTMLElement, navigation?: HTMLElement] {
   // Without this permission, the browser may erase the key to make room. The Account tab shows the result.
   if (session === undefined) void navigator.storage?.persist().catch(() => false);
   session ??= new Session(readIdentity(FOLDER));
-  return [TABS[current](session), element('nav', {}, ...links)];
+  const navigation = element('nav', {}, ...links);
+  return [TABS[current](session), navigation, showStanding(session, current === 'Chat' ? navigation : null)];
 }
 
 /** Removes any voucher from the address, and shows the next screen. */
@@ -56,8 +58,8 @@ function proceed(): void {
 function render(): void {
   if (files?.isConnected === true && !isTransferring()) files = undefined;
   try {
-    const [content, navigation = ''] = chooseScreen();
-    document.body.replaceChildren(navigation, element('main', {}, content));
+    const [content, navigation = '', standing = ''] = chooseScreen();
+    document.body.replaceChildren(navigation, element('main', {}, standing, content));
   } catch (error) {
     const isBlocked = error instanceof DOMException && error.name === 'SecurityError';
     const reason = isBlocked ? 'Allow this site to store data in your browser, then reload.' : error;

@@ -1,4 +1,5 @@
 /** The Files tab. Each uploaded file is one pod. */
+import { readStanding, type AccountStanding } from '../client/account-standing.ts';
 import type { PodDeletionState, PodOwner } from '../client/pod-owner.ts';
 import type { StoredFile } from '../client/pod-responses.ts';
 import {
@@ -24,6 +25,7 @@ import {
 import { listEntries, showEntries, type FileEntry } from './file-list.ts';
 import type { Session } from './session.ts';
 import { downloadVersions, sharedFileForm, showReaders, showSharing } from './sharing.ts';
+import { findSharingBan } from './standing.ts';
 import { transfer } from './transfers.ts';
 import { finishUpload, renameFile, replaceFile, uploadForm, type NamedPod } from './uploads.ts';
 import { describeRegion, formatDate, formatSize } from './wording.ts';
@@ -44,28 +46,45 @@ export function showPods(session: Session): HTMLElement {
 }
 
 async function listPods(session: Session): Promise<HTMLElement> {
-  const known = await session.owner.pods();
-  const living = listEntries(session, known);
+  const erased = new Set<number>();
+  const [known, standing] = await Promise.all([
+    session.owner.pods({ onErased: (number) => erased.add(number) }),
+    // The top of the page reports a failure.
+    readStanding(session.client.calls).catch(() => null),
+  ]);
+  for (const { number } of known) erased.delete(number);
+  const living = listEntries(session, known).filter(({ pod }) => !erased.has(pod.number));
   const deleted = known.filter(({ policy }) => policy === null).map(({ number }) => number);
   const { records } = session;
-  const showDeleted = (number: number): HTMLElement => {
-    const name = records.pods.find((pod) => pod.number === number)?.name ?? `pod-${number}`;
-    return fold(name, async (reload) => showCertificate(await remove(session, number), reload));
-  };
+  const nameOf = (number: number): string =>
+    records.pods.find((pod) => pod.number === number)?.name ?? `pod-${number}`;
+  const showDeleted = (number: number): HTMLElement =>
+    fold(nameOf(number), async (reload) => showCertificate(await remove(session, number), reload));
   return stack(
     living.length === 0 && paragraph('You have no files here.'),
-    showEntries(living, (entry) => showPod(session, entry)),
+    showEntries(living, (entry) => showPod(session, entry, standing)),
+    erased.size > 0 &&
+      card(
+        'Erased by operators',
+        paged([...erased], (number) => paragraph(nameOf(number))),
+      ),
     deleted.length > 0 && card('Deleted files', paged(deleted, showDeleted)),
   );
 }
 
 /** @param result the outcome of the write that led to this card */
-function showPod(session: Session, entry: FileEntry, result: Child = false): HTMLElement {
+function showPod(
+  session: Session,
+  entry: FileEntry,
+  standing: AccountStanding | null,
+  result: Child = false,
+): HTMLElement {
   const { owner } = session;
   const { file, contents } = entry.listed;
   const pod = { ...entry.pod, name: file?.name ?? entry.pod.name, folder: file?.folder ?? '' };
   const { name, number } = pod;
   const isUnnamed = name === `pod-${number}`;
+  const ban = findSharingBan(standing, number);
   const erase = async (): Promise<void> => {
     if (!confirm(`Delete ${name} everywhere? This cannot be undone.`)) return;
     let first: PodDeletionState | null = await remove(session, number);
@@ -82,7 +101,7 @@ function showPod(session: Session, entry: FileEntry, result: Child = false): HTM
     const stored = found && found.versions[0]?.file;
     if (!stored) return told;
     entry.listed = { file: stored };
-    box.replaceWith(showPod(session, entry, told));
+    box.replaceWith(showPod(session, entry, standing, told));
     return false;
   };
   const finish = (chosen: File, show: Show): Promise<Child> =>
@@ -102,6 +121,7 @@ function showPod(session: Session, entry: FileEntry, result: Child = false): HTM
           isUnnamed && note('This file was stored without a name. You can name it under “More”.'),
           pod.folder !== '' && note(`In ${pod.folder}`),
           file !== undefined && note(describeFile(file)),
+          standing?.blocks.some((block) => block.number === number) === true && problem(ban),
           result,
           action('Download', async (show) => downloadVersions(name, await owner.open(number), show)),
           element(
@@ -109,7 +129,7 @@ function showPod(session: Session, entry: FileEntry, result: Child = false): HTM
             {},
             fold('Where it is', () => showPlaces(owner, number)),
             fold('Who used it', () => showReaders(owner, number)),
-            fold('Sharing', () => showSharing(owner, pod)),
+            fold('Sharing', () => showSharing(owner, pod, ban)),
             fold('More', () =>
               stack(...listTools(session, pod, onWritten), action('Delete', erase, 'danger')),
             ),

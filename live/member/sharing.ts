@@ -57,7 +57,8 @@ export async function showReaders(owner: PodOwner, number: number): Promise<Chil
   );
 }
 
-export function showSharing(owner: PodOwner, pod: RecordedPod): Child {
+/** @param ban the reason why no new consent can be given. Withdrawals remain possible. */
+export function showSharing(owner: PodOwner, pod: RecordedPod, ban: string | null): Child {
   const { number } = pod;
   const consents = loaded(async (reload) => {
     const { book } = await owner.say(number, {});
@@ -106,7 +107,7 @@ export function showSharing(owner: PodOwner, pod: RecordedPod): Child {
   };
   const fields = [field('Their member ID', reader), field('Purpose', purpose), field('Valid for', days)];
   return stack(
-    action('Give consent', grant, 'primary', ...fields),
+    ban === null ? action('Give consent', grant, 'primary', ...fields) : note(ban),
     consents,
     action('Stop all sharing', withdrawAll, 'danger'),
   );

@@ -9,6 +9,7 @@ import {
   card,
   download,
   fileAction,
+  fold,
   loaded,
   note,
   paragraph,
@@ -17,6 +18,7 @@ import {
   type Child,
 } from './elements.ts';
 import { eraseFiles, FOLDER, Session, STAGE } from './session.ts';
+import { describeOperators } from './standing.ts';
 import { counted, formatDate } from './wording.ts';
 
 /** More than the largest recovery file, so that a video chosen by mistake is not read whole. */
@@ -34,7 +36,9 @@ export function showInvitation(voucher: string, isSignedIn: boolean, proceed: ()
       'You are already signed in',
       paragraph('If this invitation is for someone else, they should open it in their own browser.'),
       action('Go to my account', proceed, 'primary'),
-      note('If your account is closed, ask your operator to reopen it.'),
+      note(
+        'To replace your account, e.g. because its key was stolen, sign out under Account and open this link again. Your operator can then move your name and credit, but not your files.',
+      ),
     );
   const load = async (): Promise<HTMLElement> => {
     const identity = hasIdentity(FOLDER) ? readIdentity(FOLDER) : ephemeralIdentity();
@@ -51,6 +55,7 @@ export function showInvitation(voucher: string, isSignedIn: boolean, proceed: ()
         prepaidTokens > 0 &&
         paragraph(`Your monthly fee includes ${counted(prepaidTokens, 'token')}.`),
       paragraph('You need no password or email address. This browser creates a private key for you.'),
+      fold('What operators can do', describeOperators),
       action('Create my account', join, 'primary'),
       note('This link works once, so use it on your own device.'),
     );
@@ -71,6 +76,8 @@ function signInCard(proceed: () => void): HTMLElement {
     const bytes = new Uint8Array(await file.slice(0, MAX_RECOVERY_BYTES).arrayBuffer());
     const recovery = readRecoveryFile(bytes, file.name);
     await new Session(recovery.identity).client.readAccount('/v1/account').catch((error: unknown) => {
+      // A locked member signs in to read the reason and any notice.
+      if (error instanceof GatewayRefused && error.code === 'ACCOUNT_LOCKED') return;
       if (!(error instanceof GatewayRefused) || !['NOT_ADMITTED', 'ELSEWHERE'].includes(error.code))
         throw error;
       throw new Error(`This account was not found here. The file was saved at ${recovery.gateway}/member/.`);

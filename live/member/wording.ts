@@ -7,7 +7,11 @@ const REFUSALS: Readonly<Record<string, string>> = {
     'This invitation has already been used. If you used it, sign in with your recovery file. Otherwise, ask for a new invitation.',
   VOUCHER_EXPIRED: 'This invitation has expired. Ask the person who invited you for a new one.',
   VOUCHER_WITHDRAWN: 'This invitation has been withdrawn. Ask the person who invited you for a new one.',
-  ACCOUNT_CLOSED: 'Your account is closed. Ask your operator to reopen it.',
+  ACCOUNT_CLOSED:
+    'This browser has the key of a closed account. To join with a new key, open the invitation in another browser.',
+  ACCOUNT_LOCKED: 'This is not available while your account is locked. The Account tab shows the reason.',
+  'closed-account': 'A closed account cannot store new files.',
+  'sharing-suspended': 'The sharing of this file is suspended. Ask its owner.',
   VOUCHER_INVALID:
     'This invitation is not valid here. Check that you opened the whole link, or ask for a new one.',
   HAS_ACCOUNT: 'You already have an account, so the invitation was not used.',
@@ -34,6 +38,9 @@ const REFUSALS: Readonly<Record<string, string>> = {
 
 export function describeError(error: unknown): string {
   if (error instanceof GatewayRefused && error.code === 'INCOMPLETE') return error.message;
+  // The gateway advises renewing the account, which would readmit the thief of a key.
+  if (error instanceof GatewayRefused && error.code === 'NOT_ADMITTED' && error.reason === null)
+    return 'This needs an open account. If your account has ended, you can still download your data.';
   if (error instanceof GatewayRefused)
     return (
       REFUSALS[error.reason?.code ?? ''] ?? REFUSALS[error.code] ?? `That did not work: ${error.message}.`

@@ -436,7 +436,7 @@ describe('the member page @browser', function () {
     await visit(bo, 'Chat');
     await eventually('the end of the account', async () => {
       await bo.reload();
-      await bo.getByText('Your account has ended').waitFor({ timeout: 5_000 });
+      await bo.getByText('Your account is closed').waitFor({ timeout: 5_000 });
     });
     await seeOnBill(bo, 'Verified.');
     await visit(bo, 'Files');

@@ -2,12 +2,12 @@
 import type { Express } from 'express';
 import { ledgerDocumentShape, type LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import { subscriberOf } from '../../../core/economy/ledger/records.ts';
-import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { toJson } from '../../base/json-shape.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import type { Authenticator } from '../access/authenticator.ts';
 import { awaitCatchUp, describeGap } from './billing-gap.ts';
+import { shownDocumentsOf } from './cleared-names.ts';
 
 export function routeOwnEntries(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/account/entries', async (request, response) => {
@@ -23,8 +23,9 @@ export function routeOwnEntries(app: Express, live: LiveNode, authenticator: Aut
 }
 
 function findEntries({ driver, ids }: LiveNode, person: Peer): [hash: string, LedgerDocument][] {
-  const all = [...((driver.node.features['ledger'] as Ledger | null)?.documents ?? [])];
+  const all = [...shownDocumentsOf(driver.node)];
   // A memo has no subscriber. Its subject is the account's id, an entry's hash or an invitation's nonce.
+  // A transfer of credit names its recipient in the same way.
   const subjects = new Set([ids.idOf(person)]);
   for (const [hash, document] of all) {
     if (subscriberOf(document) !== person) continue;

@@ -58,6 +58,7 @@ describe("a member's own data on the command line", function () {
       ...asAnn,
     );
     await eventually('a read', () => must('pod', 'read', grant.out.trim(), '--out', at('read'), ...asBo));
+    await must('pod', 'unshare', 'held', ...asAnn);
     await eventually('a key', () => must('key', 'create', 'laptop', ...asAnn));
     await eventually('an answer', () => must('ask', 'Hello', '--model', 'a/embed', ...asAnn));
     await ledger('subscribe', 'Ann', '--end');
@@ -92,7 +93,7 @@ describe("a member's own data on the command line", function () {
       'second',
     ]);
     expect(held['policy'].terms.policy.retention.legalHold).to.equal(true);
-    expect(held['consent'].patterns[0].terms.purpose).to.equal('audit');
+    expect(held['consent'].withdrawals).to.have.length(1);
     expect(held['receipts'][0].purpose).to.equal('audit');
     expect(readdirSync(at('copy/files/Photos'))).to.have.length(COUNT);
   });
@@ -119,7 +120,7 @@ describe("a member's own data on the command line", function () {
     const { code, said } = await cli('pod', 'delete-all', ...asAnn).finally(
       () => (process.stdin.isTTY = isTTY),
     );
-    expect(code).to.equal(2);
+    expect(code).to.equal(64);
     expect(said).to.contain('add --yes');
   });
 
