@@ -42,7 +42,6 @@ import { maxDeadlineMsOf } from './inference/answers.ts';
 import { routeAsk } from './inference/ask-http.ts';
 import { routeSettlements } from './economy/settlements-http.ts';
 import { routeTrust } from './cluster/trust-http.ts';
-import { routeOwnEntries } from './economy/own-entries.ts';
 import { routeVouchers } from './economy/vouchers-http.ts';
 
 const BODY_LIMIT = '512kb';
@@ -109,7 +108,6 @@ export function createHttp(
     routeAsk(app, live, { user, keys, metrics, authenticator, readBody: readJson });
     routeMessages(app, live, user, readJson);
     routeAccounts(app, live, authenticator, bookkeeper);
-    routeOwnEntries(app, live, authenticator);
     routeVouchers(app, live, user, readJson);
   }
   if (user !== null && visitors !== null) {

@@ -120,7 +120,9 @@ describe('the member page with many files @browser', function () {
   it('marks a download of all data as incomplete if parts fail', async () => {
     await must('ledger', 'subscribe', 'Ann', '--end', ...asOperator);
     await visit(page, 'Account');
-    await page.route(/\/(contents|keys)\?/, (route) => route.fulfill({ status: 502, body: 'Bad gateway' }));
+    await page.route(/\/(contents|keys)\?/, (route) =>
+      route.fulfill({ status: 503, json: { code: 'NO_CAPABLE_NODE', detail: 'no host answers' } }),
+    );
     const files = unzipSync(readFileSync(await download(page, 'Download all my data')));
     await see(page, 'The download is incomplete');
     expect(Buffer.from(files['README.txt']).toString()).to.match(

@@ -67,6 +67,17 @@ describe("operators' measures on the member page @browser", function () {
     expect(await page.innerText('body')).not.to.match(/blocked|erasure/);
   });
 
+  it('include an erased file, which does not look like an unfinished upload', async () => {
+    // A real erasure takes 30 days, so the host's list is edited to report one.
+    await page.route(/\/v1\/pods\/\w+\?from/, async (route) => {
+      const [{ number }] = (await (await route.fetch()).json()).pods;
+      await route.fulfill({ json: { pods: [{ number, policy: null, deletion: '', versions: [] }] } });
+    });
+    await page.reload();
+    await see(page, /You have no files here.*Erased by operators.*song\.mp3/);
+    await page.unrouteAll();
+  });
+
   it("leave a closed account's download, which has the reasons but no cleared name", async () => {
     await visit(page, 'Account');
     const id = await page.getByLabel('Your member ID').inputValue();

@@ -33,6 +33,7 @@ import { findLines, itemise } from './itemised-bills.ts';
 import { readMeasure } from '../../../core/economy/ledger/measures.ts';
 import { shownDocumentsOf, shownSubscription } from './cleared-names.ts';
 import { routeStanding } from './standing-http.ts';
+import { routeOwnEntries } from './own-entries.ts';
 
 /** With `?from=`, a response of `/v1/receipts` has at most this many receipts, unless they all belong to one month. */
 const PAGE_RECEIPTS = 20_000;
@@ -46,6 +47,7 @@ export function routeAccounts(
 ): void {
   const answers = new AccountAnswers(live);
   routeStanding(app, live, authenticator);
+  routeOwnEntries(app, live, authenticator);
   app.get('/v1/ledger', async (request, response) => {
     const visit = isSigned(request.get('Authorization'))
       ? authenticator.admitPerson(request, response)
