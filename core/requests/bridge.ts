@@ -255,7 +255,9 @@ export function onOffered(step: Step, bridge: Bridge, envelope: Envelope<typeof 
   offers.set(envelope.from, { models: [...envelope.body.models], heardUs: monoUs });
   for (const [index, { heardUs }] of offers)
     if (monoUs - heardUs > 1.5 * step.node.config.parameters.offersUs) offers.delete(index);
-  const models = [...new Set([...offers.values()].flatMap((one) => one.models))].sort().slice(0, MAX_MODELS);
+  const models = [...new Set([...offers.values()].flatMap((one) => one.models))]
+    .sort((left, right) => (left < right ? -1 : 1))
+    .slice(0, MAX_MODELS);
   const withheld = step.node.config.decided?.withheldModels ?? [];
   const offered = models.filter((model) => !withheld.includes(model));
   setOffers(step, bridge, offered);

@@ -157,8 +157,11 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   const longRequests = profile.isLong ? drawLongRequests(varied, window, seed, schedule) : {};
 
   const queues = isQuiet ? addShortQueues(varied, draft) : {};
-  if (uses(profile, 'requests', 'membership', 'pods', 'models'))
-    for (const fault of drawHomeNetwork(varied, window, seed)) schedule.add({ faults: [fault] });
+  const homeFaults = uses(profile, 'requests', 'membership', 'pods', 'models')
+    ? drawHomeNetwork(varied, window, seed).filter((fault) => schedule.add({ faults: [fault] }))
+    : [];
+  // Answers are due despite missing paths only while nothing else disturbs the cluster.
+  const staysSettled = isQuiet && homeFaults.length > 0;
 
   const most = Math.min(
     window.most,
@@ -168,8 +171,10 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   const orders = Math.min(window.orders ?? 0, (bounds.orders ?? Infinity) - schedule.orders.length);
   const omitted = ORDERS_OF.flatMap(([of, kinds]) => (uses(profile, of) ? [] : kinds));
   const random = drawIndependent(varied, { ...window, most, orders }, seed, omitted);
-  schedule.add({ orders: random.orders });
-  for (const fault of random.faults) schedule.add({ faults: [fault] });
+  if (!staysSettled) {
+    schedule.add({ orders: random.orders });
+    for (const fault of random.faults) schedule.add({ faults: [fault] });
+  }
   schedule.add({ orders: releases.orders });
   if (!isQuiet) schedule.add({ faults: releases.faults });
 
@@ -182,7 +187,7 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   const planned = isQuiet ? { faults: [], malice: [] } : drawPlannedFaults(scenario, seed);
   // A scenario file cannot express faults that start after the end of the run.
   schedule.add({ faults: planned.faults.filter(({ atUs }) => atUs < setup.durationUs) });
-  if (uses(profile, 'membership')) addMembershipEpisodes(varied, draft);
+  if (uses(profile, 'membership') && !staysSettled) addMembershipEpisodes(varied, draft);
 
   const scripted = [scripts.malice ?? [], planned.malice].find(({ length }) => length > 0);
   const governed = { ...voters, ...withVotingBodies(voters, voting.deciding ?? {}) };

@@ -1,4 +1,3 @@
-import { MAX_MODELS } from '../../../core/schema/manifest.ts';
 import type { Exports, PeeringNews, Session } from '../../../core/schema/border-bodies.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Agreement } from '../../../core/peering/agreements.ts';
@@ -10,6 +9,9 @@ import { ALWAYS } from '../fault-model/limits.ts';
 import { acceptsFrom, READY } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
+
+/** The length limit of an export list. */
+const MAX_MODELS = 64;
 
 /** Checks that bridges apply and pass on changes to peerings and export lists (R5.2-4). */
 export class PeeringUpdatesCheck extends InternalCheck {

@@ -1,4 +1,3 @@
-import { PROBED_INDIRECTLY, PROBED_NO_REPLY } from '../../../core/membership/probe-results.ts';
 import { RUN, type Candidate } from '../../../core/schema/kinds.ts';
 import type { RoutingPure } from '../../../core/requests/router.ts';
 import type { Search, Searcher } from '../../../core/requests/search-state.ts';
@@ -10,6 +9,8 @@ import { InternalCheck, labelOf, type Sent } from '../support/invariant.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 import { NO_ACCOUNT } from '../support/constants.ts';
 
+/** The probe results for an indirect reply and for none. */
+const FAILED_PROBES = [3, 4];
 /** The half-life of a reported queue length. */
 const HALF_LIFE_US = 10_000_000;
 /** The most that one job in flight adds to a router's cost of a large node, as a share of the service time. */
@@ -110,7 +111,7 @@ function findFault(
 /** A router may avoid a node that did not answer its last direct probe (R3-8). */
 function hasMissedProbe({ node: { membership } }: Machine, peer: number): boolean {
   const row = membership?.table.find(peer) ?? -1;
-  return row >= 0 && [PROBED_INDIRECTLY, PROBED_NO_REPLY].includes(membership!.table.probedAt(row));
+  return row >= 0 && FAILED_PROBES.includes(membership!.table.probedAt(row));
 }
 
 function boundsOf(

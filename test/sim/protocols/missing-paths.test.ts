@@ -10,7 +10,7 @@ import type { Watcher } from '../../../sim/world/world.ts';
 import { loadWithBundled } from '../support/overflow-scenario.ts';
 
 const INDEXES = ['index-1', 'index-2', 'index-3'];
-const HELPERS = ['helper-1', 'helper-2', 'helper-3'];
+const HELPERS = ['helper-1', 'helper-2', 'helper-3', 'helper-4', 'helper-5'];
 const NODES = ['gateway-1', ...INDEXES, ...HELPERS];
 const PAIRS = NODES.flatMap((left, i) => NODES.slice(i + 1).map((right) => [left, right]));
 
@@ -19,7 +19,7 @@ function homeScenario(missing: readonly string[][], seed = 1, duration = '70s') 
   return loadWithBundled(`
 seed: ${seed}
 duration: ${duration}
-clusters: { town: { region: eu/fr, nodes: { gateway: 1, index: 3, helper: { count: 3, slots: 16 } } } }
+clusters: { town: { region: eu/fr, nodes: { gateway: 1, index: 3, helper: { count: 5, slots: 16 } } } }
 demands: { short: { gaps: [50%, 150%], contextTokens: [10, 10], generatedTokens: [5, 5] } }
 users:
   - { in: town, people: 8, rate: 4/s, from: 40s, until: 55s, deadline: 10s, demand: short, asks: [{ model: lifeos/memory-retriever-v1 }] }
@@ -40,6 +40,7 @@ describe('a cluster with lasting missing paths', () => {
       .tuple(fc.constantFrom(...INDEXES), fc.constantFrom(...HELPERS))
       .map((kept) => PAIRS.filter((pair) => !pair.every((one) => ['gateway-1', ...kept].includes(one))))
       .chain((optional) => fc.shuffledSubarray(optional, { minLength: 4 }));
+    const beyondRetries = HELPERS.slice(1).map((helper) => ['gateway-1', helper]);
     fc.assert(
       fc.property(layouts, fc.integer({ min: 1, max: 1_000 }), (missing, seed) => {
         const run = simulate(homeScenario(missing, seed));
@@ -48,7 +49,7 @@ describe('a cluster with lasting missing paths', () => {
         expect(requests.map(({ code }) => code).filter((code) => code !== OK)).to.deep.equal([]);
         expect(run.verdict().reasons).to.deep.equal([]);
       }),
-      { seed: 1, numRuns: 25, endOnFailure: true },
+      { seed: 1, numRuns: 25, examples: [[beyondRetries, 1]], endOnFailure: true },
     );
   });
 
