@@ -63,7 +63,7 @@ export function findLayout(table: CsvTable, options: ColumnOptions, banks: reado
   if (table.columns.some((name) => parseDay(name) !== null))
     throw new DataError(
       table.headerLine,
-      'this row has a date, so it is not a header; add a first line that names the columns',
+      'this row has a date, so it is not a header; add a header, or identify it with --date-column and --amount-column',
     );
   const columns = listColumns(table);
   const key = layoutKey(columns.map(({ label }) => label));
@@ -73,7 +73,7 @@ export function findLayout(table: CsvTable, options: ColumnOptions, banks: reado
     columns.find((column) => nameKey(column.label) === nameKey(label))!.role = role;
   assignByOptions(table, columns, options);
   checkRoles(table, columns);
-  return { columns, rule, doubt: rule === undefined ? findDoubt(columns, options) : '' };
+  return { columns, rule, doubt: rule === undefined ? findDoubt(columns, options, banks) : '' };
 }
 
 function knownNames(role: Role): string[] {
@@ -183,9 +183,14 @@ function checkRoles({ headerLine }: CsvTable, columns: readonly Column[]): void 
     );
 }
 
-function findDoubt(columns: readonly Column[], options: ColumnOptions): string {
+function findDoubt(columns: readonly Column[], options: ColumnOptions, banks: readonly BankRule[]): string {
   if (columns.some(({ role, values }) => role === null && values.length > 0))
     return 'A column that is not read may hold the direction, the status or the real payer.';
+  const name = columns.find(({ role }) => role === 'name');
+  const isOverruled = ({ columns: saved }: BankRule): boolean =>
+    name !== undefined && saved[name.label] === 'ignore' && columns.every(({ label }) => label in saved);
+  if (options.nameColumn === undefined && banks.some(isOverruled))
+    return `The rule for a file with more columns says that ${quoted(name!.label)} is not the payer.`;
   const amount = columns.find(({ role }) => role === 'amount')!;
   const unit = unitOf(amount.label);
   if (options.amountColumn === undefined && unit !== '' && currencyNamed(unit) === '')
@@ -193,7 +198,7 @@ function findDoubt(columns: readonly Column[], options: ColumnOptions): string {
   const hasDirection =
     columns.some(({ role }) => role === 'direction' || role === 'debit') ||
     amount.values.some((cell) => cell.startsWith('-'));
-  const isPayee = columns.some(({ role, label }) => role === 'name' && nameKey(label) === 'payee');
+  const isPayee = nameKey(name?.label ?? '') === 'payee';
   return isPayee && !hasDirection && options.nameColumn === undefined
     ? 'The file names payees and has no direction, so it may list money that you paid.'
     : '';

@@ -59,7 +59,7 @@ export function createMarkerReader(
   return (cells) => {
     const doubts: string[] = [];
     for (const [i, { role, label }] of columns.entries()) {
-      const cell = cells[i];
+      const cell = cells[i].normalize('NFKC');
       if (includes(stated[good], cell)) continue;
       if (role === kind) {
         if (isBad(cell)) return { isExcluded: true, doubts: [] };

@@ -30,7 +30,7 @@ const listOf = <T extends z.ZodType>(item: T) =>
   z.preprocess((value) => value || [], z.array(item)).optional();
 
 const bankSchema = z.strictObject({
-  columns: z.record(z.string(), z.enum(ROLES)),
+  columns: z.record(z.string(), z.enum(ROLES, `expected one of ${ROLES.join(', ')}`)),
   incoming: listOf(z.string()),
   outgoing: listOf(z.string()),
   completed: listOf(z.string()),

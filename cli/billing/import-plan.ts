@@ -318,5 +318,5 @@ function describeReturn(origin: Entry | PlannedPayment | undefined): string {
   const payment = `the payment of ${formatDay(origin.wallUs)}`;
   return origin.isReversed
     ? `may return ${payment}, which is already reversed`
-    : `to undo ${payment}: watershed ledger reverse ${entryId(origin.name)}`;
+    : `if it returns ${payment}, or was imported as that payment: watershed ledger reverse ${entryId(origin.name)}`;
 }

@@ -44,7 +44,7 @@ describe('a bank statement that 0.4.0 imported', function () {
       .and.contain('Entered 0 new');
     const rules = '--name-column Party --direction-column D/K --incoming K --confirm-columns --remember 4';
     expect((await CURRENT.run(`${command} ${rules}`, shell)).said)
-      .to.match(/line 6 .* may repeat .* line 7 .* to undo the payment/)
+      .to.match(/line 6 .* may repeat .* line 7 .* imported as that payment/)
       .and.contain('Entered 0 new');
   });
 });

@@ -84,6 +84,8 @@ describe('the bank import', function () {
     expect(await enter('--name-column 4 --confirm-columns --skip 3', { added: 1 })).to.contain(
       '(Uma Patel) from "PATEL UMA"',
     );
+    write('Date;Nom;Montant', 'WEBER MARIA;41');
+    await expectFlagged('is not the payer');
   });
 
   it('flags a grant whose text names a member, until its payer is remembered as a stranger', async () => {
