@@ -215,10 +215,15 @@ function createDuplicateFinder(
     if (isImported(entry)) append(imported, `${entry.wallUs} ${entry.micros}`, entry);
     else if (!entry.isReversed) append(manual, `${entry.subscriber} ${entry.micros}`, entry);
   }
+  const nameless = [...books.names.keys()].filter(
+    (peer) => books.names.get(peer) === '' && isClosed(books, peer),
+  );
   return (row) => {
-    const former = row.candidates
-      .flatMap((peer) => matcher.findNamesakes(peer))
-      .filter((peer) => isClosed(books, peer));
+    // `ledger replace` clears the old account's name, so a recent account may continue any closed one without a name.
+    const former = row.candidates.flatMap((peer) => [
+      ...matcher.findNamesakes(peer).filter((namesake) => isClosed(books, namesake)),
+      ...(openedAtUs(books, peer) > row.wallUs - MANUAL_AFTER_US ? nameless : []),
+    ]);
     const typed = [...row.candidates, ...former]
       .flatMap((peer) => manual.get(`${peer} ${row.micros}`) ?? [])
       .find((entry) => isNear(entry.wallUs, row.wallUs));
@@ -300,15 +305,33 @@ function planOutgoing(
   const findOrigin = createOriginFinder([...entries, ...unentered], (one) =>
     'line' in one ? one.candidates : [one.subscriber],
   );
+  const findRefund = createRefundFinder(books);
   return outgoing.map((row) => {
     const candidates = matcher.findPayees(row);
     if (candidates.length === 0) return { ...row, state: 'ignored', reasons: ['outgoing'] };
     const reasons = [
       `outgoing, and matches ${describeAccounts(books, candidates)}`,
-      describeReturn(findOrigin(row, candidates)),
+      findRefund(row, candidates) ?? describeReturn(findOrigin(row, candidates)),
     ];
     return { ...row, state: 'flagged', reasons };
   });
+}
+
+/** Returns a function that describes the refund which an outgoing row may pay out. A reversal would debit it twice. */
+function createRefundFinder({
+  ledger,
+}: Books): (row: BankTransfer, accounts: readonly Peer[]) => string | undefined {
+  const paidOut = (ledger.records!.refunds ?? []).filter(({ to }) => to === null);
+  return (row, accounts) => {
+    const refund = paidOut.findLast(
+      ({ from, micros, wallUs }) =>
+        accounts.includes(from) && micros === -row.micros && Math.abs(wallUs - row.wallUs) <= MANUAL_AFTER_US,
+    );
+    return (
+      refund &&
+      `equals the refund ${entryId(refund.name)} of ${formatDay(refund.wallUs)}; if it is that refund, skip the row`
+    );
+  };
 }
 
 function describeReturn(origin: Entry | PlannedPayment | undefined): string {

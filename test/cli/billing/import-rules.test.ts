@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { RulesFile } from '../../../cli/billing/bank-rules.ts';
 import { ephemeralIdentity } from '../../../live/base/identity.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
-import { makeFolder, pilotNode, pilotOf, removeFolder } from '../../live/support/pilot.ts';
+import { makeFolder, pilotNode, pilotOf, removeFolder, until } from '../../live/support/pilot.ts';
 import { runCommandLine } from '../../live/support/terminal.ts';
 
 const TODAY = new Date().toISOString().slice(0, 10);
@@ -56,6 +56,7 @@ describe('the bank import', function () {
     await type('ledger tariff --fixed 3.50EUR');
     await open('Maria Weber');
     await open('Uma Patel');
+    await until(async () => (await runCommandLine('ledger accounts --dir ~', folder)).code === 0, 60_000);
   });
   afterEach(() => rmSync(rules, { force: true }));
   after(async () => {
@@ -154,6 +155,28 @@ describe('the bank import', function () {
     expect(await enter('', { added: 0 })).to.contain('Already imported');
     write(PLAIN, 'Bo Berg;14', 'Bo Berg;12', 'Bo Berg;15');
     expect(await enter(`--assign 2=${next} --remember 2`, { added: 1, code: 1 })).to.contain(`14.00 ${next}`);
+  });
+
+  it('credits a replaced account nothing, and its successor only new payments', async () => {
+    const old = await open('Kim Roth');
+    const { id } = ephemeralIdentity();
+    write(PLAIN, 'Kim Roth;20');
+    await enter('', { added: 1 });
+    await type(`ledger pay ${old} 21EUR`);
+    await type(`ledger replace ${old} ${id}`);
+    write(PLAIN, 'Kim Roth;20', 'Kim Roth;21', `Kim Roth;22;${old}`, 'Kim Roth;23');
+    expect(await enter('', { added: 1, code: 1 })).to.contain(`23.00 ${id.slice(0, 8)}`);
+  });
+
+  it('suggests no reversal for a refund that the ledger has', async () => {
+    const id = await open('Eva Lind');
+    write(PLAIN, 'Eva Lind;24', 'Eva Lind;24');
+    await enter('', { added: 2 });
+    await type(`ledger refund ${id} 24EUR`);
+    write(PLAIN, 'Eva Lind;-24');
+    expect(await run(''))
+      .to.contain('equals the refund')
+      .and.not.contain('ledger reverse');
   });
 
   it('keeps comments and unusual values in a private rules file', () => {
