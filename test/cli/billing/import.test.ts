@@ -94,9 +94,9 @@ describe('a bank statement', () => {
   it('is refused without a header, with a second table, or with options that cannot apply', () => {
     const row = '2026-03-02,Ann,5\n';
     const csv = `Date,Name,Amount\n${row}`;
-    expect(() => read(row + row, { dateColumn: '1', nameColumn: '2', amountColumn: '3' })).to.throw(
-      'not a header',
-    );
+    expect(() =>
+      read(`${row}2026-03-03,Bo,6`, { dateColumn: '1', nameColumn: '2', amountColumn: '3' }),
+    ).to.throw('not a header');
     expect(() => read(`${csv}Date,Payee,Paid\n${row}`)).to.throw('other columns');
     expect(() => read(csv, { incoming: ['K'] })).to.throw('--direction-column');
     expect(() => read(csv, { nameColumn: '2', ignoreColumn: 'Name' })).to.throw('keep one');
