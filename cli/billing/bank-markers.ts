@@ -16,7 +16,7 @@ const WORDS = {
 };
 
 /** The values whose meaning the treasurer has stated. */
-export type MarkerValues = { [Meaning in keyof typeof WORDS]?: string[] | undefined };
+type MarkerValues = { [Meaning in keyof typeof WORDS]?: string[] | undefined };
 
 interface Marker {
   /** True if the row is outgoing, or not completed. */
