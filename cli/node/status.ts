@@ -7,6 +7,7 @@ import { formatBytes } from '../federation/models/progress.ts';
 import { splitRemedy } from '../governance/warning-text.ts';
 import { counted, escapeControls, formatNumber, printError, printLine, wrap } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
+import { printCapacity } from './capacity-status.ts';
 import { printGovernance } from './governance-status.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { listNames } from '../../live/ops/problem.ts';
@@ -88,6 +89,7 @@ function print(found: NodeStatus): void {
   if (found.routes.length > 0) console.log("\nMembers' requests:");
   for (const route of found.routes)
     printLine(`  ${escapeControls(`${route.model}: ${describeRoute(route)}`)}`);
+  if (found.capacity !== null) printCapacity(found.capacity);
   if (found.pods !== null) printPods(found.pods);
   if (expiries.length > 0) console.log('\nExpiry dates:');
   for (const expiry of expiries) {

@@ -38,12 +38,10 @@ export function assertLoad({ compute, config, affiliation }: Node, load: Load): 
   );
 }
 
-/** Returns true if two queued jobs are in the right order: by priority, then by arrival (R2-5). */
+/** Returns true if two jobs are stored in the right order: running jobs first, then by priority, then by arrival (R2-5). */
 function isBefore(one: Job, next: Job): boolean {
   const rank = one.priority ?? PAID;
   const nextRank = next.priority ?? PAID;
-  // A started job may be out of order: it passed a job that waits for pods, or began before a higher-priority job came.
-  if (rank !== nextRank)
-    return one.isStarted || (next.isStarted ? next.number < one.number : rank < nextRank);
-  return one.number < next.number && (one.isStarted || !next.isStarted);
+  if (one.isStarted || next.isStarted) return one.isStarted;
+  return rank === nextRank ? one.number < next.number : rank < nextRank;
 }

@@ -49,8 +49,6 @@ import {
   isSameJob,
   jobShape,
   MIN_JOB_RETRY_US,
-  lastQueuedIndex,
-  mayEvict,
   queuePositionFor,
   sendRefusal,
   STOP_AND_DISCARD,
@@ -68,16 +66,20 @@ import { runIdOf } from './job-pieces.ts';
 import { findUpstreamFault, regionOfModel } from './upstreams.ts';
 import { createFetches, applyPodReply } from './pod-context.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
-import { isRateLimited, minTrustOf, isPermitted, servingOperation } from '../trust/permissions.ts';
+import { minTrustOf, isPermitted, servingOperation } from '../trust/permissions.ts';
 import { freeCapacity, wouldMissDeadline } from './queue-limits.ts';
 import { serviceTimesShape, typicalJobUs } from './service-times.ts';
 import { countRunning, timeJob } from './load.ts';
 import { countTrialJob, isTrialJob, nextTrialJob, startTrialJob } from './trial-jobs.ts';
 import { because, type Reason } from '../wording/reason.ts';
+import { orderOf } from '../schema/priority.ts';
+import { exceedsPromptShare, type Claim } from '../schema/shares.ts';
+import { endTurn, findJobToShed, nextTurn } from './fair-queue.ts';
+import { isLimitedHere, nextArrivalUs, rateLimitDelayUs } from './rate-limit.ts';
 import { startJobs, TOO_SLOW } from './scheduling.ts';
 
 /**
- * A compute node. It runs up to `slots` inference jobs at once, by priority and then in arrival order.
+ * A compute node. It runs up to `slots` inference jobs at once, by priority and then by fair share (`fair-queue.ts`).
  *
  * This file admits and completes jobs (`jobs.ts`). `scheduling.ts` starts a job once `pod-context.ts` has its pods.
  * While it runs, `job-pieces.ts` streams its output, and `consent-watch.ts` and `stopping.ts` can end it early.
@@ -85,7 +87,7 @@ import { startJobs, TOO_SLOW } from './scheduling.ts';
  * `trial-jobs.ts` tests a new model version that gets too few requests.
  */
 export const computeShape = record({
-  /** The running and queued jobs in service order. */
+  /** The running jobs in starting order, and then the queued jobs by priority and arrival. */
   jobs: list(jobShape, 4_096),
   nextJob: integer,
   running: integer,
@@ -152,10 +154,11 @@ export function onRun(
     reply(step, envelope, ANSWER, known.answer!);
     return;
   }
+  const claim = { origin: envelope.origin, priority: want.priority ?? null };
   const fault =
-    findReason(node, compute, now, want) ??
+    findReason(node, compute, now, want, claim) ??
     findConsentReason(node, now, envelope, want) ??
-    (agentTerms === null && wouldMissDeadline(node, compute, want) ? TOO_SLOW : null);
+    (agentTerms === null && wouldMissDeadline(node, compute, want, claim) ? TOO_SLOW : null);
   if (fault !== null) refuse(step, compute, envelope, fault);
   else accept(step, ownCompute(node, compute), envelope, agentTerms);
 }
@@ -169,11 +172,11 @@ function accept(
   const { node, now } = step;
   const want = envelope.body;
   const { priority = null } = want;
-  const place = findDisplaced(node, compute, now, want);
+  const displaced = findDisplaced(node, compute, now, want, { origin: envelope.origin, priority });
   // The rate limiter has already counted the evicted job, so the new job is not counted again.
-  const hasTurn = place >= 0 && isLimitedHere(node, now, compute.jobs[place].want);
+  const hasTurn = displaced !== null && isLimitedHere(node, now, displaced.want);
   if (isLimitedHere(node, now, want) && !hasTurn) compute.evenUs = nextArrivalUs(node, compute, now);
-  if (mark('job-displaced', place >= 0)) displace(step, compute, place);
+  if (displaced !== null) displace(step, compute, displaced, orderOf(displaced.priority) > orderOf(priority));
 
   const ahead = queuePositionFor(compute.jobs, priority);
   compute.jobs.splice(ahead, 0, {
@@ -187,6 +190,7 @@ function accept(
     acceptedUs: now.monoUs,
     deadlineUs: now.monoUs + Math.min(want.timeLeftUs, deadlineLimitUs(want, node.config.parameters)),
     isStarted: false,
+    turn: nextTurn(compute.jobs),
     version: '',
     startedUs: 0,
     busyUsAtStart: 0,
@@ -204,20 +208,19 @@ function accept(
   startJobs(step, compute);
 }
 
-/** Returns the index of the queued job to evict when the queue is full or the rate limit is reached, or −1 (R2-5). */
-function findDisplaced(node: Node, compute: Compute, now: Now, want: Run): number {
+/** Returns the queued job to evict when the queue is full or the rate limit is reached, or null (R2-5, R2-13). */
+function findDisplaced(node: Node, compute: Compute, now: Now, want: Run, claim: Claim): Job | null {
   if (isLimitedHere(node, now, want) && rateLimitDelayUs(node, compute, now) > 0)
-    return compute.jobs.findLastIndex(
-      (job) => mayEvict([job], want.priority ?? null) && isLimitedHere(node, now, job.want),
-    );
-  return freeCapacity(node, compute) === 0 ? lastQueuedIndex(compute.jobs) : -1;
+    return findJobToShed(compute.jobs, claim, (job) => isLimitedHere(node, now, job.want));
+  return freeCapacity(node, compute) === 0 ? findJobToShed(compute.jobs, claim) : null;
 }
 
 /** Evicts a queued job with OVERLOADED, so that its caller retries elsewhere or later. */
-function displace(step: Step, compute: Compute, place: number): void {
-  const [job] = compute.jobs.splice(place, 1);
+function displace(step: Step, compute: Compute, job: Job, isOutranked: boolean): void {
+  mark('job-displaced');
+  compute.jobs.splice(compute.jobs.indexOf(job), 1);
   const afterUs = Math.max(MIN_JOB_RETRY_US, roomAfterUs(step.node, compute));
-  sendRefusal(step, job, OVERLOADED, afterUs, because('queue-outranked'));
+  sendRefusal(step, job, OVERLOADED, afterUs, because(isOutranked ? 'queue-outranked' : 'queue-shared'));
 }
 
 /** A model that has read no token of a prompt after this long is considered hung. */
@@ -240,6 +243,7 @@ export function onInferred(step: Step, compute: Compute, envelope: Envelope<type
     fillSlots(step, compute);
     return;
   }
+  endTurn(compute.jobs, job);
   timeJob(compute, job, inferred, now);
 
   const { computedUs, generatedTokens } = inferred;
@@ -343,7 +347,7 @@ interface JobFault {
 }
 
 /** Returns the reason to refuse a job, or null. The node repeats the caller's checks and fails closed (R5.3-4). */
-function findReason(node: Node, compute: Compute, now: Now, want: Run): JobFault | null {
+function findReason(node: Node, compute: Compute, now: Now, want: Run, claim: Claim): JobFault | null {
   const draining = drainReasonOf(node);
   if (draining !== null) return { code: NOT_READY, detail: draining };
   if (want.timeLeftUs === 0 || isTooLate(want, now))
@@ -366,10 +370,12 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run): JobFault
   if (level < minTrust || !isPermitted(level, operation))
     return { code: TRUST_TOO_LOW, detail: because('compute-trust', operation, TRUST_LEVELS[level]) };
 
-  if (freeCapacity(node, compute) === 0 && !mayEvict(compute.jobs, want.priority ?? null))
+  if (exceedsPromptShare(compute.jobs, claim, want))
+    return { code: OVERLOADED, detail: because('share-used') };
+  if (freeCapacity(node, compute) === 0 && findJobToShed(compute.jobs, claim) === null)
     return { code: OVERLOADED, detail: because('queue-full') };
   const afterUs = isLimitedHere(node, now, want) ? rateLimitDelayUs(node, compute, now) : 0;
-  if (afterUs > 0 && findDisplaced(node, compute, now, want) < 0)
+  if (afterUs > 0 && findDisplaced(node, compute, now, want, claim) === null)
     return {
       code: OVERLOADED,
       detail: because('peer-rate-limit'),
@@ -409,20 +415,6 @@ export function onPodReadResult(step: Step, compute: Compute, envelope: Envelope
   }
   startJobs(step, compute);
   return true;
-}
-
-function isLimitedHere(node: Node, now: Now, want: RequestSpec): boolean {
-  return isRateLimited(ownTrust(node, now), servingOperation(want.minTrust));
-}
-
-/** Returns the delay until the rate limit admits another job, allowing for bursts. Zero or less means no delay. */
-function rateLimitDelayUs(node: Node, compute: Compute, now: Now): number {
-  const { publicEveryUs, publicBurst } = node.config.parameters;
-  return nextArrivalUs(node, compute, now) - now.monoUs - publicEveryUs * Math.max(1, publicBurst);
-}
-
-function nextArrivalUs(node: Node, { evenUs }: Compute, now: Now): number {
-  return Math.max(evenUs, now.monoUs) + node.config.parameters.publicEveryUs;
 }
 
 function refuse(

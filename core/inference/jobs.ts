@@ -26,6 +26,8 @@ export const jobShape = record({
   acceptedUs: integer,
   deadlineUs: integer,
   isStarted: flag,
+  /** The job's place in the round robin between members with equally many running jobs. */
+  turn: integer,
   /** The version that a started job runs, if the model is managed by the model host; otherwise ''. */
   version: text(128),
   startedUs: integer,
@@ -63,14 +65,9 @@ export function queuePositionFor(jobs: readonly Job[], priority: Priority | null
   return place < 0 ? jobs.length : place;
 }
 
-/** Returns the index of the last queued job, which has the lowest priority, or −1 if none is queued. */
-export function lastQueuedIndex(jobs: readonly Job[]): number {
-  return jobs.findLastIndex(({ isStarted }) => !isStarted);
-}
-
 /** Returns true if a queued job has a lower priority than `priority`, and so may be evicted. */
 export function mayEvict(jobs: readonly Job[], priority: Priority | null): boolean {
-  const last = jobs[lastQueuedIndex(jobs)];
+  const last = jobs.findLast(({ isStarted }) => !isStarted);
   return last !== undefined && orderOf(last.priority) > orderOf(priority);
 }
 

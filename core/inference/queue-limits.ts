@@ -1,8 +1,10 @@
 import type { Now } from '../kernel/time.ts';
 import { LIFELINE, orderOf } from '../schema/priority.ts';
 import type { Run } from '../schema/request-spec.ts';
+import { countByShare, type Claim } from '../schema/shares.ts';
 import type { Compute } from './compute.ts';
-import { mayEvict, queuePositionFor, type Job } from './jobs.ts';
+import { isCrowdedOut, jobsAheadOf } from './fair-queue.ts';
+import { mayEvict, type Job } from './jobs.ts';
 import type { Node } from './node.ts';
 import { baseJobUs, expectedJobUs, LEAST_SAMPLES, timesOf } from './service-times.ts';
 
@@ -32,17 +34,16 @@ export function freeCapacity({ config }: Node, { jobs, times }: Compute): number
  * Returns true if a new job would queue for so long, at the node or inside its engine, that it would miss its deadline.
  * A job that need not queue is always accepted: its answer may be short, and running it corrects a high estimate.
  */
-export function wouldMissDeadline({ config }: Node, compute: Compute, want: Run): boolean {
+export function wouldMissDeadline({ config }: Node, compute: Compute, want: Run, claim: Claim): boolean {
   const { slots } = config;
   const { jobs, times } = compute;
-  const { priority = null } = want;
+  const { priority } = claim;
   if ((timesOf(times, want.model)?.samples ?? 0) < LEAST_SAMPLES) return false;
-  if (jobs.length < slots) return priority !== LIFELINE && isEngineTooSlow(compute, want);
+  if (jobs.length < slots)
+    return priority !== LIFELINE && isEngineTooSlow(compute, want) && !isCrowdedOut(jobs, claim);
   if (priority === LIFELINE && mayEvict(jobs, priority)) return false;
-  const ahead = queuePositionFor(jobs, priority);
   let workUs = 0;
-  for (let i = 0; i < ahead; i++)
-    if (!jobs[i].isStarted) workUs += expectedJobUs(times, jobs[i].want, slots - 1);
+  for (const job of jobsAheadOf(jobs, claim, slots)) workUs += expectedJobUs(times, job.want, slots - 1);
   // The deadline of a stream applies to its first piece.
   const ownUs = want.isStreamed === true ? 0 : expectedJobUs(times, want, slots - 1);
   return workUs > 0 && workUs / slots + ownUs > want.timeLeftUs;
@@ -72,6 +73,7 @@ function isEngineTooSlow({ jobs, times, running, answerGapUs }: Compute, want: R
 /**
  * Returns true if the job whose turn has come should give up its slot: queueing has left it too little time for a long
  * answer, and a job of the same priority has much more. Otherwise every job of a long queue would start just too late.
+ * A job never yields to the backlog of a heavier member.
  */
 export function shouldYieldSlot({ jobs, times, running }: Compute, job: Job, { monoUs }: Now): boolean {
   const { want, priority, acceptedUs, deadlineUs } = job;
@@ -79,10 +81,12 @@ export function shouldYieldSlot({ jobs, times, running }: Compute, job: Job, { m
   if (want.isStreamed === true || job.budgetTokens !== null || monoUs - acceptedUs < leftUs / 4) return false;
   if (leftUs >= LONG_JOB_FACTOR * expectedJobUs(times, want, running)) return false;
   if (priority === LIFELINE && mayEvict(jobs, priority)) return false;
+  const jobsOf = countByShare(jobs);
   return jobs.some(
     (other) =>
       !other.isStarted &&
       orderOf(other.priority) === orderOf(priority) &&
+      jobsOf(other) <= jobsOf(job) &&
       other.deadlineUs - deadlineUs > leftUs / 8,
   );
 }

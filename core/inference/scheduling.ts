@@ -16,6 +16,7 @@ import { minTrustOf } from '../trust/permissions.ts';
 import { because } from '../wording/reason.ts';
 import type { Compute } from './compute.ts';
 import { watchConsent } from './consent-watch.ts';
+import { chooseNextJob } from './fair-queue.ts';
 import { MIN_JOB_RETRY_US, sendRefusal, type Job } from './jobs.ts';
 import { countRunning } from './load.ts';
 import type { Step } from './node.ts';
@@ -26,46 +27,48 @@ export const TOO_SLOW = { code: OVERLOADED, detail: because('queue-too-slow'), r
 
 export function startJobs(step: Step, compute: Compute): void {
   const { node, now } = step;
-  for (let i = 0; i < compute.jobs.length;) {
-    const job = compute.jobs[i];
-    if (job.isStarted) {
-      i++;
-    } else if (now.monoUs >= job.deadlineUs) {
-      mark('job-expired');
-      compute.jobs.splice(i, 1);
-      sendRefusal(step, job, DEADLINE_EXCEEDED, 0, because('deadline-in-queue'));
-    } else if (compute.running >= node.config.slots) {
-      i++;
-    } else if (shouldYieldSlot(compute, job, now)) {
-      compute.jobs.splice(i, 1);
-      const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: TOO_SLOW.reason }];
-      sendRefusal(step, job, OVERLOADED, MIN_JOB_RETRY_US, TOO_SLOW.detail, struck);
-    } else if (ownTrust(node, now) < minTrustOf(job.want.minTrust, job.want.pods.length > 0)) {
-      mark('job-distrusted');
-      compute.jobs.splice(i, 1);
-      sendRefusal(step, job, TRUST_TOO_LOW, 0, because('trust-fell'));
-    } else {
-      const version = findVersion(node, job.want.model, now);
-      if (version === null) {
-        compute.jobs.splice(i, 1);
-        mark('job-model-gone');
-        sendRefusal(step, job, NO_CAPABLE_NODE, 0, because('model-unloaded'));
-        continue;
-      }
-      if (!isReadyToRun(step, version)) {
-        // Skip the job while its model loads, unless the model has just fallen back to an earlier version: then recheck
-        // the job.
-        if (findVersion(node, job.want.model, now) === version) i++;
-        continue;
-      }
-      if (!hasPods(step, job)) {
-        i++;
-        continue;
-      }
-      startJob(step, compute, job, version);
-      i++;
-    }
+  const { jobs } = compute;
+  if (jobs.length === compute.running) return;
+  for (const job of jobs.filter(({ isStarted, deadlineUs }) => !isStarted && now.monoUs >= deadlineUs)) {
+    mark('job-expired');
+    jobs.splice(jobs.indexOf(job), 1);
+    sendRefusal(step, job, DEADLINE_EXCEEDED, 0, because('deadline-in-queue'));
   }
+
+  let waiting = jobs.filter(({ isStarted }) => !isStarted);
+  while (waiting.length > 0 && compute.running < node.config.slots) {
+    const job = chooseNextJob(jobs, waiting, node.config.slots);
+    const { model } = job.want;
+    const version = findVersion(node, model, now);
+    if (refuseIfUnfit(step, compute, job, version)) jobs.splice(jobs.indexOf(job), 1);
+    else if (!isReadyToRun(step, version!)) {
+      // Skip the model's jobs while it loads, unless it has just fallen back to an earlier version: then recheck the job.
+      if (findVersion(node, model, now) === version)
+        waiting = waiting.filter(({ want }) => want.model !== model);
+      continue;
+    } else if (hasPods(step, job)) {
+      jobs.splice(jobs.indexOf(job), 1);
+      jobs.splice(compute.running, 0, job);
+      startJob(step, compute, job, version!);
+    }
+    waiting.splice(waiting.indexOf(job), 1);
+  }
+}
+
+/** Sends a refusal and returns true if a job whose turn has come should no longer run. */
+function refuseIfUnfit(step: Step, compute: Compute, job: Job, version: string | null): boolean {
+  const { node, now } = step;
+  if (shouldYieldSlot(compute, job, now)) {
+    const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: TOO_SLOW.reason }];
+    sendRefusal(step, job, OVERLOADED, MIN_JOB_RETRY_US, TOO_SLOW.detail, struck);
+  } else if (ownTrust(node, now) < minTrustOf(job.want.minTrust, job.want.pods.length > 0)) {
+    mark('job-distrusted');
+    sendRefusal(step, job, TRUST_TOO_LOW, 0, because('trust-fell'));
+  } else if (version === null) {
+    mark('job-model-gone');
+    sendRefusal(step, job, NO_CAPABLE_NODE, 0, because('model-unloaded'));
+  } else return false;
+  return true;
 }
 
 export function startJob({ node, now, out }: Step, compute: Compute, job: Job, version: string): void {

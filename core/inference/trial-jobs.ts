@@ -69,6 +69,7 @@ function createTrialJob({ node, now }: Step, number: number, model: string, vers
     acceptedUs: now.monoUs,
     deadlineUs: now.monoUs + MAX_DEADLINE_US,
     isStarted: false,
+    turn: 0,
     version,
     startedUs: 0,
     busyUsAtStart: 0,

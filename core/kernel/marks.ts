@@ -34,7 +34,7 @@ export const MARKS = {
   'job-distrusted': "a node's level falls while a job is queued",
   'job-expired': "a job's deadline passes in the queue",
   'job-model-gone': 'a model is removed while a job is queued',
-  'job-displaced': 'a job displaces one of lower priority',
+  'job-displaced': 'a job displaces one of lower priority or of a heavier member',
   'boot-write-failed': 'the first write of a boot fails',
   'load-waits': 'a load waits for a version on trial',
   'model-damaged': 'a node restarts with a damaged model',

@@ -2,18 +2,10 @@ import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { hasLeft, drainReasonOf } from '../membership/affiliation.ts';
 import { agreementsShape, agreementWith, createAgreements, peeredKeys } from '../peering/agreements.ts';
-import { sideOf } from '../peering/peering.ts';
 import { onBorderAlarm, startBorder } from '../peering/border.ts';
 import { clusterDirectoryShape, createClusterDirectory, recordOf } from '../peering/cluster-directory.ts';
 import { indexNodesOf } from '../membership/members.ts';
-import {
-  createSessions,
-  isExportedTo,
-  sessionsShape,
-  sessionWith,
-  setOffers,
-  type SessionState,
-} from '../peering/sessions.ts';
+import { createSessions, isExportedTo, sessionsShape, sessionWith, setOffers } from '../peering/sessions.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { ANSWER, FIND_OFFERS, type CROSS, type OFFERED } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
@@ -21,7 +13,6 @@ import { countRefusal, REFUSAL_REPLAYED, REFUSAL_UNPEERED } from '../base/refusa
 import { reply, send } from '../base/send.ts';
 import { integer, list, peer, record, shared, table, type Of } from '../kernel/shape.ts';
 import { MAX_MODELS, name } from '../schema/manifest.ts';
-import { slotsFor, type Priority } from '../schema/priority.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import {
   NOT_READY,
@@ -45,6 +36,9 @@ import {
 } from '../base/duplicate-cache.ts';
 import { errorOfRejections } from './decide.ts';
 import { closeSearch, isOfOneCluster, onSearchDue, openSearch } from './search.ts';
+import { findNextWaiting, findPeeredNamed, isAtLimit, mayWaitForPlace } from './peering-limit.ts';
+import { findShareRefusal } from './shedding.ts';
+import { advance } from './stages.ts';
 import { onSearcherAlarm } from './keep-alives.ts';
 import {
   createSearcher,
@@ -121,7 +115,10 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope<typeof CR
     replyOutcome(step, envelope, refusal(NOT_READY, draining, []));
     return;
   }
-  if (isNew && isFromOutside && isAtLimit(bridge, sessionWith(bridge.sessions, from)!, priority)) {
+  const claim = { origin, priority };
+  const isBeyondLimit = isNew && isFromOutside && isAtLimit(bridge, path[0], priority);
+  // An offered request can run at home, so it does not wait here.
+  if (isBeyondLimit && ((cross.waitUs ?? 0) > 0 || !mayWaitForPlace(bridge, path[0], claim))) {
     const detail = because('peering-limit');
     replyOutcome(step, envelope, refusalFor(node, REJECTED_PEERING_LIMIT, detail));
     return;
@@ -137,7 +134,9 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope<typeof CR
 
   const searcher = isFromOutside ? bridge.inward : bridge.outward;
   const scope = isFromOutside ? SCOPE_INWARD : SCOPE_OUTWARD;
-  const outcome = openSearch(step, searcher, envelope, scope, want, path, null, cross, priority);
+  const outcome =
+    (isNew ? findShareRefusal(node, searcher, want, claim) : null) ??
+    openSearch(step, searcher, envelope, scope, want, path, null, cross, priority);
   if (outcome === null) return;
   const search = searcher.searches.get(envelope.origin, envelope.originBoot, envelope.n);
   if (search !== undefined) endCrossing(step, bridge, searcher, search, outcome);
@@ -186,21 +185,11 @@ function findTrustFault(node: Node, now: Now, { minTrust }: RequestSpec): Outcom
   return refusal(TRUST_TOO_LOW, because('bridge-tests-only', TRUST_LEVELS[level]), []);
 }
 
-/** Returns true if a cluster has reached this bridge's even share of the peering's in-flight limit. */
-function isAtLimit(
-  { agreements, directory, inward }: Bridge,
-  { genesis, cluster }: SessionState,
-  priority: Priority | null,
-): boolean {
-  const { maxInFlight } = agreements.held.get(genesis)!.peering;
-  if (maxInFlight === 0) return false;
-  const share = Math.max(
-    1,
-    Math.floor(maxInFlight / Math.max(1, recordOf(directory, agreements.own)?.bridges.length ?? 1)),
-  );
-  // Count by cluster, because a request outlasts the session of a bridge that has left.
-  const count = inward.searches.entries().filter(({ path }) => path[0] === cluster).length;
-  return count >= slotsFor(priority, share);
+/** Gives a cluster's free places to its waiting requests. */
+function resumeWaiting(step: Step, bridge: Bridge, cluster: string): void {
+  const { inward } = bridge;
+  for (let next = findNextWaiting(bridge, cluster); next !== null; next = findNextWaiting(bridge, cluster))
+    endCrossing(step, bridge, inward, next, advance(step, inward, next));
 }
 
 /** Completes a cross-cluster request, unless `outcome` is null. `by` is the peer that answered. */
@@ -214,6 +203,7 @@ export function endCrossing(
 ): void {
   if (outcome === null) return;
   closeSearch(step, searcher, search, outcome);
+  if (searcher === bridge.inward) resumeWaiting(step, bridge, search.path[0]);
   // Refusals are not cached, so that the request can be retried.
   if (outcome.answer === null) return;
   cacheOutcome(bridge.answered, step.now, step.node.config.parameters, search, search.asker, outcome);
@@ -221,7 +211,7 @@ export function endCrossing(
   // A leaving bridge finishes its open requests after its cluster has stopped listing it.
   const cluster =
     findClusterOf(bridge, isServed ? search.asker : by) ??
-    findPeeredNamed(bridge, isServed ? search.path[0] : outcome.answer.cluster);
+    findPeeredNamed(bridge.agreements, isServed ? search.path[0] : outcome.answer.cluster);
   if (cluster !== null) step.node.hooks.onCrossed(step, search, outcome.answer, { cluster, isServed });
 }
 
@@ -240,12 +230,6 @@ function findClusterOf({ sessions, agreements, directory }: Bridge, peer: Peer):
   const listsSender = (key: string): boolean =>
     recordOf(directory, key)?.bridges.some((bridge) => bridge.peer === peer) === true;
   return peeredKeys(agreements).find(listsSender) ?? null;
-}
-
-/** Returns the genesis hash of the peered cluster with this name, or null. */
-function findPeeredNamed({ agreements }: Bridge, name: string | undefined): string | null {
-  const isNamed = (key: string): boolean => sideOf(agreements.held.get(key)!.peering, key)!.cluster === name;
-  return peeredKeys(agreements).find(isNamed) ?? null;
 }
 
 /** Exports the models that any index node has listed in this round or the last, because one may miss a provider (R3-8). */

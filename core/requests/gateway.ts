@@ -39,7 +39,7 @@ import {
   type CachedOutcome,
 } from '../base/duplicate-cache.ts';
 import { deadlineLimitUs, extraRememberUs, type RequestSpec } from '../schema/request-spec.ts';
-import { findShedRefusal, overloadCacheShape, recordOverload } from './shedding.ts';
+import { findShareRefusal, findShedRefusal, overloadCacheShape, recordOverload } from './shedding.ts';
 import { isPastDeadline } from './stages.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { COMPUTE_USE } from '../schema/consent-documents.ts';
@@ -47,7 +47,7 @@ import { forwardingOperation, minTrustOf, isPermitted } from '../trust/permissio
 import type { Plan } from '../schema/agent-plan.ts';
 import { findPlanFault, specOfPlan } from '../consent/agent-proposal.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
-import { because } from '../wording/reason.ts';
+import { because, codeOf } from '../wording/reason.ts';
 
 /**
  * A gateway, the entry point for users. It gives each request one final outcome, and caches it for duplicates.
@@ -105,7 +105,12 @@ function acceptRequest(
   const isNew = fault === null && !gateway.searcher.searches.holds(origin, originBoot, n);
   const ranked = isNew ? node.hooks.rank(step, { origin, originBoot, n, want: spec }) : null;
   const priority = ranked?.priority ?? null;
-  const outcome = fault ?? ranked?.refused ?? findShedRefusal(gateway.full, now, spec, priority);
+  const claim = { origin, priority };
+  const outcome =
+    fault ??
+    ranked?.refused ??
+    findShedRefusal(gateway.full, now, spec, claim) ??
+    (isNew ? findShareRefusal(node, gateway.searcher, spec, claim) : null);
   if (outcome !== null) answerImmediately(step, gateway, envelope, spec, outcome);
   else {
     const early = openSearch(step, gateway.searcher, envelope, scope, spec, [], plan, null, priority);
@@ -149,7 +154,14 @@ export function endSearch(step: Step, gateway: Gateway, search: Search, outcome:
   if (outcome.answer !== null && step.node.hooks.holdsAnswer(step, search, outcome.answer)) {
     search.held = outcome.answer;
     gateway.searcher.searches.deadlines.set(search.key, search.deadlineUs);
-  } else finish(step, gateway, search, outcome);
+  } else finish(step, gateway, search, withTrueCause(outcome));
+}
+
+/** A bridge's `no-reachable-node` describes only other clusters. It is not the cause if the local nodes were full. */
+function withTrueCause(outcome: Outcome): Outcome {
+  const { refused } = outcome;
+  if (refused?.code !== OVERLOADED || codeOf(refused.detail) !== 'no-reachable-node') return outcome;
+  return refusal(OVERLOADED, '', refused.struck, refused.retryAfterUs);
 }
 
 /** Releases an answer that a feature has held back. Returns false if the request's deadline has already passed. */

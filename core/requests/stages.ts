@@ -50,11 +50,13 @@ import {
   countUnreadTokens,
   hasStreamed,
   SCOPE_ALL,
+  SCOPE_INWARD,
   SCOPE_OUTWARD,
   reject,
   type Search,
   type Searcher,
 } from './search-state.ts';
+import { hasPlace, isAtLimit } from './peering-limit.ts';
 import type { RoutingPure } from './router.ts';
 import { endSpillover, keepOrSpill } from './spillover.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
@@ -72,6 +74,8 @@ export function advance(step: Step, searcher: Searcher, search: Search): Outcome
   if (search.isCancelled === true) return cancelled(search.struck);
   if (isPastDeadline(search, now))
     return refusal(DEADLINE_EXCEEDED, because('no-answer-by-deadline'), search.struck);
+  const needsPlace = search.scope === SCOPE_INWARD && !hasPlace(search);
+  if (needsPlace && isAtLimit(node.bridge!, search.path[0], search.priority)) return null;
 
   const local = search.stage === STAGE_FEDERATION ? null : candidateOfSelf(node, now, search.want.model);
   if (search.stage === STAGE_LOCAL) {

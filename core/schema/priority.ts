@@ -21,5 +21,5 @@ export function slotsFor(priority: Priority | null, places: number): number {
 
 /** Returns true if a request might evict a queued job, as far as the caller can tell from the reported load. */
 export function mayDisplace(priority: Priority | null, queued: number): boolean {
-  return priority !== null && priority < NO_ACCOUNT && queued > 0;
+  return orderOf(priority) < NO_ACCOUNT && queued > 0;
 }

@@ -16,6 +16,7 @@ import {
   type NodeReport,
   type UpstreamReport,
 } from './node-report.ts';
+import type { CapacityReport } from '../ops/capacity-log.ts';
 import type { GovernanceReport } from '../ops/governance-report.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
 import type { AdminHost } from './admin-host.ts';
@@ -51,6 +52,8 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly upstreams: readonly UpstreamReport[];
   /** Whether an ordinary member's request for each model would be routed. */
   readonly routes: Diagnosis['routes'];
+  /** The accounts that use the node. Null unless it runs as a member, with release 0.5.0 or later. */
+  readonly capacity: CapacityReport | null;
   /** The pod hosts and key hosts that still count majorities as releases up to 0.4.0 do. */
   readonly olderHosts: readonly string[];
   readonly expiries: readonly Expiry[];
@@ -139,6 +142,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     models: report?.models ?? [],
     upstreams: report?.upstreams ?? [],
     routes: report?.service?.routes ?? [],
+    capacity: report?.service?.capacity ?? null,
     olderHosts: report?.service?.olderHosts ?? [],
     governance: report?.governance ?? null,
     pods: report?.pods ?? null,

@@ -71,7 +71,7 @@ export function createHttp(
 ): Express {
   const app = express();
   app.disable('x-powered-by');
-  const open = new OpenRequests();
+  const open = new OpenRequests((request) => callerOf(request)?.peer);
   live.http.once('close', () => open.close());
   const bookkeeper = new Bookkeeper(live);
   const metrics = new Metrics(live, user, visitors, open, bookkeeper);

@@ -1,5 +1,7 @@
 /** The part of the diagnosis that asks whether the cluster serves its members. It runs only on demand. */
 import type { Express } from 'express';
+import { subscriptionOf } from '../../core/economy/ledger/accounts.ts';
+import { isTrialJob } from '../../core/inference/trial-jobs.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import {
   NO_CAPABLE_NODE,
@@ -13,6 +15,7 @@ import { because, explain } from '../../core/wording/reason.ts';
 import { sendError } from '../http/base/http-replies.ts';
 import type { RequestOutcome } from '../http/inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { CapacityLog, type CapacityReport } from './capacity-log.ts';
 import { checkCouncil, checkPeerings, checkPodHosts, checkValidators } from './cluster-checks.ts';
 import { SERVICE_PATH, viewCluster, type ClusterView } from './cluster-view.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
@@ -33,6 +36,7 @@ export interface Diagnosis {
   readonly routes: readonly ModelRoute[];
   readonly problems: readonly Problem[];
   readonly olderHosts?: readonly string[];
+  readonly capacity?: CapacityReport;
 }
 
 interface Refusal {
@@ -49,6 +53,11 @@ export class ServiceCheck {
   private readonly refusals = new Map<string, Refusal>();
   /** The cluster that last served each model. A peering that imports all models has no other record of a dropped one. */
   private readonly providers = new Map<string, string>();
+  private readonly capacity = new CapacityLog((person) =>
+    subscriptionOf(this.live.driver.node, person, Date.now() * 1_000) === null
+      ? null
+      : this.live.ids.idOf(person),
+  );
 
   constructor(live: LiveNode, readSettings: () => ServiceSettings) {
     this.live = live;
@@ -76,6 +85,7 @@ export class ServiceCheck {
     const problems = [
       ...checkRoutes(view, routes),
       ...this.checkRefusals(view, routes),
+      ...this.capacity.check(performance.now()),
       ...checkPaths(view),
       ...checkMajorities(view, live.names),
       ...checkPodHosts(view),
@@ -83,10 +93,15 @@ export class ServiceCheck {
       ...(cluster ? checkValidators(view, cluster) : []),
       ...(council?.rules.council ? checkCouncil(view, council) : []),
     ];
-    return { routes, problems, olderHosts: listOlderHosts(view, live.names) };
+    const jobs = live.driver.node.compute?.jobs.filter((job) => !isTrialJob(job)) ?? [];
+    const capacity = this.capacity.report(jobs, performance.now());
+    return { routes, problems, capacity, olderHosts: listOlderHosts(view, live.names) };
   }
 
-  onEnded({ question: { model, minTrust, regions }, code, answer, refused }: RequestOutcome): void {
+  onEnded(outcome: RequestOutcome): void {
+    this.capacity.add(outcome, performance.now());
+    const { code, answer, refused } = outcome;
+    const { model, minTrust, regions } = outcome.question;
     const { manifest } = this.live.driver.node.config;
     const untilMs = performance.now() + REFUSAL_MS;
     if (answer !== null) this.providers.set(model, answer.cluster);

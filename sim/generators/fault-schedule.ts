@@ -53,7 +53,7 @@ import {
   needsTariff,
 } from './episodes.ts';
 import { withOutdatedTicket } from './membership/outdated-tickets.ts';
-import { drawBacklog, drawDeepQueues } from './workload/backlogs.ts';
+import { drawBacklog, drawDeepQueues, drawFlood } from './workload/backlogs.ts';
 import { drawLongRequests } from './workload/long-requests.ts';
 import { drawStreamFaults } from './workload/stream-faults.ts';
 
@@ -239,6 +239,7 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   if (!isQuiet) schedule.add({ faults: drawSlowRepairs(governed, window, seed, schedule.faults) });
   const drawn = {
     ...whole,
+    ...drawFlood(varied, whole, seed),
     faults: byTime(limitClockFaults(schedule.faults)).filter(({ atUs }) => atUs < recoveryUs),
     orders: byTime([...(varied.orders ?? []), ...schedule.orders]),
   };
@@ -302,7 +303,7 @@ export function underSchedule(
   const expectations = expectationsUnderFaults(scenario.expectations);
   const parameters = { ...scenario.parameters, ...schedule.parameters };
   const { costs, room, duplicatePpm, askHabits, podHabits, agentHabits, economies, ...rest } = schedule;
-  const { deciding, trade, streaming, chatHabits, podTransfers, ...others } = rest;
+  const { deciding, trade, streaming, chatHabits, floodPpm, podTransfers, ...others } = rest;
   const asking = { ...askHabits, ...chatHabits, ...(streaming === undefined ? {} : { streaming }) };
   const changesNodes = costs !== undefined || room !== undefined;
   const nodes = changesNodes
@@ -327,7 +328,11 @@ export function underSchedule(
     ...(reviewedModel === undefined ? {} : { models: [...scenario.models, reviewedModel] }),
     ...(duplicatePpm === undefined ? {} : { network: { ...scenario.network, duplicatePpm } }),
     ...(trade === undefined ? {} : { peerings: withTrade(scenario.peerings, trade) }),
-    workloads: scenario.workloads.map((group) => (isTraced(group) ? group : { ...group, ...asking })),
+    workloads: scenario.workloads.map((group) =>
+      isTraced(group)
+        ? group
+        : { ...group, ...asking, ...(floodPpm !== undefined && group.thinkUs === undefined && { floodPpm }) },
+    ),
     ...((podHabits ?? podTransfers) === undefined
       ? {}
       : { pods: scenario.pods!.map((group) => ({ ...group, ...podHabits, ...podTransfers })) }),

@@ -57,6 +57,7 @@ import { ReconnectionCheck } from './membership/reconnection.ts';
 import { MemberGossipCheck } from './membership/gossip.ts';
 import { TimersCheck } from './runtime/timers.ts';
 import { LookupResultsCheck } from './discovery/lookup-results.ts';
+import { FairSharesCheck } from './requests/fair-shares.ts';
 import { SpareCapacityCheck } from './requests/spare-capacity.ts';
 import { LoadBalancingCheck } from './requests/load-balancing.ts';
 import { RejectionCodesCheck } from './requests/error-codes.ts';
@@ -167,6 +168,7 @@ const CLASSES = [
   CancellationCheck,
   LoadBalancingCheck,
   SpareCapacityCheck,
+  FairSharesCheck,
   DuplicateExecutionCheck,
   TableBoundsCheck,
   TimersCheck,

@@ -47,6 +47,12 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
       'people who wait for each answer have no fixed rate',
       '"rate" or "think", but not both',
     );
+  if (value.flood !== undefined && value.think !== undefined)
+    problems.add(
+      place.at('flood'),
+      'people who wait for each answer cannot flood',
+      '"rate" instead of "think"',
+    );
   if (value.asks.every(({ weight }) => weight === 0))
     problems.add(place.at('asks'), 'every weight is 0', 'a weight above 0, or "rate: 0/s"');
   const shape = demand?.value ?? null;
@@ -84,6 +90,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
       .filter(({ weight }) => weight > 0),
     ...resolveStreaming(value),
     ...resolveRetry(value.retry, place, problems),
+    ...(value.flood === undefined ? {} : { floodPpm: value.flood }),
     ...(value.maxTokens === undefined ? {} : { maxTokens: value.maxTokens }),
     ...(value.turns === undefined ? {} : { turns: value.turns, conversationsPpm: 1_000_000 }),
     ...(value.conversations === undefined ? {} : { conversationsPpm: value.conversations }),

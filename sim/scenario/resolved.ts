@@ -351,6 +351,8 @@ export interface ResolvedWorkload {
   readonly asks: readonly ResolvedAsk[];
   /** The limit that requests set on their answers. Absent or 0 if they set none. */
   readonly maxTokens?: number;
+  /** The share of requests that the first user sends, in addition to an equal part of the rest. */
+  readonly floodPpm?: number;
   /** The share of requests that carry their user's conversation key. */
   readonly conversationsPpm?: number;
   /** The length of a conversation whose prompts contain the earlier turns. */

@@ -48,6 +48,9 @@ export const usersSchema = mapField('A group of users who send inference request
     Number.MAX_SAFE_INTEGER,
     'a rate of at most 100000/s',
   ).optional(),
+  flood: probabilityField(
+    "The share of the rate that the group's first person sends. The rest is spread over all its people. Default 0%.",
+  ).optional(),
   think: durationField(
     'Instead of a rate: each person waits for their answer, and then for this long on average, before asking again.',
   ).optional(),

@@ -54,6 +54,14 @@ describe('the numbers of the shipped studies', function () {
     expect(measures['answered, %'].mean).to.equal(100);
   });
 
+  it('fair shares: light users beside one script', () => {
+    const page = 'fair-shares.md';
+    const [, { measures }] = sweep(page, [0, 1]);
+    const cell = cellOf(page, ['1'], 'Their p95 latency, s');
+    expectCell(measures['light: latency p95, s'].mean, cell, { withinMargin: true });
+    expect(measures['light: demand met, %'].mean).to.equal(100);
+  });
+
   it('quorum: the adaptive threshold at 20 % turnout', () => {
     const page = 'quorum-and-turnout.md';
     const [{ measures }] = sweep(page, [3], [1], [0]);

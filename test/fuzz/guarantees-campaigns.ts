@@ -19,7 +19,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
     'demotion-honoured',
   ],
   streaming: ['streams-whole', 'cancels-obeyed'],
-  'signed-boards': ['boards-signed', 'signatures-spread', 'capacity-used'],
+  'signed-boards': ['boards-signed', 'signatures-spread', 'capacity-used', 'shares-fair'],
   'captured-vouchers': ['quarantine-holds', 'trust-earned'],
   'two-customers': [
     'api-key-revocation',

@@ -12,6 +12,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'tariffs-and-incomes.yaml': { digest: 'daf410d0448f81bf', verdict: 'pass' },
   'levy-carries.yaml': { digest: '11aad2f8b977742b', verdict: 'pass' },
   'lifelines-hold.yaml': { digest: '5bf1fd3c72361fb1', verdict: 'pass' },
+  'one-script.yaml': { digest: '0000000000000000', verdict: 'pass' },
   'overpaid-supplier.yaml': { digest: 'bebbcf1a268f068d', verdict: 'pass' },
   'billed-once.yaml': { digest: '88f0a80764b90f46', verdict: 'pass' },
   'emergency-ends.yaml': { digest: 'ee6df8a78b5dc0b3', verdict: 'pass' },

@@ -76,14 +76,15 @@ describe('§3 Federation and cluster', () => {
 
   describe('R3-4: load balancing', () => {
     it('R3-4: gateway spreads requests over compute nodes and skips full ones', () => {
-      const rig = new Rig().start();
+      // A full node with queued jobs is still asked, because it may shed a heavier member's job (R2-13).
+      const rig = new Rig(FEDERATION.map((one) => ({ ...one, slots: 6, queueLimit: 0 }))).start();
       rig.isInferring = false;
       for (let n = 1; n <= 12; n++) {
         rig.ask('ann', 'front', n, { allowedRegions: ['eu'] });
         rig.pump();
       }
       const jobs = ['compute-1', 'compute-2'].map((name) => rig.node(name).compute!.jobs.length);
-      expect(jobs[0] + jobs[1], 'both nodes have filled their slots and queues').to.equal(12);
+      expect(jobs[0] + jobs[1], 'both nodes have filled their slots').to.equal(12);
       expect(Math.min(...jobs)).to.be.at.least(5);
       rig.ask('ann', 'front', 13, { allowedRegions: ['eu'] });
       rig.pump();

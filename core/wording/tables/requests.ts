@@ -11,6 +11,8 @@ export const REQUESTS = {
   'caller-unregistered': 'the caller is not registered with this index node yet',
   'caller-tests-only': 'the caller’s trust level allows only test requests',
   'queue-outranked': 'the queue is full of higher-priority requests',
+  'queue-shared': 'the request gave its place in the queue to a member with fewer requests',
+  'share-used': 'your open requests use your whole share of this node; wait until some have ended',
   'model-timed-out': 'the model did not finish in time',
   'model-interrupted': (promptTokens: number, generatedTokens: number) =>
     `the model ran out of time after reading ${promptTokens} tokens and generating ${generatedTokens}`,
@@ -55,7 +57,7 @@ export const REQUESTS = {
   'answer-late': 'the answer came after the deadline',
   'agent-host-timed-out': 'the agent’s compute node timed out',
   'stream-source-timed-out': 'the node that was sending it has stopped responding',
-  'load-shed': 'higher-priority requests use all capacity',
+  'load-shed': 'a similar request has just found all nodes full',
   'no-answer-by-deadline': 'the deadline passed before an answer came',
   'index-timed-out': 'no index node answered',
   'no-reachable-node': (model: string) => `no reachable node can serve ${model} now`,

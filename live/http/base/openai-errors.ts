@@ -123,7 +123,7 @@ function causeOf(name: ErrorName, regions: string): string | undefined {
     NO_ELIGIBLE_NODE: `No node in ${regions} may serve this request. To allow other regions, create an API key with --region or, without a key, send a header such as "Watershed-Regions: eu".`,
     TRUST_TOO_LOW:
       'No node with this model has the required trust level. To lower it, send a header such as "Watershed-Min-Trust: peer".',
-    OVERLOADED: 'All nodes with this model are busy. Retry later.',
+    OVERLOADED: 'There is no free capacity for this request. Retry later.',
     DEADLINE_EXCEEDED:
       'The model did not finish in time. Lower max_tokens, send less input, or ask an operator to raise maxDeadline.',
     CLUSTER_UNREACHABLE: 'The cluster with this model cannot be reached.',

@@ -21,6 +21,7 @@ export function* smallerSchedules(schedule: Storm): Generator<Storm> {
     'askHabits',
     'streaming',
     'chatHabits',
+    'floodPpm',
     'podHabits',
     'podTransfers',
     'agentHabits',

@@ -49,7 +49,7 @@ export function writeUnderSchedule(
     orders = [],
   } = underSchedule(scenario, schedule);
   const { faults, startsWithinUs, computers, costs, room, duplicatePpm } = schedule;
-  const { askHabits, chatHabits, streaming, podHabits, agentHabits, economies } = schedule;
+  const { askHabits, chatHabits, floodPpm, streaming, podHabits, agentHabits, economies } = schedule;
   const raw: Record<string, unknown> = {
     ...written,
     ...(schedule.deciding === undefined ? {} : withGovernance(written, schedule.deciding)),
@@ -83,6 +83,10 @@ export function writeUnderSchedule(
       maxTokens: chatHabits.maxTokens,
       conversations: writeShare(chatHabits.conversationsPpm),
     }));
+  if (floodPpm !== undefined && 'users' in raw)
+    raw['users'] = (raw['users'] as Entry[]).map((group) =>
+      'think' in group ? group : { ...group, flood: writeShare(floodPpm) },
+    );
   if (schedule.catalogue !== undefined) Object.assign(raw, writeCatalogue(raw, schedule.catalogue, nodes));
   if (schedule.reviewedModel !== undefined)
     raw['models'] = {

@@ -86,6 +86,7 @@ export const STREAM_KEYS = {
   jointDepartures: 982,
   shortQueues: 983,
   backlogs: 991,
+  floods: 2131,
   outdatedTickets: 992,
   unacknowledgedWrites: 993,
   unreachedClusters: 995,

@@ -69,3 +69,10 @@ export function drawDeepQueues(scenario: ResolvedScenario, seed: number): Partia
     askHabits: { meanGapUs: FLOOD_GAP_US * workloads.length, deadlineUs: 30 * SECOND_US },
   };
 }
+
+/** In half of the seeds that change the queues, one user of each group sends most of its requests. */
+export function drawFlood({ workloads }: ResolvedScenario, { room }: Storm, seed: number): Partial<Storm> {
+  const draw = randomStream(seed, 'floods');
+  if (workloads.length === 0 || room === undefined || draw(1) > 0) return {};
+  return { floodPpm: 100_000 * (6 + draw(3)) };
+}

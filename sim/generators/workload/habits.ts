@@ -9,6 +9,8 @@ import { randomStream, STREAM_KEYS } from '../base/random-streams.ts';
 /** Behaviour that overrides the scenario's settings for all groups of people. */
 export interface Habits {
   readonly askHabits?: Pick<ResolvedWorkload, 'meanGapUs' | 'deadlineUs'>;
+  /** The share of each group's rate that one of its users sends. */
+  readonly floodPpm?: number;
   readonly streaming?: ResolvedStreaming;
   readonly chatHabits?: Required<Pick<ResolvedWorkload, 'maxTokens' | 'conversationsPpm'>>;
   readonly podHabits?: PodWorkload;

@@ -1,6 +1,7 @@
 import type { ManifestVersion } from '../../../core/schema/manifest.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { onceSettled } from '../fault-model/limits.ts';
@@ -82,7 +83,8 @@ export class BridgeSessionsCheck extends InternalCheck {
     if (machine === undefined || machine.adversary !== null || machine.node.bridge === null) return;
     if (kind === kinds.WORKING) this.checkLimit(world, machine, to);
     else if (kind === kinds.REFUSED) {
-      if (!this.isRanked && body.code === OVERLOADED) this.checkLimit(world, machine, to, true);
+      if (!this.isRanked && body.code === OVERLOADED && codeOf(body.detail) !== 'share-used')
+        this.checkLimit(world, machine, to, true);
     } else if (kind === kinds.CROSS) this.checkCrossing(world, machine, to, body);
     else for (const item of body.records) this.checkNews(world, machine, item);
   }
@@ -184,10 +186,12 @@ export class BridgeSessionsCheck extends InternalCheck {
       world.boards?.replicas[machine.index].board.record?.bridges ??
       scenario.nodes.filter((one) => one.cluster === spec.cluster && one.types.includes('bridge'));
     const share = most === null ? Infinity : Math.max(1, Math.floor(most / Math.max(1, bridges.length)));
-    const searches = node.bridge!.inward.searches.entries();
+    // A request that has made no attempt is waiting for a place.
+    const searches = node.bridge!.inward.searches.entries().filter(({ attempt }) => attempt > 0);
     const count = searches.filter((search) => machines[search.asker]?.cluster === other.cluster).length;
     const works = `${spec.name} is processing ${count} requests of ${other.spec.cluster}`;
-    if (!isRefused && count > share) this.violate(world, `${works}, but its share is ${share}`);
+    const isWaiting = node.bridge!.inward.searches.entries().at(-1)?.attempt === 0;
+    if (!isRefused && !isWaiting && count > share) this.violate(world, `${works}, but its share is ${share}`);
     const hasRoom = node.bridge!.inward.searches.size < node.config.parameters.maxSearches;
     if (isRefused && hasRoom && count < share)
       this.violate(world, `${works} and rejects another although it has capacity`);

@@ -126,6 +126,8 @@ export class RejectionCodesCheck extends InternalCheck {
     if (struck.length > 0 && want.pods.length === 0)
       this.fullUntilUs.set(question, Math.max(untilUs, world.nowUs + retryAfterUs * 1.001));
     if (struck.length > 0 || world.nowUs <= untilUs || codeOf(detail) === 'guest-quota') return null;
+    // `capacity-used` checks this reason.
+    if (codeOf(detail) === 'share-used') return null;
     const { gateway: own, config } = machine.node;
     // With billing, the last slots are reserved for higher priorities.
     const share = world.treasurers.list.length > 0 ? LEAST_SHARE : 1;
@@ -212,7 +214,7 @@ function faultToAsker(
   const machine = world.machines[from];
   const { spec, node } = machine;
   const { compute } = node;
-  if (compute === null) return null;
+  if (compute === null || codeOf(detail) === 'share-used') return null;
   const isInTime =
     want.timeLeftUs > 0 && world.stepper.clockOf(machine).wallUs < want.notAfterWallUs + SKEW_US;
   if (code === DEADLINE_EXCEEDED && isInTime) return 'as too late, although there is time';

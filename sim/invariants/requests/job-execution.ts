@@ -31,7 +31,7 @@ export class JobExecutionCheck extends InternalCheck {
   readonly name = 'jobs-run';
   readonly holds = ALWAYS;
   readonly promise =
-    'a node never exceeds its slots, runs equal-priority jobs in order with the requested inputs, and reports accurately how and where each answer was computed';
+    'a node never exceeds its slots, runs each member’s equal-priority jobs in order with the requested inputs, and reports accurately how and where each answer was computed';
   readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED, POD_FOUND] } as const;
   private readonly works: (Work | undefined)[] = [];
   /** The job that an accelerator completed in this event. */
@@ -80,7 +80,11 @@ export class JobExecutionCheck extends InternalCheck {
     if (
       jobs.some(
         (one) =>
-          one.number < number && isReady(one) && one.want.model === want.model && one.priority === priority,
+          one.number < number &&
+          one.origin === job.origin &&
+          isReady(one) &&
+          one.want.model === want.model &&
+          one.priority === priority,
       )
     )
       say('starts a job before an earlier one');

@@ -64,8 +64,8 @@ function findFault(
   search: Search,
 ): string | null {
   const { asked, askedUs, want, tried, bridges, hasLeft, withinUs } = search;
-  // A high-priority request may displace queued requests (R2-5).
-  const mayDisplace = (search.priority ?? NO_ACCOUNT) < NO_ACCOUNT;
+  // A member's request may displace queued requests (R2-5, R2-13).
+  const mayDisplace = search.priority !== NO_ACCOUNT;
   const all = search
     .candidates!.filter(
       (one) => one.peer !== router.peer && isEligible(world, router, request, one, mayDisplace),

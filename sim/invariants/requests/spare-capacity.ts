@@ -22,6 +22,7 @@ const CHECKED_ELSEWHERE = ['peer-rate-limit', 'unpaid-bills', 'accelerator-error
 /** The reasons that rest on the node's own observations alone, so that no fault makes them untrue. */
 const ALWAYS_TRUE = ['load-shed', 'queue-too-slow'];
 const SERVICE_CHANGES = [...AUTHORITY_CHANGES, 'export', 'peering', 'model', 'release', 'audits'] as const;
+const PROMPT_MEMORY_BYTES = 64 * 2 ** 20;
 
 interface Overload {
   readonly want: UserRequest['want'];
@@ -132,7 +133,7 @@ export class SpareCapacityCheck extends Guarantee {
   ): boolean | null {
     const { slots, queueLimit, cluster } = by.spec;
     const [least] = parameterRangesOf(world);
-    const { routed, queued } = this.work.of(by);
+    const { routed, queued, running } = this.work.of(by);
     switch (reason) {
       case 'queue-full':
         return jobs >= slots + queueLimit;
@@ -144,6 +145,13 @@ export class SpareCapacityCheck extends Guarantee {
       }
       case 'queue-outranked':
         return jobs > 0;
+      case 'queue-shared':
+        return jobs > 1;
+      case 'share-used': {
+        const open = [...routed, ...queued, ...running.values()];
+        const bytes = open.reduce((sum, one) => sum + promptBytesOf(one), want.prompt.sizeBytes);
+        return 2 * routed.length >= least.maxSearches || 2 * bytes > PROMPT_MEMORY_BYTES;
+      }
       case 'too-many-requests':
         return 2 * routed.length >= least.maxSearches;
       case 'guest-quota':
@@ -222,6 +230,11 @@ export class SpareCapacityCheck extends Guarantee {
         (isOpen(gateway.cluster) ? one.cluster === gateway.cluster || isInReach(one) : hasPaths(one)),
     );
   }
+}
+
+function promptBytesOf(call: Call | undefined): number {
+  if (call === undefined || call.kind === AGENT) return 0;
+  return (call.kind === CROSS ? call.body.want : call.body).prompt.sizeBytes;
 }
 
 function nodesOf({ machines }: World, cluster: number, type: string): Machine[] {

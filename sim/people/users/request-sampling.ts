@@ -25,6 +25,7 @@ const INVALID = 102;
 export const CANCELLED = 103;
 export const CANCEL_AFTER = 104;
 const CONVERSATION = 105;
+export const FLOOD = 106;
 
 const PROBE_DEADLINE_US = 30_000_000;
 

@@ -32,6 +32,7 @@ import {
   CANCEL_AFTER,
   CANCELLED,
   createProbe,
+  FLOOD,
   isDrawn,
   POD,
   sampleRequest,
@@ -201,7 +202,9 @@ export class Users implements Population {
     const { row } = group;
     // All requests of a session come from one user.
     const who = row?.session === undefined ? draw(WHO) : drawKeyed(group.root, row.session, WHO);
-    const user = person ?? group.users[row?.user ?? Math.floor((who * group.users.length) / 4294967296)];
+    const isFlood = isDrawn(draw, FLOOD, group.workload.floodPpm ?? 0);
+    const drawn = isFlood ? 0 : Math.floor((who * group.users.length) / 4294967296);
+    const user = person ?? group.users[row?.user ?? drawn];
     const { want, podsAsked } = sampleRequest(this.world, group, user, n, draw);
     this.demand.onWanted(i);
     if (!this.world.payers.asks(user, group.cluster, want, () => draw(WORTH))) return null;

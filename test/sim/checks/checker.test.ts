@@ -141,6 +141,7 @@ const IDLE = [
   'signatures-spread',
   'lifelines-granted',
   'capacity-used',
+  'shares-fair',
   'tester-isolated',
   'final-audit',
 ];

@@ -26,15 +26,21 @@ describe('a node with free slots whose engine is out of KV memory', () => {
       expect(requests.errors['OVERLOADED']).to.be.above(50);
     });
 
-  it('accepts a request once its newest job has begun to stream', () => {
+  it('accepts a request once its newest job has begun to stream, or from a light member', () => {
     const world = new World(overload(0));
     world.start();
     world.run(120_000_000);
     const { node } = world.machines.find(({ spec }) => spec.compute !== null)!;
     const newest = node.compute!.jobs.at(-1)!;
     const want = { ...newest.want, timeLeftUs: 5_000_000 };
-    expect(wouldMissDeadline(node, node.compute!, want)).to.equal(true);
+    expect(wouldMissDeadline(node, node.compute!, want, newest)).to.equal(true);
     newest.pieces = [];
-    expect(wouldMissDeadline(node, node.compute!, want)).to.equal(false);
+    expect(wouldMissDeadline(node, node.compute!, want, newest)).to.equal(false);
+
+    // A member without a job is not refused for one other member's flood.
+    newest.pieces = null;
+    for (const job of node.compute!.jobs) job.origin = newest.origin;
+    expect(wouldMissDeadline(node, node.compute!, want, newest)).to.equal(true);
+    expect(wouldMissDeadline(node, node.compute!, want, { ...newest, origin: node.self })).to.equal(false);
   });
 });

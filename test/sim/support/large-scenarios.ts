@@ -22,6 +22,7 @@ export const LARGE: readonly string[] = [
   'mixed-trust.yaml',
   'model-rollout.yaml',
   'neighbour-owes.yaml',
+  'one-script.yaml',
   'newcomers.yaml',
   'operator-removed.yaml',
   'overpaid-supplier.yaml',

@@ -3,18 +3,19 @@ import type { Run } from '../../../../core/schema/request-spec.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { World } from '../../../world/world.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
-import { LIFELINE, PRIORITIES } from '../../support/constants.ts';
+import { LIFELINE, PAID, PRIORITIES } from '../../support/constants.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { OpenWork, priorityOf, WORK_WATCHES, type Job } from '../../support/open-work.ts';
 import { isPublic } from '../../support/public-requests.ts';
 
-const NO_ROOM = ['queue-full', 'queue-outranked', 'peer-rate-limit'];
+const NO_ROOM = ['queue-full', 'queue-outranked', 'queue-shared', 'peer-rate-limit'];
 
 /** Checks that compute nodes start and keep queued jobs in priority order (R2-5). */
 export class PriorityOrderCheck extends Guarantee {
   readonly name = 'lifelines-first';
   readonly holds = ALWAYS;
-  readonly promise = 'a compute node never starts or keeps a request in preference to one of higher priority';
+  readonly promise =
+    'a compute node never starts or keeps a request in preference to one of higher priority, except that paid jobs may start before further lifeline jobs of a member who has half of the slots';
   readonly watches = WORK_WATCHES;
   private readonly work = new OpenWork();
 
@@ -29,21 +30,26 @@ export class PriorityOrderCheck extends Guarantee {
     if (job?.kind !== RUN || machine.adversary !== null) return;
     const want = job.body;
     const priority = priorityOf(job);
-    const check = (does: string, isWrong: (other: Run, rank: number) => boolean): void => {
+    const check = (does: string, isWrong: (other: Run, rank: number, origin: number) => boolean): void => {
       this.checked++;
       // An agent's step may have left the queue without a message.
       const isRival = (one: Job): boolean =>
-        isWrong(one.body, priorityOf(one)) && world.users.requestOf(one) !== null;
+        isWrong(one.body, priorityOf(one), one.origin) && world.users.requestOf(one) !== null;
       const rival = this.work.of(machine).queued.find(isRival);
       if (rival === undefined) return;
       const [high, low] = [priority, priorityOf(rival)].sort((left, right) => left - right);
       this.violate(world, `${machine.spec.name} ${does} ${PRIORITIES[low]} before ${PRIORITIES[high]}`);
     };
+    const slotsOf = (member: number): number =>
+      [...this.work.of(machine).running.values()].filter((one) => (one?.origin ?? member) === member).length;
+    const mayPass = (member: number): boolean =>
+      priority === PAID && member !== job.origin && 2 * slotsOf(member) >= machine.spec.slots;
     // Other jobs may be waiting for their model or their pods.
     if (envelope.kind === INFER)
       check(
         'begins',
-        ({ model, pods }, rank) => rank < priority && model === want.model && pods.length === 0,
+        ({ model, pods }, rank, origin) =>
+          rank < priority && !mayPass(origin) && model === want.model && pods.length === 0,
       );
     if (envelope.kind !== REFUSED) return;
     const reason = codeOf(envelope.body.detail) ?? '';

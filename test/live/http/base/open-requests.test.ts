@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import express, { type Response } from 'express';
-import { once } from 'node:events';
+import express, { type Request, type Response } from 'express';
+import { EventEmitter, once } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { mock } from 'node:test';
@@ -57,6 +57,33 @@ describe('open requests', () => {
     release();
     await asked;
   });
+});
+
+describe("one caller's flood of open requests", () => {
+  afterEach(() => mock.reset());
+
+  for (const [lagMs, admitted] of [
+    [0, 820],
+    [2_000, 32],
+  ])
+    it(`leaves room for another caller at a lag of ${lagMs} ms`, () => {
+      let nowMs = 0;
+      let caller = 1;
+      mock.method(performance, 'now', () => nowMs);
+      const open = new OpenRequests(() => caller);
+      open.close();
+      nowMs = lagMs;
+      const guard = open.guard(() => {});
+      const send = (count: number): number => {
+        const before = open.refused;
+        for (let i = 0; i < count; i++)
+          void guard({} as Request, Object.assign(new EventEmitter(), { locals: {} }) as Response, () => {});
+        return count - (open.refused - before);
+      };
+      expect(send(1_100)).to.equal(admitted);
+      caller = 2;
+      expect(send(3)).to.equal(3);
+    });
 });
 
 describe('the estimated wait after a pause of 1.5 s', () => {

@@ -40,8 +40,7 @@ clusters: { small: { region: eu/fr, nodes: { gateway: 1, index: 1, helper: { cou
 economy: { lifeline: 0 }
 parameters: { lifelineRequests: 0 }
 users:
-  - { in: small, people: 4, rate: 4/s, from: 2s, until: 20s, demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1 }] }
-  - { in: small, people: 1, rate: 1/s, from: 2s, until: 20s, demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1, regions: [eu] }] }
+  - { in: small, people: 1, rate: 5/s, from: 2s, until: 20s, demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1, weight: 4 }, { model: lifeos/memory-retriever-v1, regions: [eu] }] }
 `);
     const widen = ({ gateway }: Node): void => {
       for (const entry of gateway?.full ?? []) entry.what = entry.what.replace('eu/fr', 'eu');
