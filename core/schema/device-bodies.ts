@@ -118,6 +118,6 @@ export type Dialled = Readonly<Of<typeof dialledBody>>;
 export type Route = Readonly<Of<typeof routeBody>>;
 export type Noted = Readonly<Of<typeof notedBody>>;
 
-/** Describes an envelope whose blobs are moving to or from `peer`. The report has that envelope's request id. `pod` may be ''. */
+/** Describes an envelope whose blobs are moving to or from `peer`. The report has that envelope's request id. Only a replica's chunk has a `pod`. */
 export const transferringBody = record({ kind: integer, peer, pod: podId, isIncoming: flag });
 export type Transferring = Of<typeof transferringBody>;

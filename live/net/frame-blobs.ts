@@ -1,10 +1,10 @@
 /** Chooses how each envelope's blobs travel, and reports the progress of their download to the cores at both ends (R5.2-5). */
 import type { Duplex } from 'node:stream';
 import { createEnvelope, type Envelope } from '../../core/kernel/envelope.ts';
-import { NETWORK } from '../../core/kernel/peers.ts';
+import { reportTransfer, TRANSFER_REPORT_US } from '../../core/base/transfer-reports.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
-import { TRANSFERRING, WORKING } from '../../core/schema/kinds.ts';
+import { WORKING } from '../../core/schema/kinds.ts';
 import type { FrameContent } from '../base/frames.ts';
 import type { Fault } from './content-faults.ts';
 import type { ContentSource } from './content-fetch.ts';
@@ -17,11 +17,10 @@ import {
   refsOf,
 } from './content-transfer.ts';
 import { knowsChunks, knowsProgress, type PeerGreeting } from './greeting.ts';
-import { carriesPodData, podOf } from './pod-data.ts';
+import { carriesPodData } from './pod-data.ts';
 import { PodTransfer } from './pod-transfer.ts';
 import type { TransportOptions } from './transport-options.ts';
 
-const REPORT_MS = 500;
 /** A stream in a tunnel needs no address, but its HTTP request needs a URL. */
 const TUNNEL_URL = 'https://outbound.invalid';
 
@@ -62,7 +61,7 @@ export class FrameBlobs {
     // A conformance tester has no disk, and serves no downloads.
     const areNodes = contents.podStore !== null && (isMember || tls.standingOf(to) === 'bridge');
     const isCurrent = areNodes && knowsProgress(greeting);
-    const report = this.reportOn(envelope, false);
+    const report = reportTransfer(envelope, false);
     const emit = (blobs: FrameContent[]): string | null => {
       this.carrier.grants.watch(blobs.find(isGrant), report);
       return emitFrame(blobs);
@@ -92,13 +91,13 @@ export class FrameBlobs {
       ? this.pods.receive(envelope, carried, source)
       : this.carrier.unpack(envelope, carried, source);
     if (!(result instanceof Promise)) return result;
-    const report = this.reportOn(envelope, true);
+    const report = reportTransfer(envelope, true);
     const timer = setInterval(() => {
       if (carriesPrompt(envelope.kind)) this.keepCallerWaiting(envelope);
       if (!this.carrier.downloads.isMoving(from)) return;
       this.options.onTransferring?.(report);
       this.connections.reportReceiving(from, tokens);
-    }, REPORT_MS).unref();
+    }, TRANSFER_REPORT_US / 1_000).unref();
     return result.finally(() => clearInterval(timer));
   }
 
@@ -125,13 +124,6 @@ export class FrameBlobs {
       return acceptsTunnels() ? (this.connections.tunnelTo(id) ?? undefined) : undefined;
     };
     return { id, address: address ?? TUNNEL_URL, identity, openStream };
-  }
-
-  private reportOn(envelope: Envelope, isIncoming: boolean): Envelope {
-    const { kind, from, to, origin, originBoot, n, attempt } = envelope;
-    const pod = carriesPodData(envelope) ? podOf(this.options.ids, envelope) : '';
-    const header = { from: NETWORK, to: isIncoming ? to : from, origin, originBoot, n, attempt };
-    return createEnvelope(header, TRANSFERRING, { kind, peer: isIncoming ? from : to, pod, isIncoming });
   }
 
   /** Sends a request's keep-alive, which callers of every release understand. The core does not know the request yet. */

@@ -54,6 +54,8 @@ export class Network {
   readonly laid = new Map<ArmedFault, AppliedFaults>();
   /** Output of `pass`: the delay of the duplicate, or −1 if there is none. */
   secondUs = -1;
+  /** The part of the last `pass`'s delay that is due to limited bandwidth. */
+  queuedUs = 0;
   /** Output of `pass` when it returns `HELD`: the fault that holds the envelope. */
   holder: LinkFaultState | null = null;
   private readonly clusters: number;
@@ -135,6 +137,7 @@ export class Network {
   ): number {
     const { kind, from, to } = envelope;
     this.secondUs = -1;
+    this.queuedUs = 0;
     const fate = this.fateOn(link, envelope, word);
     if (fate < 0) return fate;
     let addedUs = 0;
@@ -150,6 +153,7 @@ export class Network {
           const queuedUs = queue(fault, enterUs + addedUs, sizeBytes);
           if (queuedUs < 0) return OVERFLOWED;
           addedUs += queuedUs;
+          this.queuedUs += queuedUs;
           continue;
         }
         case DELAYS:

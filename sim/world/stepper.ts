@@ -6,7 +6,7 @@ import { nextBootNumber } from '../../core/node/boot-number.ts';
 import { sizeOfHead } from '../../core/node/codec.ts';
 import { Outbox, type Envelope, setPayload } from '../../core/kernel/envelope.ts';
 import { classOfKind, Inbox, stepCostUs, STEPS_PER_TURN } from '../../core/node/inbox.ts';
-import { CANCEL, INFERRED, STORED, NOTED, INFER } from '../../core/schema/kinds.ts';
+import { CANCEL, INFERRED, STORED, TRANSFERRING, NOTED, INFER } from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { boot, receive, wake } from '../../core/node/node.ts';
 import { DOWN, READY } from '../../core/node/node-state.ts';
@@ -113,8 +113,8 @@ export class Stepper {
     const { world } = this;
     const envelope = world.transport.pool.at(slot);
     if (envelope.from === ACCELERATOR && this.jobs.intercept(machine, slot)) return;
-    // A refused connection is reported to the current boot, even if an earlier boot sent the request.
-    const isOfDevice = envelope.from < 0 && !isConnectionRefused(envelope);
+    // A refused connection or a transfer is reported to the current boot, even if an earlier boot sent the request.
+    const isOfDevice = envelope.from < 0 && !isConnectionRefused(envelope) && envelope.kind !== TRANSFERRING;
     const isOfEarlierLife = isOfDevice && world.transport.pool.causeOf(slot) < machine.bootEvent;
     if (!machine.isUp || isOfEarlierLife) {
       if (envelope.from >= world.machines.length) world.people(envelope.from).onConnectionRefused(envelope);
@@ -122,6 +122,7 @@ export class Stepper {
       world.drop(slot, 'down');
       return;
     }
+    if (envelope.kind === TRANSFERRING && envelope.from < 0) world.transport.echoProgress(machine, envelope);
     const fate = this.refusalOf(machine, envelope);
     if (fate !== null) {
       world.drop(slot, fate);

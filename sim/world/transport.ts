@@ -1,9 +1,10 @@
+import { reportTransfer, TRANSFER_REPORT_US } from '../../core/base/transfer-reports.ts';
 import { assert } from '../../core/kernel/assert.ts';
 import { NETWORK, type Peer } from '../../core/kernel/peers.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
 import { Envelope, createEnvelope } from '../../core/kernel/envelope.ts';
 import { classOfKind } from '../../core/node/inbox.ts';
-import { ASK, DIALLED, TYPES, typeOfKind } from '../../core/schema/kinds.ts';
+import { ASK, DIALLED, TRANSFERRING, TYPES, typeOfKind } from '../../core/schema/kinds.ts';
 import { CLASSES } from '../../core/node/message-classes.ts';
 import { refsIn } from '../base/contents.ts';
 import { EnvelopePool } from './envelope-pool.ts';
@@ -18,6 +19,8 @@ import type { World } from './world.ts';
 export const ARRIVE = 0;
 export const ENTER = 6;
 
+/** Live nodes download blobs above this size separately, and so can report their progress. */
+const BULK_BYTES = 64 * 1024;
 const REQUESTS = CLASSES.indexOf('requests');
 const RESPONSE = TYPES.indexOf('RESPONSE');
 
@@ -71,10 +74,24 @@ export class Transport {
     const { cluster, region } = machines[to];
     countTraffic(tally.traffic, tally, machine.cluster, cluster);
     if (!network.isClear(network.link(machine.cluster, cluster))) {
-      this.cross(machine, envelope, word, leftUs, world.events);
+      this.cross(machine, envelope, word, leftUs, world.events, leftUs - atUs);
       return;
     }
-    this.pushArrival(machine.peer, leftUs + network.delayUs(machine.region, region, word), envelope);
+    const arrivalUs = leftUs + network.delayUs(machine.region, region, word);
+    this.reportProgress(envelope, arrivalUs, leftUs - atUs);
+    this.pushArrival(machine.peer, arrivalUs, envelope);
+  }
+
+  /** Passes a running receiver's report on to the sender, which cannot see its transfer's progress itself. */
+  echoProgress(machine: Machine, report: Envelope<typeof TRANSFERRING>): void {
+    const { network, machines, nowUs } = this.world;
+    if (!report.body.isIncoming || machine.pauses > 0) return;
+    const sender = machines[report.body.peer];
+    const body = { ...report.body, peer: machine.peer, isIncoming: false };
+    const echo = createEnvelope({ ...report, to: sender.peer }, TRANSFERRING, body);
+    echo.sizeBytes = measureEnvelope(echo);
+    const word = network.wordOf(echo, machine.key, sender.key, this.world.keyOf(report.origin), nowUs);
+    this.pushArrival(machine.peer, nowUs + network.delayUs(machine.region, sender.region, word), echo);
   }
 
   /**
@@ -115,7 +132,14 @@ export class Transport {
   }
 
   /** Sends an envelope over a faulty or lossy link. */
-  private cross(from: Machine, envelope: Envelope, word: number, atUs: number, cause: number): void {
+  private cross(
+    from: Machine,
+    envelope: Envelope,
+    word: number,
+    atUs: number,
+    cause: number,
+    sendingUs = 0,
+  ): void {
     const { network, tally, machines } = this.world;
     const to = machines[envelope.to];
     const usualUs = network.delayUs(from.region, to.region, word);
@@ -140,7 +164,17 @@ export class Transport {
       tally.duplicated++;
       this.pushArrival(from.peer, atUs + network.secondUs, envelope, cause);
     }
+    this.reportProgress(envelope, atUs + delayUs, sendingUs + network.queuedUs);
     this.pushArrival(from.peer, atUs + delayUs, envelope, cause);
+  }
+
+  /** Tells the receiver periodically that an envelope's blobs are arriving, during the last `movingUs` of their way. */
+  private reportProgress(envelope: Envelope, arrivalUs: number, movingUs: number): void {
+    if (movingUs <= TRANSFER_REPORT_US || bytesOf(envelope) - envelope.sizeBytes <= BULK_BYTES) return;
+    const report = reportTransfer(envelope, true);
+    report.sizeBytes = measureEnvelope(report);
+    for (let leftUs = movingUs - TRANSFER_REPORT_US; leftUs > 0; leftUs -= TRANSFER_REPORT_US)
+      this.pushArrival(envelope.from, arrivalUs - leftUs, report);
   }
 
   private pushArrival(source: Peer, atUs: number, envelope: Envelope, cause = this.world.events): void {

@@ -29,7 +29,7 @@ export class TimeoutsCheck extends InternalCheck {
   readonly promise =
     'a caller waits while keep-alives arrive, and moves on after a timeout or a refused connection';
   readonly watches = {
-    handled: [kinds.WORKING, kinds.PIECE, kinds.DIALLED],
+    handled: [kinds.WORKING, kinds.PIECE, kinds.DIALLED, kinds.TRANSFERRING],
     sent: [kinds.RUN, kinds.CROSS],
     notes: [kinds.NOTE_REJECTED],
     ticks: true,
@@ -63,10 +63,11 @@ export class TimeoutsCheck extends InternalCheck {
             wait.refusedUs = Math.min(wait.refusedUs, nowUs);
       return;
     }
+    const callee = kind === kinds.TRANSFERRING ? body.peer : from;
     for (const { origin, n, attempt } of callsIn(envelope))
       for (const wait of this.waits.get(keyOf(world, to, origin, n)) ?? []) {
         const { search, asked } = wait;
-        if (asked === from && search.n === n && search.origin === origin && wait.attempt === attempt) {
+        if (asked === callee && search.n === n && search.origin === origin && wait.attempt === attempt) {
           wait.heardUs = nowUs;
           // A message sent before the node went down may arrive after the refusal.
           if (wait.refusedUs < Infinity) wait.refusedUs = -Infinity;

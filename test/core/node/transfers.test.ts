@@ -6,7 +6,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { chunksOn, fileOf, look, refusalIn, startHosts, Upload } from '../../support/large-pods.ts';
 import { checkProperty } from '../../support/property.ts';
 import { createCluster, putOnDisk, release, versionAt } from '../../support/publisher.ts';
-import { envelopeOf, Rig, SECOND_US } from '../../support/rig.ts';
+import { envelopeOf, OpenRig, SECOND_US, type Rig } from '../../support/rig.ts';
 
 const FRANCE = ['eu/fr', 'eu/fr', 'eu/fr'];
 
@@ -79,6 +79,16 @@ describe('timeouts during a slow transfer', () => {
       },
       { seed: 525, runs: 12 },
     );
+  });
+
+  it('R5.2-5: an answer that moves for twice the timeout reaches the user, and is computed once', () => {
+    const rig = new OpenRig().start();
+    const { held, move, finish } = slowDown(rig, kinds.ANSWER);
+    rig.ask('ann', 'front', 1);
+    rig.pump();
+    move(6);
+    finish();
+    expect([held.length, ...rig.outcomes('ann', 1).map(({ kind }) => kind)]).to.deep.equal([1, kinds.ANSWER]);
   });
 
   it('R5.2-5: a model’s chunk is accepted after it has moved for a minute', () => {
