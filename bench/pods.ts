@@ -19,7 +19,12 @@ export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({ args, options: OPTIONS });
   const only = values.only === undefined ? null : oneOf('--only', values.only, ['idle', 'transfer', 'cpu']);
   const pods = wholeNumber('--pods', values.pods, 5, 50_000);
-  const megabytes = wholeNumber('--megabytes', values.megabytes ?? (only === 'cpu' ? '200' : '5000'), 50, only === 'cpu' ? 1_000 : 100_000);
+  const megabytes = wholeNumber(
+    '--megabytes',
+    values.megabytes ?? (only === 'cpu' ? '200' : '5000'),
+    50,
+    only === 'cpu' ? 1_000 : 100_000,
+  );
   const seconds = wholeNumber('--seconds', values.seconds, 1, 86_400);
   const firstTokenMs = wholeNumber('--first-token-ms', values['first-token-ms'], 0, 5_000);
   if (process.platform !== 'linux') return { pods: 'not measured: it needs /proc, which only Linux has' };

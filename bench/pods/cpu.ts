@@ -19,7 +19,9 @@ export async function measureCpu(bytes: number, otherBuild: string | undefined) 
   const secondsPerGb = await measureBuild(fileURLToPath(new URL('../..', import.meta.url)), bytes);
   if (otherBuild === undefined) return { secondsPerGb };
   const other = await measureBuild(otherBuild, bytes);
-  const ratios = Object.entries(secondsPerGb).map(([work, own]) => [work, rounded(own / other[work])] as const);
+  const ratios = Object.entries(secondsPerGb).map(
+    ([work, own]) => [work, rounded(own / other[work])] as const,
+  );
   return { secondsPerGb, other, ratio: Object.fromEntries(ratios) };
 }
 
@@ -58,7 +60,9 @@ async function startCluster(hosts: Hosts, nodes: Host[], build: string): Promise
   const { keys } = await hosts.form('town', nodes, { set: DEFAULT_PERIODS });
   const [{ gateway, url, ca }] = nodes;
   const key = hosts.key('user');
-  await eventually('an account', () => must('ledger', 'subscribe', readIdentity(key).id, ...gateway, '--key', keys[0]));
+  await eventually('an account', () =>
+    must('ledger', 'subscribe', readIdentity(key).id, ...gateway, '--key', keys[0]),
+  );
   const client = (await import(pathToFileURL(resolve(build, 'dist/live/client/client.js')).href)) as {
     connect: typeof connect;
   };
@@ -71,14 +75,19 @@ async function upload(pods: PodOwner, numbers: readonly number[], data: Uint8Arr
     await pods.upload(pods.signPolicy(number, 1, 'eu/fr', { ...AT_HOME, encryptionRequired: true }), data, {
       file: { name: 'photo.jpg' },
     });
-  await eventually('three replicas', async () => (await pods.where(numbers.at(-1)!)).every(({ sizes }) => sizes.length > 0));
+  await eventually('three replicas', async () =>
+    (await pods.where(numbers.at(-1)!)).every(({ sizes }) => sizes.length > 0),
+  );
 }
 
 async function download(pods: PodOwner, numbers: readonly number[]): Promise<void> {
-  for (const number of numbers) for await (const piece of (await pods.open(number)).versions[0].download()) void piece;
+  for (const number of numbers)
+    for await (const piece of (await pods.open(number)).versions[0].download()) void piece;
 }
 
 function usedSeconds(pids: readonly number[]): number {
-  const ticks = pids.flatMap((pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 13));
+  const ticks = pids.flatMap((pid) =>
+    readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 13),
+  );
   return ticks.reduce((sum, count) => sum + Number(count), 0) / TICKS_PER_SECOND;
 }
