@@ -85,7 +85,7 @@ async function deleteAll({ owner, records }: Session, show: Show): Promise<Child
   const save = (): Child => download('deletion-certificates.json', JSON.stringify(certificates, null, 1));
   return stack(
     gaps.length === 0
-      ? paragraph(`${summary} You have no files left.`, 'good')
+      ? paragraph(`${summary} The deletion is complete.`, 'good')
       : showGaps(`${summary} The deletion is incomplete.`, gaps),
     deleted > 0 &&
       note('Encrypted files become unreadable in backups once each computer has made its next backup.'),

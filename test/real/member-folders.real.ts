@@ -139,8 +139,10 @@ describe('the member page with many files @browser', function () {
     expect(Object.keys(files).filter((path) => path.startsWith('files/'))).to.have.length(total);
     expect(Buffer.from(files['files/Trip/day 1/IMG_2.jpg']).toString()).to.equal('edited');
     expect(Buffer.from(files['ledger.json']).toString()).to.contain('"entry": "invitation ');
+    const { out } = await must('takeout', at('takeout'), '--json', ...asMember);
+    expect(JSON.parse(out).files).to.equal(total);
     await press(page, 'Delete all my files');
-    await see(page, `Deleted ${total.toLocaleString('en')} files. You have no files left.`);
+    await see(page, `Deleted ${total.toLocaleString('en')} files. The deletion is complete.`);
     expect(JSON.parse(readFileSync(await download(page, 'Save certificates'), 'utf8'))).to.have.length(total);
     await checkScreen(page, 'all-deleted');
     await visit(page, 'Files');

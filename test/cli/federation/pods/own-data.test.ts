@@ -6,6 +6,7 @@ import { expect } from 'chai';
 import { readIdentity } from '../../../../live/base/identity.ts';
 import { cli, eventually, Hosts, must, type Host } from '../../../live/hosts.ts';
 import type { Json } from '../../../live/support/pilot.ts';
+import { itLong } from '../../../support/long.ts';
 
 const COUNT = Number(process.env['MEMBER_FILES'] ?? 3);
 const FILM = randomBytes(4_500_000);
@@ -14,6 +15,7 @@ describe("a member's own data on the command line", function () {
   this.timeout(240_000);
   let hosts: Hosts, gate: Host, store: Host, asAnn: string[], asBo: string[];
   const at = (path: string): string => join(hosts.root, path);
+  const deleteAll = () => cli('pod', 'delete-all', '--yes', '--json', ...asAnn);
   const read = (path: string): string => readFileSync(at(path), 'utf8');
 
   async function write(name: string, contents: string | Buffer, as = asAnn): Promise<void> {
@@ -124,8 +126,7 @@ describe("a member's own data on the command line", function () {
     expect(said).to.contain('add --yes');
   });
 
-  it('is deleted in one step, which names a silent host and a legal hold', async () => {
-    const deleteAll = () => cli('pod', 'delete-all', '--yes', '--json', ...asAnn);
+  itLong('is deleted while a host is down, which the result names', async () => {
     await store.stop();
     const first = await deleteAll();
     expect(first.code, first.said).to.equal(75);
@@ -134,9 +135,13 @@ describe("a member's own data on the command line", function () {
       deleted: COUNT + 2,
       certificates: [],
     });
-    expect(first.said).to.match(/held: .*legal hold.*barn: this host has not confirmed/);
+    expect(first.said).to.match(/barn: this host has not confirmed/);
     await store.start().until(true);
+  });
+
+  it('is deleted in one step, except under a legal hold', async () => {
     await eventually('only the hold remains', async () => (await deleteAll()).code === 1);
+    expect((await deleteAll()).said).to.match(/^held: .*legal hold.*--no-hold/);
     await must('pod', 'policy', 'held', '--no-hold', ...asAnn);
     await eventually('the last certificate', async () => (await deleteAll()).code === 0);
     expect((await must('pod', 'list', ...asAnn)).out).to.contain('You have no pods');
