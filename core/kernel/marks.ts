@@ -14,6 +14,7 @@ export const MARKS = {
   'answer-repeated': 'a gateway answers a request that it has already billed',
   'usage-moved': 'a node drops a usage record that its keepers have',
   'api-key-waits': 'a change of an API key waits for other gateways',
+  'erasure-agreed': 'a majority of pod hosts agrees to an erasure by operators',
   'consensus-reset': 'a validator restarts with outdated consensus state',
   'recovery-waits': 'a validator postpones its answers to recovery questions until a write ends',
   'vote-overdue': 'a vote is still undecided long after its end',

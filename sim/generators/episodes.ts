@@ -38,6 +38,7 @@ import { drawJointDeparture } from './membership/joint-departures.ts';
 import { randomStream } from './base/random-streams.ts';
 import { drawHostChanges } from './pods/host-changes.ts';
 import { drawLostRecords } from './pods/lost-records.ts';
+import { drawSanctions } from './pods/sanctions.ts';
 
 /** The request load of a seed that concentrates on a feature that needs no requests. */
 const IDLE = { meanGapUs: 4_000_000, deadlineUs: 10_000_000 };
@@ -66,6 +67,8 @@ export function addPodEpisodes(
   ].filter((episode) => schedule.add(episode));
   schedule.add(drawHostChanges(scenario, window, seed));
   schedule.add({ faults: drawHostFailures(scenario, window, seed) });
+  const sanctions = drawSanctions(scenario, window, seed);
+  if (schedule.add({ orders: sanctions.orders })) schedule.add({ faults: sanctions.faults });
   return Object.assign({}, ...kept.map(({ parameters }) => parameters)) as Partial<Parameters>;
 }
 

@@ -23,6 +23,8 @@ import { FinalAuditCheck } from './runtime/final-audit.ts';
 import { PartitionsCheck } from './runtime/partitions.ts';
 import { DeadlinesCheck } from './requests/deadlines.ts';
 import { DeletionCertificatesCheck } from './pods/policy/deletion-certificates.ts';
+import { ErasureNoticeCheck } from './pods/policy/erasure-notice.ts';
+import { LocksCheck } from './pods/access/locks.ts';
 import { DataResidencyCheck } from './pods/policy/data-residency.ts';
 import { SlotSharesCheck } from './pods/replication/slot-shares.ts';
 import { StorageQuotaCheck } from './pods/replication/storage-quota.ts';
@@ -223,6 +225,8 @@ const CLASSES = [
   AgentAdmissionCheck,
   JobExecutionCheck,
   DeletionCertificatesCheck,
+  ErasureNoticeCheck,
+  LocksCheck,
   PodRetentionCheck,
   PodQuarantineCheck,
   PodConsentRequiredCheck,

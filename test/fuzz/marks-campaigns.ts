@@ -48,6 +48,7 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
     'agent-step-aborted': 2,
     'consent-waits': 2,
     'deletion-races-write': 2,
+    'erasure-agreed': 10,
     'job-distrusted': 19,
     'read-behind': 2,
   },

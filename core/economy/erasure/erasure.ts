@@ -47,6 +47,7 @@ import {
 } from './state.ts';
 import { resumeTimers, updateTimers } from './timers.ts';
 import { tombstoneOf } from './tombstones.ts';
+import { mark } from '../../kernel/marks.ts';
 
 /** The operator repeats this request for as long as it gets NOT_READY. The final reply is POD_DELETED. */
 export const POD_ERASE = kindOf('REQUEST', 36);
@@ -151,7 +152,7 @@ function pollHosts(step: ErasureStep, pods: PodHost, target: Target): Fault | nu
     const vote = votes.get(host);
     return vote?.objection === '' && vote.disk === diskOf(node, pods.majority, host);
   });
-  if (isMajority(node, pods, [node.self, ...agreed])) return null;
+  if (mark('erasure-agreed', isMajority(node, pods, [node.self, ...agreed]))) return null;
   for (const host of others) step.send(ERASURE_POLL, host, target);
   const objection = others.map((host) => votes.get(host)?.objection).find(Boolean);
   return fault(NOT_READY, objection ?? because('erasure-unconfirmed'));

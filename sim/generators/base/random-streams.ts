@@ -27,6 +27,7 @@ export const STREAM_KEYS = {
   lostRecords: 627,
   podAbsences: 631,
   hostRemovals: 632,
+  sanctions: 633,
   deciding: 602,
   closeVotes: 641,
   abstentions: 642,

@@ -1,13 +1,15 @@
 /** Operators' measures suspend the promise of service to the people and pods that they name (R2-14, R6.2-5). */
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { SECOND_US } from '../../../core/kernel/time.ts';
 import type { Sanction } from '../../people/operators/sanctions.ts';
 import type { OwnedPod } from '../../people/pods/owned-pod.ts';
 import type { World } from '../../world/world.ts';
 
+/** The interval at which a sanction updates `activeUs`. */
+const TURN_US = 1_000_000;
+
 function sanctionsSince({ orders }: World, owner: Peer, sinceUs: number): Sanction[] {
   return [...orders.sanctions.values()].filter(
-    ({ pod, activeUs }) => pod.owner === owner && sinceUs <= activeUs + SECOND_US,
+    ({ pod, activeUs }) => pod.owner === owner && sinceUs <= activeUs + TURN_US,
   );
 }
 

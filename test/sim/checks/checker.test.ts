@@ -79,6 +79,8 @@ const IDLE = [
   'agents-admitted',
   'jobs-run',
   'deletion-true',
+  'erasure-noticed',
+  'locks-enforced',
   'retention-kept',
   'pods-quarantined',
   'access-consented',

@@ -8,12 +8,11 @@ import { isHandingOver } from '../../fault-model/pod-hosts.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
-import { copyOn, podHostsOf, policiesOn } from '../support/record-order.ts';
+import { copyOn, podHostsOf, isErasedByOrder, policiesOn } from '../support/record-order.ts';
 import { canRead } from '../support/stored-data.ts';
 import { isHold, nameOf, homeOf } from '../../support/pod-policies.ts';
 import { endOf, isErasedEarly, mayBeExpired } from '../support/retention-period.ts';
 import { isMemberOnDisk } from '../../support/written-membership.ts';
-import { ORDERED } from '../../../../core/schema/pod-terms.ts';
 
 const COPY = 'pod/';
 
@@ -88,8 +87,8 @@ export class WriteDurabilityCheck extends Guarantee {
       const isDeleted =
         pod.deletedUs < Infinity &&
         world.machines.some((host) => {
-          const deletion = policiesOn(host, pod.id)?.deletion;
-          return deletion && (this.unguarded.has(pod) || deletion.signature.startsWith(ORDERED));
+          const metadata = policiesOn(host, pod.id);
+          return metadata?.deletion && (this.unguarded.has(pod) || isErasedByOrder(metadata));
         });
       for (const write of isDeleted ? [] : heldWrites(pod))
         this.checkStored(world, write, 'is under legal hold');

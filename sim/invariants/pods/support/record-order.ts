@@ -135,3 +135,8 @@ export function isInMinority({ stepper }: World, machine: Machine): boolean {
   const heard = [...pods!.peerHosts.values()].filter(({ heardUs }) => heardUs > sinceUs);
   return 2 * (heard.length + 1) <= pods!.peerHosts.size + 1;
 }
+
+/** Returns true if a pod's tombstone carries an order of the operators instead of its owner's signature. */
+export function isErasedByOrder({ deletion }: PodMetadata): boolean {
+  return deletion?.signature.startsWith('order ') === true;
+}
