@@ -8,8 +8,7 @@ import { PodOwner } from '../../live/client/pod-owner.ts';
 import { formatTime } from '../../live/client/times.ts';
 import type { HostedPod, HostedPods } from '../../live/http/pods/account-pods.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
-import { formatBytes } from '../federation/models/progress.ts';
-import { alignColumns, COLUMNS, printError, printLine } from '../terminal/lines.ts';
+import { alignColumns, COLUMNS, formatNumber, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
 import { AGAIN } from './incomplete.ts';
@@ -99,9 +98,9 @@ export function listAccountPods(
         state,
         ...(createdWallUs === null
           ? []
-          : [formatBytes(sizeBytes), formatTime(createdWallUs, 0), hasLegalHold ? 'yes' : 'no']),
+          : [formatNumber(sizeBytes), formatTime(createdWallUs, 0), hasLegalHold ? 'yes' : 'no']),
       ]);
-      for (const line of alignColumns([['Pod', 'state', 'size', 'created', 'legal hold'], ...rows], COLUMNS))
+      for (const line of alignColumns([['Pod', 'state', 'bytes', 'created', 'legal hold'], ...rows], COLUMNS))
         printLine(line);
       for (const { id, number, earliestWallUs } of notices)
         printLine(

@@ -29,6 +29,12 @@ import { endProgress, printDetails, warnOfStaleRead } from './transfers.ts';
 import { dateOf, showLog } from './access-log.ts';
 import { checkName, findGatewaysOf, gatewaysAt, identityFor } from '../../connection/owner.ts';
 import { EXIT_TEMPORARY_FAILURE, UsageError, USAGE } from '../../terminal/usage.ts';
+import {
+  askStanding,
+  findSharingObstacle,
+  isLockRefusal,
+  warnOfMeasures,
+} from '../../connection/standing.ts';
 
 interface ExportOptions {
   readonly form: RdfFormatName;
@@ -46,6 +52,8 @@ const archives = (): Promise<typeof import('./archives.ts')> => import('./archiv
 const OFFLINE_VERBS: readonly string[] = ['key', 'pack', 'show', 'carry', 'fetch'];
 /** Subcommands whose first argument names an existing pod. */
 const POD_VERBS = 'write read history where grant withdraw policy log delete certificate export'.split(' ');
+/** Subcommands that end with a warning of any block or notice. `list` prints its own. */
+const WARNING_VERBS = 'write read history where policy log export uploadFolder downloadFolder'.split(' ');
 
 export async function runPodVerb(
   verb: string,
@@ -63,15 +71,20 @@ export async function runPodVerb(
     const owner = new PodOwner(identity, gateways);
     const agents = new PodAgents(owner, gateways);
     const records = new PodRecords(where.owner, owner);
-    const commands = new PodCommands(owner, records, new PodLog(where.owner, owner), agents);
+    const commands = new PodCommands(owner, records, new PodLog(where.owner, owner), agents, gateways);
     const act = commands[verb as keyof PodCommands] as (
       ...words: readonly unknown[]
     ) => Promise<number> | number;
-    return await Promise.resolve(act.call(commands, ...words)).catch(async (error: unknown) => {
+    const warn = async (): Promise<void> =>
+      warnOfMeasures(await askStanding(identity, gateways), records.pods);
+    const code = await Promise.resolve(act.call(commands, ...words)).catch(async (error: unknown) => {
       endProgress();
       await explainEmptyPod(error, owner, records, verb, words[0]);
+      if (isLockRefusal(error)) await warn();
       throw error;
     });
+    if (code === 0 && WARNING_VERBS.includes(verb)) await warn();
+    return code;
   } catch (error) {
     if (error instanceof GatewayRefused) {
       console.error(escapeControls(`${error.code}: ${error.message}`));
@@ -92,8 +105,16 @@ class PodCommands {
   private readonly records: PodRecords;
   private readonly usesOfPods: PodLog;
   private readonly agentsOfOwner: PodAgents;
+  private readonly gateways: readonly string[];
 
-  constructor(owner: PodOwner, records: PodRecords, log: PodLog, agents: PodAgents) {
+  constructor(
+    owner: PodOwner,
+    records: PodRecords,
+    log: PodLog,
+    agents: PodAgents,
+    gateways: readonly string[],
+  ) {
+    this.gateways = gateways;
     this.owner = owner;
     this.records = records;
     this.usesOfPods = log;
@@ -153,7 +174,11 @@ class PodCommands {
   }
 
   async list(): Promise<number> {
-    const heard = await this.askHosts();
+    const [heard, standing] = await Promise.all([
+      this.askHosts(),
+      askStanding(this.owner.identity, this.gateways),
+    ]);
+    const ordered = standing?.notices.filter(({ isOrdered }) => isOrdered) ?? [];
     const deleted = this.records.heed(heard ?? []);
     const files = new Map(heard?.map(({ number, file }) => [number, file]));
     const living = this.records.pods.filter(({ goneWallUs }) => goneWallUs === 0);
@@ -161,6 +186,12 @@ class PodCommands {
       const { homeRegion, policy: places, version } = policy.terms;
       const expiry = findExpiry(policy.terms);
       if (deleted.has(number)) console.log(`${name}  deleted`);
+      else if (
+        heard !== null &&
+        !files.has(number) &&
+        ordered.some((one) => (one.number ?? number) === number)
+      )
+        console.log(`${name}  erased by the operators`);
       else if (expiry !== null) console.log(`${name}  expired on ${expiry}`);
       else
         printWithTerms(
@@ -177,6 +208,7 @@ class PodCommands {
       const hosts = isQualified === true ? 'all but the former pod hosts' : 'every pod host';
       if (goneWallUs > 0) console.log(`${name}  deleted from ${hosts}, ${dateOf(goneWallUs)}`);
     }
+    warnOfMeasures(standing, this.records.pods);
     return heard === null ? EXIT_TEMPORARY_FAILURE : 0;
   }
 
@@ -247,6 +279,8 @@ class PodCommands {
     const { number, policy } = this.records.find(name);
     let isTold = true;
     const known = await this.owner.consentOf(number, () => (isTold = false));
+    const obstacle = findSharingObstacle(await askStanding(this.owner.identity, this.gateways), number);
+    if (obstacle !== null) throw GatewayRefused.definitely('NOT_ADMITTED', obstacle);
     await warnOfGrant(this.owner, number, name, isTold);
     const untilWallUs = this.owner.nowMs() * 1_000 + days * DAY_US;
     const pattern = this.owner.consentTo(number, reader, purpose, untilWallUs, known);

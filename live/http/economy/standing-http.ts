@@ -6,10 +6,33 @@ import { isClosed } from '../../../core/economy/ledger/restrictions.ts';
 import { measuresInForce } from '../../../core/economy/ledger/standing.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { READY, type Node } from '../../../core/node/node-state.ts';
-import type { AccountStanding } from '../../client/account-standing.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import type { Authenticator } from '../access/authenticator.ts';
 import { Denied } from '../access/denied.ts';
+
+interface Stated {
+  /** The operator's own words. */
+  readonly reason: string;
+  readonly wallUs: number;
+}
+
+interface Notice extends Stated {
+  readonly id: string;
+  /** Null for all pods of the account. */
+  readonly number: number | null;
+  /** Nothing is erased before this time. */
+  readonly earliestWallUs: number;
+  /** True once operators have also signed the order. */
+  readonly isOrdered: boolean;
+}
+
+/** The response of `GET /v1/account/standing`. */
+export interface AccountStanding {
+  readonly isClosed: boolean;
+  readonly locks: readonly Stated[];
+  readonly blocks: readonly (Stated & { readonly number: number })[];
+  readonly notices: readonly Notice[];
+}
 
 export function routeStanding(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/account/standing', (request, response) => {
