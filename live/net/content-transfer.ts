@@ -49,6 +49,8 @@ export function earlierInlineBytes(kind: number, downloadsPrompts: boolean, isMe
 export class ContentTransfer {
   /** Bytes of large blobs served, including incomplete transfers. */
   servedBytes = 0;
+  /** The part of `fetchedBytes` that belongs to models. */
+  fetchedModelBytes = 0;
   readonly grants = new ContentGrants();
   readonly downloads = new Downloads();
   readonly pacer = new UploadPacer();
@@ -112,7 +114,10 @@ export class ContentTransfer {
       `${origin} ${originBoot} ${n} ${attempt} ${refs[0]!.hash}`,
     ] as const;
     const withRoom: Wanted['withRoom'] = (download) => this.room.run('', place.join(' '), download);
-    const fetched = await this.downloads.fetch({ source, place, pod: '', blobs, withRoom });
+    const onBytes = (count: number): void => {
+      if (kind === CHUNK) this.fetchedModelBytes += count;
+    };
+    const fetched = await this.downloads.fetch({ source, place, pod: '', blobs, withRoom, onBytes });
     if (!Array.isArray(fetched)) return fetched;
     return this.storeAll(kind, refs, fetched) ? null : NO_ROOM;
   }

@@ -30,6 +30,7 @@ export interface Wanted {
   withRoom(download: () => Promise<Outcome>): Promise<Outcome | undefined>;
   /** Returns a blob's verified bytes if this node has them already. */
   readLocally?(content: Ref): Promise<Uint8Array | undefined>;
+  onBytes?(count: number): void;
   /** True if a user repeats the call after its deadline. */
   readonly isRepeatable?: boolean;
 }
@@ -125,6 +126,7 @@ export class Downloads {
     const blobs: Uint8Array[] = [];
     const onBytes = (count: number): void => {
       this.fetchedBytes += count;
+      download.latest.onBytes?.(count);
       peer.lastByteMs = performance.now();
     };
     for (const [i, { content }] of download.latest.blobs.entries()) {

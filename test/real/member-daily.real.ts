@@ -268,8 +268,13 @@ describe('the member page in daily use @browser', function () {
 
   it('marks an interrupted upload on both devices, and resumes it', async () => {
     const path = writeFile('photo.jpg', 5_500_000);
-    let chunks = 0;
-    await phone.route(/\/chunks/, (route) => ++chunks === 4 || route.continue());
+    const chunks: number[] = [];
+    let stalledFrom = 3;
+    await phone.route(/\/chunks/, (route) => {
+      const index = Number(/"index":(\d+)/.exec(route.request().postData()!)![1]);
+      chunks.push(index);
+      return index >= stalledFrom || route.continue();
+    });
     await upload(path);
     await see(phone, 'Uploading 3.1 MB of 5.5 MB');
     await visit(phone, 'Chat');
@@ -281,9 +286,11 @@ describe('the member page in daily use @browser', function () {
     await visit(laptop, 'Files');
     for (const page of [phone, laptop]) await see(page, 'the file is not stored');
     await checkScreen(phone, 'unfinished');
+    chunks.length = 0;
+    stalledFrom = Infinity;
     await upload(path);
     await see(phone, 'photo.jpg is stored');
-    expect(chunks - 4, 'chunks of the second attempt').to.be.below(6);
+    expect([...new Set(chunks)], 'chunks of the second attempt').to.have.members([0, 3, 4, 5]);
     await phone.unrouteAll();
     await upload(path);
     await see(phone, 'You already have a file named');

@@ -59,9 +59,10 @@ export function describeWait(model: ListedModel | undefined, holders: number | n
   const target = model === undefined ? null : nextVersionToFetch(model);
   if (model === undefined || target === null)
     return { what: 'the node knows no stable version', progress: '' };
-  const { version, held, chunks } = target;
+  const { version, held, chunks, fetchedBytes = 0 } = target;
   const isRunning = model.runs?.id === target.id;
-  const progress = `${held} of ${chunks}`;
+  // On a slow link, one chunk takes longer than the stall timeout.
+  const progress = `${held} of ${chunks}, ${fetchedBytes} bytes`;
   if (isRunning && model.runs!.isTrial)
     return model.runs!.isLoaded
       ? {

@@ -14,6 +14,8 @@ export interface ListedVersion {
   readonly chunks: number;
   /** Number of chunks stored here. A node that has all of them serves the version to others. */
   readonly held: number;
+  /** Present while the node pulls this version: the bytes of all models that it has downloaded since its start. */
+  readonly fetchedBytes?: number;
   readonly withdrawnFrom: string | null;
   /** The result of this cluster's canary trial. */
   readonly verdict: 'good' | 'bad' | null;

@@ -42,7 +42,12 @@ export function listModels(live: LiveNode, host: ModelHost): ListedModel[] {
   });
 }
 
-function listVersion({ ids }: LiveNode, host: ModelHost, id: string, entry: ModelEntry): ListedVersion {
+function listVersion(
+  { ids, transport }: LiveNode,
+  host: ModelHost,
+  id: string,
+  entry: ModelEntry,
+): ListedVersion {
   const { version, sizeBytes, requiredMemoryBytes, licence, purpose, approvals, regions, keptIn } = entry;
   const { withdrawals, verdicts } = host.registry;
   const withdrawal = withdrawals.get(id);
@@ -61,6 +66,7 @@ function listVersion({ ids }: LiveNode, host: ModelHost, id: string, entry: Mode
     keptIn,
     chunks: countChunks(entry),
     held,
+    ...(host.pull?.id === id && { fetchedBytes: transport.carrier.fetchedModelBytes }),
     withdrawnFrom: withdrawal === undefined ? null : new Date(withdrawal.untilWallUs / 1_000).toISOString(),
     verdict: verdict === undefined ? null : verdict.isGood ? 'good' : 'bad',
   };

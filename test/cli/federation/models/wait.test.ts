@@ -42,6 +42,10 @@ describe('waiting for a model order', () => {
     const whatOf = (one: ListedModel | undefined, holders: number | null): string =>
       describeWait(one, holders).what;
     expect(whatOf(model, 1)).to.equal('version 2 is being fetched');
+    const progressAt = (fetchedBytes: number): string =>
+      describeWait({ ...model, versions: model.versions.map((one) => ({ ...one, fetchedBytes })) }, 1)
+        .progress;
+    expect(progressAt(2), 'bytes of an unfinished chunk are progress').not.to.equal(progressAt(1));
     expect(whatOf(model, 0)).to.equal(
       'version 2 is being fetched, but no other reachable node has all of it',
     );
