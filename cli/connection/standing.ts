@@ -41,7 +41,7 @@ export function warnOfMeasures(
   if (notices.every(({ isOrdered }) => isOrdered)) return;
   printError(
     locks.length > 0
-      ? 'To keep a copy, ask an operator to unlock your account.'
+      ? 'The lock prevents an export. Ask an operator how to get a copy.'
       : 'To keep a copy: watershed takeout DIR',
   );
 }

@@ -53,7 +53,9 @@ const OFFLINE_VERBS: readonly string[] = ['key', 'pack', 'show', 'carry', 'fetch
 /** Subcommands whose first argument names an existing pod. */
 const POD_VERBS = 'write read history where grant withdraw policy log delete certificate export'.split(' ');
 /** Subcommands that end with a warning of any block or notice. `list` prints its own. */
-const WARNING_VERBS = 'write read history where policy log export uploadFolder downloadFolder'.split(' ');
+const WARNING_VERBS = 'write read history where policy log export uploadFolder downloadFolder takeout'.split(
+  ' ',
+);
 
 export async function runPodVerb(
   verb: string,
@@ -174,11 +176,11 @@ class PodCommands {
   }
 
   async list(): Promise<number> {
+    const erased = new Set<number>();
     const [heard, standing] = await Promise.all([
-      this.askHosts(),
+      this.askHosts((number) => erased.add(number)),
       askStanding(this.owner.identity, this.gateways),
     ]);
-    const ordered = standing?.notices.filter(({ isOrdered }) => isOrdered) ?? [];
     const deleted = this.records.heed(heard ?? []);
     const files = new Map(heard?.map(({ number, file }) => [number, file]));
     const living = this.records.pods.filter(({ goneWallUs }) => goneWallUs === 0);
@@ -186,12 +188,7 @@ class PodCommands {
       const { homeRegion, policy: places, version } = policy.terms;
       const expiry = findExpiry(policy.terms);
       if (deleted.has(number)) console.log(`${name}  deleted`);
-      else if (
-        heard !== null &&
-        !files.has(number) &&
-        ordered.some((one) => (one.number ?? number) === number)
-      )
-        console.log(`${name}  erased by the operators`);
+      else if (erased.has(number)) console.log(`${name}  erased by the operators`);
       else if (expiry !== null) console.log(`${name}  expired on ${expiry}`);
       else
         printWithTerms(
@@ -213,9 +210,9 @@ class PodCommands {
   }
 
   /** Returns the pods that the hosts know, including those of other devices, or null if no host answers. */
-  private async askHosts(): Promise<KnownPod[] | null> {
+  private async askHosts(onErased: (number: number) => void): Promise<KnownPod[] | null> {
     try {
-      return await this.owner.pods();
+      return await this.owner.pods({ onErased });
     } catch (error) {
       if (!(error instanceof GatewayRefused)) throw error;
       console.error(`${escapeControls(error.message)}; showing only the pods known on this device`);
