@@ -140,7 +140,8 @@ describe(`three live hosts with ${MB} MB in ${POD_COUNT} pods`, function () {
       `a current read of pod ${number}`,
       async () => {
         const { vector, mayBeStale } = await clients[number % clients.length].pods.look(number);
-        return !mayBeStale && vector;
+        expect(mayBeStale).to.equal(false);
+        return vector;
       },
       WAIT_MS,
     );

@@ -22,7 +22,7 @@ describe('a repeated write', () => {
   for (const [source, expected] of [
     ['a read', ['B']],
     ['its reply', ['A-0', 'B']],
-  ])
+  ] as const)
     it(`that two hosts applied leaves ${expected.length} versions when it is overwritten with the vector of ${source}`, () => {
       const { rig, ann, home } = startHosts(['eu/fr', 'eu/fr', 'eu/fr']);
       const first = new Upload(ann, home, fileOf('A', 1));

@@ -3,7 +3,8 @@ import fc from 'fast-check';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { rankHosts } from '../../../../core/pods/base/placement.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import { vectorOf } from '../../../../core/schema/pod-version.ts';
+import type { PodPolicy } from '../../../../core/schema/pod-terms.ts';
+import { vectorOf, type Vector } from '../../../../core/schema/pod-version.ts';
 import { chunksOn, download, fileOf, foundIn, look, Upload } from '../../../support/large-pods.ts';
 import { PodOwner, signPolicy } from '../../../support/pods.ts';
 import { Rig, SECOND_US } from '../../../support/rig.ts';
@@ -48,15 +49,19 @@ class HomePilot extends Rig {
     return signPolicy(this.cast, this.ann.peer, number, 1, { encryptionRequired });
   }
 
-  write(policy, name: string, count: number, context = []) {
+  write(policy: PodPolicy, name: string, count: number, context: Vector = []) {
     const upload = new Upload(this.ann, policy, fileOf(name, count), context);
     for (let i = 0; i < count - 1; i++) upload.sendChunk(i, SECOND_US);
     expect(upload.complete(null, 10 * SECOND_US)?.kind).to.equal(kinds.POD_WRITTEN);
   }
 
   countFromHomes(kind: number): number {
-    return this.sent.filter((one) => one.kind === kind && this.isHome(one.from) && one.body['chunk'] !== null)
-      .length;
+    return this.sent.filter(
+      (one) =>
+        one.kind === kind &&
+        this.isHome(one.from) &&
+        (one.kind !== kinds.POD_CHUNK || one.body.chunk !== null),
+    ).length;
   }
 
   private isHome(peer: number): boolean {
@@ -96,7 +101,7 @@ describe('replication between a server and two homes', () => {
     fc.assert(property, { seed: 84, numRuns: 20 });
   });
 
-  const failures = {
+  const failures: Record<string, (pilot: HomePilot) => unknown> = {
     'has crashed': (pilot) => pilot.crash('server'),
     'has a full disk': (pilot) =>
       (pilot.failsToStore = ({ from }) => (from === pilot.peer('server') ? 1 : null)),
