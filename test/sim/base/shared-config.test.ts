@@ -24,6 +24,7 @@ describe('the configuration of a simulated node', () => {
     const plain = plainConfig(config);
     for (const [name, value] of Object.entries(plain)) expect(config).to.have.property(name, value);
     const getters = Object.getOwnPropertyNames(Object.getPrototypeOf(config) as object);
-    expect(Object.keys(plain)).to.have.members(getters.filter((name) => name !== 'constructor'));
+    const isSet = (name: string) => name !== 'constructor' && Reflect.get(config, name) !== undefined;
+    expect(Object.keys(plain)).to.have.members(getters.filter(isSet));
   });
 });

@@ -32,7 +32,7 @@ const CASES: Case[] = [
     'people: 10',
     'people: 10\n    patience: 3s',
     '28:5: unknown key "patience"',
-    'one of in, gateway, people, rate, think, from, until, demand, demandModel, name, objective, deadline, streamed, retry, cancelled, cancelWithin, invalid, maxTokens, conversations, turns, asks',
+    'one of in, gateway, people, rate, flood, think, from, until, demand, demandModel, name, objective, deadline, streamed, retry, cancelled, cancelWithin, invalid, maxTokens, conversations, turns, asks',
     '',
   ],
   [
