@@ -224,7 +224,7 @@ describe('watershed pod with folders', function () {
     const first = new FolderUpload(owner, before, PLAN);
     const stopped = await transferFiles([film], (file, options) => first.store(file, options), {
       signal: stopper.signal,
-      onProgress: ({ bytes }) => bytes > 4e6 && stopper.abort(),
+      onProgress: ({ bytes }) => bytes > 3e6 && stopper.abort(),
     });
     expect(stopped.remaining).to.equal(1);
     expect((await download('Photos/x', 'part')).err).to.include('1 pod without contents');
