@@ -24,8 +24,8 @@ export class Guide {
 }
 
 /** Returns the text under a heading, on one line, and the commands of its code blocks. */
-export function sectionOf(heading: string): { text: string; steps: Step[] } {
-  const text = TEXT.split(/^##+ /m).find((part) => part.startsWith(`${heading}\n`));
+export function sectionOf(heading: string, page = TEXT): { text: string; steps: Step[] } {
+  const text = page.split(/^##+ /m).find((part) => part.startsWith(`${heading}\n`));
   expect(text, `the section "${heading}"`).to.be.a('string');
   return { text: text!.replace(/\s+/g, ' '), steps: readSteps(text!) };
 }

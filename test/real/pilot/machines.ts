@@ -5,7 +5,7 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { openNetwork } from './network.ts';
+import { openNetwork, type Network } from './network.ts';
 
 export const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const PLACES: Record<string, number> = { 'Host A': 1, 'Host B': 2, 'Host C': 3 };
@@ -36,14 +36,18 @@ export class Job {
 }
 
 export class Machines {
-  readonly network = openNetwork();
+  readonly network: Network;
+  private readonly places: Record<string, number>;
   /** Variables that every machine has. */
   readonly environment: Record<string, string> = {};
   private readonly root = mkdtempSync(join(tmpdir(), 'pilot-'));
   private readonly exported = new Map<string, Record<string, string>>();
   private readonly jobs: Job[] = [];
 
-  constructor() {
+  /** `places` gives each machine's place in the network. The default place is 0. */
+  constructor(network = openNetwork(), places = PLACES) {
+    this.network = network;
+    this.places = places;
     mkdirSync(join(this.root, 'bin'));
     symlinkSync(join(ROOT, 'cli/watershed.js'), join(this.root, 'bin/watershed'));
     process.on('exit', this.abort);
@@ -58,7 +62,7 @@ export class Machines {
   }
 
   spawn(machine: string, words: string[], variables: Record<string, string> = {}): Job {
-    const [program, ...rest] = this.network.at(PLACES[machine] ?? 0, words);
+    const [program, ...rest] = this.network.at(this.places[machine] ?? 0, words);
     const PATH = [join(this.root, 'bin'), dirname(process.execPath), process.env['PATH']].join(':');
     const env = {
       PATH,
