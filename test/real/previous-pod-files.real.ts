@@ -3,8 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Pilot } from '../compat/pilot.ts';
-import { CURRENT, RELEASE_0_1, RELEASE_0_2, RELEASE_0_3 } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_1, RELEASE_0_2, RELEASE_0_3, RELEASE_0_4 } from '../compat/release.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
+import { hashFiles, writePhotos } from '../live/homes/files.ts';
 import { pilotNode, pilotOf } from '../live/support/pilot.ts';
 
 const TEXT = 'By the river.\n';
@@ -41,6 +42,16 @@ describe('files in pods across releases', function () {
       const { code, said } = await release.run(`pod read photo ${at}`, pilot);
       expect([code, said.includes('5500000 bytes, which is too large')], said).to.deep.equal([1, true]);
     }
+  });
+
+  it('this client uploads and downloads a folder at a node of 0.4.0', async () => {
+    const node = await pilot.init(RELEASE_0_4, 'paris', '--region eu/fr --roles gateway,index,pod-host');
+    await pilot.found(node, 'europe');
+    await pilot.openAccount(RELEASE_0_4, node);
+    writePhotos(join(pilot.cwd, 'Photos/2024'), [0, 1e3, 2e6, 5e6]);
+    await CURRENT.must('pod upload-folder Photos --home eu/fr', pilot.at(node));
+    await CURRENT.must('pod download-folder Photos copy', pilot.at(node));
+    expect(hashFiles(join(pilot.cwd, 'copy'))).to.eql(hashFiles(join(pilot.cwd, 'Photos')));
   });
 
   it('this client uses small files at a node of 0.3.0, and says what needs an upgrade', async () => {

@@ -4,7 +4,7 @@ import { basename, resolve } from 'node:path';
 import type { Vector } from '../../../core/schema/pod-version.ts';
 import { openRegularFile } from '../../../live/base/file-source.ts';
 import { hasSameContents, type BatchFile, type FileOutcome } from '../../../live/client/file-batch.ts';
-import { cleanPath, pathKeyOf, pathOf } from '../../../live/client/file-paths.ts';
+import { cleanPath, pathKeyOf, pathOf, splitPath } from '../../../live/client/file-paths.ts';
 import { FolderUpload, groupByPath, type FilePod } from '../../../live/client/folder-upload.ts';
 import { GatewayCalls, GatewayRefused } from '../../../live/client/gateway-calls.ts';
 import { versionsWithPrefix, type PodOwner } from '../../../live/client/pod-owner.ts';
@@ -41,6 +41,7 @@ export async function uploadFolder(
   const { home, encrypt = true, replace = false } = options;
   if (home === undefined)
     throw new UsageError("--home is required: name the files' home region, e.g. --home eu/fr");
+  checkLocalName(folder);
   if (!statSync(folder).isDirectory())
     throw new UsageError(`${folder} is not a folder; to store one file, use pod write`);
   const name =
@@ -78,13 +79,14 @@ export async function downloadFolder(
   folder: string,
   shouldReplace: boolean,
 ): Promise<number> {
+  checkLocalName(folder);
   const name = readFolderName(given);
   const known = await owner.pods();
   records.heed(known);
   const files = listFilesIn(known, name);
   const isPartial = warnOfUnavailable(known, 'Files may be missing, so repeat the command later.');
   if (files.length === 0 && isPartial) return EXIT_TEMPORARY_FAILURE;
-  if (files.length === 0) throw unknownFolder(known, given);
+  if (files.length === 0) throw unknownFolder(known, name);
   const unnamed = known.filter(({ policy, file, contents }) => policy && !contents && !file?.name).length;
   if (name === '' && unnamed > 0)
     printNote(`skipped ${counted(unnamed, 'pod')} without a file name; use pod read`);
@@ -141,6 +143,10 @@ export async function downloadFolder(
   return isPartial ? EXIT_TEMPORARY_FAILURE : code;
 }
 
+function checkLocalName(folder: string): void {
+  if (folder === '') throw new UsageError("the local folder's name is empty; use . for the current folder");
+}
+
 /** Returns an empty string for `/`, the top level. */
 function readFolderName(text: string): string {
   const name = text.replace(/^\.?\/+|\/+$/g, '');
@@ -174,7 +180,16 @@ function warnOfUnavailable(known: readonly KnownPod[], consequence: string): boo
 }
 
 function unknownFolder(known: readonly KnownPod[], name: string): GatewayRefused {
-  const folders = [...new Set(known.flatMap(({ file }) => file?.folder?.split('/')[0] ?? []))].sort();
-  const hint = folders.length > 0 ? `your folders are ${clip(folders.join(', '), 200)}` : 'see pod list';
-  return GatewayRefused.definitely('UNKNOWN_FOLDER', `no file is stored in ${name}; ${hint}`);
+  const refuse = (detail: string) => GatewayRefused.definitely('UNKNOWN_FOLDER', detail);
+  if (groupByPath(known).has(pathKeyOf(name)))
+    return refuse(`${name} is a file, not a folder; save it with pod read`);
+  return refuse(`no file is stored in ${name || '/'}; ${suggestFolders(known, splitPath(name).folder)}`);
+}
+
+/** Names the subfolders of `parent`, or of its nearest ancestor that has any. */
+function suggestFolders(known: readonly KnownPod[], parent: string): string {
+  const names = listFilesIn(known, parent).flatMap(({ path }) => /^[^/]+(?=\/)/.exec(path) ?? []);
+  if (names.length === 0)
+    return parent === '' ? 'see pod list' : suggestFolders(known, splitPath(parent).folder);
+  return `your folders${parent && ` in ${parent}`} are ${clip([...new Set(names)].join(', '), 200)}`;
 }

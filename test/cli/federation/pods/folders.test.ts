@@ -124,6 +124,12 @@ describe('watershed pod with folders', function () {
     expect(Object.values(read('federation')).some((one) => one.includes('Photos'))).to.equal(false);
   });
 
+  it('a download explains a name that is a file, a misspelt subfolder or empty', async () => {
+    expect((await download('Photos/a.jpg', 'none')).err).to.include('is a file, not a folder');
+    expect((await download('Photos/x/z/z', 'none')).err).to.include('your folders in Photos/x are y');
+    expect((await download('Photos', '')).err).to.include("the local folder's name is empty");
+  });
+
   it('both commands report a file that differs, and overwrite it only with --replace', async () => {
     write('Photos', { 'a.jpg': 'LOWER' });
     write('copy', { extra: 'mine' });
