@@ -94,6 +94,11 @@ const BENCHMARKS: Record<string, Benchmark> = {
     summary: 'peak memory of publishing and pulling a large and a small model  [--small MIB] [--large MIB]',
     load: () => import('./model-transfer.ts'),
   },
+  'home-network': {
+    summary:
+      'transfers and chats behind NAT and 5 Mbit/s uplinks  [--only PARTS] [--photos N] [--megabytes M] [--seconds S]',
+    load: () => import('./home-network.ts'),
+  },
   truth: {
     summary:
       'live nodes on this machine, compared with their simulation (two minutes)  [--seconds S] [--seed N]',
