@@ -73,6 +73,8 @@ export function replay(
         text: ['time,context_tokens,generated_tokens', ...rows].join('\n'),
         unit: 's',
         model: 'llm',
+        // The measured server had one queue in order of arrival, as a node has for one person.
+        people: 1,
         streamed: '100%',
         deadline: '10min',
       },

@@ -11,7 +11,7 @@ const WINDOW_MINUTES = 10;
 const SUSTAINED_MINUTES = 3;
 const SUSTAINED_SHARE = 0.05;
 
-export interface AccountUse {
+interface AccountUse {
   /** The account's id. Null stands for all callers without an account in this cluster. */
   readonly account: string | null;
   /** The requests that ended at this gateway: those answered, those refused for overload, and the answers' time in slots. */

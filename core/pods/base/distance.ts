@@ -12,7 +12,7 @@ export const BULK_BYTES = 64 * 1024;
 const STEP_US = 10 * MS_US;
 
 /** Returns 0 for a host at the same site, and null for one that has never answered a direct probe. */
-export function distanceTo({ membership }: Node, host: Peer): number | null {
+function distanceTo({ membership }: Node, host: Peer): number | null {
   const row = membership?.table.find(host) ?? -1;
   const rttUs = row < 0 ? 0 : membership!.table.leastRttUsAt(row);
   return rttUs === 0 ? null : Math.floor(rttUs / STEP_US);

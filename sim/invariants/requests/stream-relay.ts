@@ -157,7 +157,8 @@ export class StreamRelayCheck extends InternalCheck {
       (one) => one.asker === from && one.askerAttempt === attempt,
     );
     if (search === undefined || search.held !== null) return [];
-    if (search.isFinding) return kind === CANCEL ? refusal : [];
+    // A request that waits for a lookup, or for a place in a peering, has no next hop.
+    if (search.isFinding || search.attempt === 0) return kind === CANCEL ? refusal : [];
     if (kind === CANCEL) this.cancelled.add(search);
     if (kind === RESEND) return [[kind, search.asked, body.index]];
     return [[kind, search.asked], ...(isAbandoned ? refusal : [])];

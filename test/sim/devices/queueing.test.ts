@@ -83,6 +83,8 @@ function queueOf({ servers, load, service }: (typeof CASES)[number], untilUs: nu
     workloads: [
       {
         ...workloads[0],
+        // Several users would take turns instead of forming one queue.
+        users: 1,
         untilUs,
         meanGapUs: SERVICE_US / (servers * load),
         gapQuantiles: exponentialOf(1_000_000),

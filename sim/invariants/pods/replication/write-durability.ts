@@ -85,7 +85,7 @@ export class WriteDurabilityCheck extends Guarantee {
       if (mayBeExpired(world, pod)) continue;
       // `erasure-noticed` checks that an erasure by operators may override the hold.
       const isDeleted =
-        pod.deletedUs < Infinity &&
+        (this.unguarded.has(pod) || world.orders.hasSanctions) &&
         world.machines.some((host) => {
           const metadata = policiesOn(host, pod.id);
           return metadata?.deletion && (this.unguarded.has(pod) || isErasedByOrder(metadata));

@@ -339,7 +339,7 @@ describe('borders-told for peerings', () => {
     const { inward } = world.machines[FRANCE_FRONT].node.bridge!;
     Object.assign(world.peerings.signed[0], { maxInFlight: 1 });
     const take = (count: number, isNew: boolean): number => {
-      const entries = () => Array.from({ length: count }, () => ({ asker: US_FRONT }));
+      const entries = () => Array.from({ length: count }, () => ({ asker: US_FRONT, attempt: 1 }));
       Object.defineProperty(inward, 'searches', {
         value: { entries, holds: () => !isNew },
         configurable: true,
@@ -358,7 +358,7 @@ describe('borders-told for peerings', () => {
     const invariant = new BridgeSessionsCheck(lineage);
     Object.assign(world.peerings.signed[0], { maxInFlight: 1 });
     const refuse = (count: number, code: number, saysFirst = false): number => {
-      const entries = () => Array.from({ length: count }, () => ({ asker: US_FRONT }));
+      const entries = () => Array.from({ length: count }, () => ({ asker: US_FRONT, attempt: 1 }));
       Object.defineProperty(world.machines[FRANCE_FRONT].node.bridge!.inward, 'searches', {
         value: { entries, size: count, holds: () => false },
         configurable: true,

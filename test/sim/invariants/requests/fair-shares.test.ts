@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { Node } from '../../../core/node/node-state.ts';
-import { OK } from '../../../core/schema/outcomes.ts';
-import { withChecks } from '../../../sim/checks/suspensions.ts';
-import { simulate } from '../../../sim/run/simulate.ts';
-import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { loadWithBundled } from '../support/overflow-scenario.ts';
+import type { Node } from '../../../../core/node/node-state.ts';
+import { CANCELLED, OK } from '../../../../core/schema/outcomes.ts';
+import { withChecks } from '../../../../sim/checks/suspensions.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
+import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
+import { loadWithBundled } from '../../support/overflow-scenario.ts';
 
 const ASKS =
   'demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1, regions: anywhere }]';
@@ -26,13 +26,13 @@ const BOTTLENECKS = {
   "a peering's limit": `${ABROAD}\npeerings: [{ between: [home, away], inFlight: 4 }]`,
 };
 
-function flood(setup: string, seed = 1): ResolvedScenario {
+function flood(setup: string, seed = 1, lightHabits = ''): ResolvedScenario {
   return loadWithBundled(`
 seed: ${seed}
 duration: 70s
 ${setup}
 users:
-  - { in: home, people: 1, think: 1s, from: 20s, until: 40s, deadline: 20s, ${ASKS} }
+  - { in: home, people: 1, think: 1s, from: 20s, until: 40s, deadline: 20s, ${lightHabits} ${ASKS} }
   - { in: home, people: 1, rate: 7/s, from: 10s, until: 40s, deadline: 20s, ${ASKS} }
 `);
 }
@@ -64,6 +64,17 @@ describe('beside a flood', () => {
       expectFair(flood(clusterWith(`slots: ${slots}, queue: ${queue}`), seed)),
     );
     fc.assert(property, { seed: 85, numRuns: 6, examples: [[1, 1, 1]], endOnFailure: true });
+  });
+
+  it('a request that waits for a place in a peering can be cancelled without a violation', () => {
+    const scenario = flood(
+      BOTTLENECKS["a peering's limit"],
+      1,
+      'streamed: 100%, cancelled: 100%, cancelWithin: 200ms,',
+    );
+    const { world, checker } = simulate(scenario, { untilUs: 40e6 });
+    expect(world.users.requests.map(({ code }) => code)).to.include(CANCELLED);
+    expect(checker.breaches()).to.deep.equal([]);
   });
 
   it('a refusal for overload does not claim that no node is reachable', () => {
