@@ -5,6 +5,7 @@
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { isHandingOver } from '../../fault-model/pod-hosts.ts';
 import { ceilingKnownTo, wasDemoted, hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { isCovered, OK } from '../../support/invariant.ts';
@@ -108,6 +109,7 @@ export function countCopies(
     (host) =>
       asked.includes(host) &&
       !mayFillUp(world, host) &&
+      !isHandingOver(world, host) &&
       host.spec.podStorage!.maxPodBytes >= sizeBytes &&
       (host.spec.podStorage!.encryption || !hasSealed),
   ).length;
