@@ -7,7 +7,7 @@
 scenario: slow-bridge
 about: >
   One of two bridges adds seconds of latency for two minutes, and requests shift to the other.
-seed: 1
+seed: 3
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
 
