@@ -67,13 +67,15 @@ export class FaultModel {
 
   /** Returns true if nothing has taken a pod host's replica since `sinceUs`. One such replica must be enough. */
   hasSpared(host: Machine, pod: OwnedPod, sinceUs: number): boolean {
-    const { world } = this;
+    // A policy takes the replica even if a later one allows the host again.
+    const first = pod.policies.findLastIndex(({ inForceUs }) => inForceUs < sinceUs);
+    const recent = pod.policies.slice(Math.max(0, first));
     return (
       Math.max(host.diskLostUs, host.platter.damagedUs.get(pod.id) ?? -1, this.leftUs.get(host) ?? -1) <
         sinceUs &&
       !hasLostSyncedWrites(host) &&
       host.adversary === null &&
-      applicablePolicies(world, pod).every((policy) => mayStore(host, policy))
+      [...recent, ...applicablePolicies(this.world, pod)].every((policy) => mayStore(host, policy))
     );
   }
 
