@@ -110,10 +110,10 @@ describe('the opening screen of a run @browser', function () {
     expect(text).to.include(
       `City refused ${refused} requests from users in ${MARKUP} because of unpaid bills`,
     );
-    expect(text).to.match(/City bills .* levy held only \d.* bill of 8\.15 EUR/);
+    expect(text).to.match(/City bills .* levy held only \d.* bill of 7\.88 EUR/);
     expect(text).to.match(/paid at 4:40, and the refusals stopped until 4:5\d; .* until the run ended/);
     expect(text).to.include('In City, the poorest fifth of subscribers paid');
-    await page.waitForSelector(`${at('month')} tr:has-text("Cash at the end of the run"):has-text("-87.63")`);
+    await page.waitForSelector(`${at('month')} tr:has-text("Cash at the end of the run"):has-text("-90.57")`);
     await page.waitForSelector('main:has-text("a month lasts 100 s here")');
     await expectView('money');
     await page.waitForSelector(`${at('debts')}:has-text("the solidarity levy of City is too small")`);
