@@ -35,8 +35,8 @@ const REPLY_MARGIN_US = 300_000;
 export function askNext(step: Step, client: PodClient, request: PendingRequest): void {
   const { node, now } = step;
   const payload = pendingPayload(client, request);
-  const places = candidatesFor(node, client.peerHosts, now, request.pod, payload).filter(({ peer }) =>
-    canServe(node, peer, payload),
+  const places = candidatesFor(node, client.peerHosts, now, request.pod, payload, request.tries === 0).filter(
+    ({ peer }) => canServe(node, peer, payload),
   );
   if (needsUpgrade(node, places, payload)) {
     const refused = {

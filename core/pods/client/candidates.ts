@@ -27,11 +27,12 @@ export function candidatesFor(
   now: Now,
   pod: string,
   { kind, body }: Payload,
+  isFirstTry: boolean,
 ): PlacementHost[] {
   const places = placesOfPeerHosts(node, peerHosts, now).filter(({ peer }) => isAlive(node, peer));
   if (node.pods !== null && node.podClient !== null) places.push(ownPlace(node, now));
   const ranked = rankHosts(node, pod, places);
-  if (kind === POD_READ && ranked.length > 1 && mayReadNearby(node, body)) {
+  if (kind === POD_READ && isFirstTry && ranked.length > 1 && mayReadNearby(node, body)) {
     const nearest = nearestHolder(node, peerHosts, pod, ranked);
     return [nearest, ...ranked.filter((place) => place !== nearest)];
   }
@@ -44,6 +45,7 @@ export function candidatesFor(
 /**
  * Every host compares versions with the others before a read, and refuses if it is behind (R6.1-8). So a read may start
  * at any host, provided that it has time to try another, and that its reply can be marked as possibly stale.
+ * Later rounds start at the primary, because by then a host that is behind replies instead of refusing.
  */
 function mayReadNearby({ config }: Node, { options, timeLeftUs }: PodRead): boolean {
   return Boolean(options) && timeLeftUs > 2 * config.parameters.podSilenceUs;

@@ -64,7 +64,7 @@ class HomePilot extends Rig {
     ).length;
   }
 
-  private isHome(peer: number): boolean {
+  isHome(peer: number): boolean {
     return this.stations.get(peer)?.name.startsWith('home') === true;
   }
 
@@ -139,15 +139,21 @@ describe('a read of a pod whose primary is at home', () => {
         expect(pilot.countFromHomes(kinds.POD_FOUND)).to.equal(0);
       });
 
-  it('returns the last acknowledged write although the nearest replica is behind', () => {
-    const pilot = new HomePilot();
-    const policy = pilot.policyAt('home-1');
-    const how = { number: policy.terms.number };
-    pilot.write(policy, 'old', 1);
-    const context = vectorOf(pilot.cast, foundIn(look(pilot.ann, how)).copy.versions);
-    pilot.loses = ({ kind, to }) => kind === kinds.POD_COPY && to === pilot.peer('server');
-    pilot.write(policy, 'new', 1, context);
-    expect(download(pilot.ann, how)).to.deep.equal([['new-0']]);
-    expect(chunksOn(pilot, 'server')).to.deep.equal(['old-0']);
-  });
+  for (const lostReads of [0, 2])
+    it(`returns the last write although the nearest replica is behind, and ${lostReads} hosts time out once`, () => {
+      const pilot = new HomePilot();
+      const policy = pilot.policyAt('home-1');
+      const how = { number: policy.terms.number };
+      pilot.write(policy, 'old', 1);
+      const context = vectorOf(pilot.cast, foundIn(look(pilot.ann, how)).copy.versions);
+      pilot.loses = ({ kind, to }) => kind === kinds.POD_COPY && to === pilot.peer('server');
+      pilot.write(policy, 'new', 1, context);
+      const losesCopies = pilot.loses;
+      let lost = 0;
+      pilot.loses = (envelope) =>
+        losesCopies(envelope) ||
+        (envelope.kind === kinds.POD_READ && pilot.isHome(envelope.to) && lost++ < lostReads);
+      expect(download(pilot.ann, { ...how, waitUs: 10 * SECOND_US })).to.deep.equal([['new-0']]);
+      expect(chunksOn(pilot, 'server')).to.deep.equal(['old-0']);
+    });
 });
