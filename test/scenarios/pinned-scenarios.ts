@@ -27,7 +27,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'gpu-batching.yaml': { digest: 'c9fd1ead0313cdd0', verdict: 'pass' },
   'gpu-shortage.yaml': { digest: '163fdde6d90cf974', verdict: 'pass' },
   'index-lost.yaml': { digest: '5396a836968df2cc', verdict: 'pass' },
-  'mixed-trust.yaml': { digest: '2ff64908934ba7fe', verdict: 'pass' },
+  'mixed-trust.yaml': { digest: 'e7fb7e8614823866', verdict: 'pass' },
   'model-rollout.yaml': { digest: 'aad1caa781e831e2', verdict: 'pass' },
   'neighbour-owes.yaml': { digest: '66da1997028953e2', verdict: 'pass' },
   'two-customers.yaml': { digest: '0806608e5f716c35', verdict: 'pass' },
@@ -54,5 +54,5 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'pods-at-home.yaml': { digest: '0cf9eacf3e2d7cb1', verdict: 'pass' },
   'policy-tightened.yaml': { digest: 'bc527d5087a0cd1f', verdict: 'pass' },
   'right-to-delete.yaml': { digest: '8e117cd4a0b011a1', verdict: 'pass' },
-  'sovereign-pod.yaml': { digest: 'fd64e734d05b5dab', verdict: 'pass' },
+  'sovereign-pod.yaml': { digest: '646b05f991ec889c', verdict: 'pass' },
 };
