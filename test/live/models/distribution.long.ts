@@ -76,9 +76,8 @@ describe('model distribution between live nodes', function () {
   });
 
   it('R7.2-1, R8.1-3: a peer that serves a corrupt chunk is detected by the hash, counted and then skipped', async () => {
-    let lies = 0;
     let askedOfAdversary = 0;
-    // france/two flips one bit in each chunk that it serves.
+    // france/two flips one bit in each piece of a chunk that it serves.
     const wrap = (name: string, listener: RequestListener): RequestListener => {
       if (name !== 'france/two') return listener;
       return (request, response) => {
@@ -87,7 +86,6 @@ describe('model distribution between live nodes', function () {
           response.write = ((part: Uint8Array, done: () => void) => {
             const false1 = Uint8Array.from(part);
             false1[false1.length >> 1]! ^= 1;
-            lies++;
             return write(false1, done);
           }) as typeof response.write;
         }
@@ -101,12 +99,11 @@ describe('model distribution between live nodes', function () {
     );
     try {
       const bytes = await spread(town, ['one', 'two', 'three']);
-      lies = 0;
       askedOfAdversary = 0;
       town.lies.length = 0;
       await town.node('puller').models.pullModel(MODEL);
       expect(pulledBytes(town, 'puller').equals(bytes)).to.equal(true);
-      expect([lies, askedOfAdversary]).to.deep.equal([1, 1]);
+      expect(askedOfAdversary).to.equal(1);
       expect(town.lies).to.deep.equal(['france/two']);
       const { live } = town.node('puller');
       expect([...live.lies]).to.deep.equal([['france/two', 1]]);
