@@ -19,7 +19,8 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
     'demotion-honoured',
   ],
   streaming: ['streams-whole', 'cancels-obeyed'],
-  'signed-boards': ['boards-signed', 'signatures-spread', 'capacity-used', 'shares-fair'],
+  'signed-boards': ['boards-signed', 'signatures-spread', 'capacity-used'],
+  'one-script': ['shares-fair'],
   'captured-vouchers': ['quarantine-holds', 'trust-earned'],
   'two-customers': [
     'api-key-revocation',
