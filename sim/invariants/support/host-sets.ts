@@ -8,3 +8,6 @@ export function isCounted({ stage }: HostDisk): boolean {
 export function isRetired({ stage }: HostDisk): boolean {
   return stage % 4 === 3;
 }
+
+/** The number of a disk that has never replied. */
+export const UNKNOWN_DISK = Number.MAX_SAFE_INTEGER;

@@ -10,7 +10,7 @@ import { isAlive, isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { keyHostsOf } from './revocation.ts';
 import { mayBeVoid } from '../../fault-model/salvages.ts';
-import { isCounted } from '../../support/host-sets.ts';
+import { isCounted, UNKNOWN_DISK } from '../../support/host-sets.ts';
 
 const KEY_SUBMIT = kindOf('REQUEST', 30);
 const KEY_SUBMITTED = kindOf('ANNOUNCE', 31);
@@ -56,9 +56,10 @@ export class KeyLimitsCheck extends InternalCheck {
     const holders = hosts.filter(
       (one) => hasLostData(one) || world.orders.keyOwners.isRevokedOnDisk(one, key.id),
     );
-    // A live host does not count before it has caught up, or after it has retired (R6.1-11).
+    // A live host does not count before it has caught up, or after it has retired (R6.1-11). A placeholder
+    // for a disk that never replied can confirm nothing, so no later majority relies on it.
     const disks = (gateway.node.features['api-keys'] as ApiKeys).majority.current.set?.disks.filter(
-      isCounted,
+      (one) => isCounted(one) && one.disk !== UNKNOWN_DISK,
     );
     const counted = hosts.filter(
       ({ peer }) =>
