@@ -4,6 +4,8 @@ import { NETWORK } from '../kernel/peers.ts';
 import { POD_CHUNK, TRANSFERRING } from '../schema/kinds.ts';
 
 export const TRANSFER_REPORT_US = 500_000;
+/** The limit for all blobs in a frame, which takes 0.1 s at 5 Mbit/s. Larger blobs are downloaded, with reports. */
+export const FRAME_BLOB_BYTES = 64 * 1024;
 
 /** Returns the report for the envelope's receiver, or else for its sender. */
 export function reportTransfer(envelope: Envelope, isIncoming: boolean): Envelope {

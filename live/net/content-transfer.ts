@@ -3,6 +3,7 @@
  * carries a token, and the receiver downloads the blob from the sender over HTTP. The envelope is delivered once all its blobs
  * are verified, and is otherwise dropped. pod-transfer.ts uses the same downloads for pod data.
  */
+import { FRAME_BLOB_BYTES } from '../../core/base/transfer-reports.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { visitRefs, type Ref } from '../../core/kernel/shape.ts';
 import { KINDS } from '../../core/node/protocol.ts';
@@ -17,8 +18,6 @@ import { totalBytesOf } from '../../core/schema/pod-version.ts';
 import { CHUNK, CROSS, MODEL_STOCK, RUN } from '../../core/schema/kinds.ts';
 import { isContentOf, MAX_CHUNK_BYTES, MAX_PROMPT_BYTES, type Contents } from '../devices/contents.ts';
 
-/** The limit for all blobs in a frame. It delays the frames behind it by 0.1 s at 5 Mbit/s. */
-const FRAME_BLOB_BYTES = 64 * 1024;
 /** Limits the memory of downloads from all peers. */
 const MAX_DOWNLOADS = 32;
 /** The limit for a blob in a frame from a publisher, or to release 0.4.0 or earlier. */

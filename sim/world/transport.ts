@@ -1,4 +1,4 @@
-import { reportTransfer, TRANSFER_REPORT_US } from '../../core/base/transfer-reports.ts';
+import { reportTransfer, FRAME_BLOB_BYTES, TRANSFER_REPORT_US } from '../../core/base/transfer-reports.ts';
 import { assert } from '../../core/kernel/assert.ts';
 import { NETWORK, type Peer } from '../../core/kernel/peers.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
@@ -19,8 +19,6 @@ import type { World } from './world.ts';
 export const ARRIVE = 0;
 export const ENTER = 6;
 
-/** Live nodes download blobs above this size separately, and so can report their progress. */
-const BULK_BYTES = 64 * 1024;
 const REQUESTS = CLASSES.indexOf('requests');
 const RESPONSE = TYPES.indexOf('RESPONSE');
 
@@ -170,7 +168,7 @@ export class Transport {
 
   /** Tells the receiver periodically that an envelope's blobs are arriving, during the last `movingUs` of their way. */
   private reportProgress(envelope: Envelope, arrivalUs: number, movingUs: number): void {
-    if (movingUs <= TRANSFER_REPORT_US || bytesOf(envelope) - envelope.sizeBytes <= BULK_BYTES) return;
+    if (movingUs <= TRANSFER_REPORT_US || bytesOf(envelope) - envelope.sizeBytes <= FRAME_BLOB_BYTES) return;
     const report = reportTransfer(envelope, true);
     report.sizeBytes = measureEnvelope(report);
     for (let leftUs = movingUs - TRANSFER_REPORT_US; leftUs > 0; leftUs -= TRANSFER_REPORT_US)
