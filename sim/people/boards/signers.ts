@@ -252,19 +252,10 @@ export class Signers implements Actor {
       {
         ...draft,
         admissions: draft.admissions.filter(isRenewed),
-        peerings: draft.peerings.filter((one) => peerings.includes(one) || !this.awaitsNewTerms(at, one)),
+        // The scenario sets when a peering ends, so the operators sign it again but never extend it.
+        peerings: draft.peerings.filter((one) => peerings.includes(one)),
       },
     ];
-  }
-
-  /** Returns true if a `peer` order will replace the peering. An extension would outrank that order's version. */
-  private awaitsNewTerms({ board, machine }: Replica, { left, right }: PeeringTerms): boolean {
-    const { name, peering } = relationsOf(board).find(({ genesis }) =>
-      [left.genesis, right.genesis].includes(genesis),
-    )!;
-    return (
-      peering?.version !== this.world.peerings.latestOf(machine.spec.cluster, Infinity).get(name)?.version
-    );
   }
 
   /** The first cluster of a peering offers it, and the second signs once the offer has arrived. */

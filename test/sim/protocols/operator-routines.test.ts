@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { findBatchWarnings } from '../../../cli/cluster/batch-warnings.ts';
+import { relationsOf } from '../../../core/board/relations.ts';
 import { agendaAt } from '../../../core/board/renewal.ts';
 import { ownTrust, VERIFIED } from '../../../core/trust/attestation.ts';
 import { presentSinceWallUs } from '../../../core/trust/genesis.ts';
@@ -135,5 +136,25 @@ describe('a cluster that its operators govern', () => {
     const { grants } = world.boards!.replicas[0].board;
     expect([...grants.values()].find(({ name }) => name === 'helper-1')!.trust).to.equal(VERIFIED);
     expect(levelOf(world, 'pods-1')).to.equal(VERIFIED);
+  });
+});
+
+describe('two clusters that renew their admissions at the same time', () => {
+  it('let a peering end at the time that the scenario sets', () => {
+    const cluster = `{ region: eu/fr, nodes: { gateway: 1, index: 1, bridge: 1 },
+      operators: { count: 1, threshold: 1, term: 3600s, renewBefore: 3590s } }`;
+    const text = `
+scenario: ending
+start: settled
+duration: 20s
+boards: true
+include: [regions.yaml, models.yaml, machines.yaml]
+clusters: { north: ${cluster}, south: ${cluster} }
+peerings: [{ between: [north, south], until: 15s }]`;
+    const { world } = simulate(loadScenarioText(text, 'ending.yaml'));
+    for (const { board } of world.boards!.replicas) {
+      expect(board.complete.length, 'batches').to.be.above(1);
+      expect(relationsOf(board)[0]).to.include({ isPeered: false, open: null });
+    }
   });
 });
