@@ -18,8 +18,13 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
     'model-damaged': 5,
   },
   'billed-once': {
-    'answer-repeated': 50079,
+    'answer-repeated': 70158,
     'usage-moved': 50079,
+  },
+  'consent-revoked': {
+    'chunk-repaired': 70234,
+    'damage-stops-handover': 70234,
+    'erasure-agreed': 70234,
   },
   'dear-tariff': {
     'consensus-reset': 50051,
@@ -43,21 +48,16 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
     'ticket-outdated': 33,
   },
   'own-data': {
-    'agent-consent-lost': 2,
-    'agent-late-reply': 2,
-    'agent-step-aborted': 2,
-    'consent-waits': 2,
-    'deletion-races-write': 2,
-    'erasure-agreed': 10,
-    'job-distrusted': 19,
-    'read-behind': 2,
+    'agent-consent-lost': 61365,
+    'agent-step-aborted': 61365,
+    'consent-waits': 70006,
+    'job-distrusted': 61365,
+    'read-behind': 61365,
   },
   'pods-at-home': {
     'api-key-waits': 41142,
     'boot-write-failed': 41025,
     'chunk-readable-again': 41056,
-    'chunk-repaired': 41111,
-    'damage-stops-handover': 41111,
     'decision-forked': 41025,
     'host-uncounted': 41142,
     'hosts-changed': 41142,
@@ -74,9 +74,15 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
     'forwarder-demoted': 35,
     'host-quarantined': 35,
     'joint-departure': 35,
-    'leaver-suspected': 35,
     'manifest-conflict': 35,
     'pull-timed-out': 35,
+  },
+  serving: {
+    'leaver-suspected': 72201,
+  },
+  'small-world': {
+    'agent-late-reply': 70086,
+    'deletion-races-write': 70091,
   },
 };
 
