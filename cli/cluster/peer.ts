@@ -163,11 +163,16 @@ function listRelations({ board }: BoardView, { json }: JsonOption): number {
   return 0;
 }
 
+/** Omits the signatures, which name operators by numbers that are local to this process. */
+function sideToJson({ cluster, genesis, exports }: PeeringTerms['left']): object {
+  return { cluster, genesis, exports };
+}
+
 function relationToJson(relation: Relation): object {
   const { name, genesis, peering, open } = relation;
   const termsOf = ({ left, right, price, maxInFlight, untilWallUs }: PeeringTerms): object => ({
-    left,
-    right,
+    left: sideToJson(left),
+    right: sideToJson(right),
     price,
     maxInFlight,
     expires: isoTime(untilWallUs),

@@ -64,6 +64,9 @@ describe('watershed ledger settle', function () {
       (await fetch(`${nodeOf('germany/door').url}/v1/ask`, question)).ok;
     expect(await until(isServed, 60_000), 'served').to.equal(true);
     expect(await says('settle', /owes \d/), 'owed').to.equal(true);
+    const [debt] = JSON.parse(await ledger('settle --json')).debts;
+    expect(debt.cluster).to.equal('germany');
+    expect(debt.outstandingMicros).to.be.a('number').and.not.to.equal(0);
 
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('0.50 EUR received from');
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('is already entered');

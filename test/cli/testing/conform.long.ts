@@ -39,6 +39,7 @@ describe('watershed conform', function () {
     expect(verified.code, verified.err).to.equal(0);
     expect(verified.out).to.include('france/front-1 conforms');
     const text = readFileSync(join(folder, 'report.json'), 'utf8');
+    expect(JSON.parse(conform('--verify', 'report.json', '--json').out)).to.deep.equal(JSON.parse(text));
     writeFileSync(join(folder, 'changed.json'), text.replace('"not applicable"', '"passed"'));
     const changed = conform('--verify', 'changed.json');
     expect(changed.code).to.equal(1);

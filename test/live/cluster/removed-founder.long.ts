@@ -66,5 +66,8 @@ describe('a founder who was voted out of a cluster', function () {
 
     await approve(france, code);
     await eventually("the remaining operator's signature completes the peering", isPeered);
+    const [listed] = JSON.parse((await must('cluster', 'peer', '--json', ...inMadrid)).out).peerings;
+    expect(listed).to.include({ cluster: 'france', state: 'in force', offer: null });
+    expect(listed.terms.left).to.have.keys('cluster', 'genesis', 'exports');
   });
 });
