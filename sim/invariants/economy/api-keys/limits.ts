@@ -62,9 +62,9 @@ export class KeyLimitsCheck extends InternalCheck {
       (one) => isCounted(one) && one.disk !== UNKNOWN_DISK,
     );
     const counted = hosts.filter(
-      ({ peer }) =>
-        isAlive(world, gateway, peer) &&
-        (disks?.some(({ host }) => host === ownPeerOf(world, gateway, peer)) ?? true),
+      (one) =>
+        (holders.includes(one) || isAlive(world, gateway, one.peer)) &&
+        (disks?.some(({ host }) => host === ownPeerOf(world, gateway, one.peer)) ?? true),
     );
     const lacking = counted.filter((one) => !holders.includes(one));
     if (holders.length < Math.max(1, stored) || (lacking.length > 0 && 2 * lacking.length >= counted.length))

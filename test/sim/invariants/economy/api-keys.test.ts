@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { apiKeysIn } from '../../../../core/economy/api-keys/key-status.ts';
 import type { ApiKeys } from '../../../../core/economy/api-keys/state.ts';
+import { ALIVE, SUSPECT } from '../../../../core/membership/member.ts';
 import { unconvergedKeys } from '../../../../sim/checks/unmet-keys.ts';
+import { KeyLimitsCheck } from '../../../../sim/invariants/economy/api-keys/limits.ts';
 import { Simulation } from '../../../../sim/run/simulate.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 
@@ -51,6 +53,26 @@ describe('api-key-revocation', () => {
 });
 
 describe('api-key-limits', () => {
+  it('counts the copy on a host that the gateway suspects', () => {
+    const { world } = run(() => {});
+    const { keyOwners } = world.orders;
+    const [gateway, holder] = world.machines;
+    const confirm = (holders: typeof world.machines) => {
+      keyOwners.isRevokedOnDisk = (one) => holders.includes(one);
+      const violations: string[] = [];
+      const check = Object.assign(new KeyLimitsCheck(), {
+        revoked: keyOwners.keys[0],
+        violate: (_: unknown, what: string) => violations.push(what),
+      } as object);
+      check.onSent(world, { from: gateway.peer, body: { fault: '', stored: 1, needed: 1 } } as never);
+      return violations;
+    };
+    const { table } = gateway.node.membership!;
+    table.stateAt = (row) => (row === table.find(holder.peer) ? SUSPECT : ALIVE);
+    expect(confirm([gateway, holder])).to.deep.equal([]);
+    expect(confirm([gateway])).to.have.length(1);
+  });
+
   it('detects a gateway that forgets used tokens, and its disagreement with the other hosts', () => {
     const { world, reasons } = run(({ entries }, nowUs) => {
       for (const entry of entries.values()) if (nowUs > 15e6) entry.spent = [];
