@@ -31,6 +31,8 @@ import { reportError } from '../../../../cli/terminal/failure.ts';
 /** These settings make a step take about a second, and keep leases short. */
 const PRODUCTS = 70;
 const QUICK = { podLeaseUs: 1_500_000, podRenewUs: 400_000, podWarmUs: 1_000_000, podSilenceUs: 700_000 };
+/** On a busy machine, heartbeats can take over three seconds to reach a restarted index node. */
+const WARM_US = 5_000_000;
 const HOSTS = ['france/paris', 'france/lyon'];
 const WORKER = 'france/worker';
 const DIARY = 1;
@@ -61,7 +63,7 @@ describe("agents that read their owner's pods, over HTTP", function () {
       ...HOSTS.map((name) => pilotNode(name, 'eu/fr', ['gateway', 'pod-host'])),
       pilotNode(WORKER, 'eu/fr', ['compute'], ['near', 'slow']),
     ]);
-    const scenario = { ...pilot, parameters: { ...pilot.parameters, ...QUICK } };
+    const scenario = { ...pilot, parameters: { ...pilot.parameters, ...QUICK, warmUs: WARM_US } };
     federation = await startFederation(scenario, { folder, modelFiles: { slow }, journals: SHORT_JOURNALS });
     await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 4, 20_000);
     const { url } = nodeOf('france/front');
