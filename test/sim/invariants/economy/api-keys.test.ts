@@ -4,6 +4,7 @@ import type { ApiKeys } from '../../../../core/economy/api-keys/state.ts';
 import { ALIVE, SUSPECT } from '../../../../core/membership/member.ts';
 import { unconvergedKeys } from '../../../../sim/checks/unmet-keys.ts';
 import { KeyLimitsCheck } from '../../../../sim/invariants/economy/api-keys/limits.ts';
+import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { Simulation } from '../../../../sim/run/simulate.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 
@@ -60,7 +61,7 @@ describe('api-key-limits', () => {
     const confirm = (holders: typeof world.machines) => {
       keyOwners.isRevokedOnDisk = (one) => holders.includes(one);
       const violations: string[] = [];
-      const check = Object.assign(new KeyLimitsCheck(), {
+      const check = Object.assign(new KeyLimitsCheck(new Lineage()), {
         revoked: keyOwners.keys[0],
         violate: (_: unknown, what: string) => violations.push(what),
       } as object);
