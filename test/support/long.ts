@@ -3,7 +3,9 @@ const isThorough = (): boolean => process.env['ALL_CASES'] !== undefined;
 
 /** Defines a slow test that runs only if ALL_CASES is set, but can share a file with quick tests. */
 export function itLong(title: string, test: (this: Mocha.Context) => void | Promise<void>): void {
-  if (isThorough()) it(title, test).timeout(300_000);
+  if (!isThorough()) return;
+  const defined = it(title, test);
+  defined.timeout(Math.max(defined.timeout(), 300_000));
 }
 
 /** Like `itLong`, for a whole suite. */
