@@ -168,7 +168,8 @@ export class PodAcknowledgementsCheck extends Guarantee {
 
   /** A host offers the replica that its disk has confirmed. */
   private noteOffer(machine: Machine, body: object, pod: string): void {
-    let copy = copyOn(machine, pod);
+    // A host cannot offer a record that was already corrupt when it booted.
+    let copy = machine.platter.unloaded.has(`pod/${pod}`) ? null : copyOn(machine, pod);
     for (const { pod: id, before } of this.pending.of(machine).values())
       if (id === pod && before !== undefined) copy = before;
     if (copy !== null) this.offered.set(body, copy);
