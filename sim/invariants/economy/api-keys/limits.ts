@@ -63,7 +63,7 @@ export class KeyLimitsCheck extends InternalCheck {
     );
     const counted = hosts.filter(
       (one) =>
-        (holders.includes(one) || isAlive(world, gateway, one.peer)) &&
+        (world.orders.keyOwners.isRevokedOnDisk(one, key.id) || isAlive(world, gateway, one.peer)) &&
         (disks?.some(({ host }) => host === ownPeerOf(world, gateway, one.peer)) ?? true),
     );
     const lacking = counted.filter((one) => !holders.includes(one));
