@@ -1,3 +1,3 @@
 import { testMarks } from './marks-campaigns.ts';
 
-testMarks(['pods-at-home']);
+testMarks(['pods-at-home', 'consent-revoked']);

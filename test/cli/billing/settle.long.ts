@@ -66,7 +66,7 @@ describe('watershed ledger settle', function () {
     expect(await says('settle', /owes \d/), 'owed').to.equal(true);
     const [debt] = JSON.parse(await ledger('settle --json')).debts;
     expect(debt.cluster).to.equal('germany');
-    expect(debt.outstandingMicros).to.be.a('number').and.not.to.equal(0);
+    expect(debt.outstandingMicros).to.be.above(0);
 
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('0.50 EUR received from');
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('is already entered');

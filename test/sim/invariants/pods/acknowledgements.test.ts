@@ -1,7 +1,6 @@
 import { expect } from 'chai';
-import { EMPTY_COPY } from '../../../../core/schema/pod-records.ts';
+import { EMPTY_COPY, KEPT } from '../../../../core/schema/pod-records.ts';
 import { POD_COPY, POD_KEPT } from '../../../../core/schema/kinds.ts';
-import { KEPT } from '../../../../core/schema/pod-records.ts';
 import { mountDisk } from '../../../../sim/devices/disk.ts';
 import { PodAcknowledgementsCheck } from '../../../../sim/invariants/pods/replication/acknowledgements.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
