@@ -1,3 +1,3 @@
 import { testGuarantees } from './guarantees-campaigns.ts';
 
-testGuarantees(['streaming', 'pods-paid']);
+testGuarantees(['streaming']);

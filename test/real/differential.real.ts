@@ -12,14 +12,15 @@ import type { UserRequest } from '../../sim/people/users/user-request.ts';
 import type { ResolvedModel, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { makeFolder, removeFolder } from '../live/support/pilot.ts';
 import { delta, events, ScriptedServer, usage, type Script } from '../live/upstream/scripted-server.ts';
+import { itLong } from '../support/long.ts';
 
 const FILE = fileURLToPath(new URL('./differential/overload.yaml', import.meta.url));
 const TOLERANCE_POINTS = 5;
 /** Overloaded nodes refuse what would time out, so the first case has some answers that are too long for the deadline. */
 const CASES = [
-  { load: 0.5, maxTokens: 150, generatedTokens: [5, 7, 9, 11, 13, 15, 17, 19, 21, 23, 150] },
-  { load: 1.25, maxTokens: 0 },
-  { load: 2, maxTokens: 1_000_000 },
+  { define: itLong, load: 0.5, maxTokens: 150, generatedTokens: [5, 7, 9, 11, 13, 15, 17, 19, 21, 23, 150] },
+  { define: it, load: 1.25, maxTokens: 0 },
+  { define: itLong, load: 2, maxTokens: 1_000_000 },
 ];
 
 const sleepUntil = (ms: number) => sleep(Math.max(0, ms - performance.now()));
@@ -93,30 +94,33 @@ const percentOf = (outcome: string, all: readonly string[]) =>
 describe('the simulator and live nodes, with deadlines, streams and a crash', function () {
   this.timeout(180_000);
 
-  for (const { load, ...answers } of CASES)
-    it(`agree on each outcome's share within ${TOLERANCE_POINTS} points at ${load} times capacity, with maxTokens ${answers.maxTokens || 'absent'}`, async () => {
-      const atCapacity = loadScenario(FILE);
-      const workloads = atCapacity.workloads.map((one) => ({
-        ...one,
-        ...answers,
-        meanGapUs: Math.round(one.meanGapUs / load),
-      }));
-      const scenario = { ...atCapacity, workloads };
-      const { requests } = simulate(scenario).world.users;
-      const simulated = requests.map(({ code }) => ERROR_CODES[code]);
-      const live = await runLive(scenario, requests);
+  for (const { define, load, ...answers } of CASES)
+    define(
+      `agree on each outcome's share within ${TOLERANCE_POINTS} points at ${load} times capacity, with maxTokens ${answers.maxTokens || 'absent'}`,
+      async () => {
+        const atCapacity = loadScenario(FILE);
+        const workloads = atCapacity.workloads.map((one) => ({
+          ...one,
+          ...answers,
+          meanGapUs: Math.round(one.meanGapUs / load),
+        }));
+        const scenario = { ...atCapacity, workloads };
+        const { requests } = simulate(scenario).world.users;
+        const simulated = requests.map(({ code }) => ERROR_CODES[code]);
+        const live = await runLive(scenario, requests);
 
-      const rows = [...new Set([...simulated, ...live])].map((outcome) => ({
-        outcome,
-        inSimulation: percentOf(outcome, simulated),
-        onNodes: percentOf(outcome, live),
-      }));
-      console.log(`      load ${load}, ${requests.length} requests, % simulated / live`);
-      for (const { outcome, inSimulation, onNodes } of rows)
-        console.log(`        ${outcome}: ${inSimulation.toFixed(1)} / ${onNodes.toFixed(1)}`);
-      for (const { outcome, inSimulation, onNodes } of rows)
-        expect(onNodes, outcome).to.be.closeTo(inSimulation, TOLERANCE_POINTS);
-      expect(live).to.include.members(['OK', load > 1 ? 'OVERLOADED' : 'DEADLINE_EXCEEDED']);
-      if (load < 1) expect(percentOf('OK', live)).to.be.above(90);
-    });
+        const rows = [...new Set([...simulated, ...live])].map((outcome) => ({
+          outcome,
+          inSimulation: percentOf(outcome, simulated),
+          onNodes: percentOf(outcome, live),
+        }));
+        console.log(`      load ${load}, ${requests.length} requests, % simulated / live`);
+        for (const { outcome, inSimulation, onNodes } of rows)
+          console.log(`        ${outcome}: ${inSimulation.toFixed(1)} / ${onNodes.toFixed(1)}`);
+        for (const { outcome, inSimulation, onNodes } of rows)
+          expect(onNodes, outcome).to.be.closeTo(inSimulation, TOLERANCE_POINTS);
+        expect(live).to.include.members(['OK', load > 1 ? 'OVERLOADED' : 'DEADLINE_EXCEEDED']);
+        if (load < 1) expect(percentOf('OK', live)).to.be.above(90);
+      },
+    );
 });

@@ -57,7 +57,7 @@ async function expectVectors(
 describe('MiniLM from the hub', function () {
   this.timeout(300_000);
   for (const provider of ['cpu', 'webgpu'] as const) {
-    it(`equals sentence-transformers on ${provider}`, async function () {
+    (provider === 'cpu' ? it : itLong)(`equals sentence-transformers on ${provider}`, async function () {
       if (provider === 'webgpu' && !HAS_SWIFTSHADER) this.skip();
       const location = await fetchHubModel('hf:Xenova/all-MiniLM-L6-v2').catch((error: unknown) => {
         if (error instanceof HubUnavailable) this.skip();
