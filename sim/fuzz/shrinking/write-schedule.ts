@@ -132,14 +132,23 @@ export function writeUnderSchedule(
   };
 }
 
-function writeMorePods(written: RawScenario, { owners, host }: ExtraPods = {}): RawScenario {
+function writeMorePods(written: RawScenario, { owners, host, hostGroup }: ExtraPods = {}): RawScenario {
   const more: Record<string, unknown> = { ...written };
   if (owners !== undefined) more['pods'] = [...(written['pods'] as Entry[]), writeOwners(owners)];
   if (host === undefined) return more;
   const clusters = written['clusters'] as Readonly<Record<string, Entry>>;
   const own = clusters[host.cluster];
-  const nodes = { ...(own['nodes'] as Entry), [EXTRA_HOST]: writePodHost(host) };
+  const groups = own['nodes'] as Entry;
+  const copied = hostGroup === undefined ? {} : copyGroup(written, groups, hostGroup);
+  const nodes = { ...groups, [EXTRA_HOST]: { ...copied, ...writePodHost(host) } };
   return { ...more, clusters: { ...clusters, [host.cluster]: { ...own, nodes } } };
+}
+
+/** Returns one node of a group. The copy gets another name, so it must name the template that the group's name implies. */
+function copyGroup(written: RawScenario, groups: Entry, name: string): Entry {
+  const fields = typeof groups[name] === 'number' ? {} : (groups[name] as Entry);
+  const hasTemplate = !('types' in fields) || Object.hasOwn(written['templates'] ?? {}, name);
+  return { ...(hasTemplate ? { like: name } : {}), ...fields, count: 1 };
 }
 
 /** Returns the `faults`, `malice` and `orders` sections. Nodes are listed singly unless `affected` supplies their groups. */

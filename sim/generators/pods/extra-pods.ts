@@ -1,6 +1,7 @@
 import { findPolicyFault, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import type { RunSetup } from '../run-length.ts';
 import { randomStream } from '../base/random-streams.ts';
+import { groupOf } from '../../scenario/places/node-group.ts';
 import { NODE_DEFAULTS } from '../../scenario/places/resolve-nodes.ts';
 import type { PodTransfers, ResolvedPods } from '../../scenario/pods/resolved-pods.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts';
@@ -9,6 +10,8 @@ import type { ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts'
 export interface ExtraPods {
   readonly owners?: ResolvedPods;
   readonly host?: ResolvedNode;
+  /** The node group that `host` was copied from, if any, without the name of the cluster. */
+  readonly hostGroup?: string;
   /** Parameters for the schedule, so that a short run fills the tables of pod requests. */
   readonly limits?: { readonly maxPodRequests: number };
 }
@@ -57,7 +60,7 @@ export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, s
   };
   const { owners, host } = extra;
   return owners !== undefined && host !== undefined && ofOwners(2) === 0
-    ? withGreedyOwner(owners, host)
+    ? { ...extra, ...withGreedyOwner(owners, host) }
     : extra;
 }
 
@@ -73,13 +76,16 @@ function drawLateHost(
   hosts: readonly ResolvedNode[],
   beginning: RunSetup,
   seed: number,
-): Pick<ExtraPods, 'host'> {
+): Pick<ExtraPods, 'host' | 'hostGroup'> {
   const draw = randomStream(seed, 'lateHosts');
   const plain = hosts.filter(({ types }) => types.length === 1);
   const joinsUs = 2 * FOUND_US + draw(FOUND_US);
   if (plain.length === 0 || joinsUs >= beginning.durationUs || draw(3) > 0) return {};
   const like = plain[draw(plain.length - 1)];
-  return { host: { ...like, name: `${like.cluster}/${EXTRA_HOST}-1`, joinsUs } };
+  return {
+    host: { ...like, name: `${like.cluster}/${EXTRA_HOST}-1`, joinsUs },
+    hostGroup: groupOf(like.name).slice(like.cluster.length + 1),
+  };
 }
 
 /** Replaces the extra owners by one whose pods would fill the extra host, and whose requests would fill every table. */

@@ -100,12 +100,14 @@ export function writeOwners(owners: ResolvedPods): object {
   };
 }
 
-export function writePodHost({ types, region, attestedTrust, podStorage, joinsUs }: ResolvedNode): object {
+export function writePodHost(host: ResolvedNode): object {
+  const { types, region, claimedTrust, attestedTrust, podStorage, joinsUs } = host;
+  const [claims, attested] = [claimedTrust, attestedTrust].map((level) => TRUST_LEVELS[level - 1]);
   const { availableBytes, maxPodBytes, encryption } = podStorage!;
   return {
     types: [...types],
     region,
-    trust: TRUST_LEVELS[attestedTrust - 1],
+    trust: claims === attested ? attested : { claims, attested },
     podStorage: writeSize(availableBytes),
     maxPod: writeSize(maxPodBytes),
     encryption,

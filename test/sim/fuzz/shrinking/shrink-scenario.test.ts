@@ -129,6 +129,26 @@ describe('a scenario with a random fault schedule', () => {
       expectEquivalent(drawFederation(seed), loadFederation(seed), FILE);
   }).timeout(120_000);
 
+  it('keeps the speed, bandwidth and claimed trust of a late pod host that copies another', () => {
+    const file = 'scenarios/pods-at-home.yaml';
+    const trust = { claims: 'verified', attested: 'community' };
+    const written = {
+      ...readRawScenario(file)!,
+      templates: {
+        front: { types: ['gateway', 'index', 'pod-host'], podStorage: '1GB', trust: 'verified' },
+        slow: { types: ['pod-host'], podStorage: '1GB', speed: '50%', bandwidth: '10Mb/s', trust },
+      },
+      clusters: { europe: { region: 'eu/fr', nodes: { front: 2, slow: 2 } } },
+      faults: [],
+    };
+    const scenario = resolveWritten(written, file)!;
+    const seeds = Array.from({ length: 60 }, (_, i) => i + 1).filter(
+      (seed) => drawFaultSchedule({ ...scenario, seed }, seed).morePods?.host?.speedPpm === 500_000,
+    );
+    expect(seeds).not.to.have.length(0);
+    for (const seed of seeds) expectEquivalent(written, { ...scenario, seed }, file);
+  }).timeout(30_000);
+
   it('repeats the same run from the file, with faults on all links of several clusters', () => {
     const seed = Array.from({ length: 200 }, (_, i) => i + 1).find((one) => {
       const scenario = loadFederation(one);
