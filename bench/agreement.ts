@@ -6,13 +6,12 @@ import { withFastMode } from '../sim/base/fast-mode.ts';
 import { TRACE_PIECE_US } from '../sim/base/stream-pieces.ts';
 import { loadScenarioText } from '../sim/run/load.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
+import { studentQuantile } from '../sim/study/distributions.ts';
 import { World } from '../sim/world/world.ts';
 import type { BenchmarkResults } from './main.ts';
 import { CAPACITY, INCLUDES, LARGE_MODEL } from './routing/federations.ts';
 
-const SEEDS = [201, 202, 203, 204, 205, 206, 207, 208];
-/** Student's t for a two-sided 90 % interval from eight pairs. */
-const T_90 = 1.895;
+const FIRST_SEED = 201;
 const MARGINS = { points: 1, percent: 5 };
 
 const users = (servers: number, more = ''): string =>
@@ -63,7 +62,9 @@ interface Difference {
 
 export function estimateAgreement(name: string, differences: readonly number[], margin: number): Difference {
   const mean = meanOf(differences);
-  const half = T_90 * Math.sqrt(meanOf(differences.map((one) => (one - mean) ** 2)) / (SEEDS.length - 1));
+  const freedom = differences.length - 1;
+  const standardError = Math.sqrt(meanOf(differences.map((one) => (one - mean) ** 2)) / freedom);
+  const half = studentQuantile(freedom, 0.95) * standardError;
   return { name, low: mean - half, high: mean + half, agrees: Math.abs(mean) + half <= margin };
 }
 
@@ -101,10 +102,12 @@ function measureRun(scenario: ResolvedScenario) {
 export function compareModes(
   scenario: ResolvedScenario,
   modes: readonly Mode[],
+  seedCount = 8,
 ): { differences: Difference[]; eventShare: number }[] {
-  const full = SEEDS.map((seed) => measureRun({ ...scenario, seed }));
+  const seeds = Array.from({ length: seedCount }, (_, i) => FIRST_SEED + i);
+  const full = seeds.map((seed) => measureRun({ ...scenario, seed }));
   return modes.map((mode) => {
-    const runs = SEEDS.map((seed) => measureRun(mode({ ...scenario, seed })));
+    const runs = seeds.map((seed) => measureRun(mode({ ...scenario, seed })));
     const outcomes = ERROR_CODES.flatMap((name, code) => {
       if ([...full, ...runs].every(({ shares }) => shares[code] === 0)) return [];
       const points = runs.map(({ shares }, i) => shares[code] - full[i].shares[code]);

@@ -114,10 +114,15 @@ users:
     );
   });
 
-  for (const name of ['pauses', 'loss'] as const)
-    itLong(`agrees with the full simulation despite ${name}`, () => {
-      expectAgreement(loadAgreementScenario(name), [MODES.fast]);
-    });
+  itLong('agrees with the full simulation despite pauses', () => {
+    expectAgreement(loadAgreementScenario('pauses'), [MODES.fast]);
+  });
+
+  itLong('agrees with the full simulation despite loss', function () {
+    this.timeout(900_000);
+    // The first token's p95 differs by 10% or more in some seeds, so eight seeds give too wide an interval.
+    expectAgreement(loadAgreementScenario('loss'), [MODES.fast], 24);
+  });
 });
 
 function expectAgreement(...args: Parameters<typeof compareModes>): void {
