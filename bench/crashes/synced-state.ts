@@ -15,6 +15,9 @@ const SECTOR_BYTES = 512;
 
 export class SyncedState {
   private readonly store: string;
+  /** Syncs are numbered as they start. This has the highest finished one of each file or folder. */
+  private readonly finished = new Map<string, number>();
+  private started = 0;
 
   /** @param store a folder on the same file system as the nodes' folders */
   constructor(store: string) {
@@ -27,14 +30,27 @@ export class SyncedState {
     return join(this.store, `trap-${pid}`);
   }
 
-  /** Records one fsync of a file or folder. The record is replaced atomically, because the process may be killed. */
+  /** Records one fsync of a file or folder. */
   record(path: string): void {
+    this.startSync(path)();
+  }
+
+  /** Returns the function that finishes an fsync. Changes made in between do not become durable. */
+  startSync(path: string): () => void {
     const id = this.identify(path);
-    if (id === null) return;
-    const aside = join(this.store, `aside-${process.pid}`);
-    if (id.startsWith(FOLDER)) fs.writeFileSync(aside, JSON.stringify(this.list(path)));
-    else fs.copyFileSync(path, aside);
-    fs.renameSync(aside, this.syncedPath(id));
+    if (id === null) return () => {};
+    const number = ++this.started;
+    const contents = id.startsWith(FOLDER)
+      ? JSON.stringify(this.list(path))
+      : fs.readFileSync(join(this.store, id));
+    return () => {
+      if (number < (this.finished.get(id) ?? 0)) return;
+      this.finished.set(id, number);
+      // The record is replaced atomically, because the process may be killed.
+      const aside = join(this.store, `aside-${process.pid}`);
+      fs.writeFileSync(aside, contents);
+      fs.renameSync(aside, this.syncedPath(id));
+    };
   }
 
   /** Marks a whole folder as synced. */
@@ -93,7 +109,13 @@ export class SyncedState {
     if (stats?.isDirectory() === true) return `${FOLDER}${stats.ino}-${stats.birthtimeNs}`;
     if (stats?.isFile() !== true) return null;
     const id = `file-${stats.ino}`;
-    if (!fs.existsSync(join(this.store, id))) fs.linkSync(path, join(this.store, id));
+    try {
+      if (!fs.existsSync(join(this.store, id))) fs.linkSync(path, join(this.store, id));
+    } catch (error) {
+      // An asynchronous call has just renamed or removed the file.
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+      throw error;
+    }
     return id;
   }
 

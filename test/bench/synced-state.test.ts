@@ -29,6 +29,18 @@ describe('a simulated power cut', () => {
     expect(files()).to.deep.equal({ log: 'old synced' });
   });
 
+  it('keeps what was written before the latest finished sync started', () => {
+    const finishFirst = state.startSync(at('log'));
+    fs.appendFileSync(at('log'), ' synced');
+    const finishSecond = state.startSync(at('log'));
+    fs.appendFileSync(at('log'), ' lost');
+    state.startSync(at('log'));
+    finishSecond();
+    finishFirst();
+    state.cutPower(folder, null);
+    expect(files()).to.deep.equal({ log: 'old synced' });
+  });
+
   it('can tear an unsynced append', () => {
     fs.appendFileSync(at('log'), ' torn');
     state.cutPower(folder, (most) => Math.min(most, 3));

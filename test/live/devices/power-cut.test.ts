@@ -1,0 +1,39 @@
+/** Chunk files under the power-cut model of `bench crashes`. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { SyncedState } from '../../../bench/crashes/synced-state.ts';
+import { chunkPathOf } from '../../../live/devices/chunk-files.ts';
+import { ROOT } from '../../support/repository.ts';
+import { makeFolder, removeFolder } from '../support/pilot.ts';
+
+const PROGRAM = `
+  await import('./bench/crashes/preload.ts');
+  const { ChunkFiles } = await import('./live/devices/chunk-files.ts');
+  const files = new ChunkFiles(process.argv[1]);
+  await files.write('pod', { hash: 'early' }, Buffer.from('synced'));
+  await files.sync();
+  await files.write('pod', { hash: 'late' }, Buffer.from('not synced'));
+`;
+
+describe('chunk files after a power cut', function () {
+  this.timeout(60_000);
+  let root: string;
+  before(() => (root = makeFolder()));
+  after(() => removeFolder(root));
+
+  it('are those that were written before the last sync', function () {
+    if (process.platform !== 'linux') this.skip();
+    const folder = join(root, 'node');
+    const store = join(root, 'synced');
+    mkdirSync(folder);
+    execFileSync(process.execPath, ['--import', 'tsx/esm', '--input-type=module', '-e', PROGRAM, folder], {
+      cwd: ROOT,
+      env: { ...process.env, CRASHES_STORE: store },
+    });
+    new SyncedState(store).cutPower(folder, null);
+    expect(readFileSync(join(folder, chunkPathOf('pod', 'early')), 'utf8')).to.equal('synced');
+    expect(existsSync(join(folder, chunkPathOf('pod', 'late')))).to.equal(false);
+  });
+});
