@@ -142,11 +142,19 @@ function findPaths(query: Query): Path[] {
         checkCrossings(query, peering).map((obstacles) => ({ via: peering.name, obstacles })),
       ),
   ];
-  if (paths.length === 0) return [{ via: '', obstacles: [explainNoProvider(query, isPublished)] }];
+  if (paths.length === 0) {
+    const isUnknown = withRole(query, 'compute').some(hasUnknownModels);
+    return [{ via: '', obstacles: isUnknown ? null : [explainNoProvider(query, isPublished)] }];
+  }
   return paths.map(({ via, obstacles }) => {
     const before = via === gateway.name ? entry : [...entry, ...lookup];
     return { via, obstacles: before.length === 0 ? obstacles : [...before, ...(obstacles ?? [])] };
   });
+}
+
+/** A node's first card lists no models, and it refuses to report to members that it has not heard of yet. */
+function hasUnknownModels(member: MemberView): boolean {
+  return isUp(member) && member.report === null && member.pinned.length === 0;
 }
 
 function checkProvider(query: Query, member: MemberView): Obstacle[] | null {

@@ -81,7 +81,11 @@ describe('nodes that run from their own folders', function () {
       expect(one.members[0]).to.include({ name: 'france/lyon', state: 'alive', release: one.release });
       return one;
     });
-    expect(found).to.deep.include({ state: 'ready', cluster: 'france', areas: [] });
+    expect(found, JSON.stringify(found.problems)).to.deep.include({
+      state: 'ready',
+      cluster: 'france',
+      areas: [],
+    });
     expect(found.members[0]!.probe).to.deep.equal({ failure: null, clockOffsetMs: 0 });
     expect(found.expiries.map(({ what }) => what)).to.include.members([
       'the admission',
