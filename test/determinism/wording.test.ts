@@ -3,6 +3,7 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { explain, WORDINGS, type Reason } from '../../core/wording/reason.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { loadScenario, simulate } from '../../sim/index.ts';
+import { itLong } from '../support/long.ts';
 
 /** Runs a scenario, and collects the reasons in its messages and notes. */
 function observe(name: string): { digest: string; bytes: number; english: string[]; uncoded: string[] } {
@@ -28,8 +29,12 @@ describe('the wording of reasons', function () {
   const original = { ...WORDINGS };
   afterEach(() => Object.assign(WORDINGS, original));
 
-  for (const name of ['consent-revoked', 'bad-model', 'lifelines-hold'])
-    it(`affects neither the digest, the message sizes nor the verdict of ${name}`, () => {
+  for (const [name, test] of Object.entries({
+    'consent-revoked': itLong,
+    'bad-model': it,
+    'lifelines-hold': it,
+  }))
+    test(`affects neither the digest, the message sizes nor the verdict of ${name}`, () => {
       const before = observe(name);
       for (const code of Object.keys(WORDINGS)) Object.assign(WORDINGS, { [code]: 'reworded' });
       const after = observe(name);

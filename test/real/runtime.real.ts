@@ -83,8 +83,8 @@ describe('webgpu on SwiftShader', function () {
     expect(notes.join()).to.match(/\d+ of \d+ operators run on the CPU: .*Unsqueeze/);
   });
 
-  for (const form of ['plain', 'fused']) {
-    it(`generates as PyTorch does with ${form} attention`, async () => {
+  for (const [form, test] of Object.entries({ plain: itLong, fused: it })) {
+    test(`generates as PyTorch does with ${form} attention`, async () => {
       const path =
         form === 'plain' ? TINY_CHAT : variant(TINY_CHAT, { 'onnx/model.onnx': graphVariant(form) });
       const cases = [0, 2].map((index) => EXPECTED_CHAT.chat[index]);
@@ -98,7 +98,7 @@ describe('webgpu on SwiftShader', function () {
       });
     });
 
-    it(`keeps the KV cache on the device, reuses prompts and frees every buffer with ${form} attention`, async () => {
+    test(`keeps the KV cache on the device, reuses prompts and frees every buffer with ${form} attention`, async () => {
       const path =
         form === 'plain' ? TINY_CHAT : variant(TINY_CHAT, { 'onnx/model.onnx': graphVariant(form) });
       const { turns, runs, liveBuffers } = await runProgram('device-cache-job.ts', path);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { sumOf } from '../../../sim/base/arithmetic.ts';
-import { caseCount } from '../../support/long.ts';
+import { itLong } from '../../support/long.ts';
 import { runPair, scenarios } from './pairs.ts';
 
 /** In percentage points of a cluster's requests. A cluster sends only 400 to 1,100, so these include sampling noise. */
@@ -13,8 +13,8 @@ const CHARGED_TOLERANCE = 0.1;
 describe('generated scenarios at both fidelities', function () {
   this.timeout(600_000);
 
-  it('agree on votes, answers and bills, unless a warning names an ignored fault', () => {
-    const numRuns = caseCount(24);
+  itLong('agree on votes, answers and bills, unless a warning names an ignored fault', () => {
+    const numRuns = 24;
     const gaps: number[] = [];
     let withoutWarning = 0;
     fc.assert(

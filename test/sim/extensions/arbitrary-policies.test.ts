@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { checkProperty, loadScenarioText, simulate, type Simulation } from '../../../sim/index.ts';
+import { caseCount } from '../../support/long.ts';
 import { useFolders } from './support.ts';
 
 /** Each run and cluster samples its own bias. The policies also overwrite their views, which must have no effect. */
@@ -119,6 +120,6 @@ describe('arbitrary routing, retry and scaling policies', function () {
   });
 
   it('keep every invariant under random faults', async () => {
-    checkProperty(await load(), expectRulesKept, { runs: 10, seed: 1 });
+    checkProperty(await load(), expectRulesKept, { runs: caseCount(10), seed: 1 });
   });
 });

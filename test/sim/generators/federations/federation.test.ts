@@ -5,6 +5,7 @@ import { drawFederation } from '../../../../sim/generators/federations/federatio
 import { hasOnlyRequests } from '../../../../sim/generators/membership/event-scripts.ts';
 import { drawFaultSchedule, underSchedule } from '../../../../sim/generators/fault-schedule.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
+import { caseCount } from '../../../support/long.ts';
 
 type Trait = (scenario: ResolvedScenario) => boolean;
 
@@ -79,7 +80,7 @@ describe('generated federations', () => {
     });
 
   it('pass a small campaign in which requests are answered', () => {
-    const results = scenarios.slice(0, 6).map((scenario) => runSeed(scenario, scenario.seed));
+    const results = scenarios.slice(0, caseCount(6)).map((scenario) => runSeed(scenario, scenario.seed));
     expect(results.filter(({ failure }) => failure !== null).map(({ reasons }) => reasons)).to.deep.equal([]);
     for (const { seed, witnesses } of results) expect(witnesses, `seed ${seed}`).to.include('OK');
   }).timeout(120_000);
