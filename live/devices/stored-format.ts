@@ -5,7 +5,7 @@ import { VERSION } from '../../core/node/version.ts';
 import { readAt, readIfThere } from './damaged-reads.ts';
 
 /** Raise this whenever the previous release cannot decode new data. Formats 1 and 2 (0.1.0) are both labelled 1. */
-export const STORED_FORMAT = 6;
+export const STORED_FORMAT = 7;
 
 export const RECORDS_FILE = 'records.log';
 /** Holds the usage records, which formats 1 to 3 stored in the record log. */

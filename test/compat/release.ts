@@ -101,6 +101,7 @@ export class Release {
 }
 
 export const CURRENT = new Release(VERSION, null);
+export const RELEASE_0_5 = new Release('0.5.0', '0cd9cb0c');
 export const RELEASE_0_4 = new Release('0.4.0', 'a8d93e5a');
 export const RELEASE_0_3 = new Release('0.3.0', 'b23ea472');
 export const RELEASE_0_2 = new Release('0.2.0', 'aedcc328');

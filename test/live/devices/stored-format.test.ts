@@ -81,7 +81,7 @@ describe('the stored format of a live node', () => {
           expect(readDocument(ids, disk!, document), `a document of ${feature}`).not.to.equal(null);
         }
         log.append(write('new'));
-        const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 6\n');
+        const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 7\n');
         expect(read().slice(0, upgraded.length)).to.equal(upgraded);
         expect(new RecordLog(path, ids).records).to.deep.equal(log.records);
         expect(listDamagedLogs(folder)).to.deep.equal([]);
@@ -92,7 +92,7 @@ describe('the stored format of a live node', () => {
       writeFileSync(file, '{"format":1,"bootCount":7,"bootNumber":9000}');
       expect(recordBoot(folder, 0)).to.deep.equal({ count: 8, number: 9_001 });
       const fields = JSON.parse(read(file));
-      expect(fields).to.include({ format: 6, version: VERSION, boots: 8 });
+      expect(fields).to.include({ format: 7, version: VERSION, boots: 8 });
       // 0.1.0 requires an integer here before it opens the log, and prints any other value.
       expect(fields.bootCount).to.be.a('string').that.includes('needs Watershed 0.2.0 or later');
       expect(recordBoot(folder, 0).count).to.equal(9);
@@ -117,7 +117,7 @@ describe('the stored format of a live node', () => {
           (federation) => federation.stop(),
           (error) => error.message,
         );
-        expect(refusal).to.include(join(own, name)).and.include('reads only formats 1 to 6');
+        expect(refusal).to.include(join(own, name)).and.include('reads only formats 1 to 7');
         expect(snapshot()).to.deep.equal(before);
       });
 
