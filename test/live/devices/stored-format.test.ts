@@ -101,9 +101,9 @@ describe('the stored format of a live node', () => {
 
   describe('of a later release', () => {
     for (const [name, text, advice] of [
-      ['records.log', 'watershed records 7\nanything\n', 'the later release'],
+      ['records.log', 'watershed records 8\nanything\n', 'the later release'],
       ['records.log', 'watershed records 12 compressed', 'the later release'],
-      ['boot-count.json', '{"format":7,"version":"0.6.0","boots":1}', 'Watershed 0.6.0 or later'],
+      ['boot-count.json', '{"format":8,"version":"0.7.0","boots":1}', 'Watershed 0.7.0 or later'],
     ] as const)
       it(`is refused by node and launcher, and no file changes: ${JSON.stringify(text)}`, async () => {
         const own = join(folder, 'nodes', 'france.gateway');
