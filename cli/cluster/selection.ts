@@ -1,10 +1,10 @@
 /** Finds the items that `cluster sign` should sign, from --approve or by asking on the terminal. */
-import { createInterface } from 'node:readline/promises';
 import type { AdmissionChoices, AgendaItem } from '../../core/board/agenda.ts';
 import { countNeeded, signersOf } from '../../core/board/drafts.ts';
 import { ClusterError, fingerprintOf, type Card } from '../../core/board/shapes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { PEER, TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { confirm } from '../terminal/confirm.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import type { BoardView, Call, DraftItem } from './board-access.ts';
@@ -167,7 +167,7 @@ export async function ask(
     printLine();
     printItem(view, item);
     const question = item.kind === 'admission' ? 'Does the applicant see this fingerprint? Sign' : 'Sign';
-    if (self !== null && !item.signers.includes(self) && (await confirm(question))) items.push(item);
+    if (self !== null && !item.signers.includes(self) && (await askToSign(question))) items.push(item);
   }
   if (self !== null && items.some(({ kind }) => kind === 'admission')) {
     const candidates = candidatesOf(view, listed, items, self);
@@ -186,7 +186,7 @@ export async function ask(
     if (self === null || !signersOf(draft.terms, board.authority).includes(self)) continue;
     const isComplete =
       !draft.terms.charter?.council && draft.signers.length >= countNeeded(draft.terms, board.authority);
-    if ((isComplete || !draft.signers.includes(self)) && (await confirm('Sign'))) drafts.push(draft);
+    if ((isComplete || !draft.signers.includes(self)) && (await askToSign('Sign'))) drafts.push(draft);
   }
   printLine();
   if (self !== null) return { items: agenda.combine(items, self), drafts };
@@ -198,16 +198,12 @@ export async function ask(
 /** Asks again if an item that --approve names has a warning, which the operator may not have seen before. */
 export async function confirmWarnings({ agenda }: BoardView, items: readonly AgendaItem[]): Promise<void> {
   const isHarmful = items.some(({ terms }) => findBatchWarnings(agenda, terms).length > 0);
-  if (isHarmful && !(await confirm('Sign anyway'))) throw new ClusterError('nothing was signed');
+  if (isHarmful && !(await askToSign('Sign anyway'))) throw new ClusterError('nothing was signed');
 }
 
-async function confirm(question: string): Promise<boolean> {
-  const terminal = createInterface({ input: process.stdin, output: process.stdout });
-  try {
-    return /^y(es)?$/i.test((await terminal.question(`${question}? [y/N] `)).trim());
-  } catch {
-    throw new UsageError('interrupted; nothing was signed');
-  } finally {
-    terminal.close();
-  }
+/** Ctrl-D also discards the earlier answers. */
+async function askToSign(question: string): Promise<boolean> {
+  const isAgreed = await confirm({ question, needsYes: true });
+  if (process.stdin.readableEnded) throw new UsageError('interrupted; nothing was signed');
+  return isAgreed;
 }

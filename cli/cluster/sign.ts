@@ -3,6 +3,7 @@ import { LiveIds, type Identity } from '../../live/base/identity.ts';
 import type { AgendaItem } from '../../core/board/agenda.ts';
 import { batchHash, endorse } from '../../core/board/batches.ts';
 import { ClusterError, fingerprintOf } from '../../core/board/shapes.ts';
+import { isInteractive } from '../terminal/confirm.ts';
 import { checkOutput, readJsonInput, writeOutput } from '../terminal/files.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import {
@@ -54,8 +55,7 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
     printJson(pendingToJson(view!, options));
     return 0;
   }
-  const isAsking =
-    process.stdin.isTTY && process.stdout.isTTY && options.key !== undefined && options.export === undefined;
+  const isAsking = isInteractive() && options.key !== undefined && options.export === undefined;
   const key = isApproving || isAsking ? operatorKey(view!, options) : null;
   const self = key && ids.peerOf(key.id);
   const { items, drafts } = await (isApproving

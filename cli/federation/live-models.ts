@@ -1,6 +1,5 @@
 /** Prepares the models of `watershed live`: applies `--model`, and downloads the scenario's sources once the user agrees. */
 import { homedir } from 'node:os';
-import { createInterface } from 'node:readline/promises';
 import type { ModelLocation } from '../../live/models/archive.ts';
 import { ModelFault } from '../../live/models/file-names.ts';
 import type { DownloadPlan } from '../../live/models/hub-model.ts';
@@ -8,6 +7,7 @@ import { locateModel, packModel } from '../../live/models/model-files.ts';
 import { modelsNeedingFiles } from '../../live/pilot/model-locations.ts';
 import type { UpstreamEntry } from '../../live/upstream/config.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { confirm } from '../terminal/confirm.ts';
 import { printError } from '../terminal/lines.ts';
 import {
   describeDownload,
@@ -52,7 +52,7 @@ export async function prepareLiveModels(
       const model = await openSource(source, {
         file,
         signal,
-        confirm: (plan) => confirm(name, plan, yes, signal),
+        confirm: (plan) => confirmDownload(name, plan, yes, signal),
       });
       const location = model.copies === undefined ? null : await locateModel(model, model.copies, signal);
       if (isOnCpu && packModel(model).sizeBytes <= MAX_TEST_LOAD_BYTES)
@@ -99,19 +99,16 @@ function parsePairs(
   return sources;
 }
 
-async function confirm(name: string, plan: DownloadPlan, yes: boolean, signal: AbortSignal): Promise<void> {
+async function confirmDownload(
+  name: string,
+  plan: DownloadPlan,
+  yes: boolean,
+  signal: AbortSignal,
+): Promise<void> {
   printError(`${name} needs a download:\n${describeDownload(plan)}`);
   if (yes) return;
   if (!process.stdin.isTTY)
     throw new UsageError('There is no terminal to ask for consent. Add --yes to download it.');
-  // With `terminal: false`, Ctrl-C stays an ordinary SIGINT.
-  const lines = createInterface({ input: process.stdin, output: process.stderr, terminal: false });
-  try {
-    const ended = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
-    const answer = await Promise.race([lines.question('Download it? [y/N] ', { signal }), ended]);
-    if (!/^y(es)?$/i.test(answer.trim()))
-      throw new UsageError('The download was declined, so no node was started.');
-  } finally {
-    lines.close();
-  }
+  if (!(await confirm({ question: 'Download it', canAsk: true, signal })))
+    throw new UsageError('The download was declined, so no node was started.');
 }

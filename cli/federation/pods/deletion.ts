@@ -1,11 +1,11 @@
 /** Deletes pods, checks deletion certificates, and confirms policies that would delete a pod immediately. */
-import { createInterface } from 'node:readline';
 import type { PolicyTerms } from '../../../core/schema/pod-terms.ts';
 import type { PodOwner } from '../../../live/client/pod-owner.ts';
 import type { PodRecords, RecordedPod } from '../../../live/client/pod-records.ts';
 import { dateOf } from './access-log.ts';
 import { findExpiry } from './policy-options.ts';
 import { checkPodIsKnown } from '../../connection/owner.ts';
+import { confirm } from '../../terminal/confirm.ts';
 import { printNote } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE, REFUSED } from '../../terminal/usage.ts';
 import { isoTime, printJson } from '../../terminal/json.ts';
@@ -95,24 +95,13 @@ export async function showCertificate(
 }
 
 /** Asks before a policy deletes the pod at once, as `--days 30` does to an older pod. Without a terminal, only warns. */
-export async function confirmExpiry(
-  name: string,
-  terms: PolicyTerms,
-  input: NodeJS.ReadableStream & { readonly isTTY?: boolean } = process.stdin,
-  output: NodeJS.WritableStream = process.stderr,
-): Promise<boolean> {
+export async function confirmExpiry(name: string, terms: PolicyTerms): Promise<boolean> {
   if (findExpiry(terms) === null) return true;
-  output.write(
-    `${name} was created ${dateOf(terms.sinceWallUs)}, so this policy deletes it now, permanently.\n`,
-  );
-  return input.isTTY !== true || askToContinue(input, output);
-}
-
-export async function askToContinue(
-  input: NodeJS.ReadableStream,
-  output: NodeJS.WritableStream,
-): Promise<boolean> {
-  output.write('Continue? [y/N] ');
-  for await (const line of createInterface({ input })) return /^y(es)?$/i.test(line.trim());
-  return false;
+  return confirm({
+    description: [
+      `${name} was created ${dateOf(terms.sinceWallUs)},`,
+      'so this policy deletes it now, permanently.',
+    ],
+    canAsk: process.stdin.isTTY === true,
+  });
 }

@@ -12,11 +12,12 @@ import type { PodRecords } from '../../../live/client/pod-records.ts';
 import type { TakeoutTarget } from '../../../live/portability/takeout-pods.ts';
 import { gapsToJson, REPORT_FILE, Takeout } from '../../../live/portability/takeout.ts';
 import { gatewaysAt } from '../../connection/owner.ts';
+import { confirm } from '../../terminal/confirm.ts';
 import { describeFileFault, readJsonInput } from '../../terminal/files.ts';
 import { counted, escapeControls, printError, printLine, printNote } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE, UsageError } from '../../terminal/usage.ts';
 import { withBatchProgress } from './batches.ts';
-import { askToContinue, BACKUP_LIMIT } from './deletion.ts';
+import { BACKUP_LIMIT } from './deletion.ts';
 import { TargetFolder } from './local-folders.ts';
 import { saveStream } from './transfers.ts';
 
@@ -103,7 +104,7 @@ export async function deleteAllPods(
     printError(`This permanently deletes ${counted(count, 'pod')} of ${owner.id.slice(0, 8)}.`);
     printError('To save a copy first, run: watershed takeout DIR');
     if (!process.stdin.isTTY) throw new UsageError('Nothing was deleted. To confirm, add --yes.');
-    if (!(await askToContinue(process.stdin, process.stderr))) {
+    if (!(await confirm({ canAsk: true }))) {
       printError('Nothing was deleted.');
       return INCOMPLETE;
     }

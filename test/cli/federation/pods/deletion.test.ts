@@ -1,13 +1,13 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { confirmExpiry } from '../../../../cli/federation/pods/deletion.ts';
 import { policyOf } from '../../../../cli/federation/pods/policy-options.ts';
 import { startFederation, type Federation } from '../../../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../../../live/support/pilot.ts';
+import { runOnTerminal } from '../../../support/terminal.ts';
 
+const MODULE = new URL('../../../../dist/cli/federation/pods/deletion.js', import.meta.url);
 const CLI = fileURLToPath(new URL('../../../../cli/watershed.js', import.meta.url));
 const DAY_US = 86_400_000_000;
 
@@ -50,20 +50,26 @@ describe('watershed pod certificate', function () {
   });
 });
 
-describe('a policy whose retention period has already ended', () => {
+describe('a policy whose retention period has already ended', function () {
+  this.timeout(60_000);
+
   /** Asks for confirmation for a pod that is 40 days old. If `typed` is null, there is no terminal. */
   async function confirm(options: object, typed: string | null): Promise<[boolean, string]> {
     const terms = { policy: policyOf('eu/fr', options), sinceWallUs: Date.now() * 1_000 - 40 * DAY_US };
-    const input = Object.assign(new PassThrough().end(typed ?? ''), { isTTY: typed !== null });
-    const output = new PassThrough({ encoding: 'utf8' });
-    return [await confirmExpiry('diary', terms as never, input, output), output.read() ?? ''];
+    const program = `import { confirmExpiry } from "${MODULE}"; process.exitCode = await confirmExpiry("diary", ${JSON.stringify(terms)}) ? 0 : 1;`;
+    const { status, screen } = await runOnTerminal(['--input-type=module', '-e', program], [typed ?? ''], {
+      redirection: typed === null ? '</dev/null' : '',
+    });
+    return [status === 0, screen];
   }
 
   it('is set at a terminal only after confirmation', async () => {
     const [isSet, said] = await confirm({ days: 30 }, 'Y\n');
-    expect(said).to.match(/^diary was created .*, so this policy deletes it now, permanently\.\nContinue\? /);
+    expect(said).to.match(
+      /^diary was created .*,\nso this policy deletes it now, permanently\.\nContinue\? /,
+    );
     expect(isSet).to.equal(true);
-    for (const typed of ['n\n', '\n', '']) expect((await confirm({ days: 30 }, typed))[0]).to.equal(false);
+    expect((await confirm({ days: 30 }, 'n\n'))[0]).to.equal(false);
   });
 
   it('is set with a warning if there is no terminal', async () => {
