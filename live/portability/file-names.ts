@@ -1,4 +1,5 @@
 /** Names a tree's files in an archive, and finds names that collide or are invalid on other systems. */
+import { isValidOnWindows } from './portable-paths.ts';
 import type { RdfFormat } from './rdf-formats.ts';
 import type { Resource } from './tree.ts';
 
@@ -17,9 +18,6 @@ export function isInTree(file: string): boolean {
   return file.startsWith(TREE);
 }
 
-/** See https://learn.microsoft.com/windows/win32/fileio/naming-a-file */
-const NOT_ON_WINDOWS = /[<>:"|?*]|[. ]$|^(con|prn|aux|nul|(com|lpt)[1-9¹²³])(\.|$)/i;
-
 /** Returns a warning for each name that could be lost when unpacked on Windows or macOS. */
 export function findUnportableNames(resources: readonly Resource[], form: RdfFormat): string[] {
   const names = resources.map((resource) => fileOf(resource, form, 'given').slice(TREE.length));
@@ -35,7 +33,7 @@ export function findUnportableNames(resources: readonly Resource[], form: RdfFor
         `${group.join(' and ')} are the same name on Windows and macOS, where one would overwrite the other`,
     ),
     ...names
-      .filter((name) => name.split('/').some((segment) => NOT_ON_WINDOWS.test(segment)))
+      .filter((name) => name.split('/').some((segment) => !isValidOnWindows(segment)))
       .map((name) => `${name} is not a valid name on Windows, and may be missing there`),
   ];
 }

@@ -3,7 +3,7 @@
  * canonical: the reader repacks the files and requires the same bytes. That rejects comments, changed dates, duplicate
  * entries and stray bytes without checking for each.
  */
-import { unzipSync, zipSync, type Zippable } from 'fflate';
+import { unzipSync, zipSync, type ZipAttributes, type Zippable } from 'fflate';
 import { ArchiveError } from './archive-error.ts';
 import { MAX_ARCHIVE_BYTES, MAX_RESOURCES } from './limits.ts';
 
@@ -19,9 +19,14 @@ const EPOCH = new Date(1980, 0, 1, 12);
 /** A relative path without backslashes or control characters, so that unpacking stays inside the target folder. */
 const FILE_NAME = /^[^/\\\u0000-\u001f\u007f]+(\/[^/\\\u0000-\u001f\u007f]+)*$/;
 
-export function packFiles(files: Files): Uint8Array {
+/** Marks an entry as made on Unix. `unzip` converts other entries' names from an MS-DOS code page, despite the UTF-8 flag. */
+export const UNIX_FILE = { os: 3, attrs: 0o100644 << 16 };
+
+/** Only entries with non-ASCII names get the `mark`, so that other archives and stored trees keep their hashes. */
+export function packFiles(files: Files, mark: ZipAttributes = UNIX_FILE): Uint8Array {
   const zippable: Zippable = {};
-  for (const [name, bytes] of files) zippable[name] = [bytes, { level: 0, mtime: EPOCH }];
+  for (const [name, bytes] of files)
+    zippable[name] = [bytes, { level: 0, mtime: EPOCH, ...(/\P{ASCII}/u.test(name) && mark) }];
   const packed = zipSync(zippable);
   if (packed.length > MAX_ARCHIVE_BYTES) throw tooLarge(packed.length);
   return packed;
@@ -51,7 +56,9 @@ export function unpackFiles(packed: Uint8Array): Files {
       : new ArchiveError(WHOLE_ARCHIVE, `is not a ZIP file: ${(error as Error).message}`);
   }
   const files = new Map(names.map((name) => [name, found[name]!]));
-  if (!Buffer.from(packFiles(files)).equals(packed)) throw new ArchiveError(WHOLE_ARCHIVE, STRAY_BYTES);
+  // Releases before 0.6.0 marked no entry.
+  const isCanonical = [UNIX_FILE, {}].some((mark) => Buffer.from(packFiles(files, mark)).equals(packed));
+  if (!isCanonical) throw new ArchiveError(WHOLE_ARCHIVE, STRAY_BYTES);
   return files;
 }
 

@@ -1,13 +1,13 @@
 /** Chooses the paths of a takeout's files, so that none overwrites another, even on a disk that ignores case. */
 import { cleanPath } from '../client/file-paths.ts';
-
-/** Most disks allow 255 bytes. This leaves room for a pod's number and the extension. */
-const MAX_STEM_BYTES = 200;
-const EXTENSION = /(\.\w{1,12})?$/;
+import { ANY_DISK, EXTENSION, portablePaths } from './portable-paths.ts';
 
 /** Returns the paths by pod number. A file whose path is taken gets its pod's number added. */
-export function assignPaths(pods: readonly { number: number; path: string }[]): Map<number, string> {
-  const wanted = pods.map(({ path }) => (cleanPath(path) || '_').split('/').map(shortenName));
+export function assignPaths(
+  pods: readonly { number: number; path: string }[],
+  disk = ANY_DISK,
+): Map<number, string> {
+  const wanted = pods.map(({ path }) => (cleanPath(path) || '_').split('/'));
   // Folders whose names differ only in case share the first spelling.
   const folders = new Map<string, string>();
   for (const names of wanted)
@@ -24,16 +24,11 @@ export function assignPaths(pods: readonly { number: number; path: string }[]): 
     taken.add(keyOf(path));
     paths.set(number, path);
   }
-  return paths;
+  // The paths must follow from the pods alone, whatever an interrupted takeout has left on the disk.
+  const portable = portablePaths([...paths.values()], { ...disk, list: () => [] });
+  return new Map([...paths].map(([number, path]) => [number, portable.get(path)!]));
 }
 
 function keyOf(path: string): string {
   return path.normalize().toLowerCase();
-}
-
-function shortenName(name: string): string {
-  const at = name.search(EXTENSION);
-  const stem = Array.from(name.slice(0, at));
-  while (Buffer.byteLength(stem.join('')) > MAX_STEM_BYTES) stem.pop();
-  return stem.join('') + name.slice(at);
 }

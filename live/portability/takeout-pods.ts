@@ -9,10 +9,13 @@ import { gapsOf, hasExpired, temporaryGap, type Gap, type LibraryPod } from '../
 import type { PodLog } from '../client/pod-log.ts';
 import type { PodOwner } from '../client/pod-owner.ts';
 import type { PodVersion, StoredFile, TransferOptions } from '../client/pod-responses.ts';
+import type { Disk } from './portable-paths.ts';
 import { assignPaths } from './takeout-paths.ts';
 
 /** The destination of a takeout: a folder or ZIP files. */
 export interface TakeoutTarget {
+  /** By default, names must suit every disk. */
+  readonly disk?: Disk;
   /** Saves the whole file or nothing. Calls may overlap. */
   save(path: string, pieces: AsyncIterable<Uint8Array>, modifiedMs?: number): Promise<void>;
   /** Returns true if an earlier attempt has saved these contents. */
@@ -59,7 +62,7 @@ export class PodTakeout {
     }
     // Unavailable pods come last, because a series of refusals stops the batch.
     files.sort((one, other) => Number(one.contents === 'unknown') - Number(other.contents === 'unknown'));
-    const paths = assignPaths(files);
+    const paths = assignPaths(files, this.target.disk);
     const result = await transferFiles(
       files,
       ({ entry, file }, transfer) => this.savePod(entry, file, `files/${paths.get(entry.number)}`, transfer),

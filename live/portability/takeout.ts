@@ -23,6 +23,8 @@ chats.json     Your chats, if you saved this copy on the member page
 
 Parts that you have never used may be absent. Amounts named "micros" are in
 millionths of the currency, and times named "wallUs" in microseconds since 1970.
+A name that a disk may reject has a tag, as in "Who pays_~1a2b3c4d.txt".
+pods.json has each original name beside "savedAs".
 This copy is not encrypted. It does not contain your private key.`;
 
 export interface TakeoutSource {

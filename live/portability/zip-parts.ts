@@ -1,5 +1,6 @@
 /** Packs a takeout into a series of ZIP files, so that a browser need not hold a whole library. Each opens on its own. */
-import { Zip, ZipPassThrough } from 'fflate';
+import { Zip, ZipDeflate } from 'fflate';
+import { UNIX_FILE } from './packing.ts';
 import type { TakeoutTarget } from './takeout-pods.ts';
 
 /** With one more file of 1 GiB, these stay below the format's limits of 4 GiB and 65,535 files. */
@@ -39,7 +40,8 @@ export class ZipParts implements TakeoutTarget {
   private async add(path: string, blobs: readonly Blob[], modifiedMs: number): Promise<void> {
     if (this.part.bytes >= this.limits.bytes || this.part.files >= this.limits.files)
       await this.deliver(false);
-    const entry = new ZipPassThrough(path);
+    // A streamed entry's size follows its data, which Java accepts only with deflate. Level 0 does not compress.
+    const entry = Object.assign(new ZipDeflate(path, { level: 0 }), UNIX_FILE);
     entry.mtime = Math.min(Math.max(modifiedMs, FIRST_MS), LAST_MS);
     this.part.zip.add(entry);
     this.part.files++;

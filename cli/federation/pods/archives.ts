@@ -24,6 +24,7 @@ import { getLargeContents, readFromSolidServer } from '../../../live/portability
 import type { ResourceTree } from '../../../live/portability/tree.ts';
 import { printError, counted } from '../../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../../terminal/files.ts';
+import { pathInFolder } from './local-disk.ts';
 import { describeEncryptionAndRetention } from './policy-options.ts';
 import {
   endProgress,
@@ -102,7 +103,7 @@ export async function exportArchive(
     readonly allowStale?: boolean;
   },
 ): Promise<number> {
-  const to = file ?? `${name.replaceAll(/[^\p{L}\p{N}._-]/gu, '-')}${ENDING}`;
+  const to = file ?? pathInFolder('.', `${name.replaceAll(/[^\p{L}\p{N}._-]/gu, '-')}${ENDING}`);
   checkOutput(to, force);
   // An archive with another owner's grant would fail verification on import.
   if (!patterns.every((one) => one.terms.owner === owner.peer && isPatternSigned(owner.ids, one)))

@@ -1,6 +1,6 @@
 /** `watershed pod write` and `read`. */
 import { lstatSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import {
   contextAfterRead,
   currentVersionsOf,
@@ -18,6 +18,7 @@ import { mediaTypeOf } from '../../../live/portability/media-types.ts';
 import { checkOutput } from '../../terminal/files.ts';
 import { counted, printError, printLine } from '../../terminal/lines.ts';
 import { UsageError, REFUSED } from '../../terminal/usage.ts';
+import { pathInFolder } from './local-disk.ts';
 import { endProgress, saveStream, SHOW_PROGRESS, warnOfLostDetails, warnOfStaleRead } from './transfers.ts';
 
 export interface WriteOptions {
@@ -126,7 +127,7 @@ export async function readPod(
 async function saveInFolder(version: OpenVersion, folder: string, force?: boolean): Promise<void> {
   const { name, modifiedMs } = version.file ?? {};
   if (name === undefined) throw new UsageError('no file name is stored for you; choose one with --out');
-  const path = join(folder, name);
+  const path = pathInFolder(folder, name);
   if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true)
     throw new UsageError(`${path} is a link, which may lead out of the folder; choose a file with --out`);
   const size = await saveStream(path, version.download(SHOW_PROGRESS), { force, modifiedMs });

@@ -96,7 +96,11 @@ export async function downloadFolder(
   if (empty > 0)
     printNote(`you have ${counted(empty, 'pod')} without contents, so an upload may be unfinished`);
 
-  const target = new TargetFolder(folder);
+  const target = new TargetFolder(
+    folder,
+    files.map(({ path }) => path),
+  );
+  for (const note of target.notes) console.error(escapeControls(note));
   const vectors = new Map<number, Vector>();
   let mayBeStale = false;
   const save = async ({ path, pods }: RemoteFile, transfer: TransferOptions): Promise<FileOutcome> => {

@@ -6,6 +6,8 @@ import type { BatchResult } from '../../../live/client/file-batch.ts';
 import { cleanName, cleanPath, pathKeyOf } from '../../../live/client/file-paths.ts';
 import type { LocalFile } from '../../../live/client/folder-upload.ts';
 import { mediaTypeOf } from '../../../live/portability/media-types.ts';
+import { portablePaths } from '../../../live/portability/portable-paths.ts';
+import { diskAt } from './local-disk.ts';
 
 interface FolderScan {
   readonly files: LocalFile[];
@@ -56,18 +58,26 @@ export function scanFolder(root: string, prefix: string, keyFolder: string): Fol
 
 /** The folder into which files are downloaded. */
 export class TargetFolder {
+  /** One line for each file that this disk cannot hold under its stored path. */
+  readonly notes: readonly string[];
   private readonly root: string;
+  private readonly portable: ReadonlyMap<string, string>;
   /** The names in each visited folder, by `pathKeyOf`. */
   private readonly listings = new Map<string, Map<string, string>>();
 
-  constructor(root: string) {
+  /** @param paths the stored paths of all files to save, unless they already suit the disk */
+  constructor(root: string, paths: readonly string[] = []) {
     this.root = root;
     mkdirSync(root, { recursive: true });
+    this.portable = portablePaths(paths, diskAt(root));
+    this.notes = [...this.portable]
+      .filter(([path, local]) => pathKeyOf(path) !== pathKeyOf(local))
+      .map(([path, local]) => `renamed: ${path} is ${local} on this disk`);
   }
 
   /** Returns the local path for a stored one, and creates its folders. Throws if anything else is in the way. */
   prepare(path: string): { local: string; exists: boolean } {
-    const names = cleanPath(path).split('/');
+    const names = (this.portable.get(path) ?? cleanPath(path)).split('/');
     let local = this.root;
     let exists = true;
     for (const [i, name] of names.entries()) {

@@ -18,6 +18,7 @@ import { counted, escapeControls, printError, printLine, printNote } from '../..
 import { EXIT_TEMPORARY_FAILURE, UsageError } from '../../terminal/usage.ts';
 import { withBatchProgress } from './batches.ts';
 import { BACKUP_LIMIT } from './deletion.ts';
+import { diskAt } from './local-disk.ts';
 import { TargetFolder } from './local-folders.ts';
 import { saveStream } from './transfers.ts';
 
@@ -74,6 +75,7 @@ function openTarget(folder: string): TakeoutTarget {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const target = new TargetFolder(folder);
   return {
+    disk: diskAt(folder),
     async save(path, pieces, modifiedMs) {
       await saveStream(target.prepare(path).local, pieces, { force: true, mode: 0o600, modifiedMs });
     },

@@ -8,13 +8,14 @@ import { syncFolder } from '../../../live/base/durable-file.ts';
 import { pathOf } from '../../../live/client/file-paths.ts';
 import type { FileDetails, TransferProgress } from '../../../live/client/pod-responses.ts';
 import { checkOutput } from '../../terminal/files.ts';
-import { escapeControls, formatNumber, printError, printLine } from '../../terminal/lines.ts';
+import { escapeControls, formatNumber, printError, printLine, printNote } from '../../terminal/lines.ts';
 import { clearProgressLine, formatBar, showProgressLine } from '../../terminal/progress-line.ts';
 import { dateOf } from './access-log.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 let hasProgressLine = false;
+let hasNotedDates = false;
 
 export const SHOW_PROGRESS = {
   onProgress({ phase, bytes, totalBytes }: TransferProgress): void {
@@ -51,6 +52,14 @@ export function printDetails(file: FileDetails | null | undefined): void {
   if (parts.length > 0) printLine(`  ${escapeControls(parts.join('  '))}`);
 }
 
+/** Shares and disks that another user has mounted may refuse to set dates. One note covers all files. */
+function noteLostDate({ code }: NodeJS.ErrnoException): void {
+  if (hasNotedDates) return;
+  hasNotedDates = true;
+  clearProgressLine();
+  printNote(`this disk refused to set a file's date (${code}), so saved files may show today's date`);
+}
+
 interface SaveOptions {
   readonly force?: boolean | undefined;
   readonly mode?: number;
@@ -84,7 +93,7 @@ export async function saveStream(
         size += piece.length;
       }
       if (!isFile) return size;
-      if (modifiedMs !== undefined) await output.utimes(new Date(), new Date(modifiedMs));
+      if (modifiedMs !== undefined) await output.utimes(new Date(), new Date(modifiedMs)).catch(noteLostDate);
       await output.sync();
     } finally {
       await output.close();

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { zipSync } from 'fflate';
 import { readArchive, writeArchive } from '../../../live/portability/archive.ts';
 import { findUnportableNames } from '../../../live/portability/file-names.ts';
 import { RDF_FORMATS } from '../../../live/portability/rdf-formats.ts';
@@ -28,6 +29,18 @@ describe('file names in an archive', () => {
     };
     return { version, names: [...files.keys()].slice(2), bytes: Buffer.from(bytes) };
   }
+
+  it('are still read from an archive of 0.5.0, whose entries are marked as made on MS-DOS', async () => {
+    const { bytes } = await packed(createTree([note('Zürich.txt')]));
+    const earlier = zipSync(Object.fromEntries(unpackFiles(bytes)), {
+      level: 0,
+      mtime: new Date(1980, 0, 1, 12),
+    });
+    expect(bytes.equals(earlier)).to.equal(false);
+    expect(await readArchive(Buffer.from(earlier), owners.ids)).to.deep.equal(
+      await readArchive(bytes, owners.ids),
+    );
+  });
 
   it('R6.2-3: match the original names, without percent-encoding', async () => {
     const names = ['100% sure?.txt', 'été/au lac.txt', '水.txt'];

@@ -19,7 +19,7 @@ describe('a takeout', () => {
       'b/c',
       'b/d',
       '_/e',
-      `${'河'.repeat(66)}.jpg`,
+      `${'河'.repeat(66)}~598b108f.jpg`,
     ]);
   });
 
