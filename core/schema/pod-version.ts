@@ -92,6 +92,7 @@ function contentIdOf(version: Version): string {
 }
 
 type Order = Pick<Pure, 'rank'>;
+type Write = Pick<Version, 'dot' | 'context'>;
 
 export function compareDots(pure: Order, left: Dot, right: Dot): number {
   if (left.host !== right.host) return pure.rank(left.host) - pure.rank(right.host);
@@ -116,7 +117,7 @@ export function mergeVectors(pure: Order, left: Vector, right: Vector): Dot[] {
 }
 
 /** Returns the vector of a reader who has seen these versions. */
-export function vectorOf(pure: Order, versions: readonly Version[]): Dot[] {
+export function vectorOf(pure: Order, versions: readonly Write[]): Dot[] {
   let all: Dot[] = [];
   for (const { context, dot } of versions) all = mergeVectors(pure, mergeVectors(pure, all, context), [dot]);
   return all;
@@ -131,7 +132,7 @@ export function vectorOf(pure: Order, versions: readonly Version[]): Dot[] {
  */
 export function contextAfterRead(
   pure: Order,
-  versions: readonly Version[],
+  versions: readonly Write[],
   mayBeStale: boolean,
   known: Vector = [],
 ): Dot[] {
@@ -199,7 +200,7 @@ export function mergeVersions(
 }
 
 /** Returns the versions that no other version supersedes. */
-export function currentVersionsOf<V extends Version>(versions: readonly V[]): V[] {
+export function currentVersionsOf<V extends Write>(versions: readonly V[]): V[] {
   return versions.filter(
     (version) => !versions.some(({ context }) => countOf(context, version.dot) >= version.dot.n),
   );

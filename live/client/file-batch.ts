@@ -8,6 +8,8 @@ import type { StoredFile, TransferOptions } from './pod-responses.ts';
 /** Keeps the link busy while one file is hashed or waits for its second host. */
 const PARALLEL_FILES = 3;
 const MAX_REFUSALS_IN_A_ROW = 10;
+/** Temporary errors that say nothing about other files. */
+const FILE_CODES = ['UNREADABLE', 'MAY_BE_STALE'];
 /** Errors that every further file would get too. */
 const FATAL_CODES = [
   'UNREACHABLE',
@@ -20,7 +22,21 @@ const FATAL_CODES = [
   'EDQUOT',
 ];
 
-export type FileOutcome = 'copied' | 'replaced' | 'identical' | 'different';
+/** The reasons for refusing a write that waiting does not remove, and what has run out. */
+const FULL_QUOTAS: Readonly<Record<string, 'space' | 'files'>> = {
+  'owner-space-share': 'space',
+  'guest-storage-full': 'space',
+  'pod-storage-full': 'space',
+  'pod-disk-full': 'space',
+  'owner-pod-share': 'files',
+  'pod-limit': 'files',
+  'pod-limit-until-upgrade': 'files',
+  'owner-tombstone-share': 'files',
+  'tombstone-limit': 'files',
+};
+
+/** `unconfirmed` means that the local file equals the best available version, which may not be the latest. */
+export type FileOutcome = 'copied' | 'replaced' | 'repaired' | 'identical' | 'unconfirmed' | 'different';
 
 export interface BatchFile {
   readonly path: string;
@@ -57,7 +73,9 @@ export async function transferFiles<File extends BatchFile>(
   const result: BatchResult = {
     copied: [],
     replaced: [],
+    repaired: [],
     identical: [],
+    unconfirmed: [],
     different: [],
     failed: [],
     remaining: totalFiles,
@@ -84,8 +102,9 @@ export async function transferFiles<File extends BatchFile>(
       refusals = 0;
     } catch (thrown) {
       const error = (signal.aborted ? signal.reason : thrown) as Error & { code?: string };
-      if (isTemporary(error) && !isKeyMissing(error)) refusals++;
-      if (signal.aborted || FATAL_CODES.includes(error.code ?? '') || refusals >= MAX_REFUSALS_IN_A_ROW) {
+      if (isTemporary(error) && !isKeyMissing(error) && !FILE_CODES.includes(error.code ?? '')) refusals++;
+      const isFatal = FATAL_CODES.includes(error.code ?? '') || fullQuotaOf(error) !== null;
+      if (signal.aborted || isFatal || refusals >= MAX_REFUSALS_IN_A_ROW) {
         result.stoppedBy ??= error;
         return;
       }
@@ -103,8 +122,15 @@ export async function transferFiles<File extends BatchFile>(
   return result;
 }
 
+/** Returns what has run out, if the error is a full quota. */
+export function fullQuotaOf(error: unknown): 'space' | 'files' | null {
+  return error instanceof GatewayRefused ? (FULL_QUOTAS[error.reason?.code ?? ''] ?? null) : null;
+}
+
 export function isTemporary(error: unknown): boolean {
-  return error instanceof GatewayRefused && (error.retryable || !error.definite);
+  return (
+    error instanceof GatewayRefused && fullQuotaOf(error) === null && (error.retryable || !error.definite)
+  );
 }
 
 export async function hasSameContents(
@@ -112,13 +138,16 @@ export async function hasSameContents(
   stored: StoredFile,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  if (source.size !== stored.sizeBytes) return false;
+  return source.size === stored.sizeBytes && (await sha256Of(source, signal)) === stored.sha256;
+}
+
+export async function sha256Of(source: ByteSource, signal?: AbortSignal): Promise<string> {
   const hash = createHash('sha256');
   for await (const piece of piecesOf(source)) {
     signal?.throwIfAborted();
     hash.update(piece);
   }
-  return hash.digest('hex') === stored.sha256;
+  return hash.digest('hex');
 }
 
 /** Returns e.g. `3 uploaded, 2 identical, 1 failed`. */
@@ -126,7 +155,9 @@ export function summariseBatch(result: BatchResult, verb: 'uploaded' | 'download
   const counts = {
     [verb]: result.copied.length,
     replaced: result.replaced.length,
+    repaired: result.repaired.length,
     identical: result.identical.length,
+    unconfirmed: result.unconfirmed.length,
     different: result.different.length,
     failed: result.failed.length,
     remaining: result.remaining,

@@ -22,6 +22,13 @@ export function pathOf({ folder, name }: FileDetails = {}): string | undefined {
   return folder && name ? `${folder}/${name}` : name;
 }
 
+/** Returns the keys of all folders that contain a path, starting with the empty key of the top level. */
+export function foldersOf(path: string): string[] {
+  return pathKeyOf(path)
+    .split('/')
+    .map((_, depth, names) => names.slice(0, depth).join('/'));
+}
+
 export function splitPath(path: string): { folder: string; name: string } {
   const at = path.lastIndexOf('/');
   return { folder: path.slice(0, Math.max(0, at)), name: path.slice(at + 1) };

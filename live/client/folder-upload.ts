@@ -1,16 +1,21 @@
 /**
- * Stores files by path, each in its own pod. The hosts' list of pods is the only state, so any device with the owner's
- * key can continue an upload.
+ * Stores files by path, each in its own pod. Any device with the owner's key can continue an upload.
+ *
+ * A write's context comes from the same listing as the decision to write. A version that another device stores in
+ * between is therefore never replaced, and stays as a concurrent version.
  */
-import { expiryOf, type DataLocationPolicy } from '../../core/schema/location-policy.ts';
+import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Vector } from '../../core/schema/pod-version.ts';
 import type { ByteSource } from '../base/byte-source.ts';
-import { hasSameContents, type BatchFile, type FileOutcome } from './file-batch.ts';
-import { pathKeyOf, pathOf, splitPath } from './file-paths.ts';
+import { fullQuotaOf, sha256Of, type BatchFile, type BatchResult, type FileOutcome } from './file-batch.ts';
+import { checkFile } from './file-check.ts';
+import { pathKeyOf, splitPath } from './file-paths.ts';
 import { DetailsCipher } from './pod-details.ts';
+import { groupByPath, type FilePod, type Library, type LibraryPod } from './pod-library.ts';
+import type { ListedVersion } from './pod-listing.ts';
 import { GatewayRefused, type PodOwner } from './pod-owner.ts';
-import type { KnownPod, StoredFile, TransferOptions } from './pod-responses.ts';
+import type { TransferOptions } from './pod-responses.ts';
 
 export interface LocalFile extends BatchFile {
   readonly type: string;
@@ -18,10 +23,20 @@ export interface LocalFile extends BatchFile {
   open(): Promise<ByteSource & { close?(): Promise<void> }>;
 }
 
-export interface FilePod {
-  readonly number: number;
-  readonly policy: PodPolicy;
-  readonly file: StoredFile;
+/** A local file that was not uploaded, because other contents are stored under its path. */
+export interface Conflict extends BatchFile {
+  readonly local: LocalFile;
+  /** The stored versions that differ from the local file. */
+  readonly stored: readonly { readonly sizeBytes: number; readonly modifiedMs: number }[];
+  /** True if `shouldReplace` alone does not replace them. */
+  readonly isUnseen: boolean;
+  readonly pods: readonly FilePod[];
+}
+
+/** For each file of an upload, the SHA-256 of the last contents that it had in common with its stored file. */
+export interface SeenContents {
+  get(path: string): string | undefined;
+  set(path: string, sha256: string): void;
 }
 
 export interface UploadPlan {
@@ -29,23 +44,24 @@ export interface UploadPlan {
   /** The home region and policy of new pods. */
   readonly home: string;
   readonly policy: DataLocationPolicy;
+  /** Replaces the contents in `seen`. If a file has no entry there, it replaces older versions. */
   readonly shouldReplace: boolean;
+  /** Makes `shouldReplace` replace all other versions too. */
+  readonly isForced?: boolean;
+  readonly seen?: SeenContents;
 }
 
-/** Groups the pods that have a file name by `pathKeyOf`. Nodes cannot read paths, so they cannot keep them unique. */
-export function groupByPath(known: readonly KnownPod[]): Map<string, FilePod[]> {
-  const groups = new Map<string, FilePod[]>();
-  for (const { number, policy, file } of known) {
-    if (policy === null || file?.name === undefined) continue;
-    const key = pathKeyOf(pathOf(file)!);
-    groups.set(key, [...(groups.get(key) ?? []), { number, policy, file }]);
-  }
-  return groups;
-}
+/** The pod that a write goes to, and the versions that it replaces. */
+type Destination = Pick<FilePod, 'policy' | 'vector'>;
 
 export class FolderUpload {
-  /** The version vector of each written pod, by number. */
-  readonly written = new Map<number, Vector>();
+  /** The version vector of each written or identical pod, by number. */
+  readonly vectors = new Map<number, Vector>();
+  /** The pod and contents of each written file, by path. */
+  readonly written = new Map<string, { readonly number: number; readonly sha256: string }>();
+  readonly conflicts: Conflict[] = [];
+  /** The paths that `keepBoth` has chosen, by original path. */
+  readonly keptAs = new Map<string, string>();
   /** The number of written files that only one host has. */
   fragileCount = 0;
   /** The number of files that were already stored, and keep a policy other than the plan's. */
@@ -53,50 +69,165 @@ export class FolderUpload {
   private readonly owner: PodOwner;
   private readonly plan: UploadPlan;
   private readonly cipher: DetailsCipher;
-  private readonly byNumber: ReadonlyMap<number, KnownPod>;
+  private readonly erased: ReadonlySet<number>;
+  private readonly byNumber: ReadonlyMap<number, LibraryPod>;
   private readonly byPath: ReadonlyMap<string, FilePod[]>;
-  private readonly seenPaths = new Set<string>();
+  private readonly usedPaths = new Set<string>();
+  /** The empty pods that this upload has deleted. */
+  private readonly discarded = new Set<number>();
 
-  constructor(owner: PodOwner, known: readonly KnownPod[], plan: UploadPlan) {
+  constructor(owner: PodOwner, { pods, erased }: Library, plan: UploadPlan) {
     this.owner = owner;
     this.plan = plan;
     this.cipher = new DetailsCipher(owner.identity);
-    this.byNumber = new Map(known.map((pod) => [pod.number, pod]));
-    this.byPath = groupByPath(known);
+    this.erased = erased;
+    this.byNumber = new Map(pods.map((pod) => [pod.number, pod]));
+    this.byPath = groupByPath(pods);
   }
 
   async store(local: LocalFile, options: TransferOptions): Promise<FileOutcome> {
     const key = pathKeyOf(local.path);
-    if (this.seenPaths.has(key))
+    if (this.usedPaths.has(key))
       throw new Error('another file in this upload has an equivalent name; rename one of them');
-    this.seenPaths.add(key);
-    const pods = this.byPath.get(key) ?? [];
-    if (pods.some(({ policy }) => !this.matchesPlan(policy))) this.otherPolicyCount++;
-    const source = await local.open();
-    try {
-      for (const { file } of pods)
-        if (await hasSameContents(source, file, options.signal)) return 'identical';
-      if (pods.length > 0 && !this.plan.shouldReplace) return 'different';
-      if (pods.length > 1)
-        throw new Error(`${pods.length} stored files have this name; rename or delete all but one`);
-      const { policy, vector } = pods[0]
-        ? await this.owner.look(pods[0].number)
-        : { policy: await this.choosePod(key), vector: [] };
-      const file = { ...splitPath(local.path), type: local.type, modifiedMs: local.modifiedMs };
-      const result = await this.owner.upload(policy, source, { ...options, context: vector, file });
-      if (result.isSuperseded)
-        throw new Error('another device has stored a newer version; repeat the upload to compare them');
-      if (!result.hasDetails)
-        throw GatewayRefused.definitely(
-          'NO_DETAILS',
-          'file names cannot be stored until the gateway and the pod hosts are upgraded',
-        );
-      this.written.set(policy.terms.number, result.vector);
-      if (result.isFragile) this.fragileCount++;
-      return pods.length > 0 ? 'replaced' : 'copied';
-    } finally {
-      await source.close?.();
+    this.usedPaths.add(key);
+    if (this.byPath.get(key)?.some(({ policy }) => !this.matchesPlan(policy))) this.otherPolicyCount++;
+    const result = await this.storeUnlessDifferent(local, options);
+    if (typeof result === 'string') return result;
+    const { shouldReplace, isForced } = this.plan;
+    if (shouldReplace && (isForced || !result.isUnseen)) return this.replace(result, options);
+    this.conflicts.push(result);
+    return 'different';
+  }
+
+  /** Replaces exactly the versions that the conflict describes. */
+  async replace({ local, pods }: Conflict, options: TransferOptions): Promise<FileOutcome> {
+    if (pods.length > 1)
+      throw new Error(`${pods.length} stored files have this name; rename or delete all but one`);
+    await this.write(local, pods[0]!, options);
+    return 'replaced';
+  }
+
+  /** Stores the local file under a name like `photo (2).jpg`: the first that is free, or already has its contents. */
+  async keepBoth({ local }: Conflict, options: TransferOptions): Promise<FileOutcome> {
+    const extension = /(?<=[^/])\.[^./]+$/.exec(local.path)?.[0] ?? '';
+    const stem = local.path.slice(0, local.path.length - extension.length);
+    for (let n = 2; ; n++) {
+      const path = `${stem} (${n})${extension}`;
+      if (this.usedPaths.has(pathKeyOf(path))) continue;
+      const result = await this.storeUnlessDifferent({ ...local, path }, options);
+      if (typeof result !== 'string') continue;
+      this.keptAs.set(local.path, path);
+      return result;
     }
+  }
+
+  /** Counts a written file as failed if a later listing shows other contents beside it, or in its place. */
+  noteRaces({ pods }: Library, result: BatchResult): void {
+    const byNumber = new Map(pods.map((pod) => [pod.number, pod]));
+    const raced = new Set<string>();
+    for (const [path, { number, sha256 }] of this.written) {
+      const pod = byNumber.get(number);
+      if (pod === undefined || pod.state === 'unchecked') continue;
+      if (pod.state !== 'deleted' && pod.versions.every(({ file }) => file?.sha256 === sha256)) continue;
+      raced.add(path);
+      const detail =
+        'it was uploaded, but was also changed or deleted elsewhere; repeat the upload to compare';
+      result.failed.push({ path, error: new Error(detail) });
+    }
+    for (const outcome of ['copied', 'replaced', 'repaired'] as const)
+      result[outcome] = result[outcome].filter((path) => !raced.has(path));
+  }
+
+  private async storeUnlessDifferent(
+    local: LocalFile,
+    options: TransferOptions,
+  ): Promise<FileOutcome | Conflict> {
+    const listed = this.byPath.get(pathKeyOf(local.path));
+    if (listed === undefined) return this.create(local, options);
+    const pods = await Promise.all(listed.map((pod) => checkFile(this.owner, pod)));
+    const versions = pods.flatMap((pod) => pod.versions);
+    const sha256 = await withSource(local, async (source) =>
+      versions.some(({ file }) => file?.sizeBytes === source.size) ? sha256Of(source, options.signal) : '',
+    );
+    const differs = ({ file }: ListedVersion): boolean => file?.sha256 !== sha256;
+    const same = pods.find((pod) => pod.versions.length > 0 && !pod.versions.some(differs));
+    if (same === undefined) return this.conflictOf(local, pods, versions.filter(differs));
+    if (same.state === 'damaged' || same.state === 'unreadable') {
+      await this.write(local, same, options, sha256);
+      return 'repaired';
+    }
+    if (same.state !== 'stored') return 'unconfirmed';
+    this.plan.seen?.set(local.path, sha256);
+    this.vectors.set(same.number, same.vector);
+    return 'identical';
+  }
+
+  private conflictOf(local: LocalFile, pods: readonly FilePod[], others: readonly ListedVersion[]): Conflict {
+    const stored = others.map(({ sizeBytes, file, wallUs }) => ({
+      sizeBytes,
+      modifiedMs: file?.modifiedMs ?? wallUs / 1_000,
+    }));
+    const seen = this.plan.seen?.get(local.path);
+    const isUnseen =
+      seen === undefined
+        ? stored.some(({ modifiedMs }) => modifiedMs >= Math.round(local.modifiedMs))
+        : others.some(({ file }) => file?.sha256 !== seen);
+    return { path: local.path, sizeBytes: local.sizeBytes, local, stored, isUnseen, pods };
+  }
+
+  private async create(local: LocalFile, options: TransferOptions): Promise<FileOutcome> {
+    const policy = await this.choosePod(pathKeyOf(local.path));
+    try {
+      await this.write(local, { policy, vector: [] }, options);
+    } catch (error) {
+      if (fullQuotaOf(error) !== null) await this.discardIfEmpty(policy.terms.number);
+      throw error;
+    }
+    return 'copied';
+  }
+
+  /** A host records a pod before it refuses the contents. Another device may have written the same path since. */
+  private async discardIfEmpty(number: number): Promise<void> {
+    try {
+      const [pod] = await this.owner.list({ only: number });
+      if (pod?.state !== 'empty') return;
+      this.discarded.add(number);
+      await this.owner.remove(number);
+    } catch (error) {
+      // The caller reports the quota, and the next upload of this path uses the pod.
+      if (!(error instanceof GatewayRefused)) throw error;
+    }
+  }
+
+  /** @param expected the SHA-256 that the local file must still have */
+  private async write(
+    local: LocalFile,
+    { policy, vector }: Destination,
+    options: TransferOptions,
+    expected?: string,
+  ): Promise<void> {
+    const file = { ...splitPath(local.path), type: local.type, modifiedMs: local.modifiedMs };
+    let sha256 = '';
+    const onHashed = (hash: string): void => {
+      sha256 = hash;
+      if (expected !== undefined && hash !== expected)
+        throw new Error('the file changed during the upload; repeat the upload');
+    };
+    const result = await withSource(local, (source) =>
+      this.owner.upload(policy, source, { ...options, context: vector, file, onHashed }),
+    );
+    if (result.isSuperseded)
+      throw new Error('another device has stored a newer version; repeat the upload to compare them');
+    if (!result.hasDetails)
+      throw GatewayRefused.definitely(
+        'NO_DETAILS',
+        'file names cannot be stored until the gateway and the pod hosts are upgraded',
+      );
+    const { number } = policy.terms;
+    this.plan.seen?.set(local.path, sha256);
+    this.written.set(local.path, { number, sha256 });
+    this.vectors.set(number, result.vector);
+    if (result.isFragile) this.fragileCount++;
   }
 
   /**
@@ -107,11 +238,12 @@ export class FolderUpload {
     const { owner, plan } = this;
     for (let generation = 0; ; generation++) {
       const number = await this.cipher.deriveNumber(JSON.stringify([plan.cluster, pathKey, generation]));
+      if (this.erased.has(number) || this.discarded.has(number)) continue;
       const pod = this.byNumber.get(number);
       if (pod === undefined) return owner.signPolicy(number, 1, plan.home, plan.policy);
-      if (pod.policy === null || pod.contents === undefined || !this.matchesPlan(pod.policy)) continue;
-      const expiryUs = expiryOf(plan.policy, pod.policy.terms.sinceWallUs) ?? Infinity;
-      if (expiryUs > owner.nowMs() * 1_000) return pod.policy;
+      // An unavailable pod may hold this file on a silent host. A second pod would make the path ambiguous.
+      const isUsable = pod.state === 'empty' || pod.state === 'unavailable';
+      if (isUsable && this.matchesPlan(pod.policy!)) return pod.policy!;
     }
   }
 
@@ -121,6 +253,11 @@ export class FolderUpload {
       canonicalTextOf(terms.policy) === canonicalTextOf(this.plan.policy)
     );
   }
+}
+
+async function withSource<T>(local: LocalFile, use: (source: ByteSource) => Promise<T>): Promise<T> {
+  const source = await local.open();
+  return use(source).finally(() => source.close?.());
 }
 
 function canonicalTextOf(policy: DataLocationPolicy): string {

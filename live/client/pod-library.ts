@@ -1,5 +1,4 @@
 /** Operations on all of an owner's pods: listing them, with any reason why the list may be incomplete, and deleting them. */
-import { expiryOf } from '../../core/schema/location-policy.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import {
   transferFiles,
@@ -8,9 +7,14 @@ import {
   type BatchResult,
   type FileOutcome,
 } from './file-batch.ts';
-import { pathOf } from './file-paths.ts';
-import { GatewayRefused, type KnownPod, type PodDeletionState, type PodOwner } from './pod-owner.ts';
+import { foldersOf, pathKeyOf, pathOf } from './file-paths.ts';
+import { hasExpired, type ListedPod } from './pod-listing.ts';
+import { GatewayRefused, type PodDeletionState, type PodOwner } from './pod-owner.ts';
 import type { PodRecords } from './pod-records.ts';
+import type { ListingOptions } from './pod-replicas.ts';
+import type { StoredFile } from './pod-responses.ts';
+
+export { hasExpired };
 
 const LIST = 'list of files';
 /** The wait for a certificate while a host is silent. The usual five seconds would add up to hours. */
@@ -19,12 +23,29 @@ const SHORT_WAIT_MS = 500;
 /** A part that an operation could not complete. */
 export type Gap = BatchResult['failed'][number];
 
-export type LibraryPod = KnownPod & BatchFile;
+export type LibraryPod = ListedPod & BatchFile;
+
+/** A living pod with a file name. */
+export type FilePod = LibraryPod & { readonly policy: PodPolicy; readonly file: StoredFile };
 
 export interface Library {
   /** Includes deleted pods. The path of a pod without a file name is the pod's name. */
   readonly pods: readonly LibraryPod[];
-  readonly gaps: readonly Gap[];
+  /** One gap for each silent host, and one for each pod that this device knows but no host lists. */
+  readonly gaps: readonly (Gap & { readonly number?: number })[];
+  readonly silentHosts: readonly string[];
+  /** The pods that a host reports as erased by operators. */
+  readonly erased: ReadonlySet<number>;
+  /** The size of the pods' current versions, counting one replica of each. */
+  readonly usedBytes: number;
+  /** Present if this is a part of the owner's library. */
+  readonly selection?: Selection;
+}
+
+export interface Selection {
+  /** Each folder includes its subfolders. The empty name selects all pods. */
+  readonly folders?: readonly string[];
+  readonly numbers?: readonly number[];
 }
 
 export interface LibraryDeletion {
@@ -35,14 +56,7 @@ export interface LibraryDeletion {
 }
 
 export function temporaryGap(path: string, detail: string): Gap {
-  const error = new GatewayRefused({
-    code: 'INCOMPLETE',
-    definite: true,
-    retryable: true,
-    retryAfterMs: 0,
-    detail,
-  });
-  return { path, error };
+  return { path, error: GatewayRefused.temporarily('INCOMPLETE', detail) };
 }
 
 export function gapsOf({ failed, remaining, stoppedBy }: BatchResult): Gap[] {
@@ -50,36 +64,76 @@ export function gapsOf({ failed, remaining, stoppedBy }: BatchResult): Gap[] {
   return stoppedBy === null ? failed : [{ path, error: stoppedBy }, ...failed];
 }
 
-export function hasExpired({ terms }: PodPolicy, nowMs: number): boolean {
-  return (expiryOf(terms.policy, terms.sinceWallUs) ?? Infinity) <= nowMs * 1_000;
-}
-
 /** Throws GatewayRefused if the cluster has pod hosts, and none of them responds. */
-export async function listLibrary(owner: PodOwner, records: PodRecords): Promise<Library> {
+export async function listLibrary(
+  owner: PodOwner,
+  records: PodRecords,
+  options: Pick<ListingOptions, 'onListed' | 'only'> = {},
+): Promise<Library> {
   const silent = new Set<string>();
-  const erased: number[] = [];
+  const erased = new Set<number>();
   const known = await owner
-    .pods({ onSilence: (host) => silent.add(host), onErased: (number) => erased.push(number) })
+    .list({ ...options, onSilence: (host) => silent.add(host), onErased: (number) => erased.add(number) })
     .catch((error: unknown) => {
       if (!(error instanceof GatewayRefused) || error.code !== 'NO_POD_HOST') throw error;
       if (silent.size > 0) throw temporaryGap(LIST, `no answer from ${[...silent].join(', ')}`).error;
       return [];
     });
-  const names = new Map(records.pods.map(({ number, name }) => [number, name]));
+  const names = new Map(records.pods.map((pod) => [pod.number, records.nameOf(pod)]));
   const pods = known.map((pod) => {
     const name = names.get(pod.number) ?? `pod-${pod.number}`;
-    return { ...pod, path: pathOf(pod.file) || name, sizeBytes: pod.file?.sizeBytes ?? 0 };
+    return { ...pod, path: pathOf(pod.file) || name, sizeBytes: pod.versions.at(-1)?.sizeBytes ?? 0 };
   });
-  const gaps = [...silent].map((host) =>
+  const gaps: Library['gaps'][number][] = [...silent].map((host) =>
     temporaryGap(LIST, `${host} does not answer, and may have more files`),
   );
-  const listed = new Set(known.map(({ number }) => number).concat(erased));
-  for (const { name, number, policy, isBegun, goneWallUs } of records.pods) {
+  const listed = new Set(known.map(({ number }) => number).concat([...erased]));
+  for (const { number, policy, isBegun, goneWallUs } of records.pods) {
+    if (options.only !== undefined && number !== options.only) continue;
     if (listed.has(number) || !isBegun || goneWallUs > 0 || hasExpired(policy, owner.nowMs())) continue;
     const detail = 'no host here lists it; if it is in another cluster, use a gateway of that cluster';
-    gaps.push({ path: name, error: new Error(detail) });
+    gaps.push({ number, path: names.get(number)!, error: new Error(detail) });
   }
-  return { pods, gaps };
+  return { pods, gaps, silentHosts: [...silent], erased, usedBytes: usedBytesOf(pods) };
+}
+
+function usedBytesOf(pods: readonly ListedPod[]): number {
+  // Hosts of release 0.5.0 do not say which of their versions are outdated.
+  const versions = pods.flatMap((pod) => (pod.state === 'unchecked' ? pod.versions.slice(-1) : pod.versions));
+  return versions.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
+
+export function countLiving({ pods }: Library): number {
+  return pods.filter(({ policy }) => policy !== null).length;
+}
+
+/** Groups the pods that have a file name by `pathKeyOf`. Nodes cannot read paths, so they cannot keep them unique. */
+export function groupByPath(pods: readonly LibraryPod[]): Map<string, FilePod[]> {
+  const groups = new Map<string, FilePod[]>();
+  for (const pod of pods.filter(isFile)) {
+    const key = pathKeyOf(pathOf(pod.file)!);
+    if (!groups.has(key)) groups.set(key, []);
+    groups.get(key)!.push(pod);
+  }
+  return groups;
+}
+
+function isFile(pod: LibraryPod): pod is FilePod {
+  return pod.policy !== null && pod.state !== 'expired' && pod.file?.name !== undefined;
+}
+
+/** Returns a part of a library, with the gaps that may affect it. */
+export function selectFrom(library: Library, selection: Selection): Library {
+  const isSelected = matcherOf(selection);
+  const pods = library.pods.filter(({ number, path }) => isSelected(number, path));
+  const gaps = library.gaps.filter(({ number, path }) => number === undefined || isSelected(number, path));
+  return { ...library, pods, gaps, usedBytes: usedBytesOf(pods), selection };
+}
+
+function matcherOf({ folders = [], numbers = [] }: Selection): (number: number, path: string) => boolean {
+  const keys = new Set(folders.map(pathKeyOf));
+  const chosen = new Set(numbers);
+  return (number, path) => chosen.has(number) || foldersOf(path).some((folder) => keys.has(folder));
 }
 
 /** Deletes the listed pods. It also repeats earlier deletions whose certificates this device has not seen. */
@@ -114,20 +168,19 @@ export async function deleteLibrary(
   for (const host of awaited) gaps.push(temporaryGap(host, 'this host has not confirmed the deletion yet'));
   for (const host of departed)
     gaps.push({ path: host, error: new Error('this host has left the cluster, and may still have copies') });
-  const added = gaps.length === 0 ? await findAdded(owner, library) : [];
+  const added = gaps.length === 0 ? await findAdded(owner, records, library) : [];
   return { deleted, certificates: [...certificates.values()], gaps: [...gaps, ...added] };
 }
 
 /** Finds pods that another device stored after the listing. The owner has not confirmed their deletion. */
-async function findAdded(owner: PodOwner, { pods }: Library): Promise<Gap[]> {
-  if (pods.length === 0) return [];
-  const listed = new Set(pods.map(({ number }) => number));
+async function findAdded(owner: PodOwner, records: PodRecords, library: Library): Promise<Gap[]> {
+  const { folders = [] } = library.selection ?? { folders: [''] };
+  if (library.pods.length === 0 || folders.length === 0) return [];
+  const listed = new Set(library.pods.map(({ number }) => number));
   try {
-    return (await owner.pods())
-      .filter(({ number, policy }) => policy !== null && !listed.has(number))
-      .map(({ number, file }) =>
-        temporaryGap(pathOf(file) ?? `pod-${number}`, 'it was added during the deletion'),
-      );
+    const { pods, gaps } = selectFrom(await listLibrary(owner, records), { folders });
+    const added = pods.filter(({ number, policy }) => policy !== null && !listed.has(number));
+    return [...gaps, ...added.map(({ path }) => temporaryGap(path, 'it was added during the deletion'))];
   } catch (error) {
     return [{ path: LIST, error: error as Error }];
   }

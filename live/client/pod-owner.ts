@@ -49,6 +49,7 @@ import type {
   PodWriteResult,
 } from './pod-responses.ts';
 import { PodCalls } from './pod-calls.ts';
+import type { ListedPod } from './pod-listing.ts';
 import { PodReader, type OpenOptions } from './pod-reader.ts';
 import { upload, type UploadOptions } from './pod-upload.ts';
 import { PodReplicas, type ListingOptions } from './pod-replicas.ts';
@@ -86,7 +87,7 @@ export class PodOwner {
     this.peer = this.ids.peerOf(identity.id);
     this.patienceMs = options.patienceMs ?? DEFAULT_PATIENCE_MS;
     this.calls = new PodCalls(identity, this.ids, new GatewayCalls(identity, gateways), this.patienceMs);
-    this.places = new PodReplicas(identity, this.ids, this.calls.gateways, this.patienceMs);
+    this.places = new PodReplicas(this.calls);
   }
 
   get id(): string {
@@ -205,8 +206,19 @@ export class PodOwner {
   }
 
   /** Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no pod host responds. */
-  pods(options: ListingOptions = {}): Promise<KnownPod[]> {
-    return this.places.pods(this.calls.cipher, options);
+  async pods(options: ListingOptions = {}): Promise<KnownPod[]> {
+    const listed = await this.list(options);
+    return listed.map(({ state: _state, versions: _versions, vector: _vector, ...pod }) => pod);
+  }
+
+  /** Like `pods`, but adds each pod's `state`, its current `versions`, and the `vector` that replaces them. */
+  list(options: ListingOptions = {}): Promise<ListedPod[]> {
+    return this.places.list(options);
+  }
+
+  /** Returns the name of the gateways' cluster. */
+  async cluster(): Promise<string> {
+    return (await this.calls.gateways.first(this.patienceMs)).cluster;
   }
 
   /**

@@ -9,19 +9,20 @@ import { writeDurably } from '../base/durable-file.ts';
 import { withLock } from '../base/file-lock.ts';
 import { fieldsOf, JsonError } from '../base/json-shape.ts';
 import { GatewayRefused, type KnownPod, type PodDeletionState, type PodOwner } from './pod-owner.ts';
-import { pathOf } from './file-paths.ts';
+import { pathKeyOf, pathOf } from './file-paths.ts';
 import { findNamed } from './name-matching.ts';
 
 export const RECORDS_FILE = 'pods.json';
 const FORMAT = 2;
-const MAX_PODS = 65_536;
+/** The most pods that are copied from the hosts' list. It keeps the file below the largest string that Node can read. */
+const MAX_PODS = 500_000;
 export const MAX_NAME_BYTES = 256;
 const MAX_HINTED_NAMES = 20;
 const recordsShape = record({
   format: integer,
   pods: list(
     record({
-      /** The owner's private name for the pod, which is never sent. */
+      /** A name that the owner chose, `pod-NUMBER`, or a path, which starts with a slash if it has no folder. It is never sent. */
       name: text(MAX_NAME_BYTES),
       number: integer,
       policy: podPolicyShape,
@@ -34,7 +35,7 @@ const recordsShape = record({
       /** True if the certificate excepts hosts that have left the cluster or were removed. */
       isQualified: addedField(flag),
     }),
-    MAX_PODS,
+    2 * MAX_PODS,
   ),
 });
 export type RecordedPod = Of<typeof recordsShape>['pods'][number];
@@ -44,9 +45,26 @@ export function recordOf(name: string, policy: PodPolicy, isBegun: boolean): Rec
   return { name, number, policy, vector: [], isBegun, goneWallUs: 0, isQualified: null } as RecordedPod;
 }
 
+interface News {
+  readonly policy: PodPolicy;
+  readonly pod: RecordedPod | undefined;
+}
+
+function hasChosenName({ name, number }: RecordedPod): boolean {
+  return name !== `pod-${number}` && !name.includes('/');
+}
+
+function recordedNameOf(path: string): string {
+  return (path.includes('/') ? path : `/${path}`).normalize();
+}
+
 /** Several commands may run at once, so every change rereads and rewrites the file under a lock. */
 export class PodRecords {
   private noted: RecordedPod[];
+  /** The paths of the files in the listings that `heed` has received, by pod number. */
+  private readonly listedPaths = new Map<number, string>();
+  /** A cache of the names in `noted`. */
+  private names: Set<string> | null = null;
   private readonly path: string;
   private readonly owner: PodOwner;
 
@@ -61,16 +79,54 @@ export class PodRecords {
     return this.noted;
   }
 
-  /** Returns the existing pod with this name, or else the last deleted one. */
+  /**
+   * Finds a pod by a chosen name, as `pod-NUMBER`, or by its path, in that order. An existing pod precedes a deleted one.
+   * Throws GatewayRefused if several listed files have the path.
+   */
   lookUp(name: string): RecordedPod | undefined {
+    const named = this.lookUpPodName(name);
+    if (named !== undefined) return named;
+    const key = pathKeyOf(name);
+    const files = this.noted.filter(({ number }) => this.listedPaths.get(number)?.normalize() === key);
+    if (files.length <= 1) return files[0] ?? this.lookUpRecorded(recordedNameOf(key));
+    const names = files.slice(0, MAX_HINTED_NAMES).map(({ number }) => `pod-${number}`);
+    throw GatewayRefused.definitely(
+      'AMBIGUOUS_NAME',
+      `${files.length} files have the path ${key}; see pod list, and name one of ${names.join(', ')}`,
+    );
+  }
+
+  /** Returns true if `lookUp` takes this name as a file's path. */
+  isPath(name: string): boolean {
+    return this.lookUpPodName(name) === undefined;
+  }
+
+  private lookUpPodName(name: string): RecordedPod | undefined {
+    if (name.includes('/')) return undefined;
+    return this.lookUpRecorded(name) ?? this.noted.find(({ number }) => name === `pod-${number}`);
+  }
+
+  private lookUpRecorded(name: string): RecordedPod | undefined {
     return this.living(name) ?? findNamed(this.noted, name, (pod) => pod.name);
   }
 
-  /** Like `lookUp`, but throws GatewayRefused if there is no such pod. */
+  /** Returns the name to show. A path keeps its leading slash only if it would otherwise name another pod. */
+  nameOf({ name }: RecordedPod): string {
+    if (!name.startsWith('/')) return name;
+    this.names ??= new Set(this.noted.map((pod) => pod.name.normalize()));
+    return this.names.has(name.slice(1)) || /^\/pod-\d+$/.test(name) ? name : name.slice(1);
+  }
+
+  /** Returns the path of a pod's file, as far as this device knows it. */
+  pathOf({ name, number }: RecordedPod): string | undefined {
+    return this.listedPaths.get(number) ?? (name.includes('/') ? pathKeyOf(name) : undefined);
+  }
+
+  /** Like `lookUp`, but returns a copy with the name to show, and throws GatewayRefused if there is no such pod. */
   find(name: string): RecordedPod {
     const found = this.lookUp(name);
-    if (found !== undefined) return found;
-    const known = this.noted.filter(({ goneWallUs }) => goneWallUs === 0).map((pod) => pod.name);
+    if (found !== undefined) return { ...found, name: this.nameOf(found) };
+    const known = this.noted.filter(({ goneWallUs }) => goneWallUs === 0).map((pod) => this.nameOf(pod));
     const hint =
       known.length === 0
         ? 'you have no pods yet; create one with watershed pod create NAME --home REGION'
@@ -110,6 +166,9 @@ export class PodRecords {
 
   /** Records the versions that this device has read or written, by pod number. */
   setVectors(vectors: ReadonlyMap<number, Vector>): void {
+    const isNews = ({ number, vector }: RecordedPod): boolean =>
+      vectors.has(number) && JSON.stringify(vectors.get(number)) !== JSON.stringify(vector);
+    if (!this.noted.some(isNews)) return;
     this.change(() => {
       for (const pod of this.noted) pod.vector = [...(vectors.get(pod.number) ?? pod.vector)];
     });
@@ -145,44 +204,57 @@ export class PodRecords {
 
   /** Merges the hosts' list of pods into the local list, naming any new pods. Returns the numbers of deleted pods. */
   heed(known: readonly KnownPod[]): ReadonlySet<number> {
-    const index = () => new Map(this.noted.map((pod) => [pod.number, pod]));
-    let byNumber = index();
-    const isNews = ({ number, policy }: KnownPod): boolean => {
-      const booked = byNumber.get(number);
-      if (policy === null) return false;
-      return !booked?.isBegun || booked.goneWallUs > 0 || booked.policy.terms.version < policy.terms.version;
-    };
-    if (known.some(isNews))
+    for (const { number, file, contents, policy } of known) {
+      if (file?.name !== undefined) this.listedPaths.set(number, pathOf(file)!);
+      else if (policy === null || contents === undefined) this.listedPaths.delete(number);
+    }
+    const deleted = new Set(known.flatMap(({ number, policy }) => (policy === null ? [number] : [])));
+    if (this.findNews(known).length > 0 || this.findRenames().length > 0)
       this.change(() => {
-        byNumber = index();
-        for (const { number, policy } of known.filter(isNews)) {
-          const booked = byNumber.get(number);
-          if (booked !== undefined) {
-            const isTaken = booked.goneWallUs > 0 && this.living(booked.name) !== undefined;
-            const name = isTaken ? `pod-${number}` : booked.name;
-            Object.assign(booked, { name, policy, isBegun: true, goneWallUs: 0 });
-          } else if (this.noted.length < MAX_PODS) this.note(`pod-${number}`, policy!, true);
-        }
+        this.addNews(this.findNews(known), deleted);
+        for (const [pod, name] of this.findRenames()) pod.name = name;
       });
-    if (this.findRenames(known).length > 0)
-      this.change(() => {
-        for (const [pod, name] of this.findRenames(known)) pod.name = name;
-      });
-    return new Set(known.flatMap(({ number, policy }) => (policy === null ? [number] : [])));
+    return deleted;
   }
 
-  /** A file in a folder is named by its current path, unless the owner has chosen a name, which never has a slash. */
-  private findRenames(known: readonly KnownPod[]): [RecordedPod, string][] {
-    const holders = new Map<string, number>();
-    for (const { number, file } of known) {
-      const path = pathOf(file)?.normalize() ?? '';
-      if (path.includes('/') && Buffer.byteLength(path) <= MAX_NAME_BYTES) holders.set(path, number);
+  /** Returns each listed policy that the records lack, with the pod's record if it has one. */
+  private findNews(known: readonly KnownPod[]): News[] {
+    const byNumber = new Map(this.noted.map((pod) => [pod.number, pod]));
+    return known.flatMap(({ number, policy }) => {
+      if (policy === null) return [];
+      const pod = byNumber.get(number);
+      const isNews = !pod?.isBegun || pod.goneWallUs > 0 || pod.policy.terms.version < policy.terms.version;
+      return isNews ? [{ policy, pod }] : [];
+    });
+  }
+
+  private addNews(news: readonly News[], deleted: ReadonlySet<number>): void {
+    if (this.noted.length + news.length > MAX_PODS)
+      this.noted = this.noted.filter((pod) => hasChosenName(pod) || !deleted.has(pod.number));
+    const taken = new Set(
+      this.noted.filter((pod) => pod.goneWallUs === 0).map((pod) => pod.name.normalize()),
+    );
+    for (const { policy, pod } of news) {
+      const unnamed = `pod-${policy.terms.number}`;
+      if (pod !== undefined) {
+        const name = pod.goneWallUs > 0 && taken.has(pod.name.normalize()) ? unnamed : pod.name;
+        taken.add(name.normalize());
+        Object.assign(pod, { name, policy, isBegun: true, goneWallUs: 0 });
+      } else if (this.noted.length < MAX_PODS) this.note(unnamed, policy, true);
     }
-    const paths = new Map(Array.from(holders, ([path, number]) => [number, path]));
+  }
+
+  /** A file is named by its current path, unless the owner has chosen a name, or the path is too long or ambiguous. */
+  private findRenames(): [RecordedPod, string][] {
+    const paths = new Map(Array.from(this.listedPaths, ([number, path]) => [number, recordedNameOf(path)]));
+    const counts = new Map<string, number>();
+    for (const path of paths.values()) counts.set(path, (counts.get(path) ?? 0) + 1);
     return this.noted.flatMap((pod): [RecordedPod, string][] => {
-      const unnamed = `pod-${pod.number}`;
-      if (pod.name !== unnamed && !pod.name.includes('/')) return [];
-      const name = paths.get(pod.number) ?? (holders.has(pod.name) ? unnamed : pod.name);
+      const path = paths.get(pod.number);
+      if (hasChosenName(pod) || (path === undefined && !counts.has(pod.name))) return [];
+      const isUsable =
+        path !== undefined && counts.get(path) === 1 && Buffer.byteLength(path) <= MAX_NAME_BYTES;
+      const name = isUsable ? path : `pod-${pod.number}`;
       return name === pod.name ? [] : [[pod, name]];
     });
   }
@@ -191,8 +263,9 @@ export class PodRecords {
     return withLock(`${this.path}.lock`, () => {
       this.noted = this.read();
       const result = act();
+      this.names = null;
       const json = this.owner.toJson(recordsShape, { format: FORMAT, pods: this.noted });
-      writeDurably(this.path, `${JSON.stringify(json, null, 1)}\n`, 0o600);
+      writeDurably(this.path, `${JSON.stringify(json)}\n`, 0o600);
       return result;
     });
   }

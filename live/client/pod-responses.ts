@@ -161,17 +161,35 @@ export interface ReplicaResponse extends Pick<ReplicaState, 'maxPodBytes' | 'isD
   readonly isDeleted: boolean;
   readonly isQuarantined?: true;
 }
+/** An entry of `GET /v1/pod-hosts`. */
+export interface PodHostEntry {
+  readonly name: string;
+  readonly url: string;
+  /** Present if the gateway has the host's admission, and runs release 0.6.0 or later. */
+  readonly region?: string;
+}
 /** One page of an owner's pods. `next` is the cursor of the next page, if any. */
 export interface PodPage {
   readonly pods: readonly PodListEntry[];
   readonly next?: number;
+  readonly isQuarantined?: true;
 }
 export interface PodListEntry {
   readonly number: number;
   readonly policy: unknown;
   readonly deletion: string | null;
   /** Hosts of release 0.3.0 or earlier omit it. */
-  readonly versions?: readonly { readonly wallUs: number; readonly details: string | null }[];
+  readonly versions?: readonly PodListVersion[];
+}
+/** Hosts of release 0.5.0 or earlier send only `wallUs` and `details`. */
+interface PodListVersion {
+  readonly wallUs: number;
+  readonly details: string | null;
+  readonly sizeBytes?: number;
+  readonly dot?: unknown;
+  readonly context?: unknown;
+  readonly isDamaged?: true;
+  readonly lacksKey?: true;
 }
 
 /** Returns the versions whose hash starts with a prefix, omitting versions with duplicate data. */

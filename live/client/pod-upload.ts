@@ -32,6 +32,8 @@ export interface UploadOptions extends TransferOptions {
    */
   readonly key?: string | undefined;
   readonly file?: FileDetails;
+  /** Receives the SHA-256 of the contents before any of them are sent. */
+  readonly onHashed?: (sha256: string) => void;
 }
 
 export const MAX_FILE_BYTES = MAX_CHUNKS * CHUNK_BYTES;
@@ -66,7 +68,7 @@ async function uploadOnce(
   calls: PodCalls,
   policy: PodPolicy,
   source: ByteSource,
-  { context = [], key: givenKey, file = {}, onProgress, signal }: UploadOptions,
+  { context = [], key: givenKey, file = {}, onHashed, onProgress, signal }: UploadOptions,
   findHosts: () => Promise<ReplicaState[]>,
   generation: number,
 ): Promise<PodWriteResult> {
@@ -84,6 +86,7 @@ async function uploadOnce(
     onProgress?.({ phase, bytes: bounds[index]!, totalBytes: size });
   };
   const { sha256, readChunk } = await hashChunks(source, bounds, (index) => report('hashing', index));
+  onHashed?.(sha256);
   const hasDetails = count > 0 || Object.keys(described).length > 0;
   const details = hasDetails
     ? await calls.cipher.encrypt(number, { ...described, sizeBytes: size, sha256 })

@@ -3,6 +3,8 @@ import { sourceOf } from '../base/byte-source.ts';
 import { summariseBatch, transferFiles, type BatchResult } from '../client/file-batch.ts';
 import { cleanPath } from '../client/file-paths.ts';
 import { FolderUpload, type LocalFile, type UploadPlan } from '../client/folder-upload.ts';
+import { listLibrary } from '../client/pod-library.ts';
+import type { PodRecords } from '../client/pod-records.ts';
 import type { PodOwner } from '../client/pod-owner.ts';
 import { button, note, paged, paragraph, problem, stack, type Child, type Show } from './elements.ts';
 import { withBatchProgress } from './transfers.ts';
@@ -10,6 +12,7 @@ import { counted, describeError, formatSize } from './wording.ts';
 
 interface Batch extends UploadPlan {
   readonly owner: PodOwner;
+  readonly records: PodRecords;
   readonly maxFileBytes: number;
   readonly onChange: () => void;
 }
@@ -30,7 +33,7 @@ export function uploadBatch(batch: Batch, chosen: readonly File[], show: Show): 
 
 function storeFiles(batch: Batch, files: readonly LocalFile[], show: Show): Promise<HTMLElement> {
   return withBatchProgress(show, async (progress) => {
-    const upload = new FolderUpload(batch.owner, await batch.owner.pods(), batch);
+    const upload = new FolderUpload(batch.owner, await listLibrary(batch.owner, batch.records), batch);
     const result = await transferFiles(files, (file, options) => upload.store(file, options), progress);
     const different = new Set(result.different);
     return stack(
@@ -67,7 +70,7 @@ function offerReplacement(batch: Batch, files: readonly LocalFile[]): HTMLElemen
   const show: Show = (content) => box.replaceChildren(content);
   const replace = (): void => {
     if (confirm(`${label}? This cannot be undone.`))
-      void storeFiles({ ...batch, shouldReplace: true }, files, show)
+      void storeFiles({ ...batch, shouldReplace: true, isForced: true }, files, show)
         .catch(problem)
         .then(show);
   };

@@ -1,7 +1,6 @@
 /** Writes a member's files: new uploads, interrupted ones, replacements and changes of name. */
 import { withHome, type DataLocationPolicy } from '../../core/schema/location-policy.ts';
 import { cleanName, pathKeyOf, pathOf } from '../client/file-paths.ts';
-import { groupByPath } from '../client/folder-upload.ts';
 import { GatewayRefused, versionsWithPrefix, type PodOwner } from '../client/pod-owner.ts';
 import { MAX_NAME_BYTES, type RecordedPod } from '../client/pod-records.ts';
 import type { TransferOptions } from '../client/pod-responses.ts';
@@ -29,7 +28,16 @@ export async function uploadForm(session: Session, onChange: () => void): Promis
   const uploadMany = (files: File[], show: Show): Promise<Child> => {
     const policy = policyFor(home, place.value);
     return uploadBatch(
-      { owner, cluster, home, policy, shouldReplace: false, maxFileBytes: limit, onChange },
+      {
+        owner,
+        records: session.records,
+        cluster,
+        home,
+        policy,
+        shouldReplace: false,
+        maxFileBytes: limit,
+        onChange,
+      },
       files,
       show,
     );
@@ -82,7 +90,7 @@ function nameTaken(name: string): Error {
 }
 
 async function checkPathIsFree(owner: PodOwner, path: string, ownNumber?: number): Promise<void> {
-  const pods = groupByPath(await owner.pods()).get(pathKeyOf(path)) ?? [];
+  const pods = (await owner.pods()).filter(({ file }) => pathKeyOf(pathOf(file) ?? '') === pathKeyOf(path));
   if (pods.some(({ number }) => number !== ownNumber)) throw nameTaken(path);
 }
 

@@ -1,5 +1,6 @@
 /** The progress, report and exit code of a folder transfer. */
 import {
+  fullQuotaOf,
   isTemporary,
   summariseBatch,
   transferFiles,
@@ -9,6 +10,7 @@ import {
   type BatchResult,
   type FileOutcome,
 } from '../../../live/client/file-batch.ts';
+import type { Gap } from '../../../live/client/pod-library.ts';
 import type { TransferOptions } from '../../../live/client/pod-responses.ts';
 import { describeFileFault } from '../../terminal/files.ts';
 import { counted, escapeControls, formatNumber, printError, printLine } from '../../terminal/lines.ts';
@@ -16,6 +18,8 @@ import { clearProgressLine, formatBar, showProgressLine } from '../../terminal/p
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 
 const INCOMPLETE = 1;
+const MAX_PRINTED_GAPS = 20;
+const FULL_QUOTAS = { space: 'the storage quota is full', files: 'the limit on files is reached' };
 /** The interval between progress lines if standard error is not a terminal. */
 const LOG_MS = 10_000;
 
@@ -39,23 +43,47 @@ export function withBatchProgress<T>(run: (options: BatchOptions) => Promise<T>)
   return run({ onProgress }).finally(clearProgressLine);
 }
 
-/** Prints the result, and returns the exit code. */
-export function reportBatch(name: string, result: BatchResult, verb: 'uploaded' | 'downloaded'): number {
-  const { different, failed, stoppedBy } = result;
-  const describe = (error: Error): string => escapeControls(describeFileFault(error) ?? error.message);
-  for (const path of different.toSorted()) console.error(`different: ${escapeControls(path)}`);
-  if (different.length > 0)
-    printError(
-      `To overwrite the ${verb === 'uploaded' ? 'stored' : 'local'} files that differ, add --replace.`,
-    );
+/** Prints the result except for the files that differ, and returns the exit code. */
+export function reportBatch(
+  name: string,
+  result: BatchResult,
+  verb: 'uploaded' | 'downloaded',
+  gaps: readonly Gap[] = [],
+): number {
+  const { different, unconfirmed, failed, stoppedBy } = result;
   for (const { path, error } of failed) {
     console.error(`failed: ${escapeControls(path)}`);
     printError(`  ${describe(error)}`);
   }
-  if (stoppedBy !== null) printError(`stopped: ${describe(stoppedBy)}`);
-  const canRetry = isTemporary(stoppedBy) || failed.some(({ error }) => isTemporary(error));
+  gaps.forEach(printGap);
+  if (unconfirmed.length > 0)
+    printError(
+      `No difference was found in ${counted(unconfirmed.length, 'file')}, but a host that may have later versions is unavailable. See pod list.`,
+    );
+  const quota = fullQuotaOf(stoppedBy);
+  if (stoppedBy !== null)
+    printError(`stopped: ${quota === null ? '' : `${FULL_QUOTAS[quota]}: `}${describe(stoppedBy)}`);
+  const errors = [...failed, ...gaps].map(({ error }) => error).concat(stoppedBy ?? []);
+  const canRetry = quota === null && (unconfirmed.length > 0 || errors.some(isTemporary));
   if (canRetry) printError('To continue, repeat the command later.');
-  printLine(`${name}: ${summariseBatch(result, verb)}`);
+  printLine(`${name}: ${summariseBatch(result, verb)}${gaps.length > 0 ? '; INCOMPLETE' : ''}`);
   if (canRetry) return EXIT_TEMPORARY_FAILURE;
-  return stoppedBy !== null || different.length + failed.length > 0 ? INCOMPLETE : 0;
+  return different.length + errors.length > 0 ? INCOMPLETE : 0;
+}
+
+/** Prints the first gaps, and returns the exit code. */
+export function reportGaps(gaps: readonly Gap[], limit = MAX_PRINTED_GAPS): number {
+  gaps.slice(0, limit).forEach(printGap);
+  if (gaps.length > limit) printError(`and ${gaps.length - limit} more; --json lists all`);
+  if (!gaps.some(({ error }) => isTemporary(error))) return gaps.length === 0 ? 0 : INCOMPLETE;
+  printError('To continue, repeat the command later.');
+  return EXIT_TEMPORARY_FAILURE;
+}
+
+function printGap({ path, error }: Gap): void {
+  printError(`${escapeControls(path)}: ${describe(error)}`);
+}
+
+function describe(error: Error): string {
+  return escapeControls(describeFileFault(error) ?? error.message);
 }

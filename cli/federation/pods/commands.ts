@@ -157,12 +157,13 @@ function addFolderCommands(pod: CliCommand): void {
       pod,
       'upload-folder <folder>',
       'Store a folder and its subfolders',
-      'Each new file becomes an encrypted pod with the given policy. Identical files and symbolic links are skipped, and nothing is deleted. To continue after an interruption, repeat the command.',
+      'Each new file becomes an encrypted pod with the given policy. Identical files and symbolic links are skipped, damaged files are repaired, and nothing is deleted. To continue after an interruption, repeat the command.',
     ),
   )
     .option('--no-encrypt', 'store the contents as plaintext; paths stay encrypted')
     .option('--name <name>', "name of the stored folder (default: the folder's own)")
-    .option('--replace', 'overwrite stored files that differ')
+    .option('--replace', 'update stored files that differ, unless they were changed elsewhere')
+    .option('--force', 'with --replace, also overwrite files that were changed elsewhere')
     .examples(
       'pod upload-folder ~/Photos --home eu/fr',
       'pod upload-folder ./DCIM --name Photos/2024 --home eu/fr',
@@ -176,9 +177,19 @@ function addFolderCommands(pod: CliCommand): void {
   )
     .option('--replace', 'overwrite local files that differ')
     .examples('pod download-folder Photos ~/Photos', 'pod download-folder / ./everything')
-    .action((name: string, target: string, options: Where & { replace?: boolean }) =>
-      run('downloadFolder', options, name, target, options.replace === true),
+    .action((name: string, target: string, options: Where) =>
+      run('downloadFolder', options, name, target, options),
     );
+  add(
+    pod,
+    'delete-folder <name>',
+    'Delete a stored folder permanently',
+    'The command shows the number and size of the files in the folder and its subfolders, and asks before it deletes them. Local files stay. To continue after an interruption, repeat the command.',
+  )
+    .option('--yes', 'do not ask for confirmation')
+    .option('--json', 'print the result and the certificates as JSON')
+    .examples('pod delete-folder Photos/2024')
+    .action((name: string, options: Where) => run('deleteFolder', options, name, options));
 }
 
 function addSharingCommands(pod: CliCommand): void {

@@ -8,25 +8,28 @@ import {
   mergeVectors,
 } from '../../../core/schema/pod-version.ts';
 import { openFileSource, spoolStream } from '../../../live/base/file-source.ts';
-import { splitPath } from '../../../live/client/file-paths.ts';
+import { pathOf, splitPath } from '../../../live/client/file-paths.ts';
 import { openShared } from '../../../live/client/pod-grants.ts';
 import { HALF_RECEIPT_LIMIT, type PodLog } from '../../../live/client/pod-log.ts';
 import { versionsWithPrefix, type PodOwner } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
-import type { FileDetails, OpenVersion } from '../../../live/client/pod-responses.ts';
+import type { FileDetails, OpenVersion, StoredFile } from '../../../live/client/pod-responses.ts';
 import { mediaTypeOf } from '../../../live/portability/media-types.ts';
 import { checkOutput } from '../../terminal/files.ts';
 import { counted, printError, printLine } from '../../terminal/lines.ts';
 import { UsageError, REFUSED } from '../../terminal/usage.ts';
 import { pathInFolder } from './local-disk.ts';
+import { SeenFiles } from './seen-files.ts';
 import { endProgress, saveStream, SHOW_PROGRESS, warnOfLostDetails, warnOfStaleRead } from './transfers.ts';
 
 export interface WriteOptions {
+  readonly owner: string;
   readonly key?: string;
   readonly name?: string;
 }
 
 export interface ReadOptions {
+  readonly owner: string;
   readonly out?: string;
   readonly outDir?: string;
   readonly version?: string;
@@ -43,12 +46,16 @@ export async function writePod(
   options: WriteOptions,
 ): Promise<number> {
   const pod = records.find(name);
-  // A file in a stored folder keeps its path.
-  const stored = pod.name.includes('/') ? splitPath(pod.name) : undefined;
+  // A file keeps its path if it is in a folder, or is named by that path.
+  const storedPath = records.pathOf(pod);
+  const keepsPath = storedPath !== undefined && (storedPath.includes('/') || records.isPath(name));
+  const stored = keepsPath ? splitPath(storedPath) : undefined;
   const file = { ...stored, ...detailsOf(path, options.name ?? stored?.name) };
   const source = await (path === undefined ? spoolStream(process.stdin) : openFileSource(path));
+  let sha256 = '';
+  const onHashed = (hash: string): void => void (sha256 = hash);
   const { vector, isFragile, primary, hasDetails, isSuperseded } = await owner
-    .upload(pod.policy, source, { context: pod.vector, key: options.key, file, ...SHOW_PROGRESS })
+    .upload(pod.policy, source, { context: pod.vector, key: options.key, file, onHashed, ...SHOW_PROGRESS })
     .finally(() => source.close());
   endProgress();
   if (isSuperseded) {
@@ -61,11 +68,24 @@ export async function writePod(
     return options.key === undefined ? REFUSED : 0;
   }
   records.update(pod.number, { vector: [...vector] });
+  await noteSeen(owner, options.owner, path, { ...file, sizeBytes: source.size, sha256 });
   console.log(`${name}: ${counted(source.size, 'byte')} written at ${primary}`);
   if (isFragile)
     console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
   if (file.name !== undefined && !hasDetails) warnOfLostDetails();
   return 0;
+}
+
+/** Lets a later `upload-folder --replace` from this local file replace these contents. */
+async function noteSeen(
+  owner: PodOwner,
+  keyFolder: string,
+  local: string | undefined,
+  file: StoredFile | null,
+): Promise<void> {
+  if (local === undefined || file?.name === undefined || local.startsWith('/dev/')) return;
+  if (statSync(local, { throwIfNoEntry: false })?.isFile() === true)
+    new SeenFiles(keyFolder, await owner.cluster()).set(local, pathOf(file)!, file.sha256);
 }
 
 /** A pipe has no name or date of its own. */
@@ -76,6 +96,11 @@ function detailsOf(path: string | undefined, givenName: string | undefined): Fil
   const name = givenName ?? own?.name;
   const type = mediaTypeOf(name ?? '');
   return { ...own, ...(name && { name }), ...(type && { type }) };
+}
+
+/** A grant is longer than any file's name, and has no slash. */
+export function looksLikeGrant(name: string): boolean {
+  return name.length > 256 && !name.includes('/');
 }
 
 export async function readPod(
@@ -89,8 +114,7 @@ export async function readPod(
   if (out !== undefined) checkOutput(out, force);
   if (outDir !== undefined && !statSync(outDir).isDirectory())
     throw new UsageError(`${outDir} is not a folder`);
-  // A grant is much longer than any pod name.
-  const pod = name.length > 256 && records.lookUp(name) === undefined ? null : records.find(name);
+  const pod = looksLikeGrant(name) && records.lookUp(name) === undefined ? null : records.find(name);
   const which = options.version === undefined ? 'last' : 'all';
   const found = await (pod === null ? openShared(owner, name) : owner.open(pod.number, { which }));
   if (found.mayBeStale) warnOfStaleRead();
@@ -101,10 +125,12 @@ export async function readPod(
     return REFUSED;
   }
   const version = chosen[0]!;
-  if (outDir !== undefined) await saveInFolder(version, outDir, force);
+  let local = out;
+  if (outDir !== undefined) local = await saveInFolder(version, outDir, force);
   else if (out !== undefined) await saveStream(out, version.download(SHOW_PROGRESS), { force });
   else await print(version);
   if (pod === null) return 0;
+  await noteSeen(owner, options.owner, local, version.file);
   // A write replaces all versions recorded as seen, so record versions only if the read showed their data.
   const last = new Set(currentVersionsOf(found.versions).map(({ content }) => content.hash));
   if (last.has(version.content.hash)) {
@@ -124,7 +150,7 @@ export async function readPod(
   return 0;
 }
 
-async function saveInFolder(version: OpenVersion, folder: string, force?: boolean): Promise<void> {
+async function saveInFolder(version: OpenVersion, folder: string, force?: boolean): Promise<string> {
   const { name, modifiedMs } = version.file ?? {};
   if (name === undefined) throw new UsageError('no file name is stored for you; choose one with --out');
   const path = pathInFolder(folder, name);
@@ -132,6 +158,7 @@ async function saveInFolder(version: OpenVersion, folder: string, force?: boolea
     throw new UsageError(`${path} is a link, which may lead out of the folder; choose a file with --out`);
   const size = await saveStream(path, version.download(SHOW_PROGRESS), { force, modifiedMs });
   printLine(`${path}: ${counted(size, 'byte')}`);
+  return path;
 }
 
 /** Waits for each piece to be written, and stops if the reading end of a pipe is closed. */

@@ -1,23 +1,20 @@
-/** `watershed takeout` and `watershed pod delete-all`. */
+/** `watershed takeout`. */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { openRegularFile } from '../../../live/base/file-source.ts';
 import { fieldsOf } from '../../../live/base/json-shape.ts';
 import { AccountClient } from '../../../live/client/account-client.ts';
-import { hasSameContents, isTemporary } from '../../../live/client/file-batch.ts';
+import { hasSameContents } from '../../../live/client/file-batch.ts';
 import type { PodAgents } from '../../../live/client/pod-agents.ts';
-import { deleteLibrary, listLibrary, temporaryGap, type Gap } from '../../../live/client/pod-library.ts';
-import { GatewayRefused, type PodOwner } from '../../../live/client/pod-owner.ts';
-import type { PodRecords } from '../../../live/client/pod-records.ts';
+import { temporaryGap } from '../../../live/client/pod-library.ts';
+import type { PodOwner } from '../../../live/client/pod-owner.ts';
 import type { TakeoutTarget } from '../../../live/portability/takeout-pods.ts';
-import { gapsToJson, REPORT_FILE, Takeout } from '../../../live/portability/takeout.ts';
+import { REPORT_FILE, Takeout } from '../../../live/portability/takeout.ts';
 import { gatewaysAt } from '../../connection/owner.ts';
-import { confirm } from '../../terminal/confirm.ts';
-import { describeFileFault, readJsonInput } from '../../terminal/files.ts';
-import { counted, escapeControls, printError, printLine, printNote } from '../../terminal/lines.ts';
-import { EXIT_TEMPORARY_FAILURE, UsageError } from '../../terminal/usage.ts';
-import { withBatchProgress } from './batches.ts';
-import { BACKUP_LIMIT } from './deletion.ts';
+import { readJsonInput } from '../../terminal/files.ts';
+import { counted, printLine, printNote } from '../../terminal/lines.ts';
+import { UsageError } from '../../terminal/usage.ts';
+import { reportGaps, withBatchProgress } from './batches.ts';
 import { diskAt } from './local-disk.ts';
 import { TargetFolder } from './local-folders.ts';
 import { saveStream } from './transfers.ts';
@@ -26,11 +23,7 @@ export interface OwnDataOptions {
   readonly at?: string;
   readonly owner: string;
   readonly json?: boolean;
-  readonly yes?: boolean;
 }
-
-const INCOMPLETE = 1;
-const MAX_PRINTED_GAPS = 20;
 
 export async function takeOut(
   owner: PodOwner,
@@ -86,55 +79,4 @@ function openTarget(folder: string): TakeoutTarget {
       return hasSameContents(source, file).finally(() => source.close());
     },
   };
-}
-
-export async function deleteAllPods(
-  owner: PodOwner,
-  records: PodRecords,
-  { yes, json }: OwnDataOptions,
-): Promise<number> {
-  const listed = await listLibrary(owner, records);
-  records.heed(listed.pods);
-  // Report each pod under the name that other commands accept.
-  const names = new Map(records.pods.map(({ number, name }) => [number, name]));
-  const library = {
-    ...listed,
-    pods: listed.pods.map((pod) => ({ ...pod, path: names.get(pod.number) ?? pod.path })),
-  };
-  const count = library.pods.filter(({ policy }) => policy !== null).length;
-  if (count > 0 && yes !== true) {
-    printError(`This permanently deletes ${counted(count, 'pod')} of ${owner.id.slice(0, 8)}.`);
-    printError('To save a copy first, run: watershed takeout DIR');
-    if (!process.stdin.isTTY) throw new UsageError('Nothing was deleted. To confirm, add --yes.');
-    if (!(await confirm({ canAsk: true }))) {
-      printError('Nothing was deleted.');
-      return INCOMPLETE;
-    }
-  }
-  const { deleted, certificates, gaps } = await withBatchProgress((progress) =>
-    deleteLibrary(owner, records, library, progress),
-  );
-  const code = reportGaps(gaps);
-  if (gaps.some(({ error }) => error instanceof GatewayRefused && error.reason?.code === 'legal-hold'))
-    printError('To lift a legal hold, run: watershed pod policy NAME --no-hold');
-  const isComplete = gaps.length === 0;
-  if (json)
-    console.log(JSON.stringify({ isComplete, deleted, missing: gapsToJson(gaps), certificates }, null, 2));
-  else
-    printLine(
-      `${counted(deleted, 'pod')} deleted; ${isComplete ? 'none is left' : 'the deletion is INCOMPLETE'}`,
-    );
-  if (certificates.length > 0) printNote(BACKUP_LIMIT);
-  return code;
-}
-
-/** Prints the first gaps, and returns the exit code. */
-function reportGaps(gaps: readonly Gap[]): number {
-  for (const { path, error } of gaps.slice(0, MAX_PRINTED_GAPS))
-    printError(escapeControls(`${path}: ${describeFileFault(error) ?? error.message}`));
-  if (gaps.length > MAX_PRINTED_GAPS)
-    printError(`and ${gaps.length - MAX_PRINTED_GAPS} more; --json lists all`);
-  if (!gaps.some(({ error }) => isTemporary(error))) return gaps.length === 0 ? 0 : INCOMPLETE;
-  printError('To continue, repeat the command later.');
-  return EXIT_TEMPORARY_FAILURE;
 }

@@ -1,14 +1,12 @@
 import { PodRecords } from '../../../live/client/pod-records.ts';
-import { escapeControls } from '../../terminal/lines.ts';
 import { PodLog } from '../../../live/client/pod-log.ts';
 import { formatGrant, readGrant } from '../../../live/client/pod-grants.ts';
 import { PodAgents } from '../../../live/client/pod-agents.ts';
-import { PodOwner, GatewayRefused, type KnownPod } from '../../../live/client/pod-owner.ts';
+import { PodOwner, GatewayRefused } from '../../../live/client/pod-owner.ts';
 import type { RdfFormatName } from '../../../live/portability/rdf-formats.ts';
 import { startAgentFromFile, showAgents, stopAgent } from './agents.ts';
 import type { SolidOptions } from './archives.ts';
 import {
-  findExpiry,
   describeEncryptionAndRetention,
   describeRegions,
   policyOf,
@@ -16,23 +14,25 @@ import {
   type PolicyOptions,
 } from './policy-options.ts';
 import { deletePod, showCertificate } from './deletion.ts';
-import { downloadFolder, uploadFolder, type UploadFolderOptions } from './folders.ts';
-import { deleteAllPods, takeOut, type OwnDataOptions } from './own-data.ts';
+import { deleteAllPods, deleteFolder, type DeletionOptions } from './folder-deletion.ts';
+import { downloadFolder, type DownloadFolderOptions } from './folder-download.ts';
+import { uploadFolder, type UploadFolderOptions } from './folder-upload.ts';
+import { refreshName } from './library.ts';
+import { listPods } from './list.ts';
+import { takeOut, type OwnDataOptions } from './own-data.ts';
 import { showOrSetPolicy } from './policy.ts';
 import { explainEmptyPod, warnOfGrant } from './empty-pods.ts';
-import { readPod, writePod, type ReadOptions, type WriteOptions } from './contents.ts';
-import { endProgress, printDetails } from './transfers.ts';
-import { dateOf, showLog } from './access-log.ts';
+import { looksLikeGrant, readPod, writePod, type ReadOptions, type WriteOptions } from './contents.ts';
+import { endProgress } from './transfers.ts';
+import { showLog } from './access-log.ts';
 import { checkName, findGatewaysOf, gatewaysAt, identityFor } from '../../connection/owner.ts';
-import { EXIT_TEMPORARY_FAILURE, USAGE } from '../../terminal/usage.ts';
+import { USAGE } from '../../terminal/usage.ts';
 import {
   askStanding,
   findSharingObstacle,
   isLockRefusal,
   warnOfMeasures,
 } from '../../connection/standing.ts';
-import { printJson } from '../../terminal/json.ts';
-import { policyToJson, stateOfPod } from './pod-json.ts';
 import { showHistory, showReplicas } from './versions.ts';
 
 interface ExportOptions {
@@ -62,9 +62,9 @@ export async function runPodVerb(
 ): Promise<number> {
   const all = OFFLINE_VERBS.includes(verb) ? [] : gatewaysAt(where.at);
   const identity = identityFor(verb, where.owner);
-  const pod = POD_VERBS.includes(verb)
-    ? new PodRecords(where.owner, new PodOwner(identity, [])).lookUp(String(words[0]))
-    : undefined;
+  const name = String(words[0]);
+  const namesPod = POD_VERBS.includes(verb) && !looksLikeGrant(name);
+  const pod = namesPod ? new PodRecords(where.owner, new PodOwner(identity, [])).lookUp(name) : undefined;
   const isEnding = verb === 'delete' || verb === 'certificate';
   const gateways = (pod && (await findGatewaysOf(pod, identity, where.at, isEnding))) ?? all;
   const owner = new PodOwner(identity, gateways);
@@ -75,7 +75,11 @@ export async function runPodVerb(
     ...words: readonly unknown[]
   ) => Promise<number> | number;
   const warn = async (): Promise<void> => warnOfMeasures(await askStanding(identity, gateways), records.pods);
-  const code = await Promise.resolve(act.call(commands, ...words)).catch(async (error: unknown) => {
+  const run = async (): Promise<number> => {
+    if (namesPod) await refreshName(owner, records, name);
+    return act.call(commands, ...words);
+  };
+  const code = await run().catch(async (error: unknown) => {
     endProgress();
     await explainEmptyPod(error, owner, records, verb, words[0]);
     if (isLockRefusal(error)) await warn();
@@ -154,66 +158,21 @@ class PodCommands {
     return uploadFolder(this.owner, this.records, folder, options);
   }
 
-  downloadFolder(name: string, target: string, shouldReplace: boolean): Promise<number> {
-    return downloadFolder(this.owner, this.records, name, target, shouldReplace);
+  downloadFolder(name: string, target: string, options: DownloadFolderOptions): Promise<number> {
+    return downloadFolder(this.owner, this.records, name, target, options);
+  }
+
+  deleteFolder(name: string, options: DeletionOptions): Promise<number> {
+    return deleteFolder(this.owner, this.records, name, options);
   }
 
   async list(json = false): Promise<number> {
-    const erased = new Set<number>();
-    const [heard, standing] = await Promise.all([
-      this.askHosts((number) => erased.add(number)),
+    const [code, standing] = await Promise.all([
+      listPods(this.owner, this.records, json),
       askStanding(this.owner.identity, this.gateways),
     ]);
-    const deleted = this.records.heed(heard ?? []);
-    const files = new Map(heard?.map(({ number, file }) => [number, file]));
-    const exitCode = heard === null ? EXIT_TEMPORARY_FAILURE : 0;
-    if (json) {
-      const pods = this.records.pods.map((pod) => ({
-        name: pod.name,
-        number: pod.number,
-        state: stateOfPod(pod, deleted, erased),
-        policy: policyToJson(pod.policy.terms),
-        file: files.get(pod.number) ?? null,
-      }));
-      printJson({ owner: this.owner.id, isComplete: heard !== null, pods });
-      warnOfMeasures(standing, this.records.pods);
-      return exitCode;
-    }
-    const living = this.records.pods.filter(({ goneWallUs }) => goneWallUs === 0);
-    for (const { name, number, policy, isBegun } of living) {
-      const { homeRegion, policy: places, version } = policy.terms;
-      const expiry = findExpiry(policy.terms);
-      if (deleted.has(number)) console.log(`${name}  deleted`);
-      else if (erased.has(number)) console.log(`${name}  erased by the operators`);
-      else if (expiry !== null) console.log(`${name}  expired on ${expiry}`);
-      else
-        printWithTerms(
-          `${name}  ${describeRegions(homeRegion, places)} (policy ${version})`,
-          describeEncryptionAndRetention(places),
-        );
-      if (!isBegun) console.log('  creation was not confirmed; repeat pod create');
-      if (expiry === null) printDetails(files.get(number));
-      console.log(`  ${this.owner.id}/${number}`);
-    }
-    if (living.length === 0)
-      console.log('You have no pods. To create one: watershed pod create NAME --home REGION');
-    for (const { name, goneWallUs, isQualified } of this.records.pods) {
-      const hosts = isQualified === true ? 'all but the former pod hosts' : 'every pod host';
-      if (goneWallUs > 0) console.log(`${name}  deleted from ${hosts}, ${dateOf(goneWallUs)}`);
-    }
     warnOfMeasures(standing, this.records.pods);
-    return exitCode;
-  }
-
-  /** Returns the pods that the hosts know, including those of other devices, or null if no host answers. */
-  private async askHosts(onErased: (number: number) => void): Promise<KnownPod[] | null> {
-    try {
-      return await this.owner.pods({ onErased });
-    } catch (error) {
-      if (!(error instanceof GatewayRefused)) throw error;
-      console.error(`${escapeControls(error.message)}; showing only the pods known on this device`);
-      return null;
-    }
+    return code;
   }
 
   history(name: string, json = false): Promise<number> {
@@ -273,7 +232,7 @@ class PodCommands {
     return deletePod(this.owner, this.records, name, isForced);
   }
 
-  deleteAll(options: OwnDataOptions): Promise<number> {
+  deleteAll(options: DeletionOptions): Promise<number> {
     return deleteAllPods(this.owner, this.records, options);
   }
 

@@ -3,8 +3,10 @@ import type { Express, Response } from 'express';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Of } from '../../../core/kernel/shape.ts';
 import { ORDERED, podPolicyShape } from '../../../core/schema/pod-terms.ts';
-import { currentVersionsOf, sizeOf } from '../../../core/schema/pod-version.ts';
-import { isDamaged } from '../../../core/pods/base/staging.ts';
+import { currentVersionsOf, dotShape, sizeOf, vectorShape } from '../../../core/schema/pod-version.ts';
+import { lacksKey } from '../../../core/pods/access/contents.ts';
+import { hasDamagedChunk, isDamaged } from '../../../core/pods/base/staging.ts';
+import type { PodEntry } from '../../../core/pods/base/state.ts';
 import { storedHashOf } from '../base/pod-parcel.ts';
 import { nameOf, sendError } from '../base/http-replies.ts';
 import { relayPathOf } from '../../base/relay-path.ts';
@@ -40,26 +42,37 @@ export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authen
     }
     const { node } = live.driver;
     const idOf = (peer: Peer): string => node.pure.idOf(peer);
-    const all = [...node.pods!.entries.values()].flatMap(({ law, copy }) => {
+    const all = [...node.pods!.entries.values()].flatMap((entry) => {
+      const { law } = entry;
       const { owner, number } = law.policy?.terms ?? law.deletion ?? { owner: -1, number: 0 };
-      return owner === visit.owner && number >= (from ?? 0) ? [{ ...law, number, copy }] : [];
+      return owner === visit.owner && number >= (from ?? 0) ? [{ ...law, number, entry }] : [];
     });
     all.sort((left, right) => left.number - right.number);
     const page = from === null ? all : all.slice(0, PODS_PER_PAGE);
     response.json({
       host: live.config.name,
       ...(page.length < all.length ? { next: all[page.length]!.number } : {}),
-      pods: page.map(({ number, policy, deletion, copy }) => ({
+      ...(node.pods!.isQuarantined && { isQuarantined: true }),
+      pods: page.map(({ number, policy, deletion, entry }) => ({
         number,
         policy: policy === null ? null : toJson(podPolicyShape, policy as Of<typeof podPolicyShape>, idOf),
         deletion: deletion?.signature.startsWith(ORDERED) ? '' : (deletion?.signature ?? null),
-        versions: currentVersionsOf(copy?.versions ?? []).map(({ wallUs, details = null }) => ({
-          wallUs,
-          details,
-        })),
+        versions: listVersions(entry, idOf),
       })),
     });
   });
+}
+
+function listVersions(entry: PodEntry, idOf: (peer: Peer) => string): object[] {
+  return currentVersionsOf(entry.copy?.versions ?? []).map((version) => ({
+    wallUs: version.wallUs,
+    details: version.details ?? null,
+    sizeBytes: sizeOf(version),
+    dot: toJson(dotShape, version.dot, idOf),
+    context: toJson(vectorShape, version.context, idOf),
+    ...(hasDamagedChunk(entry, version) && { isDamaged: true }),
+    ...(lacksKey(entry, version) && { lacksKey: true }),
+  }));
 }
 
 /** `GET /v1/pods/OWNER/NUMBER/copy`: describes this host's replica, for the owner only. */
@@ -103,6 +116,7 @@ export function routePodHosts(app: Express, live: LiveNode): void {
         id,
         name: nameOf(live, peer),
         url: isBrowser ? relayPathOf(id) : memberUrlOf(live, peer),
+        region: live.board?.members.find(({ grant }) => grant.subject === peer)?.card?.region,
         isAlive: state === 'alive',
       })),
     });

@@ -21,7 +21,9 @@ import { confirmOwnSignature, openIdentity, signHash } from '../../../../live/ba
 import { transferFiles } from '../../../../live/client/file-batch.ts';
 import { FolderUpload } from '../../../../live/client/folder-upload.ts';
 import { DetailsCipher } from '../../../../live/client/pod-details.ts';
+import { listLibrary } from '../../../../live/client/pod-library.ts';
 import { PodOwner } from '../../../../live/client/pod-owner.ts';
+import { PodRecords } from '../../../../live/client/pod-records.ts';
 import { startFederation, type Federation } from '../../../../live/pilot/federation.ts';
 import {
   makeFolder,
@@ -84,6 +86,7 @@ describe('watershed pod with folders', function () {
   }
   const upload = (...words: string[]) => run('upload-folder', '--home', 'eu/fr', ...words);
   const download = (...words: string[]) => run('download-folder', ...words);
+  const list = () => listLibrary(owner, new PodRecords(at('owner'), owner));
   const localFile = (path: string, bytes: Buffer) => ({
     path,
     sizeBytes: bytes.length,
@@ -227,7 +230,7 @@ describe('watershed pod with folders', function () {
     const film = localFile('films/a', Buffer.alloc(5.5e6, 'a'));
     const before = await owner.pods();
     const stopper = new AbortController();
-    const first = new FolderUpload(owner, before, PLAN);
+    const first = new FolderUpload(owner, await list(), PLAN);
     const stopped = await transferFiles([film], (file, options) => first.store(file, options), {
       signal: stopper.signal,
       onProgress: ({ bytes }) => bytes > 3e6 && stopper.abort(),
@@ -235,7 +238,7 @@ describe('watershed pod with folders', function () {
     expect(stopped.remaining).to.equal(1);
     expect((await download('Photos/x', 'part')).err).to.include('1 pod without contents');
     const offsets: number[] = [];
-    await new FolderUpload(owner, await owner.pods(), PLAN).store(film, {
+    await new FolderUpload(owner, await list(), PLAN).store(film, {
       onProgress: ({ phase, bytes }) => phase === 'sending' && offsets.push(bytes),
     });
     expect(offsets[1]).to.be.above(3e6);
