@@ -5,6 +5,10 @@ import { CallFailed, type NodeCard } from '../../live/client/caller.ts';
 import { readTrustReport } from '../../live/client/trust-view.ts';
 import { warn } from '../trust/rulings.ts';
 import type { TrustContext } from '../trust/session.ts';
+import { findOtherSeat } from '../../core/governance/log/appointments.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import type { DecisionLog } from '../../live/client/decision-log.ts';
+import { UsageError } from '../terminal/usage.ts';
 
 interface Appointee extends Pick<NodeCard, 'id' | 'name' | 'cluster' | 'bootNumber'> {
   /** Why the node did not answer. Absent if it did. */
@@ -30,6 +34,16 @@ export async function findAppointee(
       failure: error.message,
     };
   }
+}
+
+/** Refuses a node that cannot be this operator's validator. */
+export function checkAppointee(log: DecisionLog, operator: Peer, { id, name, cluster }: Appointee): void {
+  if (cluster !== log.genesis.cluster) throw new UsageError(`${name} belongs to another cluster: ${cluster}`);
+  const other = findOtherSeat(log.archive!.chain, operator, log.ids.peerOf(id));
+  if (other !== undefined)
+    throw new UsageError(
+      `${name} is already the validator for ${log.callOperator(other.operator)}; each operator needs a separate node`,
+    );
 }
 
 /** Refuses a stopped node if the other validators are no quorum, because they could not record a later appointment. */

@@ -174,11 +174,18 @@ export function addGovernanceCommands(program: CliCommand): void {
   signed(
     'appoint',
     'Choose your validator node',
-    'Your validator counts votes and signs decisions on your behalf.',
+    'Your validator counts votes and signs decisions on your behalf. If too many validators are lost to count votes, a quorum of the operators replaces them with --recover: the first drafts a document, and the others sign it by naming their own nodes.',
   )
     .argument('<node>', 'node name or URL')
+    .option('--recover', 'continue the decision log without the lost validators')
+    .option(
+      '--with <operator=node>',
+      'with --recover: another signer and their validator (repeatable; default: operators whose validators still run)',
+      repeatable,
+    )
+    .option('--yes', 'do not ask for confirmation')
     .addOption(scopeOption())
-    .examples('appoint france/gateway-1')
+    .examples('appoint france/gateway-1', 'appoint "$NODE" --recover --with "2=$NEW_NODE"')
     .action(operatorAction(async () => (await import('./operator.ts')).appoint));
   signed(
     'settle',

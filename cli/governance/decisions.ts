@@ -27,6 +27,8 @@ import { printCouncil, warnOfMissingPeerings } from './council-text.ts';
 import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 import { printJson, type JsonOption } from '../terminal/json.ts';
 import { decisionToJson, logToJson, openProposalToJson } from './log-json.ts';
+import { isContinuation, waitingContinuationsOf } from '../../core/governance/log/continuation.ts';
+import { describeContinuation, describeUnsigned } from './continuation-text.ts';
 
 export interface DecisionsOptions extends ClusterOptions, JsonOption {
   readonly export?: string;
@@ -74,24 +76,37 @@ export async function showDecisions(which: string | undefined, options: Decision
   if (log.steps.length > 0) printLine('\nDecided');
   for (const step of log.steps) printLine(`  ${describeDecision(log, step)}`);
   printUnconfirmed(log);
-  const rivals = describeConflicts(log);
-  if (rivals.length > 0)
-    printLine(
-      `\nThese decisions conflict, because a validator signed both. To choose one: watershed settle ID${log.isCouncil ? ' --scope council' : ''}`,
-    );
-  for (const line of rivals) printLine(`  ${line}`);
-  if (proposals.length + log.steps.length === 0) printLine('Nothing has been proposed yet.');
+  printFork(log);
+  for (const waiting of waitingContinuationsOf(log.archive)) {
+    printLine('\nWaiting for signatures');
+    for (const line of [...describeContinuation(log, waiting.entry), ...describeUnsigned(log, waiting)])
+      printLine(`  ${escapeControls(line)}`);
+  }
+  if (proposals.length + log.steps.length + log.rivals.length === 0)
+    printLine('Nothing has been proposed yet.');
   warnOfMissingPeerings(log);
   if (!log.isCouncil && told['council'])
     printLine("\nFor the council's votes and decisions, add --scope council.");
   return 0;
 }
 
+function printFork(log: DecisionLog): void {
+  if (log.rivals.length === 0) return;
+  const cause = log.rivals.some(([, { entry }]) => isContinuation(entry))
+    ? 'operators continued the log without one of them. Neither is in force, nor is any later decision'
+    : 'a validator signed both';
+  printLine(
+    `\nThese decisions conflict, because ${cause}. To choose one: watershed settle ID${log.isCouncil ? ' --scope council' : ''}`,
+  );
+  for (const line of describeConflicts(log)) printLine(`  ${line}`);
+}
+
 /** Omits the node's own settings from an export. */
 function ofCluster(told: Record<string, unknown>): unknown {
   return Object.fromEntries(
     Object.entries(told).filter(
-      ([name]) => !['configured', 'inForce', 'divergences', 'council', 'peered'].includes(name),
+      ([name]) =>
+        !['configured', 'inForce', 'divergences', 'isRecovering', 'council', 'peered'].includes(name),
     ),
   );
 }
@@ -165,6 +180,7 @@ function verifyDecisions(file: string, { genesis: genesisFile, json }: Decisions
   }
   for (const step of log.steps)
     printBlock([`${describeDecision(log, step)}: valid`, ...describeCounted(log, step)]);
+  printFork(log);
   for (const { what, reason } of log.faults) printError(`${what} is invalid: ${reason}`);
   if (log.archive === null && log.faults.length === 0) printLine('The cluster has no charter yet.');
   if (log.faults.length > 0) return REFUSED;

@@ -27,6 +27,8 @@ import { describeReplacement } from './key-replacement.ts';
 import { describeProposedTariff } from './tariff-proposal.ts';
 import { isReview, votersOn } from '../../core/governance/councils/model-reviews.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
+import { isContinuation } from '../../core/governance/log/continuation.ts';
+import { dateOf } from '../../core/governance/log/decisions.ts';
 
 export { formatTime };
 
@@ -197,14 +199,14 @@ export function describeDecision(log: DecisionLog, { height, decision, before }:
       : trackOf(before, entry.proposal)?.ballotUs === 0
         ? describeDeclaration(log, entry)
         : describeOutcome(entry);
-  return `${height}  ${formatTime(entry.wallUs, log.wallUs)}  ${outcome}`;
+  return `${height}  ${formatTime(dateOf(entry), log.wallUs)}  ${outcome}`;
 }
 
-function formatAppointments(log: DecisionLog, { appointments }: Entry): string {
-  const said = appointments.map(
+function formatAppointments(log: DecisionLog, entry: Entry): string {
+  const said = entry.appointments.map(
     ({ operator, teller }) => `${log.callNode(teller)} is the validator for ${log.callOperator(operator)}`,
   );
-  return escapeControls(said.join('; '));
+  return escapeControls(`${isContinuation(entry) ? 'continued by the operators: ' : ''}${said.join('; ')}`);
 }
 
 /** A validator's declarations have generated titles, so their change is shown instead. */

@@ -16,6 +16,8 @@ import { NEVER_US } from '../../core/kernel/time.ts';
 import { describeChange } from '../../live/client/change-text.ts';
 import { type DecisionLog } from '../../live/client/decision-log.ts';
 import { isoTime } from '../terminal/json.ts';
+import { isContinuation } from '../../core/governance/log/continuation.ts';
+import { dateOf } from '../../core/governance/log/decisions.ts';
 
 export function logToJson(log: DecisionLog): object {
   return {
@@ -49,11 +51,12 @@ export function openProposalToJson(log: DecisionLog, id: string, proposal: Propo
 }
 
 export function decisionToJson(log: DecisionLog, { entry }: Decision): object {
-  const { height, wallUs, proposal, ballots, count, appointments } = entry;
+  const { height, proposal, ballots, count, appointments } = entry;
   return {
     number: height,
     id: nameOf(log.ids, 'entry', entry),
-    time: isoTime(wallUs),
+    time: isoTime(dateOf(entry)),
+    isContinuation: isContinuation(entry),
     outcome: count && OUTCOMES[count.outcome],
     count: count && {
       yes: count.yes,

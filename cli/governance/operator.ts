@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { openDocumentsOf } from '../../core/governance/log/archive.ts';
 import { EMERGENCY_TRACK } from '../../core/governance/documents/tracks.ts';
-import { findOtherSeat } from '../../core/governance/log/appointments.ts';
 import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
 import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../../core/governance/documents/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
@@ -50,7 +49,9 @@ import {
 import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { markRepeatedRemoval } from '../../core/governance/log/change-validation.ts';
-import { checkStoppedAppointee, findAppointee } from './appointee.ts';
+import { checkAppointee, checkStoppedAppointee, findAppointee } from './appointee.ts';
+import { continueLog, type RecoverOptions } from './continuation.ts';
+import { warnIfStalled } from './running-validators.ts';
 import { checkRemovals } from './removals.ts';
 
 interface ProposeOptions extends ClusterOptions, CouncilOptions, Omit<ChangeOptions, 'admit'> {
@@ -250,6 +251,7 @@ export function vote(word: string, typed: string, where: ClusterOptions): Promis
       printLine(
         `Voting ended at ${formatTime(closesWallUs, log.wallUs)}. Your vote counts only if counting has not started.`,
       );
+    await warnIfStalled({ at, url, log, identity }, 'your vote cannot be counted');
   });
 }
 
@@ -313,25 +315,29 @@ export function settle(word: string, where: ClusterOptions): Promise<number> {
   });
 }
 
-export function appoint(node: string, where: ClusterOptions): Promise<number> {
-  return withOperator(where, async (session) => {
-    const { log, operator } = session;
-    const card = await findAppointee(session, node);
-    if (card.cluster !== log.genesis.cluster)
-      throw new UsageError(`${card.name} belongs to another cluster: ${card.cluster}`);
-    const other = findOtherSeat(operator.chain, operator.peer, log.ids.peerOf(card.id));
-    if (other !== undefined)
-      throw new UsageError(
-        `${card.name} is already the validator for ${log.callOperator(other.operator)}; each operator needs a separate node`,
-      );
-    // In a council, a repeated appointment adds a log entry, which ends a new validator's recovery without a vote.
-    if (!log.isCouncil && operator.hasAppointed(card))
-      return printLine(`You have already appointed ${escapeControls(card.name)}.`);
-    await checkStoppedAppointee(session, operator.chain, card);
-    await operator.appoint(card);
-    printLine(
-      `${escapeControls(card.name)} becomes your validator once the other validators have recorded the change.`,
+export function appoint(node: string, options: ClusterOptions & RecoverOptions): Promise<number> {
+  if (options.with !== undefined && !options.recover) throw new UsageError('--with requires --recover');
+  if (options.recover && options.scope === 'council')
+    throw new UsageError(
+      "a council's log cannot be continued; restore its validators from their backups, or found a new council",
     );
+  return withOperator(options, async (session) => {
+    const { log, operator } = session;
+    if (options.recover) return continueLog(session, operator, node, options);
+    const card = await findAppointee(session, node);
+    const { chain } = operator;
+    checkAppointee(log, operator.peer, card);
+    // In a council, a repeated appointment adds a log entry, which ends a new validator's recovery without a vote.
+    if (!log.isCouncil && operator.hasAppointed(card)) {
+      printLine(`You have already appointed ${escapeControls(card.name)}.`);
+    } else {
+      await checkStoppedAppointee(session, chain, card);
+      await operator.appoint(card);
+      printLine(
+        `${escapeControls(card.name)} becomes your validator once the other validators have recorded the change.`,
+      );
+    }
+    await warnIfStalled(session, 'no appointment can be recorded');
   });
 }
 

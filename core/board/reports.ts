@@ -18,8 +18,10 @@ import {
   type Partner,
   type Report,
 } from './shapes.ts';
-import { readDocument, verifyLog } from '../governance/log/exported-log.ts';
+import { readDocument, verifyLog, type VerifiedLog } from '../governance/log/exported-log.ts';
 import { because, explain, type Reason } from '../wording/reason.ts';
+import type { Archive } from '../governance/log/archive.ts';
+import { isContinuation, mayContest } from '../governance/log/continuation.ts';
 
 /** The cluster that receives a report. */
 interface Receiver {
@@ -45,7 +47,9 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   if (fault !== null) refuse(fault);
   if (!ids.verify(bridge, hashOf('report', reportTermsShape, report, ids), report.signature))
     refuse(because('invalid-signature'));
-  const authority = authorityOf(report, receiver) ?? refuse(because('report-log-invalid'));
+  const { authority, archive } = readLog(report, receiver) ?? refuse(because('report-log-invalid'));
+  if (held !== undefined && isRewritten(archive, held.report, receiver))
+    refuse(because('signers-out-of-office'));
   const sinceWallUs = presentSinceWallUs(authority);
   // A later operator term wins over any version number, because former operators could have inflated the version.
   if (isOld && sinceWallUs <= held.sinceWallUs) return held;
@@ -105,16 +109,31 @@ function isParty({ left, right }: PeeringTerms, hash: string, { cluster }: Genes
 }
 
 /** Returns a partner's current operators, or null if the report's decision log is invalid or belongs to another cluster. */
-export function authorityOf({ decisions, record }: Report, { ids, wallUs }: Receiver): Genesis | null {
-  if (decisions === '') return record.genesis;
+export function authorityOf(report: Report, receiver: Receiver): Genesis | null {
+  return readLog(report, receiver)?.authority ?? null;
+}
+
+/** Returns true if former operators have continued the partner's log from one of its old entries (R8.2-12). */
+function isRewritten(archive: Archive | null, held: Report, receiver: Receiver): boolean {
+  if (!archive?.decisions.some(({ entry }) => isContinuation(entry))) return false;
+  const known = readLog(held, receiver)?.archive?.chain;
+  if (known === undefined) return false;
+  const rival = archive.decisions
+    .slice(0, known.height)
+    .find(({ entry }) => archive.chain.names[entry.height] !== known.names[entry.height]);
+  return rival !== undefined && !mayContest(known, rival.entry, receiver.wallUs);
+}
+
+function readLog({ decisions, record }: Report, { ids, wallUs }: Receiver): VerifiedLog | null {
+  if (decisions === '') return { archive: null, faults: [], authority: record.genesis };
   try {
     const { format, genesis, documents } = fieldsOf(JSON.parse(decisions), 'decisions');
     const isSame =
       genesisHash(ids, fromJson(genesisShape, genesis, ids, 'genesis')) === genesisHash(ids, record.genesis);
     if (format !== 1 || !isSame || !Array.isArray(documents)) return null;
     const read = documents.map((one) => readDocument(one, ids, 'documents'));
-    const { faults, authority } = verifyLog(ids, record.genesis, read, wallUs);
-    return faults.length === 0 ? authority : null;
+    const log = verifyLog(ids, record.genesis, read, wallUs);
+    return log.faults.length === 0 ? log : null;
   } catch (error) {
     if (error instanceof JsonError || error instanceof SyntaxError) return null;
     throw error;

@@ -1,7 +1,7 @@
 import { Digest } from '../kernel/digest.ts';
 import { takeGossip } from '../kernel/gossip-queue.ts';
 import type { Peer } from '../kernel/peers.ts';
-import { integer, list, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
+import { flag, integer, list, record, shared, text, trailingField, upTo, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { documentOf, sortedOpenDocuments } from './log/archive.ts';
@@ -39,6 +39,8 @@ export const governanceSyncShape = record({
   names: list(documentId, MAX_HELD),
   /** An exchange has at most three steps, so it ends even if each side rejects the other's documents. */
   step: upTo(2),
+  /** True if the logs conflict, and the receiver's is too short to see this from `names`. */
+  hasConflict: trailingField(flag),
 });
 export type GovernanceSync = Readonly<Of<typeof governanceSyncShape>>;
 
@@ -49,7 +51,7 @@ const NAMES_REPLY = 2;
 
 /** Returns the sync reply for a log that this node does not have, which makes the peer send the whole log. */
 export function emptySyncFor({ chain }: GovernanceSync): GovernanceSync {
-  return { chain, entries: 0, sum: '', names: [], step: NAMES };
+  return { chain, entries: 0, sum: '', names: [], step: NAMES, hasConflict: null };
 }
 
 function syncMessageOf({ archive }: Governance, at: number): GovernanceSync {
@@ -62,6 +64,7 @@ function syncMessageOf({ archive }: Governance, at: number): GovernanceSync {
     entries: chain.names.length,
     sum: sum.hex(),
     step: at,
+    hasConflict: null,
     names: at === SUM ? [] : [...chain.names.slice(-MAX_PER_MESSAGE), ...names].slice(0, MAX_HELD),
   };
 }
@@ -110,7 +113,14 @@ export function onGovernanceSync(
 ): void {
   const { archive } = state;
   noteLogLength(step.node, state, from, held.entries);
-  const own = syncMessageOf(state, held.step === SUM ? NAMES : NAMES_REPLY);
+  const hasConflict = contradicts(archive.chain.names, held);
+  const isFarAhead = archive.chain.names.length - MAX_PER_MESSAGE >= held.entries;
+  const own: GovernanceSync = {
+    ...syncMessageOf(state, held.step === SUM ? NAMES : NAMES_REPLY),
+    hasConflict: isFarAhead && (held.step === SUM ? state.conflicts.has(from) : hasConflict) ? true : null,
+  };
+  if (hasConflict) state.conflicts.set(from, true);
+  else if (held.step !== SUM || held.sum === own.sum) state.conflicts.delete(from);
   if (held.sum === own.sum) return;
   if (held.step === SUM) {
     step.send(GOVERNANCE_SYNC, from, own);
@@ -128,6 +138,17 @@ export function onGovernanceSync(
   const hasMore =
     held.entries > own.entries || held.names.some((name) => !archive.open.has(name) && !names.includes(name));
   if (held.step === NAMES && hasMore) step.send(GOVERNANCE_SYNC, from, own);
+}
+
+/** Returns true if the peer has another entry at one of this log's heights, or has suspended one of its entries in a fork. */
+function contradicts(own: readonly string[], { entries, names, hasConflict }: GovernanceSync): boolean {
+  const first = Math.max(0, entries - MAX_PER_MESSAGE);
+  const latest = names.slice(0, entries - first);
+  return (
+    hasConflict === true ||
+    latest.some((name, i) => (own[first + i] ?? name) !== name) ||
+    names.includes(own[entries])
+  );
 }
 
 /** Proposals go first, because other documents refer to them. */

@@ -7,6 +7,7 @@
  * - rules/ derives the rules and the node configuration in force, and councils/ adds decisions above the cluster level.
  * - consensus/ orders the results with Tendermint, which validator.ts runs on a node.
  * - log/ validates and stores documents, and verifies and applies each entry. gossip.ts spreads them.
+ * - log/continuation.ts lets operators replace lost validators, and log-health.ts reports forks and conflicts.
  */
 import type { Peer } from '../kernel/peers.ts';
 import { mark } from '../kernel/marks.ts';
@@ -67,6 +68,7 @@ import { revalidateAttestations } from '../directory/revalidation.ts';
 import { because, type Reason } from '../wording/reason.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
 import { reportSeat } from './seat-reports.ts';
+import { isNonMember } from '../membership/members.ts';
 
 /** Anyone may submit signed documents, and may read all documents in pages. Each rejected document gets an error. */
 export const GOVERNANCE_SUBMIT = kindOf('REQUEST', 10);
@@ -237,7 +239,8 @@ function isWanted({ state, node }: GovernanceStep, id: string, from: Peer): bool
 function findLogFor(step: GovernanceStep, document: GovernanceDocument): Governance | null {
   const { proposal, ballot, delegation, appointment, poll, offer, vote, decision, resolution, position } =
     document;
-  const { comment } = document;
+  const { comment, endorsement } = document;
+  if (endorsement !== null) return findChain(step, endorsement.entry.chain);
   if (comment !== null)
     return (
       allOf(step).find(({ archive }) => acceptsComments(step.node.pure, archive, comment.proposal)) ?? null
@@ -255,6 +258,10 @@ function routeDocument(step: GovernanceStep, document: GovernanceDocument): Reas
   if (charter !== null) return addCharter(step, document, charter);
   const known = findLogFor(step, document);
   if (known === null) return because('subject-unknown');
+  // Admissions are not part of the log, so they are checked while the signatures are collected.
+  const isStranger = (one: Peer): boolean => one !== step.node.self && isNonMember(step.node, one);
+  if (document.endorsement?.entry.appointments.some(({ teller }) => isStranger(teller)))
+    return because('validator-not-member');
   const proposal = document.decision?.entry.proposal ?? null;
   const isKnownToBeSo = isElectionProven(step.state!, known.archive.chain, proposal);
   return isKnownToBeSo ? ingestDocument(step, known, document) : because('region-decision-missing');
@@ -282,7 +289,7 @@ function addCharter(step: GovernanceStep, document: GovernanceDocument, charter:
 function restore(
   step: GovernanceStep,
   key: string,
-  { document, wallUs, closing: consensus, epoch, boot }: GovernanceRecord,
+  { document, wallUs, closing: consensus, closingAfter, epoch, boot }: GovernanceRecord,
 ): void {
   if (document?.charter) Object.assign(createGovernance(step, document.charter), { epoch, sinceBoot: boot });
   const [place, sort] = key.split('/');
@@ -298,6 +305,7 @@ function restore(
     addDocument(archive, nameOfDocument(step.node.pure, document), document, wallUs);
   } else if (consensus !== null) {
     state.closing = consensus;
+    state.closingAfter = closingAfter;
     state.epoch = epoch;
   }
 }

@@ -2,6 +2,7 @@ import type { Step } from '../feature/feature.ts';
 import { enqueueGossip, gossipListShape } from '../kernel/gossip-queue.ts';
 import {
   derived,
+  flag,
   integer,
   trailingField,
   optional,
@@ -23,6 +24,7 @@ import {
 import { consensusShape } from './consensus/consensus.ts';
 import {
   CLUSTER,
+  documentId,
   documentShape,
   type Charter,
   type Entry,
@@ -33,6 +35,7 @@ import { noteEntries } from './notes.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import { acceptDocument } from './log/intake.ts';
 import type { Reason } from '../wording/reason.ts';
+import { mark } from '../kernel/marks.ts';
 
 /** A node's state for one decision log. It is created when the charter arrives. */
 const governanceShape = record({
@@ -40,6 +43,8 @@ const governanceShape = record({
   inForce: activeEffectsShape,
   /** On a validator, the consensus state for the next height. */
   closing: optional(consensusShape),
+  /** The hash of the entry that the consensus state follows, or null if it is unknown. */
+  closingAfter: optional(documentId),
   /** The node epoch in which the consensus state was stored; see `governanceRecordShape`. */
   epoch: integer,
   /** Write id of the consensus state, or null once it is on disk. */
@@ -55,6 +60,8 @@ const governanceShape = record({
   nextAskUs: integer,
   /** During a sole validator's recovery, the length of each member's log. */
   logLengths: table(peer, integer),
+  /** The members whose logs contradicted this one in their latest anti-entropy exchange. */
+  conflicts: table(peer, flag),
   /** Cached validity of offered entries, by hash. Cleared when the log changes. */
   verdicts: derived<ReadonlyMap<string, boolean>>(),
   /** The entry that this validator would offer. Null if there is none; undefined if it must be recomputed. */
@@ -78,6 +85,7 @@ export const governanceRecordShape = record({
   epoch: integer,
   /** For a charter, the boot in which the node first stored it. */
   boot: trailingField(integer),
+  closingAfter: trailingField(documentId),
 });
 export type GovernanceRecord = Readonly<Of<typeof governanceRecordShape>>;
 export type GovernanceStep = Step<Scopes>;
@@ -89,6 +97,7 @@ export function createGovernance(step: GovernanceStep, charter: Charter): Govern
     archive,
     inForce: findActiveEffects(archive.chain, now.wallUs),
     closing: null,
+    closingAfter: null,
     epoch: 0,
     storing: null,
     signing: new Map(),
@@ -101,6 +110,7 @@ export function createGovernance(step: GovernanceStep, charter: Charter): Govern
     nextLookUs: now.monoUs,
     nextAskUs: 0,
     logLengths: new Map(),
+    conflicts: new Map(),
   };
   step.state = { scopes: new Map(step.state?.scopes).set(logKeyOf(archive), state) };
   return state;
@@ -124,7 +134,7 @@ export function archiveContextOf(step: GovernanceStep, { archive }: Governance):
 }
 
 export function governanceRecordOf(one: Partial<GovernanceRecord>): GovernanceRecord {
-  return { document: null, wallUs: 0, closing: null, epoch: 0, boot: null, ...one };
+  return { document: null, wallUs: 0, closing: null, epoch: 0, boot: null, closingAfter: null, ...one };
 }
 
 /** Gossip delay, so that related documents such as a round's votes share a message. */
@@ -154,6 +164,9 @@ export function ingestDocument(
     state.verdicts = new Map();
     state.inForce = { ...state.inForce, untilWallUs: 0 };
     noteEntries(step, state, height);
+    // The last endorsement is not stored, but becomes part of the entry.
+    if (mark('log-continued', document.endorsement !== null)) queueGossip(step, state, chain.head);
+    if (chain.names[height] !== head) state.conflicts.clear();
     // A council's log may be waiting for this region's decision.
     for (const other of step.state!.scopes.values()) {
       other.nextLookUs = step.now.monoUs;

@@ -8,7 +8,6 @@ import {
   advanceHeight,
   beginHeight,
   consensusShape,
-  OFFER,
   trustsDisk,
   type ConsensusState,
   type ConsensusInput,
@@ -36,6 +35,7 @@ import { isCertainToPass } from './voting/tally.ts';
 import type { Track } from './documents/tracks.ts';
 import { askForLogs } from './gossip.ts';
 import { awaitedMembersOf, isRecoveringAlone, lacksWitness } from './sole-validator.ts';
+import { isContinuedBy } from './log/continuation.ts';
 
 /** The duties of a validator: the node that counts ballots and runs consensus for one operator. */
 
@@ -60,6 +60,9 @@ export function runValidator(step: GovernanceStep, state: Governance): number {
   if (seat === undefined || rivalsOf(state.archive).length > 0) return NEVER_US;
   if (state.closing === null)
     storeConsensus(step, state, beginHeight(chain.height + 1, hasNeverVoted(step, state, seat) ? 0 : null));
+  if (state.closing!.wholeFrom !== 0 && isContinuedBy(state.archive, step.node.self, step.node.bootCount))
+    storeConsensus(step, state, beginHeight(chain.height + 1, 0));
+  leaveDiscardedBranch(step, state);
   exchangePositions(step, state, seat.operator);
   const lookUs = signPolls(step, state, seat.operator);
   return Math.min(lookUs, waitForLogs(step, state) ?? runConsensus(step, state, seat.operator));
@@ -216,7 +219,7 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
   const height = chain.height + 1;
   const offers = openDocumentsOf(state.archive, 'offer');
   const next = findNext(step, state);
-  const before = withoutDiscardedLock(state.archive, atHeight(state.closing!, height));
+  const before = atHeight(state.closing!, height);
   const isIdle = next === null && offers.length === 0 && openDocumentsOf(state.archive, 'vote').length === 0;
   if (isIdle && before.isWhole) return NEVER_US;
 
@@ -260,19 +263,16 @@ function atHeight(consensus: ConsensusState, height: number): ConsensusState {
 }
 
 /**
- * Releases a lock on an entry whose branch of a fork the operators have discarded. That entry can never be decided, so
- * the lock would block this height permanently. The validator moves to a new round, so it contradicts no earlier vote.
+ * Restarts the height if the operators have discarded the branch on which this validator began it. Its votes there are
+ * for entries that can never be decided, so they bind nothing, and a lock would block this height permanently.
  */
-function withoutDiscardedLock(archive: Archive, consensus: ConsensusState): ConsensusState {
-  const { locked, round } = consensus;
-  if (locked === null) return consensus;
-  const entry =
-    archive.open.get(locked.entry)?.decision?.entry ??
-    openDocumentsOf(archive, 'offer').find((offer) => offer.entry === locked.entry)?.content;
-  if (entry === undefined || entry.before === archive.chain.head) return consensus;
-  mark('lock-discarded');
-  const timeless = { stepEndsUs: null, roundEndsUs: null };
-  return { ...consensus, ...timeless, round: round + 1, step: OFFER, locked: null, offers: [], votes: [] };
+function leaveDiscardedBranch(step: GovernanceStep, state: Governance): void {
+  const { chain, open } = state.archive;
+  const { height, locked, wholeFrom } = state.closing!;
+  // Releases up to 0.5.0 do not store the parent.
+  const parent = state.closingAfter ?? open.get(locked?.entry ?? '')?.decision?.entry.before ?? chain.head;
+  if (mark('lock-discarded', height === chain.height + 1 && parent !== chain.head))
+    storeConsensus(step, state, beginHeight(height, wholeFrom));
 }
 
 /** Returns the operators in the order that all validators share. */
@@ -309,10 +309,11 @@ export const WRITE_FAILED = 0;
 function storeConsensus(step: GovernanceStep, state: Governance, consensus: ConsensusState): void {
   const isSame = state.closing !== null && isEqual(state.closing, consensus);
   state.closing = consensus;
+  state.closingAfter = state.archive.chain.head;
   if (!isSame || state.storing === WRITE_FAILED)
     state.storing = step.keep(
       `${logKeyOf(state.archive)}/closing`,
-      governanceRecordOf({ closing: consensus, epoch: step.node.epoch }),
+      governanceRecordOf({ closing: consensus, closingAfter: state.closingAfter, epoch: step.node.epoch }),
     );
 }
 

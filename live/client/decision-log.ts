@@ -48,7 +48,8 @@ export class DecisionLog {
 
   /** Throws JsonError if the JSON is not a decision log. */
   constructor(json: unknown, ids: LiveIds, what: string) {
-    const { format, node, wallMs, genesis, names, documents, tariffs, scope, peered } = fieldsOf(json, what);
+    const { format, node, wallMs, genesis, names, documents, endorsements, tariffs, scope, peered } =
+      fieldsOf(json, what);
     if (format !== 1 || !Array.isArray(documents) || typeof wallMs !== 'number')
       throw new JsonError(`${what}: expected a file from watershed decisions --export`);
     this.ids = ids;
@@ -67,6 +68,8 @@ export class DecisionLog {
       });
     }
     const read = documents.map((one, i) => readDocument(one, ids, `${what}: documents[${i}]`));
+    if (Array.isArray(endorsements))
+      read.push(...endorsements.map((one, i) => readDocument(one, ids, `${what}: endorsements[${i}]`)));
     ({
       archive: this.archive,
       faults: this.faults,
@@ -151,7 +154,7 @@ export class DecisionLog {
 /** Replaces the cluster's log in a node's answer with the one in its field `council`. */
 export function asCouncilLog(answer: Record<string, unknown>, council: unknown): Record<string, unknown> {
   const { documents, names, peered } = fieldsOf(council, 'council');
-  return { ...answer, scope: 'council', documents, names, peered, tariffs: [] };
+  return { ...answer, scope: 'council', documents, names, peered, endorsements: [], tariffs: [] };
 }
 
 /** Returns all current and former operators, in order of admission. */

@@ -81,7 +81,7 @@ function* checkValidators(rules: Rules, wallUs: number): Generator<GovernanceWar
   yield {
     code: 'validator-key-final',
     message:
-      "Every validator is needed to count votes. If a validator node's key is lost, the cluster can never decide again.",
+      "Every validator is needed to count votes. If a validator node's key is lost, no vote is counted until the operators replace it with `watershed appoint NODE --recover`.",
     remedy:
       'Back up those nodes with `watershed node backup`. Three voting operators with a validator each can lose one.',
   };

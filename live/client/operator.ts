@@ -3,7 +3,7 @@ import { documentOf } from '../../core/governance/log/archive.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
 import { findChangeFault } from '../../core/governance/log/change-validation.ts';
 import type { Change } from '../../core/governance/documents/changes.ts';
-import type { GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
+import type { Entry, GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
 import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
 import { nameOf, type DocumentKind } from '../../core/governance/documents/hashes.ts';
 import { mayDecide, type Track } from '../../core/governance/documents/tracks.ts';
@@ -13,6 +13,7 @@ import { signHash } from '../base/identity.ts';
 import { CallFailed, rejection, type Caller, type NodeCard } from './caller.ts';
 import type { DecisionLog } from './decision-log.ts';
 import { codeOf, explain } from '../../core/wording/reason.ts';
+import { endorse } from '../../core/governance/log/continuation.ts';
 
 export class Operator {
   readonly peer: Peer;
@@ -132,6 +133,12 @@ export class Operator {
       version: this.nextVersion(known),
     };
     await this.submit({ appointment: { ...terms, signature: this.sign('appointment', terms) } });
+  }
+
+  /** Signs a continuation of the log (R8.2-12). */
+  async endorse(entry: Entry): Promise<void> {
+    const { ids, identity } = this.caller;
+    await this.submit({ endorsement: endorse(ids, entry, this.peer, (hash) => signHash(identity, hash)) });
   }
 
   /** Chooses one of two conflicting entries. Returns false if the node already had this choice. */

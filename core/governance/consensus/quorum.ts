@@ -7,3 +7,8 @@ export function maxByzantine(operators: number): number {
 export function quorumOf(operators: number): number {
   return operators <= 3 ? Math.floor(operators / 2) + 1 : operators - maxByzantine(operators);
 }
+
+/** Returns true if the running validators can decide. Those among them that are recovering vote only once enough others answer. */
+export function canCountVotes(operators: number, running: number, recovering: number): boolean {
+  return running - recovering >= quorumOf(operators) || running >= operators - maxByzantine(operators);
+}

@@ -38,6 +38,7 @@ export function makeSeating(chain: Chain, proposal: Proposal): Entry {
     ballots: [],
     delegations: [],
     appointments: [],
+    continuedWallUs: null,
     count,
     wallUs: chain.wallUs,
   };

@@ -158,6 +158,8 @@ export const entryShape = record({
   count: optional(countShape),
   /** The median time of the entry's polls. Without polls, the time of the previous entry. */
   wallUs: integer,
+  /** For an entry that operators sign instead of their validators, when they drafted it; see log/continuation.ts. */
+  continuedWallUs: addedField(integer),
 });
 export type Entry = Readonly<Of<typeof entryShape>>;
 
@@ -193,6 +195,11 @@ export type Vote = Readonly<Of<typeof voteShape>>;
 /** An entry with a quorum of precommits from one round. Anyone with the preceding log can verify it. */
 export const decisionShape = record({ entry: entryShape, votes: list(voteShape, MAX_OPERATORS) });
 export type Decision = Readonly<Of<typeof decisionShape>>;
+
+export const endorsementTermsShape = record({ vote: voteTermsShape });
+/** One operator's precommit for a continuation, signed with the operator's own key (R8.2-12). */
+const endorsementShape = record({ vote: voteShape, entry: entryShape });
+export type Endorsement = Readonly<Of<typeof endorsementShape>>;
 
 const resolutionTerms = { chain: documentId, height: integer, entry: documentId, operator: peer };
 export const resolutionTermsShape = record(resolutionTerms);
@@ -243,5 +250,6 @@ export const documentShape = record({
   resolution: optional(resolutionShape),
   position: addedField(positionShape),
   comment: addedField(commentShape),
+  endorsement: addedField(endorsementShape),
 } satisfies Record<string, Shape>);
 export type GovernanceDocument = Readonly<Of<typeof documentShape>>;

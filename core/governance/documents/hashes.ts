@@ -7,6 +7,7 @@ import {
   commentTermsShape,
   delegationTermsShape,
   documentId,
+  endorsementTermsShape,
   entryShape,
   offerTermsShape,
   pollTermsShape,
@@ -29,6 +30,7 @@ const TERMS = {
   position: positionTermsShape,
   entry: entryShape,
   comment: commentTermsShape,
+  endorsement: endorsementTermsShape,
   /** Not a separate document: the signature is embedded in a proposal. See rfcs.ts. */
   implementation: record({ chain: documentId, protocol: text(32), program: text(64), maker: peer }),
 };

@@ -55,6 +55,7 @@ export const NO_DOCUMENT: GovernanceDocument = {
   resolution: null,
   position: null,
   comment: null,
+  endorsement: null,
 };
 
 export function documentOf(one: Partial<GovernanceDocument>): GovernanceDocument {

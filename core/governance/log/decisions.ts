@@ -11,12 +11,13 @@ import {
   type ArchiveContext,
 } from './archive.ts';
 import { beginChain, extendChain, isCounted, type Chain } from './chain.ts';
-import { EXTENDED, type Decision, type GovernanceDocument } from '../documents/documents.ts';
+import { EXTENDED, type Decision, type Entry, type GovernanceDocument } from '../documents/documents.ts';
 import { FORGED, acceptsComments, isPollTimely } from './validation.ts';
 import { findProposalFault, isSignedByValidator, isValidDecision } from './entries.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { findEquivocations } from '../consensus/vote-groups.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { isContinuation, mayContest } from './continuation.ts';
 
 /** A conflicting entry that arrives after this long no longer changes the log (R8.2-5). */
 const CONTESTABLE_US = 30 * 24 * HOUR_US;
@@ -31,7 +32,10 @@ export function acceptDecision(keeper: ArchiveContext, name: string, decision: D
   // Anyone may submit old entries, so check the parent hash before the costly replay of the log.
   if (decision.entry.before !== chain.names[height - 1]) return FORGED;
   const held = decisions.at(height - 1);
-  if (held !== undefined && now.wallUs > held.entry.wallUs + CONTESTABLE_US) return because('entry-too-late');
+  if (held !== undefined && now.wallUs > dateOf(held.entry) + CONTESTABLE_US)
+    return because('entry-too-late');
+  if (held !== undefined && !mayContest(chain, decision.entry, now.wallUs))
+    return because('signers-out-of-office');
   const before = height > chain.height ? chain : chainAt(pure, archive, height - 1);
   if (!isValidDecision(pure, before, decision)) return FORGED;
   if (height > chain.height && rivalsOf(archive).length === 0) {
@@ -48,6 +52,11 @@ export function acceptDecision(keeper: ArchiveContext, name: string, decision: D
   appendKnownDecisions(keeper);
   if (held !== undefined) dropObsolete(keeper);
   return null;
+}
+
+/** Returns when an entry was made. A continuation's own `wallUs` is its predecessor's, which may be months earlier. */
+export function dateOf({ wallUs, continuedWallUs }: Entry): number {
+  return Math.max(wallUs, continuedWallUs ?? 0);
 }
 
 /** Replays the log up to a height. */
@@ -104,7 +113,8 @@ function isObsolete({ pure, archive }: ArchiveContext, name: string, document: G
   // Other nodes reject a proposal that has become invalid, so it would stay open here forever.
   if (proposal !== null) return isCounted(chain, name) || findProposalFault(pure, chain, proposal) !== null;
   if (comment !== null) return !acceptsComments(pure, archive, comment.proposal);
-  if (height !== undefined) return height <= chain.height;
+  if (height !== undefined) return height <= chain.height || isOfDiscardedBranch(pure, archive, document);
+  if (document.endorsement !== null) return document.endorsement.entry.before !== chain.head;
   if (appointment !== null)
     return appointment.version <= (chain.appointed.get(appointment.operator)?.version ?? 0);
   if (ballot === null && poll === null) return false;
@@ -114,6 +124,19 @@ function isObsolete({ pure, archive }: ArchiveContext, name: string, document: G
   return (
     poll !== null && !(isPollTimely(chain, about, poll) && isSignedByValidator(pure, chain, 'poll', poll))
   );
+}
+
+/** Returns true for a consensus message that a resolved fork has left behind. Its branch may have had other validators. */
+function isOfDiscardedBranch(
+  pure: Pure,
+  archive: Archive,
+  { offer, vote, position }: GovernanceDocument,
+): boolean {
+  const { chain } = archive;
+  if (rivalsOf(archive).length > 0) return false;
+  const message = (offer ?? vote ?? position)!;
+  const sort = offer !== null ? 'offer' : vote !== null ? 'vote' : 'position';
+  return message.height > chain.height + 1 || !isSignedByValidator(pure, chain, sort, message);
 }
 
 /** Returns the known decisions that directly extend the head. More than one means a fork. */
@@ -142,8 +165,11 @@ function findChosen(
   before: Chain,
   rivals: readonly Decision[],
 ): Decision | undefined {
+  // An operator whose continuation contradicts its lost validator has not signed twice, and keeps its say.
+  const byOperators = rivals.filter(({ entry }) => isContinuation(entry)).flatMap(({ votes }) => votes);
+  const byValidators = rivals.filter(({ entry }) => !isContinuation(entry)).flatMap(({ votes }) => votes);
   const equivocators = new Set(
-    findEquivocations(rivals.flatMap(({ votes }) => votes)).map(([{ operator }]) => operator),
+    [byOperators, byValidators].flatMap(findEquivocations).map(([{ operator }]) => operator),
   );
   const others = before.electorate.filter(({ operator }) => !equivocators.has(operator));
   const resolvers = others.length > 0 ? others : before.electorate;

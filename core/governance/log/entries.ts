@@ -24,6 +24,7 @@ import { isVetoed } from '../councils/veto.ts';
 import { quantile } from '../../kernel/quantile.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 import { isSeatReport } from '../rules/appointed-council.ts';
+import { isContinuation, isValidContinuation } from './continuation.ts';
 
 /** The verified documents available for an entry. They may include ballots and delegations that do not count. */
 export interface EntryEvidence {
@@ -126,6 +127,7 @@ export function makeEntry(
         ? { ...count, outcome: REJECTED }
         : count,
     wallUs,
+    continuedWallUs: null,
   };
 }
 
@@ -171,6 +173,7 @@ export function makeRoster(chain: Chain, received: readonly Appointment[]): Entr
     appointments,
     count: null,
     wallUs: chain.wallUs,
+    continuedWallUs: null,
   };
 }
 
@@ -208,6 +211,7 @@ export function isSignedByValidator<S extends 'poll' | 'offer' | 'vote' | 'posit
 
 /** Returns true if a decision has a valid next entry and a quorum of precommits from one round. */
 export function isValidDecision(pure: Pure, chain: Chain, { entry, votes }: Decision): boolean {
+  if (isContinuation(entry)) return isValidContinuation(pure, chain, { entry, votes });
   const id = nameOf(pure, 'entry', entry);
   const operators = new Set(votes.map(({ operator }) => operator));
   const isForIt = votes.every(

@@ -3,13 +3,15 @@ import { fieldsOf, fromJson, toJson } from '../../kernel/json-shape.ts';
 import type { Ids, Pure } from '../../kernel/peers.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
 import { withOperatorTerms } from '../../trust/genesis.ts';
-import { NO_DOCUMENT, openArchive, type Archive } from './archive.ts';
-import { documentShape, type GovernanceDocument } from '../documents/documents.ts';
+import { documentOf, documentsIn, NO_DOCUMENT, openArchive, storeDocument, type Archive } from './archive.ts';
+import { documentShape, type Decision, type GovernanceDocument } from '../documents/documents.ts';
 import { acceptDocument } from './intake.ts';
 import { findActiveEffects } from '../rules/effects.ts';
 import { findCharterFault } from './chain.ts';
 import { explain, because } from '../../wording/reason.ts';
 import { isOfCluster } from '../rules/scopes.ts';
+import { nameOf } from '../documents/hashes.ts';
+import { isValidDecision } from './entries.ts';
 
 /** An invalid document and the reason. */
 export interface LogFault {
@@ -17,7 +19,7 @@ export interface LogFault {
   readonly reason: string;
 }
 
-interface VerifiedLog {
+export interface VerifiedLog {
   /** Null without a valid charter. */
   readonly archive: Archive | null;
   readonly faults: readonly LogFault[];
@@ -45,16 +47,53 @@ export function verifyLog(
     };
   const archive = openArchive(pure, genesis, charter);
   const keeper = { pure, archive, keep: () => undefined, now: { wallUs, monoUs: 0 } };
-  const isFirst = ({ decision, proposal }: GovernanceDocument): boolean =>
-    decision !== null || proposal !== null;
-  const others = documents.filter((one) => one.charter === null);
-  // Decisions and proposals go first, because other documents refer to them.
-  const faults = [...others.filter(isFirst), ...others.filter((one) => !isFirst(one))].flatMap((document) => {
+  const decisions = documents.flatMap(({ decision }) => decision ?? []);
+  const others = documents.filter((one) => one.charter === null && one.decision === null);
+  const faults: LogFault[] = [];
+  const accept = (document: GovernanceDocument): void => {
     const reason = acceptDocument(keeper, document);
-    return reason === null ? [] : [{ what: describeDocument(document), reason: explain(reason) }];
-  });
+    if (reason !== null) faults.push({ what: describeDocument(document), reason: explain(reason) });
+  };
+  // Decisions and proposals go first, because other documents refer to them.
+  const { decided, contested } = splitAtFork(pure, decisions);
+  for (const decision of decided) accept(documentOf({ decision }));
+  // The node has judged the fork when it arose. Judging it again would depend on the order of its entries.
+  const isFork = contested.every((decision) => isValidDecision(pure, archive.chain, decision));
+  for (const decision of contested) {
+    if (isFork) storeDocument(keeper, nameOf(pure, 'entry', decision.entry), documentOf({ decision }));
+    else accept(documentOf({ decision }));
+  }
+  for (const document of others) if (document.proposal !== null) accept(document);
+  for (const document of others) if (document.proposal === null) accept(document);
   const { terms, removedNodes } = findActiveEffects(archive.chain, wallUs);
   return { archive, faults, authority: withOperatorTerms(genesis, terms, removedNodes) };
+}
+
+/** Separates the different entries with one parent, in which the export of a forked log ends. */
+function splitAtFork(
+  pure: Pure,
+  decisions: readonly Decision[],
+): Record<'decided' | 'contested', readonly Decision[]> {
+  const parent = decisions.at(-1)?.entry.before;
+  const first = decisions.findIndex(({ entry }) => entry.before === parent);
+  const last = decisions.slice(first);
+  const isFork =
+    last.every(({ entry }) => entry.before === parent) &&
+    new Set(last.map(({ entry }) => nameOf(pure, 'entry', entry))).size > 1;
+  return isFork
+    ? { decided: decisions.slice(0, first), contested: last }
+    : { decided: decisions, contested: [] };
+}
+
+/** Returns the documents that `verifyLog` can check: all except those that depend on a contested or discarded entry. */
+export function verifiableDocumentsIn(archive: Archive): GovernanceDocument[] {
+  const { height, head } = archive.chain;
+  const open = documentsIn(archive, 1 + height).filter(({ decision, offer, vote, position }) =>
+    decision === null
+      ? ((offer ?? vote ?? position)?.height ?? 0) <= height + 1
+      : decision.entry.before === head,
+  );
+  return [...documentsIn(archive, 0, 1 + height), ...open];
 }
 
 /** Returns a document as JSON, without its null fields. */
@@ -71,5 +110,5 @@ function describeDocument(document: GovernanceDocument): string {
   const { decision } = document;
   if (decision !== null) return `decision ${decision.entry.height}`;
   const [sort] = Object.entries(document).find(([, value]) => value !== null) ?? ['document'];
-  return `a ${sort}`;
+  return `${/^[aeo]/.test(sort) ? 'an' : 'a'} ${sort}`;
 }

@@ -1,4 +1,5 @@
 import {
+  documentOf,
   dropDocument,
   ALREADY_RECORDED,
   nameOfDocument,
@@ -11,6 +12,7 @@ import { dropObsolete, appendKnownDecisions, acceptDecision } from './decisions.
 import { findDocumentFault } from './validation.ts';
 import type { GovernanceDocument } from '../documents/documents.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { completeContinuation } from './continuation.ts';
 
 /** Each operator may have this many open proposals. The next limit caps its offers and votes at one height. */
 export const MAX_OPEN = 8;
@@ -29,6 +31,8 @@ export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocum
   if (document.decision !== null) return acceptDecision(keeper, name, document.decision);
   const fault = findDocumentFault(keeper, name, document);
   if (fault !== null) return fault;
+  const continuation = document.endorsement && completeContinuation(archive, document.endorsement);
+  if (continuation) return acceptDocument(keeper, documentOf({ decision: continuation }));
   const quotaGroup = groupOf(document);
   const sort = documentKindOf(document) as keyof GovernanceDocument;
   const others = sortedOpenDocuments(archive, sort).filter((other) => groupOf(other[1]).of === quotaGroup.of);
@@ -97,5 +101,8 @@ function findGroup(document: GovernanceDocument): QuotaGroup {
   if (comment !== null) return quotaGroup(`comment ${comment.operator}`, MAX_COMMENTS, -comment.wallUs);
   if (position !== null)
     return quotaGroup(`position ${position.operator} ${position.isQuestion}`, 1, 0, position.version);
+  const { endorsement } = document;
+  if (endorsement !== null)
+    return quotaGroup(`endorsement ${endorsement.vote.operator}`, 1, 0, endorsement.entry.continuedWallUs!);
   return quotaGroup('decision', Infinity);
 }

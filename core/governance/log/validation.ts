@@ -7,6 +7,7 @@ import { nameOf } from '../documents/hashes.ts';
 import { isCertainToPass } from '../voting/tally.ts';
 import type { Track } from '../documents/tracks.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { isValidEndorsement } from './continuation.ts';
 
 /** Upper bound on the clock skew between correct nodes. */
 const SKEW_US = 30_000_000;
@@ -38,6 +39,12 @@ export function findDocumentFault(
       return isByVoter(chain, ballot) && isSignedByOperator(pure, 'ballot', ballot) ? null : FORGED;
     const isInTime = poll!.wallUs <= now.wallUs + SKEW_US && isPollTimely(chain, about, poll!);
     return isInTime && isSignedByValidator(pure, chain, 'poll', poll!) ? null : FORGED;
+  }
+  if (document.endorsement !== null) {
+    const { before, continuedWallUs } = document.endorsement.entry;
+    if (before !== chain.head) return because('other-height');
+    if (!isValidEndorsement(pure, chain, document.endorsement)) return FORGED;
+    return continuedWallUs! <= now.wallUs + SKEW_US ? null : because('dated-in-future');
   }
 
   const { chain: of } = (delegation ?? appointment ?? offer ?? vote ?? resolution ?? position)!;

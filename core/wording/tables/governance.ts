@@ -32,6 +32,9 @@ export const GOVERNANCE = {
   'duplicate-track': 'two tracks have one name',
   'charter-signatures': (signers: number, count: number) => `${signers} of ${count} operators have signed it`,
   'entry-too-late': 'it comes too late',
+  'signers-out-of-office':
+    'it would undo later decisions, and its signers are no quorum of the current operators',
+  'validator-not-member': 'each new validator must be an admitted member of the cluster',
   'other-entry-chosen': 'operators have chosen another',
   'unknown-track': (track: string) => `there is no track ${track}`,
   'proposal-unsigned': 'no operator has signed it',

@@ -3,7 +3,6 @@ import type { Express } from 'express';
 import { recordsOf } from '../../../core/economy/ledger/accounts.ts';
 import { tariffShape } from '../../../core/economy/ledger/documents.ts';
 import type { Ledger } from '../../../core/economy/ledger/state.ts';
-import { documentsIn } from '../../../core/governance/log/archive.ts';
 import { CLUSTER } from '../../../core/governance/documents/documents.ts';
 import type { Scopes } from '../../../core/governance/state.ts';
 import { findDivergences, type Divergence } from '../../../core/governance/councils/guidance.ts';
@@ -11,9 +10,10 @@ import type { Parameters } from '../../../core/schema/parameters.ts';
 import { genesisShape } from '../../../core/schema/admission-documents.ts';
 import { toJson } from '../../base/json-shape.ts';
 import type { LiveNode } from '../../node/live-node.ts';
-import { documentJson } from '../../../core/governance/log/exported-log.ts';
+import { documentJson, verifiableDocumentsIn } from '../../../core/governance/log/exported-log.ts';
 import { findJoinedCouncil } from '../../../core/governance/councils/following.ts';
 import { peeredClustersOf } from '../../node/peered-clusters.ts';
+import { logHealthOf } from '../../../core/governance/log-health.ts';
 
 /** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
 interface DecisionsResponse {
@@ -26,6 +26,8 @@ interface DecisionsResponse {
   /** Node names by id. They are not signed. */
   readonly names: Readonly<Record<string, string>>;
   readonly documents: readonly unknown[];
+  /** The signatures of waiting continuations. They are separate, because clients up to 0.5.0 fail on such a document. */
+  readonly endorsements: readonly unknown[];
   /** All tariffs, since proposals name them only by hash. `fromWallUs` is null unless the tariff has been adopted. */
   readonly tariffs: readonly { readonly tariff: unknown; readonly fromWallUs: number | null }[];
 }
@@ -36,6 +38,8 @@ interface SettingsResponse {
   readonly inForce: Parameters;
   /** Settings on which the cluster overrides the council that it follows. */
   readonly divergences: readonly Divergence[];
+  /** True for a validator that cannot vote until the others have answered. */
+  readonly isRecovering: boolean;
 }
 
 interface CouncilResponse extends Pick<DecisionsResponse, 'documents' | 'names'> {
@@ -58,7 +62,7 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
   const idOf = (peer: number): string => ids.idOf(peer);
   const governance = node.features['governance'] as Scopes | null;
   const held = governance?.scopes.get(CLUSTER);
-  const documents = held === undefined ? [] : documentsIn(held.archive);
+  const documents = held === undefined ? [] : verifiableDocumentsIn(held.archive);
   const own = config.roster.filter(({ cluster }) => cluster === manifest.cluster);
   return {
     format: 1,
@@ -69,11 +73,13 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
       ...own.map(({ id, name }) => [id, name] as const),
       ...[...live.names].filter(([, name]) => name.startsWith(`${manifest.cluster}/`)),
     ]),
-    documents: documents.map((document) => documentJson(document, ids)),
+    documents: documents.filter((one) => one.endorsement === null).map((one) => documentJson(one, ids)),
+    endorsements: documents.filter((one) => one.endorsement !== null).map((one) => documentJson(one, ids)),
     tariffs: listTariffs(live),
     configured: node.given.parameters,
     inForce: node.config.parameters,
     divergences: governance === null ? [] : findDivergences(governance, genesis.region),
+    isRecovering: logHealthOf(node)?.isRecovering ?? false,
   };
 }
 
@@ -87,7 +93,7 @@ function describeCouncil(live: LiveNode): CouncilResponse | null {
   if (archive === undefined) return { documents: [], names: {} };
   const validators = new Set(archive.chain.rules.seats.map(({ teller }) => ids.idOf(teller)));
   return {
-    documents: documentsIn(archive).map((document) => documentJson(document, ids)),
+    documents: verifiableDocumentsIn(archive).map((document) => documentJson(document, ids)),
     names: Object.fromEntries([...names].filter(([id]) => validators.has(id))),
     peered: peeredClustersOf(live),
   };

@@ -1,0 +1,101 @@
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { CURRENT } from '../../compat/release.ts';
+import { itLong } from '../../support/long.ts';
+import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
+
+describe('R8.2-12: `appoint --recover`', function () {
+  this.timeout(240_000);
+  let hosts: Hosts;
+  let keys: string[];
+  beforeEach(() => void (hosts = new Hosts()));
+  afterEach(() => hosts.close());
+
+  const as = (number: number, at: Host): string[] => ['--key', keys[number - 1]!, ...at.gateway];
+  const untilListed = (at: Host, text: RegExp): Promise<string> =>
+    eventually(`${at.name} lists ${text}`, async () => {
+      const { said } = await must('decisions', ...as(1, at));
+      expect(said).to.match(text);
+      return said;
+    });
+
+  /** Starts a node for each letter. The first ones are the validators. */
+  async function start(operators: number, names: string): Promise<Host[]> {
+    const nodes: Host[] = [];
+    for (const name of names) nodes.push(await hosts.init(name, 'gateway,index'));
+    ({ keys } = await hosts.form('town', nodes, { operators }));
+    const charter = join(hosts.root, 'charter.json');
+    const validators = nodes.slice(0, operators).flatMap(({ name }) => ['--validator', name]);
+    await eventually('the draft', () =>
+      must('charter', charter, '--ballot', '8s', ...validators, ...as(1, nodes[0]!)),
+    );
+    for (const [i] of keys.entries()) await must('charter', charter, '--sign', ...as(i + 1, nodes[0]!));
+    for (const node of nodes) await untilListed(node, /Nothing has been proposed/);
+    return nodes;
+  }
+
+  /** Returns the output of the last vote. */
+  async function voteOn(title: string, at: Host): Promise<string> {
+    await must('propose', title, '--set', 'retries=5', ...as(1, at));
+    await must('vote', title, 'yes', ...as(1, at));
+    return (await must('vote', title, 'yes', ...as(2, at))).said;
+  }
+
+  it('two of three operators replace two lost validators, and their waiting vote is counted', async () => {
+    const [a, b, c] = (await start(3, 'abcd')) as [Host, Host, Host];
+    const refusal = async (...words: string[]): Promise<string> => {
+      const { code, said } = await cli('appoint', ...words, '--recover', ...as(1, a));
+      expect(code, said).to.be.oneOf([1, 64]);
+      return said;
+    };
+    expect(await refusal('d')).to.contain('the validators can count votes');
+    for (const node of [b, c]) await node.stop('SIGKILL');
+    expect(await voteOn('Retries', a)).to.match(/your vote cannot be counted.*town\/b.*--recover/);
+    expect((await must('appoint', 'd', ...as(2, a))).said).to.match(
+      /no appointment can be recorded.*--recover/,
+    );
+    expect(await refusal('a')).to.contain('--with 2=town/d');
+    expect(await refusal('a', '--with', '2=a')).to.contain('already the validator for operator 1');
+    expect(await refusal('a', '--with', '2=b')).to.contain('not a running member');
+    expect(await refusal('d', '--with', '2=d')).to.contain('a separate node');
+    expect(await refusal('a', '--scope', 'council')).to.contain('found a new council');
+
+    const sign = async (number: number, node: string): Promise<string> =>
+      (await CURRENT.must(`appoint ${node} --recover ${as(number, a).join(' ')}`, { cwd: hosts.root })).said;
+    const first = await sign(2, 'd');
+    const [description] = /Continue the decision log.*may be missing.*upgraded/.exec(first)!;
+    expect(first).to.contain('Waiting for operator 1 to run: watershed appoint town/a --recover');
+    expect(await sign(2, 'd')).to.contain('You have already signed this. 1 of 2 operators');
+    await untilListed(a, /Waiting for signatures/);
+    expect(await sign(1, 'town/a'))
+      .to.contain(description)
+      .and.contain('Decision 1 continues the log');
+    await untilListed(a, /passed +Retries/);
+    expect(await sign(2, 'd')).to.contain('Decision 1 has already continued the log');
+
+    const file = join(hosts.root, 'log.json');
+    await must('decisions', '--export', file, ...as(1, a));
+    expect((await must('decisions', '--verify', file)).said).to.contain('continued by the operators');
+  });
+
+  itLong('two operators settle the fork that their returning validators reveal', async () => {
+    const [a, b, c, d] = (await start(2, 'abcd')) as [Host, Host, Host, Host];
+    for (const node of [c, d]) await node.stop('SIGKILL');
+    await voteOn('Hidden', a);
+    await untilListed(a, /passed +Hidden/);
+    for (const node of [a, b]) await node.stop('SIGKILL');
+    for (const node of [c, d]) await node.start().until(true);
+    await eventually('the draft', () =>
+      must('appoint', 'c', '--recover', '--with', '2=d', '--yes', ...as(1, c)),
+    );
+    await must('appoint', 'd', '--recover', '--yes', ...as(2, c));
+    await voteOn('Later', c);
+    await untilListed(c, /passed +Later/);
+
+    for (const node of [a, b]) await node.start().until(true);
+    await untilListed(a, /These decisions conflict/);
+    const [, id] = /(\w{8}) +continued by/.exec(await untilListed(c, /These decisions conflict/))!;
+    for (const number of [1, 2]) await must('settle', id!, ...as(number, c));
+    expect(await untilListed(a, /passed +Later/)).to.not.contain('Hidden');
+  });
+});
