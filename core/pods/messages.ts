@@ -303,7 +303,9 @@ function onLeaseRequest(step: Step, pods: PodHost, envelope: Envelope<typeof kin
   if (memberStateOf(step.node, envelope.from) === null) return false;
   // Refuse a metadata request from an unknown host, so that it retries. An empty reply would look complete.
   if (envelope.body.wantsLaws && !isPeerHost(step.node, envelope.from)) return false;
-  onLease(step, pods, envelope);
+  // A reply without the public key would say that this host stores no keys, and a handover would not wait for it.
+  const isStarting = pods.agreement === '' && step.node.config.manifest.podStorage!.encryption;
+  if (!isStarting) onLease(step, pods, envelope);
   return true;
 }
 

@@ -114,8 +114,9 @@ function reasonGone(node: Node, entry: PodEntry, isOver: boolean): Reason {
   if (rule === null) return because('no-policy');
   const { region } = node.config.manifest;
   if (!allowsStorage(rule, region)) return because('host-outside-policy', describeRule(entry, rule), region);
-  if (isDeparting(node)) return because('handed-over');
-  return because('replica-moved');
+  const cause = because(isDeparting(node) ? 'handed-over' : 'replica-moved');
+  const verifiers = [...entry.others.values()].filter(({ verified }) => verified > 0);
+  return verifiers.length === 1 ? because('one-replica-left', cause) : cause;
 }
 
 /** Reports, once, a replica that has violated its policy for longer than `podMoveUs` (R6.1-6). */

@@ -91,6 +91,7 @@ function finishWrite(step: Step, pods: PodHost, operation: Operation, entry: Pod
 
 /** Returns the hosts that can hold a write's second replica. `keyId` is 0 for plaintext. */
 function secondPlaces(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyId: number): PlacementHost[] {
+  if (node.config.parameters.podCopies === 1) return [];
   const rule = replicaRuleOf(entry)!;
   return eligibleHosts(node, pods.peerHosts, now, entry.pod, rule).filter(
     (place) =>

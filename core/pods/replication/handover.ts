@@ -17,6 +17,16 @@ import {
 import { because } from '../../wording/reason.ts';
 import { majorityHolding } from '../../majority/reconfiguration.ts';
 import { reachedHosts } from '../metadata/majority.ts';
+import { findObstacles, listHeirs, type Obstacles } from './heirs.ts';
+
+const CAUSES = [
+  'unmoved-pods',
+  'unverifiable-pods',
+  'damaged-pods',
+  'pods-await-host',
+  'pods-await-room',
+] as const;
+type Cause = (typeof CAUSES)[number];
 
 /** Restarts repair when this host starts or cancels its departure, so that its pods move to other hosts (R5.1-3). */
 export function movePods({ pods }: Node, now: Now): void {
@@ -68,13 +78,20 @@ export function noteUnmovedPods(step: Step): string[] {
   return staying.map(({ pod }) => pod);
 }
 
+function causeOf(entry: PodEntry, { unavailable, refusing }: Obstacles): Cause {
+  if (unavailable.length > 0) return 'pods-await-host';
+  if (isDamaged(entry) || isCorrupt(entry)) return 'damaged-pods';
+  return refusing.length > 0 ? 'pods-await-room' : 'unmoved-pods';
+}
+
 /** Lists the replicas and the metadata. A host confirms another host's metadata up to the position of its last lease. */
 export function podHoldings(node: Node, now: Now): Holding[] {
   const { pods, pure } = node;
   if (pods === null) return [];
   const entries = [...pods.entries.values()];
   const held = entries.filter(isHeld);
-  const causes = { 'unmoved-pods': 0, 'unverifiable-pods': 0, 'damaged-pods': 0 };
+  const causes = new Map<Cause, number>();
+  const heirs = listHeirs(node, pods, now);
   let needsOperator = true;
   const hasEarlierHost = [...pods.peerHosts.keys()].some((peer) => !knowsChunks(pods.peerHosts, peer));
   for (const entry of held) {
@@ -84,8 +101,10 @@ export function podHoldings(node: Node, now: Now): Holding[] {
     const isUnverifiable = holders.some(
       ({ peer }) => peer !== node.self && !knowsChunks(pods.peerHosts, peer),
     );
-    const isUnreadable = isDamaged(entry) || isCorrupt(entry);
-    causes[isUnverifiable ? 'unverifiable-pods' : isUnreadable ? 'damaged-pods' : 'unmoved-pods']++;
+    const cause = isUnverifiable
+      ? 'unverifiable-pods'
+      : causeOf(entry, findObstacles(node, heirs, entry, now));
+    causes.set(cause, (causes.get(cause) ?? 0) + 1);
     if (holders.length > 0 && !isUnverifiable) needsOperator = false;
   }
   const claims: Claim[] = [[`pods ${pure.idOf(node.self)} ${node.bootCount}`, pods.lawSeq]];
@@ -94,10 +113,10 @@ export function podHoldings(node: Node, now: Now): Holding[] {
     seen,
   ]);
   return [
-    ...(['unmoved-pods', 'unverifiable-pods', 'damaged-pods'] as const).map((cause): Holding => ({
-      what: because(cause, causes[cause]),
+    ...CAUSES.map((cause): Holding => ({
+      what: because(cause, causes.get(cause) ?? 0),
       heirs: ['pod-host'],
-      unmoved: causes[cause],
+      unmoved: causes.get(cause) ?? 0,
       needsOperator,
     })),
     {

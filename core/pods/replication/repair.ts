@@ -20,7 +20,7 @@ import {
 } from '../base/state.ts';
 import { currentVersionsOf } from '../../schema/pod-version.ts';
 import { proceedPulls } from './pulls.ts';
-import { pushEntry } from './replication.ts';
+import { mayHaveEncryptedReplica, pushEntry } from './replication.ts';
 import { mayDropReplica, releaseSurplus } from './surplus.ts';
 import { recheckDamage } from './verification.ts';
 import { hasLostDisk } from '../../majority/counting.ts';
@@ -54,7 +54,7 @@ function repair(step: Step, pods: PodHost, entry: PodEntry): void {
   const { node, now } = step;
   // Placement is most of the cost of a scan, so it is computed once for each pod.
   const holders = holdersFor(node, pods, entry, now);
-  forgetFormerHolders(pods, entry, holders);
+  forgetFormerHolders(node, pods, entry, holders);
   reclaimStaged(step, pods, entry, isDeletedOrExpired(entry, confirmedTime(pods, now)));
   const isHeld = entry.wanted !== null || entry.keys.length > 0 || isCorrupt(entry);
   if (isHeld && shouldErase(node, pods, entry, now)) dropReplica(step, pods, entry);
@@ -93,11 +93,17 @@ function shouldErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): bo
 }
 
 /** Former holders erase their replicas silently, so forget their confirmations in case they become holders again. */
-function forgetFormerHolders(pods: PodHost, entry: PodEntry, holders: readonly PlacementHost[]): void {
+function forgetFormerHolders(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  holders: readonly PlacementHost[],
+): void {
   if (replicaRuleOf(entry) === null || entry.others.size === 0) return;
   if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return;
   for (const peer of [...entry.others.keys()])
-    if (!holders.some((holder) => holder.peer === peer)) entry.others.delete(peer);
+    if (!holders.some((holder) => holder.peer === peer) && !mayHaveEncryptedReplica(node, pods, entry, peer))
+      entry.others.delete(peer);
 }
 
 /** Drops overwritten versions after a legal hold ends. The caller stores the change. */

@@ -4,7 +4,7 @@ import type { Envelope } from '../../kernel/envelope.ts';
 import { DEAD } from '../../membership/member.ts';
 import { memberStateOf } from '../../membership/members.ts';
 import { POD_CHUNK, POD_COPY, POD_OFFER, type POD_CHUNK_WANTED, type POD_KEPT } from '../../schema/kinds.ts';
-import type { Step } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { countRefusal, REFUSAL_LATE } from '../../base/refusals.ts';
 import { reply, send } from '../../base/send.ts';
 import { awaitsEncryption, mayExport, mayOffer, waitingUntil } from '../access/exports.ts';
@@ -83,7 +83,7 @@ export function pushEntry(
     byWallUs === 0
       ? (isUsed
           ? receiptHoldersFor(node, pods, entry, now)
-          : (holders ?? holdersFor(node, pods, entry, now))
+          : withKeyHolders(step, pods, entry, holders ?? holdersFor(node, pods, entry, now))
         ).filter(isAway)
       : eligibleHosts(node, pods.peerHosts, now, entry.pod, rule)
           .filter(isAway)
@@ -103,6 +103,31 @@ export function pushEntry(
   pushKeys(step, pods, entry, ready, byWallUs);
 }
 
+/** Returns true if this host stores no keys, and another has reported one for the pod. */
+export function mayHaveEncryptedReplica(node: Node, pods: PodHost, entry: PodEntry, peer: Peer): boolean {
+  if (node.config.manifest.podStorage!.encryption) return false;
+  return (entry.others.get(peer)?.keys.length ?? 0) > 0 && knowsChunks(pods.peerHosts, peer);
+}
+
+/**
+ * Adds the hosts that may still have a replica from when the policy required encryption. They choose its holders among the
+ * hosts that store keys, so they never offer it to this one. Once the replicas have merged, all hosts choose the same holders.
+ */
+function withKeyHolders(
+  { node, now }: Step,
+  pods: PodHost,
+  entry: PodEntry,
+  holders: readonly PlacementHost[],
+): readonly PlacementHost[] {
+  if (node.config.manifest.podStorage!.encryption || holders.every(({ peer }) => peer !== node.self))
+    return holders;
+  const further = placesOfPeerHosts(node, pods.peerHosts, now).filter(
+    ({ peer }) =>
+      mayHaveEncryptedReplica(node, pods, entry, peer) && holders.every((one) => one.peer !== peer),
+  );
+  return [...holders, ...further];
+}
+
 function pushReplica(
   step: Step,
   pods: PodHost,
@@ -116,8 +141,10 @@ function pushReplica(
   const other = entry.others.get(peer);
   if (other?.print === entry.print) Object.assign(other, { revision: entry.revision, idleUs: 0 });
   const isConfirmed = other !== undefined && other.revision >= entry.revision;
-  // An inventory reports a lost or dropped replica. A host without one must be asked periodically.
-  if (isConfirmed && (byWallUs > 0 || knowsChunks(pods.peerHosts, peer))) return;
+  // An inventory reports a lost or dropped replica. A host without one must be asked periodically. So must a host
+  // with further, encrypted versions, which it sends only in reply.
+  const mayHaveMore = other?.print !== entry.print && mayHaveEncryptedReplica(node, pods, entry, peer);
+  if (isConfirmed && (byWallUs > 0 || (knowsChunks(pods.peerHosts, peer) && !mayHaveMore))) return;
   const isResting = isConfirmed || (!isUrgent && isIdle(node, entry, now, peer));
   const restUs = isResting ? node.config.parameters.podRepairAfterUs : RESEND_US;
   if (other !== undefined && now.monoUs - other.toldUs < restUs) return;

@@ -21,6 +21,7 @@ import { isBusy } from '../base/pacing.ts';
 import { hasLease } from '../metadata/lease.ts';
 import { dropReplica, save } from '../metadata/metadata.ts';
 import type { Node, Step } from '../node.ts';
+import { copiesToLeave, eligibleHeirs, listHeirs } from './heirs.ts';
 import { sendOffer, sendReplica } from './replication.ts';
 import type { Peer } from '../../kernel/peers.ts';
 
@@ -46,10 +47,9 @@ export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void
   if (holders.some(({ peer }) => isBusy(pods, peer))) return;
   // A round is also repeated if its replies would suffice by now, because a holder may since have lost its disk.
   if (now.monoUs >= entry.verifyUntilUs || mayDropReplica(node, pods, entry, now)) {
-    entry.verifyFromN = node.nextN;
+    forgetVerifications(node, entry);
     entry.verifyUntilUs =
       now.monoUs + node.config.parameters.podRepairAfterUs + Math.ceil(bytesOf(entry.copy) / BYTES_PER_US);
-    for (const other of entry.others.values()) other.verified = 0;
   }
   for (const place of holders) {
     const { peer } = place;
@@ -59,6 +59,12 @@ export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void
     if (isCorrupt(entry)) sendReplica(step, pods, entry, peer, 0, false);
     else sendOffer(step, pods, entry, peer);
   }
+}
+
+/** Discards the other hosts' verifications of a replica, including the replies that are still on their way. */
+export function forgetVerifications(node: Node, entry: PodEntry): void {
+  entry.verifyFromN = node.nextN;
+  for (const other of entry.others.values()) other.verified = 0;
 }
 
 function hasOnlyKeys(entry: PodEntry): boolean {
@@ -84,8 +90,9 @@ export function onSurplusAck(step: Step, pods: PodHost, entry: PodEntry, isVerif
 }
 
 /**
- * Returns true if this host may erase its replica: the intended holders have verified it and its keys. If the policy
- * forbids a replica in this region, one holder is enough. With `evidence` set to `revision`, it counts acknowledgements.
+ * Returns true if this host may erase its replica: the intended holders have verified it and its keys, and they are
+ * at least two unless no second host is eligible. If the policy forbids a replica in this region, one holder is enough.
+ * With `evidence` set to `revision`, it counts acknowledgements.
  */
 export function mayDropReplica(
   node: Node,
@@ -115,6 +122,9 @@ export function mayDropReplica(
   if (haveIt.length < Math.min(podCopies, holders.length)) return false;
   // Replicas without the key do not replace replicas with it.
   if (haveIt.filter(hasKeys).length < Math.min(podCopies, holders.filter(mayHaveKey).length)) return false;
+  const heirs = listHeirs(node, pods, now);
+  if (haveIt.length < copiesToLeave(node, eligibleHeirs(heirs, entry, false))) return false;
+  if (haveIt.filter(hasKeys).length < copiesToLeave(node, eligibleHeirs(heirs, entry, true))) return false;
   const mayStay = mayHold(rule, ownPlace(node, now));
   return !mayStay || (holders.length >= podCopies && hasLease(node, pods, now));
 }

@@ -37,6 +37,7 @@ import type { Verification } from '../base/transfer-state.ts';
 import { save } from '../metadata/metadata.ts';
 import type { Step } from '../node.ts';
 import { answerOffer, type Offered } from './replies.ts';
+import { forgetVerifications } from './surplus.ts';
 
 /** The minimum pause between two reads of the scrub, and the ratio of a pause between passes to the last pass. */
 const SCRUB_PAUSE_US = 20 * MS_US;
@@ -116,6 +117,8 @@ function answerWaiting(step: Step, pods: PodHost, { pod, waiting }: Verification
   const isKept = entry.copy !== null && entry.wanted !== null && entry.destroying === 0;
   const mayStay = isKept && rule !== null && mayHold(rule, ownPlace(step.node, step.now));
   const keeping = !mayStay ? NOT_KEPT : mark('damage-stops-handover', isDamaged(entry)) ? WANTED : KEPT;
+  // The waiting hosts will erase their replicas in favour of this one, so this host can no longer rely on theirs.
+  if (keeping === KEPT) forgetVerifications(step.node, entry);
   for (const { source, revision } of waiting) {
     const isVerified = keeping === KEPT && knowsChunks(pods.peerHosts, source.to) ? true : null;
     answerOffer(step, { source, pod, revision }, keeping, isVerified);

@@ -29,6 +29,10 @@ export const MEMBERSHIP = {
     `pod replicas (${count}): a pod host of release 0.3.0 or earlier cannot verify its replicas, so upgrade it first`,
   'damaged-pods': (count: number) =>
     `pod replicas (${count}): they are damaged here and no other host has them, so restore a backup or have their owners overwrite or delete them`,
+  'pods-await-host': (count: number) =>
+    `pod replicas (${count}): a pod host that must verify its own replica first is unreachable or in quarantine, so bring it back, add another or have the operators remove it`,
+  'pods-await-room': (count: number) =>
+    `pod replicas (${count}): a pod host that must store them first does not accept them, so check its free space or add another`,
   'unmoved-pod-rules': 'pod policies, consents and deletions: they need another running pod host',
   'unmoved-usage': 'usage records, from which bills are computed: they need another running gateway',
   'unmoved-ledger': 'ledger entries: they need another running member',

@@ -86,6 +86,7 @@ export const PODS = {
   'pod-limit': 'the pod host has reached its pod limit',
   'result-key-required':
     "the pod is encrypted, and the agent's plan has no resultKey to encrypt its results with",
+  'one-replica-left': (cause: string) => `${cause}; only one replica remains`,
   'handover-failed': 'its host is leaving the cluster, and no other host has accepted it',
   'replica-policy-declined': 'its policy is not valid here, or the host is full',
   'replica-plaintext': 'the replica is plaintext but must be encrypted',

@@ -133,11 +133,13 @@ describe('majorities after unusual histories', () => {
 
   it('survive a departure while the host that missed the first key is still down', () => {
     const cluster = new HostCluster().foundWith([first, second, third], [third]);
+    // A replica would make the departure wait for the third host (R6.1-9).
+    cluster.ann.delete();
     cluster.wait(40);
     expect(cluster.leave(second)).to.equal(true);
     cluster.restart(third);
     cluster.wait(40);
-    expect(accessAt(cluster, third)).to.deep.equal(GRANTED);
+    expect([cluster.isLeased(third), cluster.acceptsKey(third)]).to.deep.equal([true, true]);
   });
 
   it('stop counting a host that has given up its roles', () => {
