@@ -36,6 +36,7 @@ import type { Storm } from './fault-schedule.ts';
 import { drawLongJobs, drawFewSlots } from './pods/long-operations.ts';
 import { drawJointDeparture } from './membership/joint-departures.ts';
 import { randomStream } from './base/random-streams.ts';
+import { drawBlockedHandover } from './pods/blocked-handovers.ts';
 import { drawHostChanges } from './pods/host-changes.ts';
 import { drawLostRecords } from './pods/lost-records.ts';
 import { drawSanctions } from './pods/sanctions.ts';
@@ -69,6 +70,7 @@ export function addPodEpisodes(
   schedule.add({ faults: drawHostFailures(scenario, window, seed) });
   const sanctions = drawSanctions(scenario, window, seed);
   if (schedule.add({ orders: sanctions.orders })) schedule.add({ faults: sanctions.faults });
+  schedule.add(drawBlockedHandover(scenario, window, seed));
   return Object.assign({}, ...kept.map(({ parameters }) => parameters)) as Partial<Parameters>;
 }
 

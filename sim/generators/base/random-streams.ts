@@ -28,6 +28,7 @@ export const STREAM_KEYS = {
   podAbsences: 631,
   hostRemovals: 632,
   sanctions: 633,
+  blockedHandovers: 636,
   deciding: 602,
   closeVotes: 641,
   abstentions: 642,

@@ -12,7 +12,14 @@ import { CLOCKS_APART_US, SECOND_US } from '../support/node-conditions.ts';
 import { sampleAttestations } from './attestations.ts';
 import { hasLostData, hasLostSyncedWrites, hadAdversary, lastFaultUs } from './history.ts';
 import { REPAIR_US, type Limit, type Keepers, DATA_LIMITS, toleratedLosses, keepersOf } from './limits.ts';
-import { isHandingOver, findLoneReplica, mayLackMajority, mayStore } from './pod-hosts.ts';
+import {
+  isHandingOver,
+  findLoneReplica,
+  findShortHandover,
+  mayLackMajority,
+  mayStore,
+  type ShortHandover,
+} from './pod-hosts.ts';
 import { sampleHealth } from './settled.ts';
 import { exceedsValidatorLimit } from './validators.ts';
 
@@ -51,6 +58,7 @@ export class FaultModel {
   private groups: readonly Group[] | null = null;
   /** When each pod host was last leaving or demoted. It has handed over its replicas, even if it returns. */
   private readonly leftUs = new Map<Machine, number>();
+  private readonly shortHandovers = new Map<Machine, ShortHandover>();
 
   constructor(world: World) {
     this.world = world;
@@ -90,14 +98,22 @@ export class FaultModel {
     const { world } = this;
     sampleHealth(world);
     sampleAttestations(world);
-    if (world.scenario.pods !== undefined)
-      for (const machine of world.machines)
-        if (isHandingOver(world, machine)) this.leftUs.set(machine, world.nowUs);
+    if (world.scenario.pods !== undefined) this.sampleHandovers();
     this.judge();
     for (const group of this.groups ?? []) {
       if (isRepairBlocked(world, group)) group.blockedUs = world.nowUs;
       const { repairUs = REPAIR_US } = DATA_LIMITS[group.kind];
       if (world.nowUs - group.blockedUs >= repairUs) group.repairedUs = world.nowUs;
+    }
+  }
+
+  private sampleHandovers(): void {
+    const { world } = this;
+    for (const host of world.machines) {
+      if (!isHandingOver(world, host)) continue;
+      this.leftUs.set(host, world.nowUs);
+      const cause = findShortHandover(world, host);
+      if (cause !== null) this.shortHandovers.set(host, { cause, atUs: world.nowUs });
     }
   }
 
@@ -140,8 +156,9 @@ export class FaultModel {
       if (lost.length > 1) return `${names} lost data before the first loss could be repaired`;
       return full.length === 1 ? `the only ${limit.noun}, ${names}, lost data` : `${names} lost data`;
     }
-    const lone =
-      kind === 'pods' ? findLoneReplica(world, machines, lost[0], this.leftUs, repairedUs - REPAIR_US) : null;
+    if (kind !== 'pods') return null;
+    this.sampleHandovers();
+    const lone = findLoneReplica(world, machines, lost[0], this.shortHandovers, repairedUs - REPAIR_US);
     return lone === null ? null : `${names} lost data after ${lone}`;
   }
 }

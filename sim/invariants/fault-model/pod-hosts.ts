@@ -1,13 +1,15 @@
 /** The states in which pod hosts have fewer copies or votes than their number suggests. */
-import type { OwnedPolicy } from '../../people/pods/owned-pod.ts';
+import { savedCountersKey } from '../../../core/schema/pod-records.ts';
+import type { OwnedPod, OwnedPolicy } from '../../people/pods/owned-pod.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isCounted, isRetired } from '../support/host-sets.ts';
-import { isLeaving } from '../support/host-views.ts';
+import { isLeaving, knowsGone, viewOf } from '../support/host-views.ts';
 import { allows } from '../support/pod-policies.ts';
 import { ceilingKnownTo } from './written-rulings.ts';
 import { COMMUNITY } from '../support/constants.ts';
-import { SECOND_US } from '../support/node-conditions.ts';
+import { parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { affiliationOnDisk, isMemberOnDisk } from '../support/written-membership.ts';
 import { hadAdversary } from './history.ts';
 
 /** Returns true if a pod host is leaving, or knows that it has been demoted below the level that a replica needs. */
@@ -25,30 +27,91 @@ export function isHandingOver(world: World, machine: Machine): boolean {
   return hasJustLeft === true || isLeaving(machine) || ceilingKnownTo(world, machine, peer) < COMMUNITY;
 }
 
+/** Returns the policies that a host may be applying: the one on its disk, and all later ones. */
+export function policiesKnownTo({ platter }: Machine, { id, policies }: OwnedPod): OwnedPolicy[] {
+  return policies.slice((platter.records.get(`pod-law/${id}`)?.podLaw?.policy?.terms.version ?? 1) - 1);
+}
+
+/** Returns true if a pod should have two replicas, and two other hosts remain eligible for it. They may be down or full. */
+export function hasTwoHeirs(world: World, host: Machine, pod: OwnedPod): boolean {
+  if (parameterRangesOf(world)[0].podCopies < 2) return false;
+  const policies = policiesKnownTo(host, pod);
+  const mayNeedKey = pod.policies.some(({ document }) => document.terms.policy.encryptionRequired);
+  const heirs = world.machines.filter(
+    (other) =>
+      isKnownToStay(world, host, other) &&
+      policies.every((policy) => allows(policy, other.spec.region)) &&
+      (other.spec.podStorage!.encryption || !mayNeedKey),
+  );
+  return heirs.length >= 2;
+}
+
+/** Returns true if `other` is an honest, trusted pod host that stays, and `host` has heard of it and nothing to the contrary. */
+function isKnownToStay(world: World, host: Machine, other: Machine): boolean {
+  const { spec, peer, cluster, adversary } = other;
+  if (other === host || cluster !== host.cluster || spec.podStorage === null || adversary !== null)
+    return false;
+  if (!isMemberOnDisk(world, other) || isHandingOver(world, other) || knowsGone(host, peer)) return false;
+  const { isKnown, reply } = viewOf(host, peer);
+  const disks = host.platter.records.get('pods')?.circle?.majority?.set?.disks ?? [];
+  if (!isKnown && !disks.some((one) => one.host === peer && isCounted(one))) return false;
+  const level = Math.min(
+    reply?.trust ?? spec.claimedTrust,
+    spec.attestedTrust,
+    ceilingKnownTo(world, host, peer),
+  );
+  return level >= COMMUNITY && reply?.isLeaving !== true;
+}
+
+/** Describes why a host's handover may leave a pod with one replica in the cluster, or returns null (R6.1-9). */
+export function findShortHandover(world: World, host: Machine): string | null {
+  const { podOwners } = world;
+  const { platter, spec, cluster } = host;
+  const hasLeft = affiliationOnDisk(host)?.hasLeft === true;
+  for (const pod of podOwners.pods) {
+    if (podOwners.clusterOf(pod.owner) !== cluster || pod.certifiedUs < Infinity) continue;
+    if (hasLeft && platter.records.has(`pod/${pod.id}`))
+      return `${spec.name} had left without handing over pod ${pod.name}`;
+    // An erased replica leaves its counters behind.
+    const wasHeld = platter.records.has(`pod/${pod.id}`) || platter.records.has(savedCountersKey(pod.id));
+    if (wasHeld && !hasTwoHeirs(world, host, pod))
+      return `${spec.name} had no second host to hand pod ${pod.name} to`;
+  }
+  return null;
+}
+
+/** A result of `findShortHandover`, and when it last applied. */
+export interface ShortHandover {
+  readonly cause: string;
+  readonly atUs: number;
+}
+
 /**
- * Describes why a write that was on two disks may have been only on `lost`, or returns null. A host that must give up a replica
- * erases it as soon as one other host has it. Events before `sinceUs` count only if too few hosts remain.
+ * Describes why a write that was on two disks may have been only on `lost`, or returns null. A host in a forbidden region
+ * erases its replica as soon as one other host has it. Events before `sinceUs` count only if too few hosts remain.
  */
 export function findLoneReplica(
   world: World,
   hosts: readonly Machine[],
   lost: Machine,
-  leftUs: ReadonlyMap<Machine, number>,
+  handovers: ReadonlyMap<Machine, ShortHandover>,
   sinceUs: number,
 ): string | null {
   for (const host of hosts.filter((one) => one !== lost)) {
     if (hadAdversary(world, (one) => one === host, ['document-forger', 'region-lying-host']))
       return `${host.spec.name} had become Byzantine`;
-    if ((leftUs.get(host) ?? -Infinity) >= sinceUs || isHandingOver(world, host))
-      return `${host.spec.name} had handed over its replicas`;
+    const handover = handovers.get(host);
+    if (handover !== undefined && handover.atUs >= sinceUs) return handover.cause;
   }
   const { podOwners } = world;
   const moved = podOwners.pods.find(({ owner, policies }) => {
     if (podOwners.clusterOf(owner) !== hosts[0].cluster) return false;
     return policies.slice(1).some((policy, i) => {
       const staying = hosts.filter((host) => mayStore(host, policy));
-      const excludes = hosts.some((host) => mayStore(host, policies[i]) && !staying.includes(host));
-      return excludes && staying.includes(lost) && (staying.length < 2 || policy.inForceUs >= sinceUs);
+      const excluded = hosts.filter((host) => mayStore(host, policies[i]) && !staying.includes(host));
+      if (excluded.length === 0 || !staying.includes(lost)) return false;
+      if (staying.filter((host) => !isHandingOver(world, host)).length < 2) return true;
+      return policy.inForceUs >= sinceUs && excluded.some(({ spec }) => !allows(policy, spec.region));
     });
   });
   return moved === undefined ? null : `a new policy had moved pod ${moved.name} off another host`;

@@ -60,6 +60,19 @@ describe('the fault model', () => {
     expect(warnings!.join()).to.include('writes-survive');
   });
 
+  it('includes one lost disk after a handover, unless no second host was eligible', () => {
+    const afterLeaving = (...nodes: string[]) =>
+      simulate(
+        podScenario(
+          { untilUs: 20 * S },
+          { faults: [wipe(35, 2)], orders: [{ kind: 'leave', atUs: 25 * S, nodes }] },
+        ),
+      ).summary();
+    const { verdict, beyondModel } = afterLeaving(HOSTS[0]);
+    expect([verdict, beyondModel]).to.deep.equal(['pass', undefined]);
+    expect(afterLeaving(HOSTS[0], HOSTS[1]).warnings!.join()).to.include('had no second host');
+  });
+
   it('does not count the time in which a fault blocks repair', () => {
     const pause: ResolvedFault = { kind: 'pause', atUs: 22 * S, untilUs: 90 * S, nodes: [HOSTS[0]] };
     expect(exceededBy([wipe(20, 0), pause, wipe(100, 1)], 110)).to.deep.equal(['pods']);

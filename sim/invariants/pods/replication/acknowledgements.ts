@@ -296,9 +296,10 @@ export class PodAcknowledgementsCheck extends Guarantee {
         world,
         `${nameOf(pod)}: ${name} reports a write as safe with fewer than two durable replicas`,
       );
-    const able = isFragile
-      ? findEligibleHosts(world, machine, pod, others).find((host) => !wasDemoted(world, host))
-      : undefined;
+    const able =
+      isFragile && parameterRangesOf(world)[0].podCopies > 1
+        ? findEligibleHosts(world, machine, pod, others).find((host) => !wasDemoted(world, host))
+        : undefined;
     if (able !== undefined)
       this.violate(
         world,

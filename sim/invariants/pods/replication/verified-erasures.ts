@@ -3,9 +3,10 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hasUnnoticedLoss } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
+import { hasTwoHeirs, policiesKnownTo } from '../../fault-model/pod-hosts.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
-import { nameOf } from '../../support/pod-policies.ts';
+import { allows, nameOf } from '../../support/pod-policies.ts';
 import { copyOn, isSeenBy, podHostsOf } from '../support/record-order.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { partsOf, storesIntact } from '../support/stored-data.ts';
@@ -16,7 +17,7 @@ export class VerifiedErasuresCheck extends Guarantee {
   readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
-    'unless a pod is deleted or expired, a host erases an intact chunk or key only if another host has it and the replica’s record intact, or has just read them';
+    'unless a pod is deleted or expired, a host erases an intact chunk or key only if another host has it and the replica’s record intact, or has just read them; outside a forbidden region, two hosts must have it if two are eligible';
   readonly watches = { sent: [STORE, DESTROY_KEYS, VERIFY, VERIFY_KEYS, VERIFY_RECORDS] } as const;
   /** When each host last read each chunk or key intact. Damage may strike between that read and the erasure. */
   private readonly readUs = new Map<string, number>();
@@ -56,15 +57,18 @@ export class VerifiedErasuresCheck extends Guarantee {
     this.checked++;
     const later = others.flatMap((other) => copyOn(other, id)?.versions ?? []);
     const needed = copy.versions.filter(({ dot }) => !later.some(({ context }) => isSeenBy(context, dot)));
-    const isSafe = (part: string | number): boolean =>
-      others.some((other) => storesIntact(other, part) || wasRead(other, part));
-    const last = partsOf(needed).find(
-      (part) => typeof part === sort && storesIntact(host, part) && !isSafe(part),
-    );
-    if (last !== undefined)
-      this.violate(
-        world,
-        `${nameOf(pod)}: ${host.spec.name} erases the last intact copy of ${sort === 'number' ? 'a key' : last}`,
-      );
+    const isAllowed = policiesKnownTo(host, pod).every((policy) => allows(policy, host.spec.region));
+    const least = isAllowed && hasTwoHeirs(world, host, pod) ? 2 : 1;
+    for (const part of partsOf(needed)) {
+      if (typeof part !== sort || !storesIntact(host, part)) continue;
+      const copies = others.filter((other) => storesIntact(other, part) || wasRead(other, part)).length;
+      if (copies >= least) continue;
+      const what = sort === 'number' ? 'a key' : part;
+      const fault =
+        copies === 0
+          ? `erases the last intact copy of ${what}`
+          : `leaves one copy of ${what}, although two hosts are eligible`;
+      return this.violate(world, `${nameOf(pod)}: ${host.spec.name} ${fault}`);
+    }
   }
 }

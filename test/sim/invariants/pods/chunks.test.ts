@@ -90,13 +90,21 @@ describe('invariants of chunked pods', () => {
       return violationsOf(invariant);
     };
     const chunk = version.chunks![1];
-    world.machines[HOST + 1].platter.damaged.add(chunk.hash);
-    expect(erase()).to.equal('');
-    invariant.onSent(world, say(VERIFY, HOST + 2, DISK, { pod: pod.id, chunk }));
-    world.machines[HOST + 2].platter.damaged.add(chunk.hash);
+    for (const other of [HOST + 1, HOST + 2]) {
+      invariant.onSent(world, say(VERIFY, other, DISK, { pod: pod.id, chunk }));
+      world.machines[other].platter.damaged.add(chunk.hash);
+    }
     expect(erase()).to.equal('');
     world.nowUs += 60 * SECOND_US;
     expect(erase()).to.match(/host-1 erases the last intact copy/);
+  });
+
+  it('erasures-verified detects a handover that leaves one intact copy beside two eligible hosts', () => {
+    const { world, lineage, pod, version, say } = setUp();
+    const invariant = new VerifiedErasuresCheck(lineage);
+    world.machines[HOST + 1].platter.damaged.add(version.chunks![1].hash);
+    invariant.onSent(world, say(STORE, HOST, DISK, { writes: [{ key: `pod/${pod.id}`, record: null }] }));
+    expect(violationsOf(invariant)).to.match(/host-1 leaves one copy/);
   });
 
   it('erasures-verified detects an erasure while the other records are corrupt, unless one was just read back', () => {
