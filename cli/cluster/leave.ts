@@ -3,6 +3,7 @@ import { explain, type Reason } from '../../core/wording/reason.ts';
 import type { Departure } from '../../live/cluster/departure.ts';
 import { LEAVE_MS } from '../../live/cluster/live-board.ts';
 import { callAdmin } from '../../live/folder/admin-socket.ts';
+import { describeSingleReplicas } from '../../live/host/handover-checks.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 
 const PROGRESS_MS = 15_000;
@@ -27,7 +28,7 @@ export async function leave(
 
 /** A node of release 0.2.0 reports only its pods. */
 function report(folder: string, departure: Partial<Departure>): number {
-  const { outcome, isListedBridge, stayingCount = 0 } = departure;
+  const { outcome, isListedBridge, stayingCount = 0, singleCount = 0 } = departure;
   const { remaining = stayingCount === 0 ? [] : [counted(stayingCount, 'pod')] } = departure;
   if (outcome === 'stayed') {
     printList('The node has not left, because no other node has taken over:', remaining);
@@ -39,6 +40,10 @@ function report(folder: string, departure: Partial<Departure>): number {
   else printLine('The node has left its cluster, and will not rejoin after a restart. You can stop it.');
   if (isListedBridge === true)
     printLine('The operators must now update the list of bridges with: watershed cluster sign');
+  if (singleCount > 0) {
+    const { message, remedy } = describeSingleReplicas(singleCount);
+    printError(`warning: ${message} ${remedy}`);
+  }
   if (remaining.length === 0) return 0;
   printList(`warning: keep ${folder}, because no other node has taken over:`, remaining);
   printError('To hand this over later, bring the node back with `watershed node join`.');

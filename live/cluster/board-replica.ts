@@ -13,6 +13,7 @@ import { readDocuments, writeDocuments } from '../folder/documents.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { ApplicantBoots } from './applicant-boots.ts';
+import { describeHandovers } from '../node/pod-handovers.ts';
 import { handOver, type Departure } from './departure.ts';
 import type { Issued } from './invitations.ts';
 import { PartnerExchange } from './partner-exchange.ts';
@@ -148,6 +149,7 @@ export class BoardReplica {
     // After this return, the next tick cancels the handover.
     if (!isForced && remaining.some((one) => excused === undefined || codeOf(one) !== excused))
       return { outcome: 'stayed', remaining, staying: [], stayingCount: 0, isListedBridge: false };
+    const handovers = describeHandovers(live.driver.node, live.names, live.driver.readClocks());
     // The new card ends the renewal of the admission, and lets the other pod hosts stop counting this one.
     this.hasLeft = true;
     this.updateCard();
@@ -161,6 +163,7 @@ export class BoardReplica {
       ...left,
       outcome,
       remaining: [...(left.remaining ?? []), ...unshared],
+      singleCount: outcome === 'left' ? (handovers?.single ?? 0) : 0,
       isListedBridge: isListed,
     };
   }

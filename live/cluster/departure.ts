@@ -25,6 +25,8 @@ export interface Departure {
   /** The first of the pods that remain, and their number. */
   readonly staying: readonly string[];
   readonly stayingCount: number;
+  /** The number of pods that the handover has left with one replica (R6.1-9). */
+  readonly singleCount?: number;
   /** True if peered clusters still list this node as a bridge. */
   readonly isListedBridge: boolean;
 }

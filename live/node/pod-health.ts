@@ -8,6 +8,7 @@ import { isMajority } from '../../core/pods/metadata/majority.ts';
 import { isRemovedHost } from '../../core/pods/metadata/removals.ts';
 import { MAX_INVENTORY_PAGE } from '../../core/schema/pod-chunks.ts';
 import { countReplicasNow, isResponsive, type ReplicaCounts } from './pod-counts.ts';
+import { describeHandovers, type PodHandovers } from './pod-handovers.ts';
 
 export interface PodHealth extends ReplicaCounts {
   /** The share of the pods that the current or last scrubbing pass has verified, or null if scrubbing is off. */
@@ -17,6 +18,8 @@ export interface PodHealth extends ReplicaCounts {
   readonly isQuarantined: boolean;
   /** The unreachable hosts, if the others would have no majority without this one. */
   readonly awaited: readonly string[];
+  /** Releases up to 0.5.0 do not report this. */
+  readonly handovers?: PodHandovers;
 }
 
 export function podHealthOf(node: Node, names: ReadonlyMap<string, string>, now: Now): PodHealth | null {
@@ -35,6 +38,7 @@ export function podHealthOf(node: Node, names: ReadonlyMap<string, string>, now:
   const isEarly = now.monoUs < pods.readyUs + 2 * node.config.parameters.podRepairAfterUs;
   return {
     ...counts,
+    handovers: describeHandovers(node, names, now)!,
     scrubbed: scrubbedShareOf(node, pods),
     isComparing:
       !pods.areKeysListed ||
