@@ -1,5 +1,5 @@
 /** The operator's model commands: check, pull, update and remove. Each is answered when it completes. */
-import type { Now } from '../kernel/time.ts';
+import { runningUs, type Now } from '../kernel/time.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { liveMembersOf } from '../membership/members.ts';
 import type { Envelope } from '../kernel/envelope.ts';
@@ -181,7 +181,7 @@ function remove(step: Step, host: ModelHost, envelope: Envelope, model: string):
     refuse(step, envelope, OVERLOADED, because('removal-in-progress'));
     return;
   }
-  if ((host.kept.get(id) ?? 0) > now.monoUs) {
+  if ((host.kept.get(id) ?? 0) > runningUs(now)) {
     refuse(step, envelope, OVERLOADED, because('copy-relied-on'));
     return;
   }

@@ -188,7 +188,7 @@ export const modelHostShape = record({
   removal: optional(removalShape),
   /** Operator commands that are answered on completion. */
   waiting: list(waitingShape, MAX_WAITING),
-  /** Copies that this node has promised to keep while another node removes its own, with the expiry of each promise. */
+  /** Copies that this node has promised to keep while another node removes its own, until a running time (`runningUs`). */
   kept: table(versionId, integer),
   /** The verdict that is being signed, with the sequence number of the SIGN. */
   signing: optional(record({ n: integer, terms: verdictTermsShape })),

@@ -1,5 +1,5 @@
 import { sign } from '../base/device-calls.ts';
-import { NEVER_US, type Now } from '../kernel/time.ts';
+import { runningUs, NEVER_US, type Now } from '../kernel/time.ts';
 import type { Node, Step } from './node.ts';
 import type { Channel } from '../schema/model-documents.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
@@ -87,7 +87,7 @@ export function onRolloutAlarm(step: Step, host: ModelHost): void {
   host.nextLookUs = isIdle ? NEVER_US : now.monoUs + ROLLOUT_CHECK_US;
   sweepLoads(step, host);
   assertNoUnusedLoads(node, host);
-  for (const [id, untilUs] of [...host.kept]) if (now.monoUs >= untilUs) host.kept.delete(id);
+  for (const [id, untilUs] of [...host.kept]) if (runningUs(now) >= untilUs) host.kept.delete(id);
 }
 
 /** Advances the rollout of one model. Returns the versions to fetch, in order of preference. */

@@ -1,4 +1,4 @@
-import type { Now } from '../kernel/time.ts';
+import { runningUs, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import {
   CHUNK,
@@ -26,7 +26,7 @@ export function onFindHolders(step: Step, host: ModelHost, envelope: Envelope<ty
   const has = maySeed(node, host, now, envelope.from, id);
   // Promise nothing while removing this copy. Otherwise two nodes could each rely on the other's copy and remove both.
   const keeps = isToKeep && has && host.removal?.id !== id;
-  if (keeps) host.kept.set(id, now.monoUs + node.config.parameters.keepCopyUs);
+  if (keeps) host.kept.set(id, runningUs(now) + node.config.parameters.keepCopyUs);
   const { region } = node.config.manifest;
   const body: Holder = { id, region, isWhole: has, keeps, busy: host.handed };
   reply(step, envelope, HOLDER, body);

@@ -1,7 +1,4 @@
-import type { Now } from '../../core/kernel/time.ts';
-
-/** If the wall clock gains more than this on the monotonic clock between readings, the machine was suspended. */
-const MOST_APART_MS = 50;
+import { CLOCK_JITTER_US, type Now } from '../../core/kernel/time.ts';
 
 /**
  * The monotonic and wall clocks of one boot. The system's monotonic clock stops during suspend while leases keep
@@ -9,18 +6,20 @@ const MOST_APART_MS = 50;
  * leases expire early.
  */
 export class Clocks {
-  private startedMs = performance.now();
+  private readonly startedMs = performance.now();
   private steadyMs = this.startedMs;
   private wallMs = Date.now();
+  private jumpedUs = 0;
 
   read(now: Now): void {
     const steadyMs = performance.now();
     const wallMs = Date.now();
-    const sleptMs = wallMs - this.wallMs - (steadyMs - this.steadyMs);
-    if (sleptMs > MOST_APART_MS) this.startedMs -= sleptMs;
+    const gainedUs = Math.round((wallMs - this.wallMs - (steadyMs - this.steadyMs)) * 1_000);
+    if (gainedUs > CLOCK_JITTER_US) this.jumpedUs += gainedUs;
     this.steadyMs = steadyMs;
     this.wallMs = wallMs;
-    now.monoUs = Math.floor((steadyMs - this.startedMs) * 1_000);
+    now.monoUs = Math.floor((steadyMs - this.startedMs) * 1_000) + this.jumpedUs;
+    now.jumpedUs = this.jumpedUs;
     now.wallUs = wallMs * 1_000;
   }
 }

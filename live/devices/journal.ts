@@ -49,6 +49,8 @@ export interface JournalEntry {
   readonly cause: JournalStep['cause'];
   readonly monoUs: number;
   readonly wallUs: number;
+  /** Absent until the wall clock has jumped forward. */
+  readonly jumpedUs?: number;
   readonly input: string | null;
   /** Absent if the step read nothing. */
   readonly reads?: readonly string[];
@@ -98,13 +100,15 @@ export class JournalWriter {
   }
 
   /** Buffers a step for at most 200 ms. The file is not synced, so a power failure can lose the last few seconds. */
-  append({ cause, now: { monoUs, wallUs }, input, reads = [], outputs, broken }: JournalStep): void {
+  append({ cause, now, input, reads = [], outputs, broken }: JournalStep): void {
     if (!this.isOpen) return;
+    const { monoUs, wallUs, jumpedUs = 0 } = now;
     const entry: JournalEntry = {
       entry: ++this.entries,
       cause,
       monoUs,
       wallUs,
+      ...(jumpedUs > 0 && { jumpedUs }),
       input: input === null ? null : toBase64(input),
       ...(reads.length > 0 && { reads: reads.map(toBase64) }),
       outputs: outputs.map(toBase64),

@@ -207,12 +207,13 @@ class Replay {
 
   /** Runs a step and collects its outputs. Returns the error that it threw, or null. */
   private act(
-    { cause, monoUs, wallUs }: JournalEntry,
+    { cause, monoUs, wallUs, jumpedUs = 0 }: JournalEntry,
     envelope: Envelope,
     sent: Uint8Array[],
   ): string | null {
     this.now.monoUs = monoUs;
     this.now.wallUs = wallUs;
+    this.now.jumpedUs = jumpedUs;
     try {
       if (cause === 'boot') boot(this.node, this.now, this.header.boot, this.out);
       else if (cause === 'wake') wake(this.node, this.now, this.out);

@@ -1,4 +1,4 @@
-import { setDrift } from '../base/clocks.ts';
+import { setDrift, shiftWallClock } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { World } from '../world/world.ts';
@@ -14,22 +14,28 @@ export const CLOCK_HANDLER: FaultHandler<ClockFault> = {
     const { offsetUs, stepUs } = armed.fault;
     for (const machine of attachFault(world, armed)) {
       armed.affected++;
-      machine.clock.wallOffsetUs += offsetUs + stepUs;
+      shift(world, machine, offsetUs + stepUs);
       drift(world, machine);
     }
   },
   end(world, armed) {
     for (const machine of detachFault(world, armed)) {
-      machine.clock.wallOffsetUs -= armed.fault.offsetUs;
+      shift(world, machine, -armed.fault.offsetUs);
       drift(world, machine);
     }
   },
 };
 
+function shift({ faults, nowUs }: World, machine: Machine, byUs: number): void {
+  const { jumpedUs } = machine;
+  shiftWallClock(machine.clock, byUs);
+  if (machine.jumpedUs > jumpedUs) faults.clockJumps.push({ machine, atUs: nowUs, byUs });
+}
+
 function drift(world: World, machine: Machine): void {
   let driftPpm = 0;
   for (const { fault } of activeFaults(machine, 'clock')) driftPpm += fault.driftPpm;
   setDrift(machine.clock, world.nowUs, driftPpm);
-  // The new drift may make the node's alarm due earlier.
+  // A jump or the new drift may make the node's alarm due earlier.
   world.stepper.setAlarm(machine);
 }

@@ -6,6 +6,7 @@ import type { ResolvedFault, ResolvedFlap } from '../scenario/faults/resolved-fa
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from '../world/world.ts';
+import type { Machine } from '../world/machine.ts';
 
 /** The handlers for all fault kinds. A new kind needs an entry in one of these tables and in the scenario language. */
 const HANDLERS: FaultHandlers<ResolvedFault> = { ...LINK_HANDLERS, ...NODE_HANDLERS };
@@ -28,6 +29,8 @@ export class Faults {
   readonly disruptions: ArmedFault[];
   /** The salvaged machines, with the time in the world and by their own clocks. */
   readonly salvages: { readonly machine: number; readonly atUs: number; readonly wallUs: number }[] = [];
+  /** The forward jumps of wall clocks that monotonic clocks have followed. */
+  readonly clockJumps: { readonly machine: Machine; readonly atUs: number; readonly byUs: number }[] = [];
   private readonly world: World;
   /** For each event type, maps each fault that it triggers to the number of occurrences left before the fault starts. */
   private readonly waiting = new Map<string, Map<ArmedFault, number>>();

@@ -74,6 +74,7 @@ class RareState {
   driftPpm = 0;
   anchorMonoUs = 0;
   wallOffsetUs = 0;
+  jumpedUs = 0;
   diskLosses = 0;
   diskLostUs = -1;
   lossKinds = NO_LOSSES;
@@ -222,6 +223,14 @@ export class Machine implements Clock {
 
   set wallOffsetUs(us: number) {
     if (us !== this.wallOffsetUs) this.oddities.wallOffsetUs = us;
+  }
+
+  get jumpedUs(): number {
+    return this.odd === null ? 0 : this.odd.jumpedUs;
+  }
+
+  set jumpedUs(us: number) {
+    if (us !== this.jumpedUs) this.oddities.jumpedUs = us;
   }
 
   /** The adversary that intercepts this node's traffic, if any. */

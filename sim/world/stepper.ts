@@ -39,7 +39,7 @@ const WAKE_COST_US = 10;
 /** Runs node steps. A step takes simulated time, and envelopes that arrive meanwhile wait in the inbox. */
 export class Stepper {
   private readonly world: World;
-  private readonly now: Now = { monoUs: 0, wallUs: 0 };
+  private readonly now: Now = { monoUs: 0, wallUs: 0, jumpedUs: 0 };
   private readonly out = new Outbox();
   private readonly chain = new Digest();
   private readonly sizes = new BodySizes();
@@ -291,7 +291,7 @@ export class Stepper {
   }
 
   clockOf(machine: Machine): Now {
-    const now: Now = { monoUs: 0, wallUs: 0 };
+    const now: Now = { monoUs: 0, wallUs: 0, jumpedUs: 0 };
     readClock(machine.clock, this.world.nowUs, now);
     return now;
   }
@@ -317,6 +317,7 @@ export class Stepper {
     if (machine.isOdd) readClock(machine.clock, this.world.nowUs, this.now);
     else {
       this.now.monoUs = this.world.nowUs - machine.anchorUs;
+      this.now.jumpedUs = 0;
       this.now.wallUs = WALL_EPOCH_US + this.world.nowUs;
     }
   }

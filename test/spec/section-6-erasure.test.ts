@@ -63,6 +63,26 @@ describe('erasure by operators', () => {
     expect(rig.erase(order)).to.equal('notice-running');
   });
 
+  it('R6.2-5: a jump that the monotonic clock follows counts only once it is confirmed', () => {
+    const { rig, order } = setUp();
+    for (const [i, host] of HOSTS.entries()) rig.jumpsUs.set(host, (40 + i) * DAY_US);
+    rig.pass(0);
+    expect(rig.erase(order)).to.equal('notice-running');
+    for (const host of HOSTS) rig.tell(host, POD_OVERRIDE, { release: true, confirmClock: true });
+    rig.pass(0);
+    expect(rig.erase(order)).to.equal('certified');
+  });
+
+  it('R6.2-5: jumps that are too short to need confirmation do not add up to a notice period', () => {
+    const { rig, order } = setUp();
+    rig.pass(29.75);
+    for (let hours = 1; hours <= 12; hours++) {
+      for (const host of HOSTS) rig.jumpsUs.set(host, (hours * DAY_US) / 24);
+      rig.pass(0);
+    }
+    expect(rig.erase(order)).to.equal('notice-running');
+  });
+
   it('R6.2-5: a host that missed the unblocking finds no majority, even with earlier votes', () => {
     const { rig, ground, order } = setUp();
     rig.pass(30);

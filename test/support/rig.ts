@@ -399,7 +399,7 @@ export class Rig {
   private nextAlarm(): { station: RigNode; atUs: number } | null {
     let next: { station: RigNode; atUs: number } | null = null;
     for (const station of this.stations.values()) {
-      const atUs = station.bootedAtUs + station.node.wakeAtUs;
+      const atUs = this.nowUs + (station.node.wakeAtUs - this.nowOf(station).monoUs);
       if (station.isUp && (next === null || atUs < next.atUs)) next = { station, atUs };
     }
     return next;

@@ -1,6 +1,6 @@
 import type { Step } from '../../feature/feature.ts';
 import { integer, peer, record, table, text, type Of } from '../../kernel/shape.ts';
-import { NEVER_US } from '../../kernel/time.ts';
+import { NEVER_US, runningUs } from '../../kernel/time.ts';
 import { reasonShape } from '../../wording/reason-shape.ts';
 import { documentId } from '../ledger/documents.ts';
 
@@ -27,8 +27,9 @@ export type Poll = Of<typeof pollShape>;
 export const erasureShape = record({
   /** By the notice's hash. */
   timers: table(documentId, timerShape),
-  /** The monotonic times of the timers' last and next update. */
+  /** The running time at the timers' last update. */
   countedUs: integer,
+  /** The monotonic time of their next update. */
   nextUs: integer,
   /** By the order's hash and the pod's number. */
   polls: table(text(256), pollShape),
@@ -39,7 +40,7 @@ export type ErasureStep = Step<Erasure>;
 export function erasureOf(step: ErasureStep): Erasure {
   return (step.state ??= {
     timers: new Map(),
-    countedUs: step.now.monoUs,
+    countedUs: runningUs(step.now),
     nextUs: NEVER_US,
     polls: new Map(),
   });

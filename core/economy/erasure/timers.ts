@@ -1,11 +1,12 @@
 /**
  * Each pod host times a notice itself, from the moment at which it has stored it (R6.2-5).
  *
- * Running time is counted on the monotonic clock, which nobody can set. A long gap in the wall clock, such as downtime,
- * counts only once it is confirmed (pods/metadata/absence.ts). A gap that is too short to need confirmation never counts.
+ * Running time always counts, because setting the clock does not change it. A long gap in the wall clock (downtime, a
+ * suspend or a jump) counts only once it is confirmed (pods/metadata/absence.ts). A gap that is too short to need
+ * confirmation never counts.
  */
 import type { Node } from '../../feature/node.ts';
-import { HOUR_US, NEVER_US, type Now } from '../../kernel/time.ts';
+import { HOUR_US, NEVER_US, runningUs, type Now } from '../../kernel/time.ts';
 import { confirmedTime, watchClock } from '../../pods/metadata/absence.ts';
 import { recordsOf } from '../ledger/accounts.ts';
 import type { Measure } from '../ledger/measures.ts';
@@ -21,7 +22,7 @@ function periodOf({ given }: Node): number {
 }
 
 function advance(node: Node, now: Now, { countedUs }: Erasure, timer: Timer): Timer {
-  const runUs = now.monoUs - countedUs;
+  const runUs = runningUs(now) - countedUs;
   const gapUs = Math.max(0, confirmedTime(node.pods!, now).wallUs - timer.countedWallUs - runUs);
   return {
     elapsedUs: timer.elapsedUs + runUs + (gapUs > LONG_GAP_US ? gapUs : 0),
@@ -60,7 +61,7 @@ export function updateTimers(step: ErasureStep): void {
     step.keep(name, timer);
     state.nextUs = now.monoUs + Math.min(HOUR_US, Math.ceil(periodOf(node) / 4));
   }
-  state.countedUs = now.monoUs;
+  state.countedUs = runningUs(now);
 }
 
 /** A host that was restored may have lost the document that voided a notice, so it starts its timers again. */

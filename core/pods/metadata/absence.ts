@@ -117,7 +117,7 @@ export function hasUnconfirmedClock({ unconfirmedUs }: PodHost): boolean {
 
 /** Returns the current time minus unconfirmed clock jumps. Every decision to discard expired data must use it. */
 export function confirmedTime({ unconfirmedUs }: PodHost, now: Now): Now {
-  return unconfirmedUs === null ? now : { monoUs: now.monoUs, wallUs: now.wallUs - unconfirmedUs };
+  return unconfirmedUs === null ? now : { ...now, wallUs: now.wallUs - unconfirmedUs };
 }
 
 /** Carries out an operator's order to release the quarantine or to confirm the clock, and replies with what it changed. */

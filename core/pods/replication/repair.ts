@@ -1,4 +1,4 @@
-import type { Now } from '../../kernel/time.ts';
+import { runningUs, type Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import type { KEYS_DESTROYED } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
@@ -87,7 +87,7 @@ function shouldErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): bo
   if (entry.law.deletion !== null || hasLease(node, pods, now)) return true;
   const { podMoveUs } = node.config.parameters;
   return (
-    now.monoUs >= pods.readyUs + podMoveUs &&
+    runningUs(now) >= pods.readyUs + podMoveUs &&
     isDeletedOrExpired(entry, { ...now, wallUs: now.wallUs - podMoveUs })
   );
 }

@@ -11,6 +11,7 @@ import { DEAD, isAlive, isDraining, LEFT } from '../support/node-conditions.ts';
 import { deleteKeysBelow, InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { NOT_READY } from '../support/constants.ts';
 import { wasDemoted } from '../trust/attested-trust.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** Slack for timing checks. */
 const LATE_US = 1_100_000;
@@ -138,7 +139,8 @@ export class LookupCacheCheck extends InternalCheck {
     const { recallUs, maxRecalled } = node.config.parameters;
     const { searcher } = node.gateway!;
     const { model } = request.want;
-    const ageUs = world.nowUs - (this.memoryOf(searcher).toldUs.get(model) ?? -Infinity);
+    const cachedUs = this.memoryOf(searcher).toldUs.get(model) ?? -Infinity;
+    const ageUs = countedSinceUs(world, world.machines[envelope.from], cachedUs);
     const { answers } = searcher.recall;
     const isKept =
       answers.length < maxRecalled || answers.findLast((one) => one.model === model) === answers.at(-1);
@@ -223,7 +225,8 @@ export class LookupCacheCheck extends InternalCheck {
     const toldUs = memory.toldUs.get(search.want.model) ?? -Infinity;
     const isAffected = quietForUs(world, [machine]) < NEWS_US;
     const isHeard = (memory.answeredUs.get(index) ?? -Infinity) >= before.atUs;
-    if (!isSilent || isHeard || isAffected || nowUs - toldUs > recallUs / 2 || maxRecalled < MANY) return;
+    const isOld = countedSinceUs(world, machine, toldUs) > recallUs / 2;
+    if (!isSilent || isHeard || isAffected || isOld || maxRecalled < MANY) return;
     this.checked++;
     this.violate(
       world,

@@ -11,6 +11,7 @@ import { hasFixedTrust, surelyHasTrust, trustOf } from '../trust/attested-trust.
 import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** Maximum numbers of compute nodes and bridges in one lookup result. */
 const MOST_NODES = 32;
@@ -119,7 +120,7 @@ export class LookupResultsCheck extends InternalCheck {
     this.checked++;
     const row = membership?.table.find(ownPeerOf(world, machine, peer)) ?? 0;
     const isThere = membership === null || (row >= 0 && membership.table.isLiveAt(row));
-    const silentUs = world.nowUs - heard.beatUs;
+    const silentUs = countedSinceUs(world, machine, heard.beatUs);
     const { silentAfterUs } = config.parameters;
     if (isThere && silentUs < silentAfterUs - 2 - (silentAfterUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(
@@ -133,7 +134,7 @@ export class LookupResultsCheck extends InternalCheck {
     if (machine.adversary !== null || machine.node.index === null) return;
     if (kind === kinds.FOUND && this.asked === null) return;
     this.checked++;
-    const listensUs = world.nowUs - (this.readyUs[from] ?? -Infinity);
+    const listensUs = countedSinceUs(world, machine, this.readyUs[from] ?? -Infinity);
     const { warmUs } = machine.node.config.parameters;
     if (listensUs < warmUs - 2 - (warmUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(world, `${machine.spec.name} answers a lookup after warming up for only ${listensUs} µs`);
@@ -173,7 +174,7 @@ export class LookupResultsCheck extends InternalCheck {
     for (const candidate of candidates) {
       const heard = log.of.get(candidate.peer);
       const isKnown = isAttested(world, log, candidate.peer);
-      const fault = heard === undefined ? null : faultOf(world, asked, candidate, heard, isKnown);
+      const fault = heard === undefined ? null : faultOf(world, machine, asked, candidate, heard, isKnown);
       if (fault !== null)
         this.violate(
           world,
@@ -195,7 +196,7 @@ export class LookupResultsCheck extends InternalCheck {
   private checkUnheard(world: World, machine: Machine, { model }: kinds.Find): void {
     const { directory } = machine.node.index!;
     const { warmUs, heartbeatUs } = machine.node.config.parameters;
-    if (world.nowUs > this.readyUs[machine.index] + warmUs + heartbeatUs / 2) return;
+    if (countedSinceUs(world, machine, this.readyUs[machine.index]) > warmUs + heartbeatUs / 2) return;
     const holders = world.machines.filter(
       ({ spec, cluster }) => cluster === machine.cluster && spec.installedModels.includes(model),
     );
@@ -257,13 +258,14 @@ function isAttested(world: World, { announced }: HeartbeatLog, peer: number): bo
 /** Describes what is wrong with a candidate, or returns null. */
 function faultOf(
   world: World,
+  indexNode: Machine,
   { model }: kinds.Find,
   told: kinds.Candidate,
   { load, beatUs, atUs }: Heard,
   isKnown: boolean,
 ): string | null {
   const { spec, adversary } = world.machines[told.peer];
-  const sinceBeatUs = world.nowUs - beatUs;
+  const sinceBeatUs = countedSinceUs(world, indexNode, beatUs);
   const slackUs = 2 + (sinceBeatUs * MAX_DRIFT_PPM) / 1_000_000;
   if (told.load !== load && JSON.stringify(told.load) !== JSON.stringify(load))
     return 'with a load that differs from its heartbeat';

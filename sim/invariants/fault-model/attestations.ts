@@ -45,7 +45,11 @@ function isLapsing(world: World, machine: Machine): boolean {
   const { attestations } = world.boards!.replicas[machine.index];
   const nextTickUs = world.stepper.clockOf(machine).wallUs + SECOND_US;
   const isUnattested = attestations.length === 0 && machine.spec.attestedTrust <= 1;
-  if (isUnattested || attestations.some(({ untilWallUs }) => untilWallUs > nextTickUs)) return false;
+  // A renewal that was dated by a fast clock is not valid yet.
+  const isAttested = attestations.some(
+    ({ fromWallUs, untilWallUs }) => fromWallUs <= WALL_EPOCH_US + world.nowUs && untilWallUs > nextTickUs,
+  );
+  if (isUnattested || isAttested) return false;
   return isSoonAfterFault(world);
 }
 

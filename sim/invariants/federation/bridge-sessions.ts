@@ -11,6 +11,7 @@ import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts'
 import { ConditionTimers, PerBoot } from '../support/per-boot.ts';
 import { findTableFault } from './session-table.ts';
 import { OVERLOADED } from '../support/constants.ts';
+import { timerUs } from '../fault-model/clock-jumps.ts';
 
 /** The lowest hop count and latest origin time that a bridge has received for one version of a cluster record. */
 interface Heard {
@@ -65,7 +66,7 @@ export class BridgeSessionsCheck extends InternalCheck {
     const heard = this.heard.of(world.machines[to]);
     for (const item of body.records) {
       const key = this.keyOf(item);
-      const spokenUs = world.nowUs - item.ageUs;
+      const spokenUs = timerUs(world, world.machines[to]) - item.ageUs;
       const before = heard.get(key);
       if (before === undefined)
         heard.set(key, { hops: item.hops, spokenUs, lastSpokenUs: spokenUs, isDoubtful });
@@ -155,9 +156,10 @@ export class BridgeSessionsCheck extends InternalCheck {
     else if (!isOwn && hops <= heard.hops)
       this.violate(world, `${told} with ${hops} hops but received it with ${heard.hops}`);
     else if (!isOwn) {
-      const leastUs = world.nowUs - heard.spokenUs;
+      const nowUs = timerUs(world, machine);
+      const leastUs = nowUs - heard.spokenUs;
       const slackUs = 2 + (leastUs * MAX_DRIFT_PPM) / 1_000_000;
-      if (ageUs < leastUs - slackUs || ageUs > world.nowUs - heard.lastSpokenUs + slackUs)
+      if (ageUs < leastUs - slackUs || ageUs > nowUs - heard.lastSpokenUs + slackUs)
         this.violate(world, `${told} with age ${ageUs} µs instead of ${leastUs} µs`);
     }
   }

@@ -12,6 +12,7 @@ import { isAdmissionValidAt, isHonest } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { SKEW_US } from '../support/constants.ts';
+import { timerUs } from '../fault-model/clock-jumps.ts';
 
 /** A ticket that a sponsor issued to an applicant during one boot. */
 interface Ticket {
@@ -122,7 +123,7 @@ export class AdmissionProtocolCheck extends InternalCheck {
         this.violate(world, `${machine.spec.name} waits for signatures that it already has`);
       if (sponsor !== from || to !== terms.subject || this.tickets.has(ticket)) return;
       const { ticketUs, admissionUs } = machine.node.config.parameters;
-      const untilUs = world.nowUs + ticketUs - 2 - (ticketUs * MAX_DRIFT_PPM) / 1_000_000;
+      const untilUs = timerUs(world, machine) + ticketUs - 2 - (ticketUs * MAX_DRIFT_PPM) / 1_000_000;
       if (terms.untilWallUs !== world.stepper.clockOf(machine).wallUs + admissionUs)
         this.violate(world, `${machine.spec.name} issues a ticket with the wrong admission period`);
       const term = this.termOf(world, machine);
@@ -147,7 +148,7 @@ export class AdmissionProtocolCheck extends InternalCheck {
     // A removed operator may not know of the removal yet.
     const term = world.settlements.termAt(machine, WALL_EPOCH_US + world.nowUs);
     const isOperator = term === null || term.operators.includes(world.identities.idOf(to));
-    if (isPresent && isOperator && world.nowUs < ticket.untilUs)
+    if (isPresent && isOperator && timerUs(world, machine) < ticket.untilUs)
       this.violate(
         world,
         `${machine.spec.name} has forgotten the ticket that it issued to ${world.machines[ticket.subject].spec.name}`,
@@ -224,8 +225,9 @@ function isKnownToMost(
 }
 
 /** Returns true if the sponsor must still know the ticket. */
-function isOpen({ machines, nowUs }: World, { sponsor, life, untilUs }: Ticket): boolean {
-  return machines[sponsor].lives === life && isHonest(machines[sponsor]) && nowUs < untilUs;
+function isOpen(world: World, { sponsor, life, untilUs }: Ticket): boolean {
+  const machine = world.machines[sponsor];
+  return machine.lives === life && isHonest(machine) && timerUs(world, machine) < untilUs;
 }
 
 function isSigned({ machines, scenario }: World, { sponsor, signers }: Ticket): boolean {

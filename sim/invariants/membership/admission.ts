@@ -171,10 +171,11 @@ export class MemberAdmissionCheck extends Guarantee {
     this.checked++;
     const [{ warmUs, forgetUs }] = parameterRangesOf(world);
     // A node that has lost its member list and hears nothing during warm-up assumes that it is alone.
-    const isLong = world.nowUs > machine.anchorUs + warmUs;
+    const { monoUs } = world.stepper.clockOf(machine);
+    const isLong = monoUs > warmUs;
     if (isLong && (hasLostData(machine) || hadFullDisk(world, machine))) return;
     // A seed may have met all members individually, and forgotten one after a long absence.
-    if (world.nowUs > machine.anchorUs + forgetUs) return;
+    if (monoUs > forgetUs) return;
     if (this.taught.get(machine.index) !== machine.lives)
       this.violate(
         world,

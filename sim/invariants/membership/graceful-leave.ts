@@ -8,6 +8,7 @@ import type { World } from '../../world/world.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { READY, isDraining, LEFT as HAS_LEFT, searchersOf, updatesOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Sent } from '../support/invariant.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** The first stage of leaving, as numbered in the core: the node finishes its work before it tells other members. */
 const DRAINING = 0;
@@ -83,7 +84,7 @@ export class GracefulLeaveCheck extends InternalCheck {
     // one.
     const isAdmitted = world.stepper.clockOf(machine).wallUs < table.untilWallUsAt(0);
     // A node that was frozen may have run out of time for its goodbyes.
-    const hasTime = world.nowUs - unsaid.atUs < leaveUs / 2;
+    const hasTime = countedSinceUs(world, machine, unsaid.atUs) < leaveUs / 2;
     const isSame = unsaid.life === machine.lives && !world.settlements.wasRemoved(machine, world.nowUs);
     if (isAdmitted && hasTime && machine.adversary === null && isSame && table.liveCount > 1)
       this.violate(
@@ -100,7 +101,7 @@ export class GracefulLeaveCheck extends InternalCheck {
       this.leaving.delete(index);
       if (machine.lives !== life || !machine.isUp) continue;
       this.checked++;
-      this.check(world, machine, world.nowUs - atUs);
+      this.check(world, machine, countedSinceUs(world, machine, atUs));
     }
   }
 

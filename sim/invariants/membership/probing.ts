@@ -9,6 +9,7 @@ import { healthyForUs } from '../fault-model/settled.ts';
 import { ALIVE, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled } from '../support/invariant.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** Relays for indirect probes are sampled randomly, so a node occasionally finds too few. */
 const MOST_MISSED = 8;
@@ -88,7 +89,8 @@ export class ProbingCheck extends InternalCheck {
       const asked = this.indirectProbes.get(keyOf(to, origin, n));
       // After a probe period, both the requester and the relay have given up.
       const isAwaited =
-        asked?.membership === membership && world.nowUs - asked.atUs < SURELY_UNEXPIRED * probeUs;
+        asked?.membership === membership &&
+        countedSinceUs(world, machine, asked.atUs) < SURELY_UNEXPIRED * probeUs;
       // An answer from a node that has left since the probe is ignored.
       if (kind === kinds.ACK && isAwaited && isMember(world, machine, membership, from))
         this.due = { event, node: to, membership, kind: kinds.ACK, to: origin, n };
@@ -218,8 +220,8 @@ export class ProbingCheck extends InternalCheck {
     recover(round);
     const { membership, target, isAnswered, relays, nacks, sentUs, lastsUs } = round;
     const { healthMax, indirectProbes, nacks: areNacks } = machine.node.config.parameters;
-    const tookUs = world.nowUs - sentUs;
-    // A node that was frozen or alone starts its next probe late.
+    const tookUs = countedSinceUs(world, machine, sentUs);
+    // A node that was frozen or alone, or whose clock jumped, starts its next probe late.
     const isPrompt = tookUs < lastsUs + lastsUs / 10;
     const { name } = machine.spec;
     const isUnresponsive = !isAnswered && isMember(world, machine, membership, target);

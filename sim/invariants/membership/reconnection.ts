@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { FIND_MEMBERS } from '../../../core/schema/kinds.ts';
+import { FIND_MEMBERS, NOTE_EXPIRED } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { onceSettled } from '../fault-model/limits.ts';
@@ -17,7 +17,7 @@ export class ReconnectionCheck extends InternalCheck {
   readonly holds = onceSettled();
   readonly promise =
     'in each anti-entropy round a member also contacts a dead or missing member, and an isolated member tries all its contacts in turn';
-  readonly watches = { sent: [FIND_MEMBERS], ticks: true } as const;
+  readonly watches = { sent: [FIND_MEMBERS], notes: [NOTE_EXPIRED], ticks: true } as const;
   /** A node that has contacted a live member in this event, and must still contact a lost member. */
   private due: { readonly event: number; readonly machine: Machine } | null = null;
 
@@ -74,6 +74,11 @@ export class ReconnectionCheck extends InternalCheck {
       this.checked++;
       this.due = { event: world.events, machine };
     }
+  }
+
+  /** A member that is removed later in the same step was not yet missing during the round. */
+  override onNoted(world: World): void {
+    if (this.due?.event === world.events) this.due = null;
   }
 
   /** All messages of a step are sent within one event. */

@@ -7,6 +7,7 @@ import type { World } from '../../world/world.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { InternalCheck, type Sent, type Handled } from '../support/invariant.ts';
 import { callsIn } from '../support/open-work.ts';
+import { jumpsSinceUs, timerUs } from '../fault-model/clock-jumps.ts';
 
 /** Tolerance for rounded averages and for clock drift while the peer holds a message. */
 const SLACK_US = 5_000;
@@ -104,8 +105,8 @@ export class RoundTripEstimateCheck extends InternalCheck {
     { kind, from, to, origin, originBoot, n, attempt, body }: Sent<RoundTripEstimateCheck>,
   ): void {
     const machine = world.machines[from];
-    const { nowUs } = world;
     if (machine === undefined || machine.wire !== null) return;
+    const nowUs = timerUs(world, machine);
     if (kind === PING) {
       if (machine.node.membership?.probe.n !== n || origin !== from) return;
       const probe = this.probed[from];
@@ -121,15 +122,15 @@ export class RoundTripEstimateCheck extends InternalCheck {
         this.room += line.room;
         line.grow();
       }
-      line.add(body.sentUs, nowUs, machine.lives, this.lines[to]?.get(from));
+      line.add(body.sentUs, world.nowUs, machine.lives, this.lines[to]?.get(from));
     } else this.asked.set(`${from} ${to} ${origin} ${originBoot} ${n} ${attempt}`, nowUs);
   }
 
   override onHandled(world: World, envelope: Handled<RoundTripEstimateCheck>): void {
     const { kind, from, to, origin, n } = envelope;
     const machine = world.machines[to];
-    const { nowUs } = world;
     if (machine === undefined || machine.wire !== null || from < 0) return;
+    const nowUs = timerUs(world, machine);
     if (kind === WORKING) {
       // Only the first reply measures a round trip. Later ones are keep-alives.
       if (this.asked.size === 0) return;
@@ -162,7 +163,15 @@ export class RoundTripEstimateCheck extends InternalCheck {
     line.heardIn = machine.lives;
     const backLife = rows[at + 4];
     if (backLife === 0) return;
-    if (backLife === machine.lives) this.note(this.sessions, machine, from, us + rows[at + 3]);
+    if (backLife === machine.lives) {
+      // A jump of this clock lengthens the measurement. One of the peer's lengthens the time that is subtracted from it.
+      const tookUs = us + rows[at + 3];
+      const sinceUs = world.nowUs - tookUs - heldUs - SLACK_US;
+      const ownUs = jumpsSinceUs(world, (one) => one === machine, sinceUs);
+      const peersUs = jumpsSinceUs(world, (one) => one.peer === from, sinceUs);
+      this.note(this.sessions, machine, from, tookUs + ownUs);
+      this.note(this.sessions, machine, from, tookUs - peersUs);
+    }
     // A node recognises an echoed timestamp as predating its restart only if the timestamp is in its future.
     else if (world.stepper.clockOf(machine).monoUs > echoUs + heldUs) this.acceptAnyEstimate(machine, from);
   }

@@ -7,6 +7,7 @@ import { hadAdversary } from '../fault-model/history.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { ALIVE, isHonest, parameterRangesOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Sent } from '../support/invariant.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** The core truncates logarithms to thousandths and times to milliseconds. */
 const ROUNDING_US = 30_000;
@@ -113,7 +114,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
       this.violate(world, `${accused} citing ${world.machines[silent].spec.name}, which made no accusation`);
     const [{ buddy, probeTimeoutUs }] = parameterRangesOf(world);
     const { sinceUs, fewest, most, toldUs } = suspicion;
-    const passedUs = world.nowUs - sinceUs;
+    const passedUs = countedSinceUs(world, world.machines[from], sinceUs);
     const driftUs = ROUNDING_US + (passedUs * MAX_DRIFT_PPM) / 1_000_000;
     // Another member may have joined or left in the same step.
     let leastUs = Infinity;
@@ -121,7 +122,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
       leastUs = Math.min(leastUs, lastsUs(parameterRangesOf(world)[0], count, accusers.size - 1));
     if (passedUs < leastUs - driftUs)
       this.violate(world, `${accused} after ${passedUs} µs instead of ${Math.floor(leastUs)} µs`);
-    else if (buddy > 0 && world.nowUs - toldUs < probeTimeoutUs - driftUs)
+    else if (buddy > 0 && countedSinceUs(world, world.machines[from], toldUs) < probeTimeoutUs - driftUs)
       this.violate(world, `${accused} without giving it time to refute`);
   }
 }

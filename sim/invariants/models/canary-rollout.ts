@@ -39,6 +39,7 @@ import {
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
 import { Trials } from './canary-trials.ts';
+import { countedSinceUs, timerUs } from '../fault-model/clock-jumps.ts';
 
 /** A node that waits for a canary polls again within this time. It waits `ANSWERS_US` for the replies. */
 const AGAIN_US = 40 * SECOND_US;
@@ -179,7 +180,8 @@ export class CanaryRolloutCheck extends InternalCheck {
     this.checked++;
     verdicts.set(id, isGood);
     const current = currents.get(world.library!.find(id)!.model);
-    const flaw = current?.id === id ? trials.findFlaw(world.nowUs, machine, current, isGood) : null;
+    const flaw =
+      current?.id === id ? trials.findFlaw(timerUs(world, machine), machine, current, isGood) : null;
     if (flaw !== null)
       this.violate(
         world,
@@ -199,7 +201,7 @@ export class CanaryRolloutCheck extends InternalCheck {
       if (before === undefined) continue;
       const isForward =
         current.id !== '' && current.id !== before.id && (current.previous !== '' || before.id === '');
-      if (isForward) activity.trials.begin(world.nowUs, current.id);
+      if (isForward) activity.trials.begin(timerUs(world, machine), current.id);
       const fault = isForward
         ? findWrongAdoption(world, machine, activity, before.previous, current)
         : findWrongDrop(world, machine, activity, before, current);
@@ -266,9 +268,10 @@ function findWrongAdoption(
     return isProven || id === kept ? null : `adopts ${label} permanently although no node has tried it`;
   if (isAlone || ordered.has(name)) return null;
   const poll = polls.get(id);
-  if (poll === undefined || world.nowUs - poll.atUs < ANSWERS_US)
+  if (poll === undefined || countedSinceUs(world, machine, poll.atUs) < ANSWERS_US)
     return `tries ${label} without polling for another canary`;
-  const isEarly = world.nowUs - poll.atUs < poll.ahead.size * parameterRangesOf(world)[0].canaryWaitUs;
+  const isEarly =
+    countedSinceUs(world, machine, poll.atUs) < poll.ahead.size * parameterRangesOf(world)[0].canaryWaitUs;
   return isEarly ? `tries ${label} although another node should go first` : null;
 }
 

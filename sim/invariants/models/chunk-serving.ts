@@ -9,6 +9,7 @@ import { bordersOf, isExportedBy, type Border } from '../federation/session-term
 import { isCompleteAt, labelOfVersion, REVIEW_US, mayHold, maySeed, modelsOf } from './expected-versions.ts';
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** A bridge's pending fetch of a version: its last request, its last request from home, and the local nodes that wait. */
 interface RelayRequest {
@@ -140,7 +141,7 @@ export class ChunkServingCheck extends InternalCheck {
     for (const [id, { atUs, waiting }] of relayRequests) {
       const label = labelOfVersion(world, id);
       for (const peer of waiting) if (!acceptsFrom(world, machine, peer)) waiting.delete(peer);
-      if (world.nowUs - atUs > least.passModelUs - REVIEW_US) relayRequests.delete(id);
+      if (countedSinceUs(world, machine, atUs) > least.passModelUs - REVIEW_US) relayRequests.delete(id);
       else if (!passing.has(id)) return `has forgotten that it was asked for ${label}`;
       else if (isCompleteAt(machine, id)) {
         if (waiting.size > 0) return `has fetched ${label} but does not notify the nodes that asked`;

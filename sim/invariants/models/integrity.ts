@@ -21,6 +21,7 @@ import { ALWAYS } from '../fault-model/limits.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
 import { Guarantee, type Handled, type Sent } from '../support/invariant.ts';
 import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** Checks against the simulator's own chunks that an incomplete model is never used or offered (R7.2-1). */
 export class ModelIntegrityCheck extends Guarantee {
@@ -58,7 +59,7 @@ export class ModelIntegrityCheck extends Guarantee {
     this.lastInvalid = { event: world.events, reply: body };
     const key = keyOf(machine, `${from}`);
     const askedUs = this.askedUs.get(keyOf(machine, `${n}`)) ?? -Infinity;
-    if (world.nowUs - askedUs > parameterRangesOf(world)[0].chunkUs / 2) return;
+    if (countedSinceUs(world, machine, askedUs) > parameterRangesOf(world)[0].chunkUs / 2) return;
     // A node that has just cancelled its download ignores the chunk, so without a report it gets a second chance.
     if (!this.liedUs.has(key)) this.liedUs.set(key, world.nowUs);
     else if (askedUs > this.liedUs.get(key)!) this.adversaries.add(key);

@@ -22,6 +22,7 @@ import {
 } from './expected-versions.ts';
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** How long a node waits for others to confirm that they keep a copy. */
 const REMOVAL_US = 3 * SECOND_US;
@@ -202,7 +203,9 @@ function findWrongRejection(
     const isBusy =
       ordered.open.some((one) => one.order === REMOVE) || world.nowUs < (ordered.promised.get(id) ?? 0);
     const hasWaited =
-      unsure.length > 0 && unasked.length === 0 && world.nowUs - order.atUs >= REMOVAL_US * 0.99;
+      unsure.length > 0 &&
+      unasked.length === 0 &&
+      countedSinceUs(world, machine, order.atUs) >= REMOVAL_US * 0.99;
     const isOvertaken = ordered.open.some((one) => one.model === model && one.event === world.events);
     return (isAtOnce ? isBusy : hasWaited || isOvertaken) ? null : `refuses to remove ${model} without cause`;
   }

@@ -6,6 +6,7 @@ import type { World } from '../../world/world.ts';
 import { withinModel } from '../fault-model/limits.ts';
 import { deleteKeysBelow, Guarantee, labelOf, OK, type Handled, type Sent } from '../support/invariant.ts';
 import { DEADLINE_EXCEEDED, SKEW_US } from '../support/constants.ts';
+import { timerUs } from '../fault-model/clock-jumps.ts';
 
 /** A request that a gateway has accepted and not answered. */
 interface Taken {
@@ -55,8 +56,12 @@ export class DeadlinesCheck extends Guarantee {
 
   /** Records the earliest deadline among duplicates. A node may also pass on a DEADLINE_EXCEEDED that it received. */
   private noteGiven(
-    { nowUs }: World,
-    { kind, body }: Envelope<typeof kinds.ASK | typeof kinds.RUN | typeof kinds.CROSS | typeof kinds.REFUSED>,
+    world: World,
+    {
+      kind,
+      to,
+      body,
+    }: Envelope<typeof kinds.ASK | typeof kinds.RUN | typeof kinds.CROSS | typeof kinds.REFUSED>,
     key: number,
     life: number,
   ): void {
@@ -67,6 +72,7 @@ export class DeadlinesCheck extends Guarantee {
       return;
     }
     const { timeLeftUs, notAfterWallUs } = kind === kinds.CROSS ? body.want : body;
+    const nowUs = timerUs(world, world.machines[to]);
     const leastUs = nowUs + timeLeftUs - 2 - (timeLeftUs * MAX_DRIFT_PPM) / 1_000_000;
     const soonestUs = isOfLife ? Math.min(before.soonestUs, leastUs) : leastUs;
     this.given.set(key, { life, soonestUs, notAfterWallUs });
@@ -83,10 +89,11 @@ export class DeadlinesCheck extends Guarantee {
     const isLate = world.stepper.clockOf(machine).wallUs >= notAfterWallUs;
     if (isLate || Math.abs(machine.clock.wallOffsetUs) > SKEW_US) return;
     this.checked++;
-    if (world.nowUs < soonestUs)
+    const earlyUs = soonestUs - timerUs(world, machine);
+    if (earlyUs > 0)
       this.violate(
         world,
-        `${labelOf(request)}: ${machine.spec.name} reports the deadline as exceeded ${Math.ceil(soonestUs - world.nowUs)} µs early`,
+        `${labelOf(request)}: ${machine.spec.name} reports the deadline as exceeded ${Math.ceil(earlyUs)} µs early`,
         request,
       );
   }

@@ -18,6 +18,7 @@ import {
   type Handled,
   type Sent,
 } from '../support/invariant.ts';
+import { timerUs } from '../fault-model/clock-jumps.ts';
 
 /** The roles in which a node holds a request: routing it, forwarding it to another cluster, or computing it. */
 const SEARCHING = 0;
@@ -43,6 +44,7 @@ interface Holding {
   readonly node: number;
   readonly role: number;
   readonly life: number;
+  /** By `timerUs`. */
   readonly takenUs: number;
   /** Extended to the limit for streams when the first piece is forwarded. */
   timeLeftUs: number;
@@ -116,7 +118,7 @@ export class ForwardingCheck extends InternalCheck {
       timeLeftUs,
       priority: kind === CROSS ? (body.priority ?? null) : undefined,
       isOffered: isOutward && body.waitUs !== null && !hasClusterPolicy(world.machines[to]),
-      takenUs: world.nowUs,
+      takenUs: timerUs(world, world.machines[to]),
       saidUs: world.nowUs,
       askers: [from],
       attempts: [attempt],
@@ -187,7 +189,7 @@ export class ForwardingCheck extends InternalCheck {
       this.checked++;
       if (healthyForUs(world, machine) <= LATE_US) continue;
       // A compute node checks a queued job's deadline only when the job's turn comes.
-      const isLate = role !== COMPUTING && world.nowUs > takenUs + timeLeftUs + LATE_US;
+      const isLate = role !== COMPUTING && timerUs(world, machine) > takenUs + timeLeftUs + LATE_US;
       const isSilent = world.nowUs > saidUs + workingUs + LATE_US;
       if (!isSilent && !isLate) continue;
       const how = isSilent ? 'without sending keep-alives' : 'beyond its deadline';
@@ -214,8 +216,9 @@ export class ForwardingCheck extends InternalCheck {
       return;
     }
     const { asked, takenUs, timeLeftUs } = holding;
-    const leftUs = takenUs + timeLeftUs - world.nowUs;
-    const driftUs = 2 + Math.ceil(((world.nowUs - takenUs) * MAX_DRIFT_PPM) / 1_000_000);
+    const heldUs = timerUs(world, world.machines[from]) - takenUs;
+    const leftUs = timeLeftUs - heldUs;
+    const driftUs = 2 + Math.ceil((heldUs * MAX_DRIFT_PPM) / 1_000_000);
     const { retries } = world.machines[from].node.config.parameters;
     const priority = body.priority ?? null;
     if (holding.priority === undefined) holding.priority = priority;

@@ -7,6 +7,7 @@ import { ALWAYS } from '../fault-model/limits.ts';
 import { deleteKeysBelow, Guarantee, labelOf, OK, type Sent } from '../support/invariant.ts';
 import { NOT_ACCEPTED, SKEW_US } from '../support/constants.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** The most requests that one node receives in two minutes in any bundled scenario. */
 export const LEAST_REMEMBERED = 10_000;
@@ -74,7 +75,8 @@ export class SingleOutcomeCheck extends Guarantee {
     // A deadline of more than a minute extends the period.
     const leftUs = request.askedUs + request.want.timeLeftUs - told.atUs;
     const periodUs = rememberUs + Math.max(0, leftUs - 60_000_000 - SKEW_US);
-    if (world.nowUs - told.atUs >= periodUs - 2 - (periodUs * MAX_DRIFT_PPM) / 1_000_000) return;
+    const countedUs = countedSinceUs(world, world.machines[node], told.atUs);
+    if (countedUs >= periodUs - 2 - (periodUs * MAX_DRIFT_PPM) / 1_000_000) return;
     this.violate(
       world,
       `${labelOf(request)}: ${nameOf(world, told)} returned ${describeOutcome(told)} and then processes the request again`,

@@ -14,6 +14,7 @@ import { OpenWork, WORK_WATCHES, type Call } from '../support/open-work.ts';
 import { PerBoot } from '../support/per-boot.ts';
 import { surelyHasTrust } from '../trust/attested-trust.ts';
 import { JobTimes } from './job-times.ts';
+import { countedSinceUs, timerUs } from '../fault-model/clock-jumps.ts';
 
 /** Wire codes of candidates that timed out, were unreachable or were ejected by a circuit breaker. */
 const FAILED_CANDIDATES = [7, 9, 12];
@@ -51,7 +52,7 @@ export class SpareCapacityCheck extends Guarantee {
     if (envelope.kind === ASK || envelope.kind === AGENT) this.gateways.of(machine).asked++;
     if (this.isFull(machine)) this.fullUs[machine.index] = world.nowUs;
     if (envelope.kind === INFERRED && envelope.from < 0)
-      this.times.of(machine).onEnded(envelope.n, envelope.body, world.nowUs);
+      this.times.of(machine).onEnded(envelope.n, envelope.body, timerUs(world, machine));
     this.work.onHandled(world, envelope);
   }
 
@@ -62,7 +63,7 @@ export class SpareCapacityCheck extends Guarantee {
     if (isRefusal && this.isFull(by)) this.fullUs[by.index] = world.nowUs;
     const call = this.work.onSent(world, envelope);
     if (envelope.kind === INFER && call?.kind === RUN)
-      this.times.of(by).onStarted(envelope.n, call, world.nowUs);
+      this.times.of(by).onStarted(envelope.n, call, timerUs(world, by));
     const request = isRefusal ? world.users.requestOf(envelope) : null;
     if (!isRefusal || request === null || call === undefined) return;
     const { code, detail, struck, retryAfterUs } = envelope.body;
@@ -140,7 +141,7 @@ export class SpareCapacityCheck extends Guarantee {
       case 'queue-too-slow': {
         if (call.kind !== RUN) return null;
         // The job may have waited at this node for as long as its request is old.
-        const leftUs = call.body.timeLeftUs - (world.nowUs - askedUs);
+        const leftUs = call.body.timeLeftUs - countedSinceUs(world, by, askedUs);
         return jobs > 0 && this.times.of(by).longestDelayUs(call, queued, slots) > leftUs;
       }
       case 'queue-outranked':

@@ -9,6 +9,7 @@ import { LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled } from '../support/invariant.ts';
 import { callsIn } from '../support/open-work.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** A call in progress. `heardUs` is the time of the call or its last keep-alive. */
 interface Wait {
@@ -85,7 +86,7 @@ export class TimeoutsCheck extends InternalCheck {
     if (wait === undefined || wait.refusedUs < Infinity) return;
     this.checked++;
     const { spec, node } = wait.machine;
-    const silentUs = world.nowUs - wait.heardUs;
+    const silentUs = countedSinceUs(world, wait.machine, wait.heardUs);
     if (silentUs < SURELY_UNEXPIRED * node.config.parameters.silenceUs)
       this.violate(
         world,

@@ -7,24 +7,26 @@ import { InternalCheck } from '../support/invariant.ts';
 /** Tolerance for rounding. */
 const SLACK_US = 2;
 
-/** All timeouts depend on the monotonic clock, which may drift but never jumps. */
+/** All timeouts depend on the monotonic clock, which may drift but never goes back. */
 export class MonotonicClocksCheck extends InternalCheck {
   readonly name = 'clocks-steady';
   readonly holds = ALWAYS;
-  readonly promise = 'a monotonic clock starts at each boot, never jumps, and drifts by at most 200 ppm';
+  readonly promise =
+    'a monotonic clock starts at each boot, jumps only forward with the wall clock, and drifts by at most 200 ppm';
   readonly watches = { steps: true } as const;
   /** The values at each node's last step. */
   private lives = new Int32Array(0);
-  private monoUs = new Float64Array(0);
+  private runningUs = new Float64Array(0);
   private worldUs = new Float64Array(0);
 
   override onStep(world: World, machine: Machine, monoUs: number): void {
     const { index, lives } = machine;
+    const runningUs = monoUs - machine.jumpedUs;
     if (this.lives.length === 0) this.prepare(world.machines.length);
     if (this.lives[index] === lives) {
       this.checked++;
       const passedUs = world.nowUs - this.worldUs[index];
-      const shownUs = monoUs - this.monoUs[index];
+      const shownUs = runningUs - this.runningUs[index];
       const slackUs = SLACK_US + (passedUs * MAX_DRIFT_PPM) / 1_000_000;
       if (shownUs < 0 || Math.abs(shownUs - passedUs) > slackUs)
         this.violate(
@@ -33,13 +35,13 @@ export class MonotonicClocksCheck extends InternalCheck {
         );
     }
     this.lives[index] = lives;
-    this.monoUs[index] = monoUs;
+    this.runningUs[index] = runningUs;
     this.worldUs[index] = world.nowUs;
   }
 
   private prepare(nodes: number): void {
     this.lives = new Int32Array(nodes).fill(-1);
-    this.monoUs = new Float64Array(nodes);
+    this.runningUs = new Float64Array(nodes);
     this.worldUs = new Float64Array(nodes);
   }
 }

@@ -7,6 +7,7 @@ import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { OVERLOADED, PEER } from '../support/constants.ts';
 import { isPublic } from '../support/public-requests.ts';
+import { timerUs } from '../fault-model/clock-jumps.ts';
 
 /** Tolerance for clock drift. */
 const SLACK_US = 20_000;
@@ -58,12 +59,13 @@ export class RateLimitsCheck extends InternalCheck {
       this.served.set(from, (served = { life: lives, taken: new Set(), evenUs: 0 }));
     if (served.taken.has(asked.key)) return;
     const { publicEveryUs, publicBurst } = node.config.parameters;
-    const aheadUs = Math.max(0, served.evenUs - world.nowUs) - publicEveryUs * (Math.max(1, publicBurst) - 1);
+    const nowUs = timerUs(world, world.machines[from]);
+    const aheadUs = Math.max(0, served.evenUs - nowUs) - publicEveryUs * (Math.max(1, publicBurst) - 1);
     this.checked++;
     if (kind === WORKING) {
       served.taken.add(asked.key);
       if (asked.hasTurn) return;
-      served.evenUs = Math.max(served.evenUs, world.nowUs) + publicEveryUs;
+      served.evenUs = Math.max(served.evenUs, nowUs) + publicEveryUs;
       if (aheadUs > SLACK_US)
         this.violate(
           world,

@@ -11,6 +11,7 @@ import { UptimeAudit } from './observed-uptime.ts';
 import { isHonest, acceptsFrom, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
+import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** Time for a voucher to announce a change. */
 const SAID_US = 4_000_000;
@@ -115,7 +116,8 @@ export class LevelEvidenceCheck extends InternalCheck {
             world,
             `${machine.spec.name} relies on a forged or replaced vouch of ${world.identities.names[by]}`,
           );
-        const mostUs = (world.nowUs - (this.firstUs.get(of) ?? 0)) * (1 + MAX_DRIFT_PPM / 1_000_000) + 2;
+        const countedUs = countedSinceUs(world, machine, this.firstUs.get(of) ?? 0);
+        const mostUs = countedUs * (1 + MAX_DRIFT_PPM / 1_000_000) + 2;
         if ((book!.conduct.get(vouch.subject)?.observedUs ?? 0) > mostUs)
           this.violate(
             world,

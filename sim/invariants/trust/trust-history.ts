@@ -7,6 +7,7 @@ import type { ResolvedNode } from '../../scenario/resolved.ts';
 import type { World } from '../../world/world.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
 import { mayHaveRisen } from './attested-trust.ts';
+import { jumpsSinceUs } from '../fault-model/clock-jumps.ts';
 
 interface Said {
   readonly level: number;
@@ -60,11 +61,13 @@ export class TrustUpperBound {
     const organisations = new Set(forCommunity.map(([voucher]) => world.machines[voucher].spec.runBy ?? ''));
     // Uptime under an expired vouch counts towards the next one.
     const first = Math.min(...ever.map(([, { sinceUs }]) => sinceUs));
-    if (counted.length === 0 || world.nowUs - first < risePeerUs) return 1;
+    const jumpsUs = jumpsSinceUs(world, ({ spec }) => spec.types.includes('index'), first);
+    const observedUs = world.nowUs - first + jumpsUs;
+    if (counted.length === 0 || observedUs < risePeerUs) return 1;
     const isOfCommunity =
       forCommunity.length >= communityVouches &&
       organisations.size >= communityControllers &&
-      world.nowUs - first >= riseCommunityUs;
+      observedUs >= riseCommunityUs;
     return isOfCommunity ? 3 : 2;
   }
 }

@@ -36,6 +36,7 @@ import { drawKeyed } from '../../engine/seeds.ts';
 import type { Actor } from '../population.ts';
 import type { World } from '../../world/world.ts';
 import { isGone } from './pod-expiry.ts';
+import { earlyConfirmationUs } from '../../invariants/fault-model/clock-jumps.ts';
 
 const POLL_US = 2_000_000;
 const DEFERRED_US = 5_000_000;
@@ -164,12 +165,14 @@ export class ConsentFlows implements Actor {
   }
 
   private onReply(flow: ConsentFlow, act: ConsentAction, log: ConsentLog): void {
+    const { world } = this;
+    const inForceUs = world.nowUs + earlyConfirmationUs(world, world.podOwners.clusterOf(flow.pod.owner));
     if (act === 'propose') this.schedule(flow, PROPOSER_LOOKS, POLL_US);
     else if (act === 'allow' && remainingLocks(flow).length > 0) this.schedule(flow, OWNER_LOOKS, POLL_US);
     else if (act === 'ask') this.learn(flow, log);
     else if (act === 'look') this.answer(flow, log);
-    else if (act === 'withdraw') flow.withdrawnUs = Math.min(flow.withdrawnUs, this.world.nowUs);
-    else if (act === 'veto') flow.rounds[flow.rounds.length - 1].vetoedUs = this.world.nowUs;
+    else if (act === 'withdraw') flow.withdrawnUs = Math.min(flow.withdrawnUs, inForceUs);
+    else if (act === 'veto') flow.rounds[flow.rounds.length - 1].vetoedUs = inForceUs;
   }
 
   /**

@@ -25,6 +25,7 @@ import { codeOf } from '../../../core/wording/reason.ts';
 import type { World } from '../../world/world.ts';
 import { timeoutCodeOf, type PodRequest } from './owned-pod.ts';
 import { deadlineOf, POD_TIMEOUT_US, withDecryptConsent } from './pod-actions.ts';
+import { earlyConfirmationUs } from '../../invariants/fault-model/clock-jumps.ts';
 
 /** The boot number in the ids of chunk calls. Their `n` is the request's `n` times `CALLS`, plus a counter. */
 export const CHUNK_BOOT = 2;
@@ -96,7 +97,8 @@ export function receiveReply(world: World, request: PodRequest, envelope: Envelo
   } else if (kind === kinds.POD_FOUND && act === 'read') return download(world, request, body);
   else if (kind === kinds.POD_CONSENTED && act === 'log') return OK;
   else if (kind === kinds.POD_RULED && act === 'rule') {
-    pod.policies[pod.policies.length - 1].inForceUs = world.nowUs;
+    const earlyUs = earlyConfirmationUs(world, world.podOwners.clusterOf(pod.owner));
+    pod.policies[pod.policies.length - 1].inForceUs = world.nowUs + earlyUs;
     return OK;
   } else if (kind === kinds.POD_DELETED && act === 'delete') {
     const { isCertified, missing } = body;

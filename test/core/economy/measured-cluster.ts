@@ -30,6 +30,8 @@ export class MeasuredCluster extends Rig {
   readonly ann = new PodOwner(this);
   /** The errors of single nodes' wall clocks. */
   readonly errorsUs = new Map<string, number>();
+  /** Forward jumps of single nodes' wall clocks, which their monotonic clocks have followed. */
+  readonly jumpsUs = new Map<string, number>();
   private n = 0;
 
   constructor() {
@@ -41,7 +43,9 @@ export class MeasuredCluster extends Rig {
 
   override nowOf(station: RigNode) {
     const { monoUs, wallUs } = super.nowOf(station);
-    return { monoUs, wallUs: wallUs + (this.errorsUs.get(station.name) ?? 0) };
+    const jumpedUs = this.jumpsUs.get(station.name) ?? 0;
+    const errorUs = this.errorsUs.get(station.name) ?? 0;
+    return { monoUs: monoUs + jumpedUs, wallUs: wallUs + jumpedUs + errorUs, jumpedUs };
   }
 
   get wallUs(): number {

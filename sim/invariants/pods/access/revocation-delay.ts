@@ -19,6 +19,7 @@ import { DRIFT_US } from '../../support/constants.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
 import type { Machine } from '../../../world/machine.ts';
 import { hasWithdrawal } from './consent.ts';
+import { earlyConfirmationUs } from '../../fault-model/clock-jumps.ts';
 
 /** A pod's data that a host has served for a model. */
 interface Served {
@@ -122,7 +123,7 @@ export class RevocationDelayCheck extends InternalCheck {
 
       this.checked++;
       const leftUs = served.untilUs - world.nowUs;
-      if (leftUs - toldUs > DRIFT_US)
+      if (leftUs - toldUs > DRIFT_US + earlyConfirmationUs(world, machine.cluster))
         this.violateFor(
           { by: machine.spec.cluster, atUs: served.atUs },
           world,

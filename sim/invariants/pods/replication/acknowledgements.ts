@@ -31,6 +31,7 @@ import { wasDemoted } from '../../trust/attested-trust.ts';
 import { circleOn, isLeaving, knowsGone, viewOf } from '../../support/host-views.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { chunksOf } from '../support/chunks.ts';
+import { countedSinceUs } from '../../fault-model/clock-jumps.ts';
 
 /** Marks a withdrawal of all consents, which is identified by its time. Other withdrawals are identified by their target. */
 const EVERYTHING = 'everything';
@@ -356,7 +357,11 @@ export class PodAcknowledgementsCheck extends Guarantee {
     const unaware = hosts.find(
       (host) => circle.includes(host.peer) && host.adversary === null && !knows(host),
     );
-    if (asked !== undefined && unaware !== undefined && world.nowUs - asked.sinceUs < podLeaseUs - DRIFT_US)
+    if (
+      asked !== undefined &&
+      unaware !== undefined &&
+      countedSinceUs(world, machine, asked.sinceUs) < podLeaseUs - DRIFT_US
+    )
       this.violate(
         world,
         `${nameOf(pod)}: ${machine.spec.name} confirms a change after ${world.nowUs - asked.sinceUs} µs, while ${unaware.spec.name} lacks it and may still have a lease`,
