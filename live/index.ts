@@ -12,7 +12,8 @@ export { CallFailed } from './client/caller.ts';
 export { GatewayRefused } from './client/gateway-calls.ts';
 export type { ByteSource } from './base/byte-source.ts';
 export { openFileSource, spoolStream, type FileSource } from './base/file-source.ts';
-export type { PodOwner } from './client/pod-owner.ts';
+export { formatGrant, openShared } from './client/pod-grants.ts';
+export type { PodOwner, SharedConsent } from './client/pod-owner.ts';
 export type { OpenOptions } from './client/pod-reader.ts';
 export type { ListingOptions } from './client/pod-replicas.ts';
 export type {

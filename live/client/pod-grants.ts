@@ -15,6 +15,7 @@ interface PodGrant {
   readonly name: string | null;
 }
 
+/** Returns a consent from `consentTo` as a grant: text for `openShared`, `pod read` and the member page. */
 export function formatGrant(owner: PodOwner, { terms }: PodPolicy, pattern: Pattern, name?: string): string {
   const regions = compilePolicy(terms.homeRegion, terms.policy).selectors;
   const json = {

@@ -70,6 +70,12 @@ export interface PodOwnerOptions {
   readonly patienceMs?: number;
 }
 
+/** A standing consent that can pass from one client to another. */
+export interface SharedConsent extends Pattern {
+  /** The owner's id. It is absent if the consent already uses the reader's peer numbers, as after `fromJson`. */
+  readonly ownerId?: string;
+}
+
 const DEFAULT_PATIENCE_MS = 20_000;
 
 /** The pod operations of one key, as an owner or as a reader. `connect` provides it as `pods`. */
@@ -223,7 +229,7 @@ export class PodOwner {
 
   /**
    * Signs a standing consent (both locks) for a reader to read a pod for one purpose until a given time (R6.2-4). The
-   * owner hands the result to the reader.
+   * owner hands the result to the reader, also as JSON. `formatGrant` turns it into the text that `pod read` accepts.
    * @param log the pod's consent log, so that earlier withdrawals from other devices do not void the new consent
    */
   consentTo(
@@ -232,7 +238,7 @@ export class PodOwner {
     purpose: string,
     untilWallUs: number,
     log: ConsentLog = EMPTY_CONSENT_LOG,
-  ): Pattern {
+  ): SharedConsent {
     const terms = {
       owner: this.peer,
       number: lastRevocation(log) || number,
@@ -251,11 +257,13 @@ export class PodOwner {
       terms,
       understood: signHash(this.identity, lockedPatternHash(this.ids, FIRST_LOCK, hash)),
       authorised: signHash(this.identity, lockedPatternHash(this.ids, SECOND_LOCK, hash)),
+      ownerId: this.id,
     };
   }
 
   /** Turns an owner's standing consent into this reader's permission to read through gateways in these regions. */
-  readingUnder(pattern: Pattern, regions: readonly string[]): Permission {
+  readingUnder(consent: SharedConsent, regions: readonly string[]): Permission {
+    const pattern = this.renumber(consent);
     const { purpose, pods, untilWallUs } = pattern.terms;
     const terms = {
       proposer: this.peer,
@@ -273,6 +281,13 @@ export class PodOwner {
     };
     const proposal: Proposal = { terms, signature: signHash(this.identity, proposedHash(this.ids, terms)) };
     return { proposal, pattern, understood: null, decided: null } as Permission;
+  }
+
+  /** Replaces the peer numbers of the owner's client with this client's. The signatures cover ids, so they stay valid. */
+  private renumber({ ownerId, ...pattern }: SharedConsent): Pattern {
+    if (ownerId === undefined) return pattern;
+    const owner = this.ids.peerOf(ownerId);
+    return { ...pattern, terms: { ...pattern.terms, owner, delegate: owner, proposer: this.peer } };
   }
 
   /** Withdraws the consent with this hash, or by default all consents. Resolves once no host can act on them. */

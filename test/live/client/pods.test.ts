@@ -27,6 +27,8 @@ import {
   withLongTimeouts,
 } from '../support/pilot.ts';
 import { AT_HOME } from '../../support/pods.ts';
+import { formatGrant, openShared } from '../../../live/index.ts';
+import { collect } from '../../../live/base/byte-source.ts';
 
 const HOSTS = ['france/paris', 'france/lyon', 'france/nantes'];
 
@@ -143,6 +145,24 @@ describe('pods on live hosts', function () {
       expect(refused.code).to.equal('KEY_REUSED');
     }
     await owner.write(policy, Buffer.alloc(MAX_CONTENT_BYTES, 99), vector, 'another');
+  });
+
+  it('shares a pod by a consent, its JSON or a grant, until the owner withdraws it', async () => {
+    const policy = ann.signPolicy(303, 1, 'eu/fr', AT_HOME);
+    await ann.write(policy, bytes);
+    const untilUs = (Date.now() + 60_000) * 1_000;
+    const consent = ann.consentTo(303, ben.id, 'care', untilUs, await ann.consentOf(303));
+    for (const received of [consent, JSON.parse(JSON.stringify(consent))]) {
+      const { versions } = await ben.read(303, ann.id, ben.readingUnder(received, ['eu']));
+      expect(Buffer.from(versions[0]!.bytes)).to.deep.equal(bytes);
+    }
+    const another = ben.readingUnder(ann.consentTo(303, 'c'.repeat(64), 'care', untilUs), ['eu']);
+    expect((await refusalOf(ben.read(303, ann.id, another))).code).to.equal('CONSENT_REQUIRED');
+    const grant = formatGrant(ann, policy, consent);
+    const { versions } = await openShared(ben, grant);
+    expect(Buffer.from(await collect(versions[0]!.download()))).to.deep.equal(bytes);
+    await ann.withdraw(303);
+    expect((await refusalOf(openShared(ben, grant))).code).to.equal('CONSENT_REQUIRED');
   });
 
   it("R6.2-1: other users need the owner's consent and a signed request to read, and each read is logged", async () => {
