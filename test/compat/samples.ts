@@ -13,9 +13,13 @@ export const VERSIONS = {
   aedcc328: '0.2.0',
   b23ea472: '0.3.0',
   a8d93e5a: '0.4.0',
+  '0cd9cb0c': '0.5.0',
 } as const;
 export type Commit = keyof typeof VERSIONS;
 export const COMMITS = Object.keys(VERSIONS) as Commit[];
+
+/** The samples' attestations and API keys last a year. From this day on, the tests renew them as an operator would. */
+export const isRenewalDue = Date.now() > Date.parse('2027-12-29');
 
 /** Returns `it` for the latest release, and `itLong` for older ones, whose slow repetitions CI omits. */
 export function itLongUnlessLatest(commit: Commit): typeof itLong {
@@ -66,6 +70,11 @@ export function expectKept(released: readonly string[], current: Iterable<string
     released.filter((name) => !known.has(name)),
     'released, but now missing',
   ).to.deep.equal([]);
+}
+
+/** Fails unless the JSON text has every field and type of the release's list with this name. */
+export function expectFields(commit: Commit, name: string, text: string): void {
+  expectKept(readOffered(commit, `json/${name}.txt`), listFields(JSON.parse(text)));
 }
 
 /** Lists the path of each field of a JSON value, and also the path with its type unless the field is null. */

@@ -5,7 +5,14 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { IN_THE_EU, Pilot, READY, type PilotNode } from '../compat/pilot.ts';
-import { CURRENT, RELEASE_0_2, RELEASE_0_3, RELEASE_0_4, type Release } from '../compat/release.ts';
+import {
+  CURRENT,
+  RELEASE_0_2,
+  RELEASE_0_3,
+  RELEASE_0_4,
+  RELEASE_0_5,
+  type Release,
+} from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
 import { readSource } from '../support/repository.ts';
 
@@ -26,11 +33,11 @@ const PAID = /balance 1,?09\d\./;
 const BILLED = /5 tokens .* you have no receipt/;
 const WAIT_MS = 300_000;
 
-for (const previous of [RELEASE_0_4, RELEASE_0_3, RELEASE_0_2])
+for (const previous of [RELEASE_0_5, RELEASE_0_4, RELEASE_0_3, RELEASE_0_2])
   for (const isSole of [true, false])
     describe(`going back to ${previous.version} on ${isSole ? 'a sole host' : 'two hosts in turn'}`, function () {
       this.timeout(900_000).bail(true);
-      const isOld = previous !== RELEASE_0_4;
+      const isOld = previous === RELEASE_0_3 || previous === RELEASE_0_2;
       let pilot: Pilot;
       const nodes: PilotNode[] = [];
 

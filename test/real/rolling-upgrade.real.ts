@@ -8,7 +8,14 @@ import { openIdentity } from '../../live/base/identity.ts';
 import { redeemVoucher } from '../../live/client/vouchers.ts';
 import type { Client } from '../../live/index.ts';
 import { IN_THE_EU, Pilot, type PilotNode } from '../compat/pilot.ts';
-import { CURRENT, RELEASE_0_2, RELEASE_0_3, RELEASE_0_4, type Release } from '../compat/release.ts';
+import {
+  CURRENT,
+  RELEASE_0_2,
+  RELEASE_0_3,
+  RELEASE_0_4,
+  RELEASE_0_5,
+  type Release,
+} from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
 import { describeLong } from '../support/long.ts';
 
@@ -92,12 +99,13 @@ class Load {
 for (const [previous, define] of [
   [RELEASE_0_2, describeLong],
   [RELEASE_0_3, describeLong],
-  [RELEASE_0_4, describe],
+  [RELEASE_0_4, describeLong],
+  [RELEASE_0_5, describe],
 ] as const)
   define(`a three-node pilot of ${previous.version} under load`, function () {
     this.timeout(600_000).bail(true);
     /** Since 0.4.0, hosts store large files and verify their replicas. */
-    const hasChunks = previous === RELEASE_0_4;
+    const hasChunks = previous === RELEASE_0_4 || previous === RELEASE_0_5;
     let pilot: Pilot;
     const nodes: PilotNode[] = [];
     const loads: Load[] = [];
@@ -201,8 +209,9 @@ for (const [previous, define] of [
             const status = JSON.parse((await CURRENT.run(`node status ${name} --json`, pilot)).out);
             // The test machine's free disk space has nothing to do with the upgrade.
             expect(status.problems.filter(({ area }: { area: string }) => area !== 'disk')).to.deep.equal([]);
+            // The field names the hosts that count majorities as releases before 0.5.0 did.
             const older = nodes
-              .filter(({ release }) => release !== CURRENT)
+              .filter(({ release }) => release !== CURRENT && release !== RELEASE_0_5)
               .map((one) => `europe/${one.name}`);
             expect(status.olderHosts).to.have.members(older);
             expect(status.pods).to.include({ behind: 0, sole: 0, confined: 0 });
@@ -314,7 +323,7 @@ for (const [previous, define] of [
     });
   });
 
-for (const previous of [RELEASE_0_2, RELEASE_0_3])
+for (const previous of [RELEASE_0_2, RELEASE_0_3, RELEASE_0_4])
   describe(`an idle two-node pilot of ${previous.version}`, function () {
     this.timeout(300_000);
     let pilot: Pilot;

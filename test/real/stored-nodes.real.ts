@@ -11,8 +11,10 @@ import { READY } from '../compat/pilot.ts';
 import { CURRENT, type Daemon } from '../compat/release.ts';
 import {
   COMMITS,
+  expectFields,
   expectKept,
   hasSample,
+  isRenewalDue,
   itLongUnlessLatest,
   listFields,
   readOffered,
@@ -28,14 +30,29 @@ const GATEWAY = 'https://127.0.0.1:27441';
 const METRICS = 'http://127.0.0.1:27491';
 const DIARY = 'And what I wrote later.\n';
 const QUESTION = { model: 'village/tiny-v1', text: 'Where does the water go?', regions: ['eu'] };
+/** The commands behind the lists in offered/json/. */
+const JSON_COMMANDS = {
+  bill: 'bill 2027-01 --receipts receipts.json --tariff tariff.json',
+  'cluster-sign': 'cluster sign',
+  decisions: 'decisions',
+  ledger: 'ledger',
+  'model-list': 'model list',
+  'model-versions': `model versions ${QUESTION.model}`,
+  'model-check': `model check ${QUESTION.model}`,
+  'pod-certificate': 'pod certificate old',
+  'pod-hosts': 'pod hosts',
+  'pod-policy': 'pod policy diary',
+  'pod-where': 'pod where diary',
+  receipts: 'receipts',
+  settings: 'settings',
+};
 const BOOKS = {
   '23499b29': { month: '2026-12', bill: '3.506058', cash: /cash 10\.00/ },
   aedcc328: { month: '2026-12', bill: '3.572', cash: /cash 1,000\.00/ },
   b23ea472: { month: '2026-12', bill: '3.572', cash: /cash 1,000\.00/ },
   a8d93e5a: { month: '2027-01', bill: '3.572', cash: /cash 1,000\.00/ },
+  '0cd9cb0c': { month: '2027-01', bill: '3.572', cash: /cash 1,000\.00/ },
 };
-/** The pilot's attestations and API keys last a year. From this day on, the test renews them as an operator would. */
-const isRenewalDue = Date.now() > Date.parse('2027-12-29');
 
 for (const commit of COMMITS)
   describe(`the stored nodes of release ${commit}`, function () {
@@ -161,9 +178,13 @@ for (const commit of COMMITS)
         status: (await run('node status paris --json')).out,
         trust: (await must('trust show --json')).out,
       };
-      for (const [name, text] of Object.entries(answers))
-        expectKept(readOffered(commit, `json/${name}.txt`), listFields(JSON.parse(text)));
+      for (const [name, text] of Object.entries(answers)) expectFields(commit, name, text);
     });
+
+    if (hasSample(commit, 'offered/json/bill.txt'))
+      for (const [name, line] of Object.entries(JSON_COMMANDS))
+        it(`keep the JSON fields of ${line}`, async () =>
+          expectFields(commit, name, (await must(`${line} --json`)).out));
 
     itSlow('include a backup, from which a lost node is restored', async () => {
       await daemons[1].stop('SIGKILL');
@@ -218,6 +239,12 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/council.tar.gz
       }
     });
 
+    if (hasSample(commit, 'offered/json/cluster-peer.txt'))
+      it('keeps the JSON fields of its peering and debts', async () => {
+        expectFields(commit, 'cluster-peer', await said('spain', 'cluster peer --json'));
+        expectFields(commit, 'ledger-settle', await said('spain', 'ledger settle --json'));
+      });
+
     itSlow("keeps a member's pod, which the recovery file opens", async () => {
       await said('spain', 'recover recovery.json --owner member');
       expect(await said('spain', 'pod read letter --owner member')).to.contain('From a member.');
@@ -239,82 +266,83 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/council.tar.gz
     });
   });
 
-describe('the stored sole host of release a8d93e5a', function () {
-  this.timeout(180_000);
-  const env = {
-    WATERSHED_GATEWAY: 'https://127.0.0.1:27446',
-    WATERSHED_CA: 'porto/users-cert.pem',
-    WATERSHED_KEY: 'operator-6',
-    WATERSHED_OWNER: 'ann',
-  };
-  let daemon: Daemon | undefined;
-  let cwd: string;
-  const must = (line: string) => eventually(line, () => CURRENT.must(line, { cwd, env }));
-  const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
-  const countTo = (length: number): string => Array.from({ length }, (_, i) => `${i + 1}\n`).join('');
+for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/files.tar.gz')))
+  describe(`the stored sole host of release ${commit}`, function () {
+    this.timeout(180_000);
+    const env = {
+      WATERSHED_GATEWAY: 'https://127.0.0.1:27446',
+      WATERSHED_CA: 'porto/users-cert.pem',
+      WATERSHED_KEY: 'operator-6',
+      WATERSHED_OWNER: 'ann',
+    };
+    let daemon: Daemon | undefined;
+    let cwd: string;
+    const must = (line: string) => eventually(line, () => CURRENT.must(line, { cwd, env }));
+    const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
+    const countTo = (length: number): string => Array.from({ length }, (_, i) => `${i + 1}\n`).join('');
 
-  async function start(): Promise<void> {
-    daemon = CURRENT.start('node start porto', { cwd });
-    await daemon.waitFor(READY);
-    if (isRenewalDue) await must('trust attest porto --level verified');
-  }
-
-  async function expectEncryptedPods(): Promise<void> {
-    await must('pod read note --out-dir .');
-    expect(read('note 🙂.txt').trim()).to.equal('A named note.');
-    rmSync(join(cwd, 'note 🙂.txt'));
-    expect((await must('pod read pieces')).out).to.equal(countTo(12_000));
-    const { code, said } = await CURRENT.run('pod read gone', { cwd, env });
-    expect(code, said).to.equal(1);
-    expect(said).to.contain('deleted');
-  }
-
-  before(async () => {
-    cwd = unpack('a8d93e5a');
-    execFileSync(process.execPath, ['in-place.mjs', 'porto'], { cwd });
-    await start();
-  });
-  after(async () => {
-    await daemon?.stop('SIGKILL');
-    rmSync(cwd, { recursive: true });
-  });
-
-  it('keeps its files with their chunks and names, and a deletion', async () => {
-    await expectEncryptedPods();
-    await must('pod read large --out-dir .');
-    expect(read('Été à Porto.txt') === countTo(800_000).replace(/[1-9]/g, '0')).to.equal(true);
-    expect((await must('pod show note.pod.zip')).said).to.contain('note 🙂.txt');
-  });
-
-  it("streams files for the release's program", () => {
-    expect(execFileSync(process.execPath, ['files.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
-  });
-
-  it('keeps its imported payments and a withdrawn invitation, and enters no payment twice', async () => {
-    await must('ledger import bank.csv --enter');
-    const listed = JSON.parse((await must('ledger accounts --json')).out);
-    expectKept(readOffered('a8d93e5a', 'json/accounts.txt'), listFields(listed));
-    const member = listed.accounts.find(({ name }: { name: string }) => name?.includes('Zoé'));
-    expect(member).to.include({ balanceMicros: 25_000_000 });
-    expect((await must('ledger invitations')).said).to.contain('withdrawn');
-  });
-
-  it("keeps the order of the columns in the ledger's CSV files", async () => {
-    await must('ledger accounts --csv accounts.csv');
-    await must('ledger --csv journal.csv --names');
-    const released = readOffered('a8d93e5a', 'columns-ledger.txt').map((line) => line.split(' '));
-    for (const table of new Set(released.map(([name]) => name))) {
-      const columns = released.filter(([name]) => name === table).map(([, column]) => column);
-      const header = read(`${table}.csv`).split(/\r?\n/)[0].split(',');
-      expect(header.slice(0, columns.length), table).to.deep.equal(columns);
+    async function start(): Promise<void> {
+      daemon = CURRENT.start('node start porto', { cwd });
+      await daemon.waitFor(READY);
+      if (isRenewalDue) await must('trust attest porto --level verified');
     }
-  });
 
-  it('is restored from its backup, and the newer key file keeps a deleted pod deleted', async () => {
-    await daemon!.stop('SIGKILL');
-    renameSync(join(cwd, 'porto'), join(cwd, 'lost'));
-    await must('node restore porto.backup porto --pod-keys porto.keys --passphrase-file passphrase.txt');
-    await start();
-    await expectEncryptedPods();
+    async function expectEncryptedPods(): Promise<void> {
+      await must('pod read note --out-dir .');
+      expect(read('note 🙂.txt').trim()).to.equal('A named note.');
+      rmSync(join(cwd, 'note 🙂.txt'));
+      expect((await must('pod read pieces')).out).to.equal(countTo(12_000));
+      const { code, said } = await CURRENT.run('pod read gone', { cwd, env });
+      expect(code, said).to.equal(1);
+      expect(said).to.contain('deleted');
+    }
+
+    before(async () => {
+      cwd = unpack(commit);
+      execFileSync(process.execPath, ['in-place.mjs', 'porto'], { cwd });
+      await start();
+    });
+    after(async () => {
+      await daemon?.stop('SIGKILL');
+      rmSync(cwd, { recursive: true });
+    });
+
+    it('keeps its files with their chunks and names, and a deletion', async () => {
+      await expectEncryptedPods();
+      await must('pod read large --out-dir .');
+      expect(read('Été à Porto.txt') === countTo(800_000).replace(/[1-9]/g, '0')).to.equal(true);
+      expect((await must('pod show note.pod.zip')).said).to.contain('note 🙂.txt');
+    });
+
+    it("streams files for the release's program", () => {
+      expect(execFileSync(process.execPath, ['files.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
+    });
+
+    it('keeps its imported payments and a withdrawn invitation, and enters no payment twice', async () => {
+      await must('ledger import bank.csv --enter');
+      const listed = JSON.parse((await must('ledger accounts --json')).out);
+      expectKept(readOffered(commit, 'json/accounts.txt'), listFields(listed));
+      const member = listed.accounts.find(({ name }: { name: string }) => name?.includes('Zoé'));
+      expect(member).to.include({ balanceMicros: 25_000_000 });
+      expect((await must('ledger invitations')).said).to.contain('withdrawn');
+    });
+
+    it("keeps the order of the columns in the ledger's CSV files", async () => {
+      await must('ledger accounts --csv accounts.csv');
+      await must('ledger --csv journal.csv --names');
+      const released = readOffered(commit, 'columns-ledger.txt').map((line) => line.split(' '));
+      for (const table of new Set(released.map(([name]) => name))) {
+        const columns = released.filter(([name]) => name === table).map(([, column]) => column);
+        const header = read(`${table}.csv`).split(/\r?\n/)[0].split(',');
+        expect(header.slice(0, columns.length), table).to.deep.equal(columns);
+      }
+    });
+
+    it('is restored from its backup, and the newer key file keeps a deleted pod deleted', async () => {
+      await daemon!.stop('SIGKILL');
+      renameSync(join(cwd, 'porto'), join(cwd, 'lost'));
+      await must('node restore porto.backup porto --pod-keys porto.keys --passphrase-file passphrase.txt');
+      await start();
+      await expectEncryptedPods();
+    });
   });
-});

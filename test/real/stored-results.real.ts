@@ -9,6 +9,7 @@ import type { StudyData } from '../../viz/figures/study-data.ts';
 import { CURRENT, ROOT, type Daemon } from '../compat/release.ts';
 import {
   COMMITS,
+  expectFields,
   expectKept,
   hasSample,
   itLongUnlessLatest,
@@ -141,6 +142,28 @@ for (const commit of COMMITS)
         await must('explore explorer.yaml --export explorer.html');
         expect(read('explorer.html')).to.contain('Who pays the levy?');
       });
+    }
+
+    if (hasSample(commit, 'kept/studies.tar.gz')) {
+      it('run with the estimated profile, and warn that it is an estimate', async () => {
+        for (const [i, source] of ['sizing.yaml', 'sized/scenario.json'].entries())
+          expect((await must(`run ${source} --out sized-${i}`)).said).to.contain('estimate');
+      });
+
+      it('keep the columns and JSON fields of an assembly', async () => {
+        expectFields(commit, 'assembly', (await must('run assembly.yaml --out assembly-again --json')).out);
+        expectColumns('columns-assembly.txt', 'assembly-again');
+      });
+
+      for (const line of [
+        'validate town.yaml misspelt.yaml',
+        'why run request r1',
+        'fuzz strict.yaml --extension extension.ts --seeds 1..2 --jobs 1',
+      ])
+        it(`keep the JSON fields of ${line}`, async () => {
+          writeFileSync(join(cwd, 'misspelt.yaml'), read('town.yaml').replace('duration', 'duraton'));
+          expectFields(commit, line.split(' ')[0], (await run(`${line} --json`)).out);
+        });
     }
 
     if (hasSample(commit, 'kept/replay.txt'))

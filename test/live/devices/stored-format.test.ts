@@ -87,6 +87,17 @@ describe('the stored format of a live node', () => {
         expect(listDamagedLogs(folder)).to.deep.equal([]);
       });
 
+    it('opens a log of format 6, and detects that it has lost an acknowledged line', () => {
+      const log = new RecordLog(path, ids);
+      for (const key of ['a', 'b']) log.append(write(key));
+      const older = read().replace(/\d+/, '6');
+      writeFileSync(path, older);
+      const opened = new RecordLog(path, ids);
+      expect([opened.loss, ...opened.records.keys()]).to.deep.equal([null, 'a', 'b']);
+      writeFileSync(path, older.replace(/.*\n$/, ''));
+      expect(new RecordLog(path, ids).loss).to.contain('has only');
+    });
+
     it('keeps its boot count, in a file on which 0.1.0 stops', () => {
       const file = join(folder, 'boot-count.json');
       writeFileSync(file, '{"format":1,"bootCount":7,"bootNumber":9000}');
