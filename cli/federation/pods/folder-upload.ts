@@ -81,7 +81,7 @@ async function checkWritten(
 function printWarnings({ fragileCount, otherPolicyCount }: FolderUpload, { silentHosts }: Library): void {
   if (silentHosts.length > 0)
     printError(
-      `Warning: no answer from ${silentHosts.join(', ')}. If a file has a later version there, that version stays beside the uploaded one.`,
+      `Warning: no answer from ${silentHosts.join(', ')}. Files may have been changed or deleted there, so repeat the upload when all hosts are back.`,
     );
   if (fragileCount > 0)
     printError(

@@ -32,7 +32,7 @@ export async function refreshName(owner: PodOwner, records: PodRecords, name: st
   const recorded = records.lookUp(name);
   if (recorded !== undefined) {
     if (!records.isPath(name)) return;
-    const listed = await owner.list({ only: recorded.number });
+    const { pods: listed } = await listLibrary(owner, records, { only: recorded.number });
     if (pathKeyOf(pathOf(listed[0]?.file) ?? '') === pathKeyOf(name)) return void records.heed(listed);
   }
   const library = await fetchLibrary(owner, records);

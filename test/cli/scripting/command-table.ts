@@ -61,6 +61,7 @@ const TABLE: readonly Classified[] = [
       'pod create': 'other --home eu/fr',
       'pod write': 'diary ~/bank.csv',
       'pod delete-all': '--yes',
+      'pod delete-folder': 'Photos --yes',
       'pod upload-folder': '~/ann --home eu/fr',
       'pod download-folder': '/ ~/downloaded',
       'pod grant': `diary ${ID}`,

@@ -1,0 +1,174 @@
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { scanFolder } from '../../../../cli/federation/pods/local-folders.ts';
+import { policyOf } from '../../../../cli/federation/pods/policy-options.ts';
+import { transferFiles } from '../../../../live/client/file-batch.ts';
+import { FolderUpload } from '../../../../live/client/folder-upload.ts';
+import { deleteLibrary, listLibrary, selectFrom } from '../../../../live/client/pod-library.ts';
+import { PodRecords } from '../../../../live/client/pod-records.ts';
+import { CURRENT } from '../../../compat/release.ts';
+import { itLong } from '../../../support/long.ts';
+import { runOnTerminal } from '../../../support/terminal.ts';
+import { Device, FileCluster, readStored, type Member } from './support/file-cluster.ts';
+import { checkRepairOfDamage, checkRepairOfLostKey, checkSilentHost } from './support/file-states.ts';
+
+const PLAN = { cluster: 'town', home: 'eu/fr', policy: policyOf('eu/fr', { encrypt: true }), shouldReplace: true };
+const QUIET = { onProgress: (): void => undefined };
+
+describe("a member's files on two devices", function () {
+  this.timeout(180_000);
+  let cluster: FileCluster;
+  before(() => (cluster = new FileCluster()).form());
+  after(() => cluster.hosts.close());
+
+  const list = ({ owner, laptop }: Member) => listLibrary(owner, new PodRecords(laptop.key, owner));
+
+  /** Returns a member whose devices both have the first draft of a thesis. */
+  async function withDraft(): Promise<Member> {
+    const member = await cluster.addMember();
+    member.laptop.edit('thesis', 'draft', 10);
+    expect((await member.laptop.upload()).code).to.equal(0);
+    expect((await member.desktop.download()).code).to.equal(0);
+    return member;
+  }
+
+  it('R6.1-13: an upload repairs a damaged file, but only with the same contents', () => checkRepairOfDamage(cluster));
+
+  itLong('R6.1-13: an upload repairs a file whose key is lost', () => checkRepairOfLostKey(cluster));
+
+  it('--replace replaces seen contents whatever their date, and unseen ones only with --force', async () => {
+    const { owner, laptop, desktop } = await withDraft();
+    desktop.edit('thesis', 'a week of work', 5);
+    expect((await desktop.upload()).code).to.equal(1);
+    expect((await desktop.upload('--replace')).code).to.equal(0);
+    laptop.edit('thesis', 'typo', 20);
+    const { code, said } = await laptop.upload('--replace');
+    expect(code).to.equal(1);
+    expect(said).to.match(/local +2024-01-20 .* 4 bytes stored +2024-01-05 .* 14 bytes/);
+    expect((await laptop.upload('--force')).code).to.equal(64);
+    expect(await readStored(owner, 'thesis')).to.deep.equal(['a week of work']);
+    expect((await laptop.upload('--replace', '--force')).code).to.equal(0);
+    expect(await readStored(owner, 'thesis')).to.deep.equal(['typo']);
+  });
+
+  it('contents count as seen only at the local path that had them', async () => {
+    const { laptop, desktop } = await withDraft();
+    desktop.edit('thesis', 'a week of work', 17);
+    await desktop.upload('--replace');
+    await laptop.pod('download-folder', 'Docs', `${laptop.folder}-2`);
+    expect((await laptop.upload('--replace')).code).to.equal(1);
+    await laptop.pod('read', 'Docs/thesis', '--out', join(laptop.folder, 'thesis'), '--force');
+    laptop.edit('thesis', 'merged');
+    expect((await laptop.upload('--replace')).out).to.include('1 replaced');
+  });
+
+  it('a copy of a key folder has seen nothing, so it replaces only older files', async () => {
+    const { laptop } = await withDraft();
+    cpSync(laptop.key, `${laptop.key}-new`, { recursive: true });
+    const device = new Device(cluster.gateway, `${laptop.key}-new`, laptop.folder);
+    const codes = [];
+    for (const day of [9, 10, 11]) {
+      device.edit('thesis', 'other', day);
+      codes.push((await device.upload('--replace')).code);
+    }
+    expect(codes).to.deep.equal([1, 1, 0]);
+  });
+
+  it('a version that is stored between the listing and the write stays, and is reported', async () => {
+    const member = await withDraft();
+    const { owner, laptop, desktop } = member;
+    const upload = new FolderUpload(owner, await list(member), PLAN);
+    desktop.edit('thesis', 'desktop', 11);
+    await desktop.upload('--replace');
+    laptop.edit('thesis', 'laptop', 12);
+    const { files } = scanFolder(laptop.folder, 'Docs', laptop.key);
+    const result = await transferFiles(files, (file, options) => upload.store(file, options), QUIET);
+    upload.noteRaces(await list(member), result);
+    expect([result.replaced.length, result.failed.length]).to.deep.equal([0, 1]);
+    expect((await laptop.upload('--replace')).code).to.equal(1);
+    expect((await laptop.download()).said).to.include('2 concurrent versions');
+    expect(await readStored(owner, 'thesis')).to.have.members(['desktop', 'laptop']);
+  });
+
+  it('keeping both files takes the first free name, and stores the same contents only once', async () => {
+    const member = await cluster.addMember();
+    const { owner, laptop, desktop } = member;
+    for (const name of ['a.jpg', 'a (2).jpg']) desktop.edit(name, name);
+    await desktop.upload();
+    laptop.edit('a.jpg', 'mine');
+    for (const outcome of ['copied', 'identical']) {
+      const upload = new FolderUpload(owner, await list(member), PLAN);
+      await upload.store(scanFolder(laptop.folder, 'Docs', laptop.key).files[0]!, {});
+      expect(await upload.keepBoth(upload.conflicts[0]!, {})).to.equal(outcome);
+    }
+    await desktop.download();
+    expect(desktop.files()).to.deep.equal({ 'a.jpg': 'a.jpg', 'a (2).jpg': 'a (2).jpg', 'a (3).jpg': 'mine' });
+  });
+
+  it('a path names the current file, also at the top level or above 256 bytes', async () => {
+    const { laptop, desktop } = await cluster.addMember();
+    const paths = ['lease.pdf', `${'d'.repeat(200)}/${'f'.repeat(200)}`];
+    for (const text of ['first', 'second']) {
+      for (const path of paths) laptop.edit(path, text);
+      await laptop.upload('--name', '/');
+      for (const path of paths) {
+        const { said } = await desktop.pod('read', path, '--out', join(desktop.folder, 'read'), '--force');
+        expect([said, desktop.files()]).to.deep.equal(['', { read: text }]);
+        expect((await laptop.pod('delete', path)).code).to.equal(0);
+      }
+    }
+    expect((await desktop.pod('certificate', 'lease.pdf')).code).to.equal(0);
+  });
+
+  it("a chosen name precedes a file's, and an ambiguous path names no pod", async () => {
+    const { owner, laptop } = await cluster.addMember();
+    await laptop.pod('create', 'diary', '--home', 'eu/fr');
+    for (const [number, name] of ['diary', 'twin', 'twin'].entries())
+      await owner.upload(owner.signPolicy(number, 1, 'eu/fr', PLAN.policy), Buffer.of(1), { file: { name } });
+    for (let i = 0; i < 2; i++) await laptop.pod('delete', 'diary');
+    expect((await laptop.pod('history', '/diary')).out).to.include('1 byte');
+    expect((await laptop.pod('delete', 'twin')).said).to.include('name one of pod-1, pod-2');
+  });
+
+  it('delete-folder asks first, and matches whole path segments', async () => {
+    const { laptop, desktop } = await cluster.addMember();
+    for (const path of ['tax/a', 'tax/old/b', 'taxi/c', 'tax.txt']) laptop.edit(path, '12345');
+    await laptop.upload();
+    const words = [CURRENT.program, 'pod', 'delete-folder', 'Docs/tax', ...desktop.options];
+    const { status, screen } = await runOnTerminal(words, ['n\n']);
+    expect(status).to.equal(1);
+    expect(screen).to.include('2 files (10 bytes) in Docs/tax');
+    for (const [name, code] of [['Docs/ta', 1], ['Docs/tax.txt', 1], ['/', 64]] as const)
+      expect((await desktop.pod('delete-folder', name, '--yes')).code).to.equal(code);
+    expect(await desktop.pod('delete-folder', 'Docs/tax/', '--yes')).to.include({ code: 0, out: '2 files deleted; none is left\n' });
+    await desktop.download();
+    expect(desktop.files()).to.have.keys('taxi/c', 'tax.txt');
+  });
+
+  it('a deletion keeps and reports a file that was added after its listing', async () => {
+    const member = await withDraft();
+    const { owner, laptop, desktop } = member;
+    const folder = selectFrom(await list(member), { folders: ['Docs'] });
+    desktop.edit('new', 'new');
+    await desktop.upload();
+    const { gaps } = await deleteLibrary(owner, new PodRecords(laptop.key, owner), folder, QUIET);
+    expect(gaps.map(({ path }) => path)).to.deep.equal(['Docs/new']);
+    expect(await readStored(owner, 'new')).to.deep.equal(['new']);
+  });
+
+  it('R6.1-13: no command reports success that a silent host could change', () => checkSilentHost(cluster));
+
+  it('a full quota is named, stops the upload, and leaves no pod without a file', async () => {
+    const { laptop } = await cluster.addMember();
+    for (let i = 0; i < 20; i++) laptop.edit(`photo-${i}`, 'p'.repeat(400_000));
+    for (let attempt = 0; attempt < 2; attempt++) {
+      const { code, said } = await laptop.upload();
+      expect(said).to.include('the storage quota is full').and.include('remaining').and.not.include('later');
+      expect(code).to.equal(1);
+    }
+    const { pods, usedBytes } = JSON.parse((await laptop.pod('list', '--json')).out);
+    for (const pod of pods) expect(pod).to.include({ fileState: 'stored' });
+    expect(usedBytes).to.equal(pods.length * 400_000).and.be.above(0);
+  });
+});
