@@ -4,6 +4,7 @@ import { oneOf, wholeNumber } from './arguments.ts';
 import type { BenchmarkResults } from './main.ts';
 import { measureCpu } from './pods/cpu.ts';
 import { measureIdle } from './pods/idle.ts';
+import { measureListing } from './pods/listing.ts';
 import { measureTransfers } from './pods/transfers.ts';
 
 const OPTIONS = {
@@ -17,7 +18,9 @@ const OPTIONS = {
 
 export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({ args, options: OPTIONS });
-  const only = values.only === undefined ? null : oneOf('--only', values.only, ['idle', 'transfer', 'cpu']);
+  const only =
+    values.only === undefined ? null : oneOf('--only', values.only, ['idle', 'transfer', 'cpu', 'listing']);
+  if (only === 'listing') return measureListing(wholeNumber('--pods', values.pods, 10, 500_000));
   const pods = wholeNumber('--pods', values.pods, 5, 50_000);
   const megabytes = wholeNumber(
     '--megabytes',

@@ -14,8 +14,6 @@ import type { PodRecords } from './pod-records.ts';
 import type { ListingOptions } from './pod-replicas.ts';
 import type { StoredFile } from './pod-responses.ts';
 
-export { hasExpired };
-
 const LIST = 'list of files';
 /** The wait for a certificate while a host is silent. The usual five seconds would add up to hours. */
 const SHORT_WAIT_MS = 500;

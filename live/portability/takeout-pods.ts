@@ -4,8 +4,9 @@ import { receiptShape } from '../../core/schema/pod-records.ts';
 import { podPolicyShape } from '../../core/schema/pod-terms.ts';
 import { currentVersionsOf } from '../../core/schema/pod-version.ts';
 import { transferFiles, type BatchOptions, type FileOutcome } from '../client/file-batch.ts';
+import { requireReadable } from '../client/file-check.ts';
 import { splitPath } from '../client/file-paths.ts';
-import { gapsOf, hasExpired, temporaryGap, type Gap, type LibraryPod } from '../client/pod-library.ts';
+import { gapsOf, temporaryGap, type Gap, type LibraryPod } from '../client/pod-library.ts';
 import type { PodLog } from '../client/pod-log.ts';
 import type { PodOwner } from '../client/pod-owner.ts';
 import type { PodVersion, StoredFile, TransferOptions } from '../client/pod-responses.ts';
@@ -65,21 +66,19 @@ export class PodTakeout {
     const paths = assignPaths(files, this.target.disk);
     const result = await transferFiles(
       files,
-      ({ entry, file }, transfer) => this.savePod(entry, file, `files/${paths.get(entry.number)}`, transfer),
+      ({ entry, ...pod }, transfer) => this.savePod(entry, pod, `files/${paths.get(entry.number)}`, transfer),
       options,
     );
     return [...gapsOf(result), ...this.stale];
   }
 
-  private stateOf({ policy, contents }: LibraryPod): PodEntry['state'] {
-    if (policy === null) return 'deleted';
-    if (hasExpired(policy, this.owner.nowMs())) return 'expired';
-    return contents === 'none' ? 'empty' : 'incomplete';
+  private stateOf({ state }: LibraryPod): PodEntry['state'] {
+    return state === 'deleted' || state === 'expired' || state === 'empty' ? state : 'incomplete';
   }
 
   private async savePod(
     entry: PodEntry,
-    file: StoredFile | undefined,
+    pod: LibraryPod,
     path: string,
     transfer: TransferOptions,
   ): Promise<FileOutcome> {
@@ -88,7 +87,10 @@ export class PodTakeout {
     entry.consent = owner.toJson(consentLogShape, book);
     const all = [...this.log.read(entry.number), ...receipts].map((one) => owner.toJson(receiptShape, one));
     entry.receipts = [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
-    const saved = await this.findSaved(entry.number, file, path);
+    const saved = await this.findSaved(entry.number, pod.file, path);
+    // Concurrent versions, and those that a legal hold keeps, may be readable even if the latest is not.
+    const hasOneVersion = pod.versions.length === 1 && !pod.policy?.terms.policy.retention.legalHold;
+    if (saved === null && hasOneVersion) requireReadable(pod);
     if (saved !== null) entry.versions.push({ savedAs: path, wallUs: saved.wallUs, file: saved.file });
     if (saved !== null || (await this.saveVersions(entry, path, transfer))) entry.state = 'saved';
     else

@@ -91,7 +91,7 @@ describe('the example in docs/guides/pods.md', function () {
   ])
     it(`stores and restores a ${subject} as documented`, async () => {
       const files = blocksOf(title);
-      const said = await hear(`set -e\n${files.typed[0]}echo equal`);
-      expect(isAsShown(said, `${files.seen[0]}equal`.split('\n')), said.join('\n')).to.equal(true);
+      const said = await hear(`set -e\n${files.typed.join('')}echo equal`);
+      expect(isAsShown(said, `${files.seen.join('')}equal`.split('\n')), said.join('\n')).to.equal(true);
     });
 });

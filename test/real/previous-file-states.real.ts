@@ -1,6 +1,10 @@
 /** Pod hosts of release 0.5.0 do not list the state of a file, so the folder commands must check each one. */
 import { FileCluster } from '../cli/federation/pods/support/file-cluster.ts';
-import { checkRepairOfDamage, checkRepairOfLostKey, checkSilentHost } from '../cli/federation/pods/support/file-states.ts';
+import {
+  checkRepairOfDamage,
+  checkRepairOfLostKey,
+  checkSilentHost,
+} from '../cli/federation/pods/support/file-states.ts';
 import { RELEASE_0_5 } from '../compat/release.ts';
 import { itLong } from '../support/long.ts';
 

@@ -1,6 +1,7 @@
 /** The `watershed pod` subcommands that start, list and stop agents. */
 import { fieldsOf } from '../../../live/base/json-shape.ts';
 import type { PodAgents, AgentDetails, AgentStatus } from '../../../live/client/pod-agents.ts';
+import type { PodOwner } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
 import { escapeControls } from '../../terminal/lines.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
@@ -9,16 +10,18 @@ import { EXIT_TEMPORARY_FAILURE, UsageError } from '../../terminal/usage.ts';
 import { explain } from '../../../core/wording/reason.ts';
 import { reasonOfJson } from '../../../core/wording/released.ts';
 import { printJson } from '../../terminal/json.ts';
+import { refreshName } from './library.ts';
 
 /** Starts the agent described in a file, which refers to pods by the owner's names for them. */
 export async function startAgentFromFile(
+  owner: PodOwner,
   agents: PodAgents,
   records: PodRecords,
   log: PodLog,
   file: string,
   key: string | undefined,
 ): Promise<number> {
-  const { order, pods } = readOrder(records, file);
+  const { order, pods } = await readOrder(owner, records, file);
   const begun = await agents.begin(order, key);
   console.log(lineOf(begun));
   if (begun.consent !== null) console.log(`it may read your pods under consent ${begun.consent}`);
@@ -72,20 +75,27 @@ function lineOf({ agent, state, detail, reason, step, steps, host }: AgentStatus
   return `${agent}  ${state}, ${step} of ${steps} steps, at ${host}${why}`;
 }
 
+function podNamesOf(step: unknown): string[] | undefined {
+  const pods = (step as { pods?: unknown } | null)?.pods;
+  return Array.isArray(pods) ? pods.map(String) : undefined;
+}
+
 /** Reads an agent request and replaces pod names with numbers. `regions` defaults to the first pod's home region. */
-function readOrder(
+async function readOrder(
+  owner: PodOwner,
   records: PodRecords,
   file: string,
-): { readonly order: unknown; readonly pods: ReadonlySet<number> } {
+): Promise<{ readonly order: unknown; readonly pods: ReadonlySet<number> }> {
   const order = fieldsOf(readJsonInput(file), file);
   const { steps } = order;
   const given = new Set<number>();
   if (!Array.isArray(steps)) return { order, pods: given };
+  for (const name of new Set(steps.flatMap((step) => podNamesOf(step) ?? [])))
+    await refreshName(owner, records, name);
   const homes: string[] = [];
   const numbered = (steps as unknown[]).map((step) => {
-    const pods = typeof step === 'object' && step !== null ? (step as { pods?: unknown }).pods : undefined;
-    if (!Array.isArray(pods)) return step;
-    const found = pods.map((name) => records.find(String(name)));
+    const found = podNamesOf(step)?.map((name) => records.find(name));
+    if (found === undefined) return step;
     homes.push(...found.map(({ policy }) => policy.terms.homeRegion));
     for (const { number } of found) given.add(number);
     return { ...(step as object), pods: found.map(({ number }) => number) };

@@ -217,7 +217,7 @@ class PodCommands {
   }
 
   agent(file: string, key: string | undefined): Promise<number> {
-    return startAgentFromFile(this.agentsOfOwner, this.records, this.usesOfPods, file, key);
+    return startAgentFromFile(this.owner, this.agentsOfOwner, this.records, this.usesOfPods, file, key);
   }
 
   agents(agent: string | undefined, json = false): Promise<number> {

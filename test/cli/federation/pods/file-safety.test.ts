@@ -13,7 +13,12 @@ import { runOnTerminal } from '../../../support/terminal.ts';
 import { Device, FileCluster, readStored, type Member } from './support/file-cluster.ts';
 import { checkRepairOfDamage, checkRepairOfLostKey, checkSilentHost } from './support/file-states.ts';
 
-const PLAN = { cluster: 'town', home: 'eu/fr', policy: policyOf('eu/fr', { encrypt: true }), shouldReplace: true };
+const PLAN = {
+  cluster: 'town',
+  home: 'eu/fr',
+  policy: policyOf('eu/fr', { encrypt: true }),
+  shouldReplace: true,
+};
 const QUIET = { onProgress: (): void => undefined };
 
 describe("a member's files on two devices", function () {
@@ -33,7 +38,8 @@ describe("a member's files on two devices", function () {
     return member;
   }
 
-  it('R6.1-13: an upload repairs a damaged file, but only with the same contents', () => checkRepairOfDamage(cluster));
+  it('R6.1-13: an upload repairs a damaged file, but only with the same contents', () =>
+    checkRepairOfDamage(cluster));
 
   itLong('R6.1-13: an upload repairs a file whose key is lost', () => checkRepairOfLostKey(cluster));
 
@@ -103,7 +109,11 @@ describe("a member's files on two devices", function () {
       expect(await upload.keepBoth(upload.conflicts[0]!, {})).to.equal(outcome);
     }
     await desktop.download();
-    expect(desktop.files()).to.deep.equal({ 'a.jpg': 'a.jpg', 'a (2).jpg': 'a (2).jpg', 'a (3).jpg': 'mine' });
+    expect(desktop.files()).to.deep.equal({
+      'a.jpg': 'a.jpg',
+      'a (2).jpg': 'a (2).jpg',
+      'a (3).jpg': 'mine',
+    });
   });
 
   it('a path names the current file, also at the top level or above 256 bytes', async () => {
@@ -139,9 +149,16 @@ describe("a member's files on two devices", function () {
     const { status, screen } = await runOnTerminal(words, ['n\n']);
     expect(status).to.equal(1);
     expect(screen).to.include('2 files (10 bytes) in Docs/tax');
-    for (const [name, code] of [['Docs/ta', 1], ['Docs/tax.txt', 1], ['/', 64]] as const)
+    for (const [name, code] of [
+      ['Docs/ta', 1],
+      ['Docs/tax.txt', 1],
+      ['/', 64],
+    ] as const)
       expect((await desktop.pod('delete-folder', name, '--yes')).code).to.equal(code);
-    expect(await desktop.pod('delete-folder', 'Docs/tax/', '--yes')).to.include({ code: 0, out: '2 files deleted; none is left\n' });
+    expect(await desktop.pod('delete-folder', 'Docs/tax/', '--yes')).to.include({
+      code: 0,
+      out: '2 files deleted; none is left\n',
+    });
     await desktop.download();
     expect(desktop.files()).to.have.keys('taxi/c', 'tax.txt');
   });
@@ -169,6 +186,8 @@ describe("a member's files on two devices", function () {
     }
     const { pods, usedBytes } = JSON.parse((await laptop.pod('list', '--json')).out);
     for (const pod of pods) expect(pod).to.include({ fileState: 'stored' });
-    expect(usedBytes).to.equal(pods.length * 400_000).and.be.above(0);
+    expect(usedBytes)
+      .to.equal(pods.length * 400_000)
+      .and.be.above(0);
   });
 });

@@ -68,7 +68,8 @@ class TwoDevices {
       await cluster.untilAnswering(member.owner);
       await this.observe();
     }
-    for (const stored of this.owed.values()) if (!this.damaged.has(stored.text)) await this.expectReadable(stored);
+    for (const stored of this.owed.values())
+      if (!this.damaged.has(stored.text)) await this.expectReadable(stored);
   }
 
   private get areAllOn(): boolean {
@@ -136,7 +137,8 @@ class TwoDevices {
       expect(path in before && flags.length === 0, `${path} was overwritten`).to.equal(false);
       expect(stored.filter((one) => one.path === path).map(({ text }) => text)).to.include(after[path]);
     }
-    if (code === 0) for (const { path, text } of [...stored, ...this.owed.values()]) expect(after[path]).to.equal(text);
+    if (code === 0)
+      for (const { path, text } of [...stored, ...this.owed.values()]) expect(after[path]).to.equal(text);
   }
 
   private async deleteFolder(device: Device, folder: string): Promise<void> {
@@ -145,7 +147,11 @@ class TwoDevices {
       this.owed.delete(text);
       this.doomed.add(number);
     }
-    const { code } = this.note(device, `delete /${folder}`, await device.pod('delete-folder', `Docs/${folder}`, '--yes'));
+    const { code } = this.note(
+      device,
+      `delete /${folder}`,
+      await device.pod('delete-folder', `Docs/${folder}`, '--yes'),
+    );
     const left = (await this.observe()).filter(isInside);
     if (code === 0) expect([left, this.areAllOn]).to.deep.equal([[], true]);
   }
@@ -179,7 +185,10 @@ class TwoDevices {
     const stored = await eventually('reading the versions', () => this.readVersions());
     if (!this.areAllOn) return stored;
     const lost = [...this.owed.keys()].filter((text) => !stored.some((one) => one.text === text));
-    expect(lost.map((text) => text.trim()), 'lost contents').to.deep.equal([]);
+    expect(
+      lost.map((text) => text.trim()),
+      'lost contents',
+    ).to.deep.equal([]);
     for (const version of stored) this.owed.set(version.text, version);
     return stored;
   }
@@ -200,7 +209,10 @@ class TwoDevices {
 
   private async expectReadable({ number, text }: Stored): Promise<void> {
     const { versions } = await this.member.owner.open(number);
-    const { value } = await versions.find(({ content }) => content.hash === hashBytes(text))!.download().next();
+    const { value } = await versions
+      .find(({ content }) => content.hash === hashBytes(text))!
+      .download()
+      .next();
     expect(Buffer.from(value).toString()).to.equal(text);
   }
 
@@ -231,7 +243,8 @@ async function check(seed: number, rounds: number, swapsHosts: boolean): Promise
 describe('two devices that share a folder', function () {
   this.timeout(900_000);
 
-  it('R6.1-13: lose no uploaded contents, and exit with 0 only if every file has arrived', () => check(1, 1, false));
+  it('R6.1-13: lose no uploaded contents, and exit with 0 only if every file has arrived', () =>
+    check(1, 1, false));
 
   for (const seed of [2, 3, 4, 5])
     itLong(`do so also if only an outdated host runs, with seed ${seed}`, () => check(seed, 3, true));

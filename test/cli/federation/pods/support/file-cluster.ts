@@ -1,5 +1,14 @@
 /** A gateway and two pod hosts as real processes, and members who use the folder commands from several devices. */
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { readIdentity } from '../../../../../live/base/identity.ts';
 import { pathOf } from '../../../../../live/client/file-paths.ts';
@@ -38,7 +47,9 @@ export class Device {
   }
 
   files(): Record<string, string> {
-    return Object.fromEntries(filesBelow(this.folder).map((path) => [relative(this.folder, path), readFileSync(path, 'utf8')]));
+    return Object.fromEntries(
+      filesBelow(this.folder).map((path) => [relative(this.folder, path), readFileSync(path, 'utf8')]),
+    );
   }
 
   pod(...words: string[]): Promise<Ran> {
@@ -61,7 +72,9 @@ export interface Member {
 }
 
 export async function numbersOf(owner: PodOwner, path: string): Promise<number[]> {
-  return (await owner.pods()).filter(({ file }) => pathOf(file) === `Docs/${path}`).map(({ number }) => number);
+  return (await owner.pods())
+    .filter(({ file }) => pathOf(file) === `Docs/${path}`)
+    .map(({ number }) => number);
 }
 
 /** Reads all current versions of a file in `Docs`. */
@@ -84,7 +97,9 @@ export class FileCluster {
       this.podHosts.push(await this.hosts.init(name, 'pod-host', '--pod-storage', '5MB'));
       prepare?.(this.podHosts.at(-1)!);
     }
-    const { keys } = await this.hosts.form('town', [this.gateway, ...this.podHosts], { set: ['podScrub=200ms'] });
+    const { keys } = await this.hosts.form('town', [this.gateway, ...this.podHosts], {
+      set: ['podScrub=200ms'],
+    });
     this.operator = keys[0]!;
     this.gateway.trust();
     await this.startAll();
@@ -94,7 +109,9 @@ export class FileCluster {
     const key = this.hosts.key(`member-${++this.memberCount}`);
     const identity = readIdentity(key);
     cpSync(key, `${key}-copy`, { recursive: true });
-    await eventually('an account', () => must('ledger', 'subscribe', identity.id, ...this.gateway.gateway, '--key', this.operator));
+    await eventually('an account', () =>
+      must('ledger', 'subscribe', identity.id, ...this.gateway.gateway, '--key', this.operator),
+    );
     const owner = new PodOwner(identity, [this.gateway.url]);
     await this.untilAnswering(owner);
     return { owner, laptop: new Device(this.gateway, key), desktop: new Device(this.gateway, `${key}-copy`) };
@@ -107,7 +124,10 @@ export class FileCluster {
   async startAll(): Promise<void> {
     for (const host of this.podHosts) if (host.process === null) host.start();
     for (const host of this.podHosts)
-      await eventually(`${host.name} is ready`, async () => (await reportOf(host)).readiness?.isReady === true);
+      await eventually(
+        `${host.name} is ready`,
+        async () => (await reportOf(host)).readiness?.isReady === true,
+      );
   }
 
   async untilAnswering(owner: PodOwner): Promise<void> {
@@ -130,7 +150,10 @@ export class FileCluster {
       await owner.look(number);
       const damaged = (await owner.where(number)).filter(({ isDamaged }) => isDamaged);
       return chunks.every(
-        ({ host, path }) => damaged.some((place) => place.host.endsWith(host.name)) || !existsSync(path) || !readFileSync(path).equals(zeros),
+        ({ host, path }) =>
+          damaged.some((place) => place.host.endsWith(host.name)) ||
+          !existsSync(path) ||
+          !readFileSync(path).equals(zeros),
       );
     });
   }

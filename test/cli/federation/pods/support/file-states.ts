@@ -22,7 +22,8 @@ export async function checkRepairOfDamage(cluster: FileCluster): Promise<void> {
 
 export async function checkRepairOfLostKey(cluster: FileCluster): Promise<void> {
   const { owner, laptop } = await cluster.addMember();
-  const listKeys = (): string[] => cluster.podHosts.flatMap(({ folder }) => filesBelow(join(folder, KEYS_FOLDER)));
+  const listKeys = (): string[] =>
+    cluster.podHosts.flatMap(({ folder }) => filesBelow(join(folder, KEYS_FOLDER)));
   const others = new Set(listKeys());
   laptop.edit('deed', 'the deed');
   await laptop.upload();

@@ -17,12 +17,17 @@ import type { BenchmarkResults } from '../main.ts';
 
 const PAGE = 256;
 
-export async function measureLibrary(count: number): Promise<BenchmarkResults> {
+export async function measureListing(count: number): Promise<BenchmarkResults> {
   const owner = new PodOwner(ephemeralIdentity(), []);
   const calls = new PodCalls(owner.identity, owner.ids, new GatewayCalls(owner.identity, []), 0);
   const entries: PodListEntry[] = [];
   for (let number = 0; number < count; number++) {
-    const file = { folder: `Photos/${number % 100}`, name: `${number}.jpg`, sizeBytes: 1, sha256: hashBytes(`${number}`) };
+    const file = {
+      folder: `Photos/${number % 100}`,
+      name: `${number}.jpg`,
+      sizeBytes: 1,
+      sha256: hashBytes(`${number}`),
+    };
     const details = await calls.cipher.encrypt(number, file);
     const policy = owner.toJson(podPolicyShape, owner.signPolicy(number, 1, 'eu/fr', AT_HOME));
     const version = { wallUs: 1, details, dot: { host: owner.id, epoch: 1, n: 1 }, context: [] };
@@ -37,7 +42,11 @@ export async function measureLibrary(count: number): Promise<BenchmarkResults> {
   return { files: count, ...Object.fromEntries(steps) };
 }
 
-async function measureSteps(owner: PodOwner, calls: PodCalls, entries: readonly PodListEntry[]): Promise<Map<string, number>> {
+async function measureSteps(
+  owner: PodOwner,
+  calls: PodCalls,
+  entries: readonly PodListEntry[],
+): Promise<Map<string, number>> {
   const costs = new Map<string, number>();
   async function time<T>(step: string, run: () => T): Promise<Awaited<T>> {
     const before = process.cpuUsage();
@@ -48,7 +57,8 @@ async function measureSteps(owner: PodOwner, calls: PodCalls, entries: readonly 
   }
   const listed = await time('listing', async () => {
     const listing = new PodListing(calls, new Map());
-    for (let at = 0; at < entries.length; at += PAGE) await listing.add({ pods: entries.slice(at, at + PAGE) });
+    for (let at = 0; at < entries.length; at += PAGE)
+      await listing.add({ pods: entries.slice(at, at + PAGE) });
     return listing.finish([]);
   });
   const pods = listed.map((pod) => ({ ...pod, path: pathOf(pod.file)!, sizeBytes: 1 }));
