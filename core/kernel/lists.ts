@@ -18,3 +18,35 @@ export function sortShortList<T>(items: T[], compare: (left: T, right: T) => num
   }
   return items;
 }
+
+/** Binary search: counts the leading items for which `isBefore` holds. It must hold for none after them. */
+export function countBefore<T>(sorted: readonly T[], isBefore: (item: T) => boolean): number {
+  let from = 0;
+  let to = sorted.length;
+  while (from < to) {
+    const middle = (from + to) >>> 1;
+    if (isBefore(sorted[middle])) from = middle + 1;
+    else to = middle;
+  }
+  return from;
+}
+
+/** Up to this number of new items, moving the rest of a long list for each is faster than comparing all its items. */
+const FEW_INSERTED = 64;
+
+/** Adds items to a sorted list, in place. */
+export function insertSorted<T>(
+  sorted: T[],
+  added: readonly T[],
+  compare: (left: T, right: T) => number,
+): void {
+  if (added.length > FEW_INSERTED) {
+    for (const item of added) sorted.push(item);
+    sorted.sort(compare);
+    return;
+  }
+  for (const item of added) {
+    const at = countBefore(sorted, (one) => compare(one, item) < 0);
+    sorted.splice(at, 0, item);
+  }
+}

@@ -31,6 +31,7 @@ import {
   metadataKey,
   savedCountersKey,
   podKey,
+  RELEASES_KEY,
 } from '../schema/pod-records.ts';
 import { DELETING } from './base/request-state.ts';
 import {
@@ -85,6 +86,7 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
     pods.isQuarantined = record.podAbsence.isQuarantined;
     pods.unconfirmedUs = record.podAbsence.unconfirmedUs;
   }
+  if (record.podReleases !== null) pods.releases = record.podReleases;
   if (record.podLaw !== null) {
     const metadata = record.podLaw as PodEntry['law'];
     const entry = pods.entries.get(metadata.pod) ?? createEntry(pods, metadata);
@@ -291,6 +293,9 @@ function storeKnownHosts(step: Step, pods: PodHost): void {
     const record = isOpen ? recordOf({ podAbsence: { isQuarantined, unconfirmedUs } }) : null;
     writes.push({ key: ABSENCE_KEY, record });
   }
+  pods.haveReleasesChanged = false;
+  if (pods.releases.length > 0)
+    writes.push({ key: RELEASES_KEY, record: recordOf({ podReleases: pods.releases }) });
   pods.circleStoring = store(step, 'pods', writes);
 }
 
@@ -309,7 +314,7 @@ export function onPodHostAlarm(step: Step, pods: PodHost): void {
   if (isRenewing) advanceMajority(step, pods);
   reconcile(step, pods);
   const isTimeOld = step.now.wallUs - pods.seenWallUs > recordIntervalUs(step.node);
-  if (!pods.isCircleStored || isTimeOld) storeKnownHosts(step, pods);
+  if (!pods.isCircleStored || pods.haveReleasesChanged || isTimeOld) storeKnownHosts(step, pods);
   onOperationsAlarm(step, pods);
   onRepairAlarm(step, pods);
   if (step.now.monoUs >= pods.nextPullUs) proceedPulls(step, pods);

@@ -19,9 +19,15 @@ export interface Node extends peering.Node {
 
 export type Step = StepContext<Node>;
 
+/** A number of bytes or pods that owners share. */
+export interface Quota {
+  readonly most: number;
+  readonly usedBy: (owner: Peer) => number;
+}
+
 export interface PodHooks extends MembershipHooks {
-  /** Explains why an owner may not add this many bytes and pods on this host, or returns null. */
-  findAccountFault(node: Node, now: Now, owner: Peer, bytes: number, pods: number): Reason | null;
+  /** Explains why an owner may not add this much under a quota, by default the host's space, or returns null. */
+  findAccountFault(node: Node, now: Now, owner: Peer, added: number, quota?: Quota): Reason | null;
   /** Returns true if a lock, a block or a closure keeps this reader from using the pod (R2-14, R6.2-5). */
   isSharingSuspended(node: Node, now: Now, owner: Peer, number: number, reader: Peer): boolean;
   /** Returns true if a tombstone carries the operators' order to erase its pod (R6.2-5). */

@@ -5,6 +5,7 @@ import { certificateShape, seedShape } from './admission-documents.ts';
 import { addedField, flag, integer, list, optional, record, text, type Of } from '../kernel/shape.ts';
 import {
   absenceRecordShape,
+  hostReleasesShape,
   knownHostsRecordShape,
   podMetadataShape,
   podRecordShape,
@@ -51,6 +52,7 @@ export const diskRecordShape = record({
   feature: addedField(featureRecordShape),
   podAbsence: addedField(absenceRecordShape),
   podStaged: addedField(stagedRecordShape),
+  podReleases: addedField(hostReleasesShape),
 });
 export type DiskRecord = Readonly<Of<typeof diskRecordShape>>;
 
@@ -75,6 +77,7 @@ export function recordOf(sort: Partial<DiskRecord>): DiskRecord {
     feature: sort.feature ?? null,
     podAbsence: sort.podAbsence ?? null,
     podStaged: sort.podStaged ?? null,
+    podReleases: sort.podReleases ?? null,
   };
 }
 

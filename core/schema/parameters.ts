@@ -271,8 +271,10 @@ export const PARAMETERS = {
     'maximum bytes per second that a pod host reads to find damaged replicas; 0 turns scrubbing off'),
   podScrubUs: us(MINUTE_US, 400 * 1_440 * MINUTE_US, 'R6.1-9',
     'minimum pause between scrubbing passes; the pause is also at least 20 times as long as the last pass'),
-  maxPods: count(65_536, 10_000_000, 'own',
-    'maximum pods whose policies one host stores; further ones are refused'),
+  maxPods: count(320_000, 10_000_000, 'own',
+    'number of pods in a cluster, without deleted ones, at which pod hosts refuse new pods'),
+  maxTombstones: count(400_000, 10_000_000, 'own',
+    'number of deleted pods in a cluster at which pod hosts refuse new pods; `maxPods` applies instead if it is larger'),
   maxPodRequests: count(1_024, 100_000, 'own', 'maximum open pod requests; owners have priority'),
   billingDayUs: {
     default: 0,
@@ -313,7 +315,7 @@ export const PARAMETERS = {
   strangerRequests: count(100, 1_000_000, 'R2-5',
     'in a cluster with billing, the total requests per day that a gateway accepts from users without an account'),
   strangerStoragePpm: ppm(100_000, 'R2-5',
-    'in a cluster with billing, the total share of a pod host’s space and pod limit available to users without an account'),
+    'in a cluster with billing, the total share of a pod host’s space and pod limits available to users without an account'),
   modelApproval: count(0, 1, 'R8.2-11', '1 if a model may run only after the operators have voted for it'),
   maxUses: count(1_000_000, 100_000_000, 'own',
     'maximum usage records that wait in a gateway’s memory for its disk; further ones from other nodes are refused'),
@@ -338,6 +340,9 @@ export const PARAMETERS = {
   debtToleratedPpm: ppm(50_000, 'own',
     'share of a cluster’s usage that may be unpaid or disputed before exports to it are limited'),
 } as const satisfies Record<string, ParameterEntry>;
+
+/** The default of `maxPods` in releases up to 0.5.0, which also count deleted pods against it. */
+export const EARLIER_MAX_PODS = 65_536;
 
 export type ParameterName = keyof typeof PARAMETERS;
 export type Parameters = Readonly<Record<ParameterName, number>>;

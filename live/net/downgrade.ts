@@ -16,7 +16,7 @@ import {
   WORKING,
 } from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
-import { knowsChunks, knowsHostSets, type Greeting } from './greeting.ts';
+import { knowsChunks, knowsHostSets, UPGRADED_FIELD, type Greeting } from './greeting.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
 import { isExtendedKind } from '../../core/schema/message-types.ts';
 import { bareFrame, type OutgoingFrame } from '../base/frames.ts';
@@ -28,6 +28,8 @@ export interface Parcel extends OutgoingFrame {
   readonly kind: number;
   /** Replaces `bytes` for a node of release 0.4.0 or earlier. */
   readonly bytesWithoutNewFields?: Uint8Array | null;
+  /** Replaces `bytes` for a node of release 0.5.0. */
+  readonly bytesWithoutUpgraded?: Uint8Array | null;
 }
 
 /** Sends a parcel in the form that the peer can decode. Returns null, or the reason for not sending it. */
@@ -37,7 +39,10 @@ export function emitParcel(
   parcel: Parcel,
 ): string | null {
   if (isExtendedKind(parcel.kind) && !greeting.kinds.includes(parcel.kind)) return 'unsupported by peer';
-  const bytes = (knowsHostSets(greeting) ? null : parcel.bytesWithoutNewFields) ?? parcel.bytes;
+  const bytes =
+    (knowsHostSets(greeting) ? null : parcel.bytesWithoutNewFields) ??
+    (greeting.fields.includes(UPGRADED_FIELD) ? null : parcel.bytesWithoutUpgraded) ??
+    parcel.bytes;
   socket.emit(
     'bare',
     ...bareFrame({ ...parcel, bytes }, parcel.kind === LEASED ? !knowsChunks(greeting) : isLegacy(greeting)),
@@ -68,7 +73,13 @@ export function omitNewFields(envelope: Envelope, ids: Ids): Uint8Array | null {
   if (envelope.kind === POD_WRITTEN)
     return encodeWith(envelope, { ...envelope.body, isSuperseded: null }, ids);
   if (!hasKind(envelope, HOST_SET_KINDS)) return null;
-  return encodeWith(envelope, { ...envelope.body, majority: null, voidedWallUs: null }, ids);
+  return encodeWith(envelope, { ...envelope.body, majority: null, voidedWallUs: null, upgraded: null }, ids);
+}
+
+/** Returns the envelope's encoding for a node of release 0.5.0, or null if it needs no change. */
+export function omitUpgraded(envelope: Envelope, ids: Ids): Uint8Array | null {
+  if (envelope.kind !== LEASED || !envelope.body.upgraded) return null;
+  return encodeWith(envelope, { ...envelope.body, upgraded: null }, ids);
 }
 
 function encodeWith<K extends Kind>(
@@ -81,7 +92,8 @@ function encodeWith<K extends Kind>(
 
 function downgradeBody({ kind, body }: Envelope): BodyFor<Kind> | null {
   // Release 0.3.0 needs this form too. A host that gets no inventory position sends the other no chunks.
-  if (kind === LEASED) return { ...body, inventorySeq: null, majority: null, voidedWallUs: null };
+  if (kind === LEASED)
+    return { ...body, inventorySeq: null, majority: null, voidedWallUs: null, upgraded: null };
   if (kind === RUN) return shortenDeadline(body);
   if (kind === LEDGER_GOSSIP) return omitRedemptions(body);
   if (kind === RULINGS_GOSSIP) return omitAudits(body);

@@ -12,6 +12,8 @@ export interface Greeting {
   readonly wire: readonly [number, number];
   /** The kinds in the extended range that the node can decode. Releases up to 0.3.0 send no list. */
   readonly kinds: readonly number[];
+  /** The fields added to existing messages since release 0.5.0 that the node can decode. */
+  readonly fields: readonly string[];
 }
 
 export interface PeerGreeting extends Greeting {
@@ -19,23 +21,35 @@ export interface PeerGreeting extends Greeting {
   readonly fault: string | null;
 }
 
+export const UPGRADED_FIELD = 'lease.upgraded';
+
 export const OWN_GREETING: Greeting = {
   release: VERSION,
   wire: [WIRE_VERSION, WIRE_VERSION],
   kinds: NETWORK_KINDS.map(({ kind }) => kind).filter(isExtendedKind),
+  fields: [UPGRADED_FIELD],
 };
 const RELEASE = /^[\w.+-]{1,40}$/;
 
 /** Parses a peer's greeting, and compares it with this node's. */
 export function readGreeting(sent: unknown): PeerGreeting {
-  const { release, wire, kinds } = (sent ?? { wire: [1, 1] }) as Partial<Record<keyof Greeting, unknown>>;
+  const { release, wire, kinds, fields } = (sent ?? { wire: [1, 1] }) as Partial<
+    Record<keyof Greeting, unknown>
+  >;
   const name = typeof release === 'string' && RELEASE.test(release) ? release : null;
   const [oldest, newest] = Array.isArray(wire) && wire.every(Number.isSafeInteger) ? (wire as number[]) : [];
   if (oldest === undefined || newest === undefined || oldest > newest)
-    return { release: name, wire: [0, 0], kinds: [], fault: 'the greeting names no valid wire versions' };
+    return {
+      release: name,
+      wire: [0, 0],
+      kinds: [],
+      fields: [],
+      fault: 'the greeting names no valid wire versions',
+    };
   // Keep only the kinds that this node could send, so that a peer's list takes bounded memory.
   const shared = Array.isArray(kinds) ? OWN_GREETING.kinds.filter((kind) => kinds.includes(kind)) : [];
-  const theirs: Greeting = { release: name, wire: [oldest, newest], kinds: shared };
+  const sharedFields = Array.isArray(fields) ? OWN_GREETING.fields.filter((one) => fields.includes(one)) : [];
+  const theirs: Greeting = { release: name, wire: [oldest, newest], kinds: shared, fields: sharedFields };
   if (oldest <= OWN_GREETING.wire[1] && newest >= OWN_GREETING.wire[0]) return { ...theirs, fault: null };
   const [older, newer] = newest < OWN_GREETING.wire[0] ? [theirs, OWN_GREETING] : [OWN_GREETING, theirs];
   const fault = `${describe(older)} cannot talk to ${describe(newer)}; upgrade the node that runs ${older.release ?? '0.1.0'}`;

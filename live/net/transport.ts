@@ -17,7 +17,7 @@ import { readBareFrame } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, unsentBytesOf, urlOf } from './link.ts';
-import { downgrade, emitParcel, omitNewFields, unbatch, type Parcel } from './downgrade.ts';
+import { downgrade, emitParcel, omitNewFields, omitUpgraded, unbatch, type Parcel } from './downgrade.ts';
 import { knowsProgress, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
@@ -250,6 +250,7 @@ export class Transport {
       bytes,
       legacyBytes: downgrade(envelope, ids),
       bytesWithoutNewFields: omitNewFields(envelope, ids),
+      bytesWithoutUpgraded: omitUpgraded(envelope, ids),
     };
     return this.blobs.send(envelope, to, (contents) => this.emit(to, { ...head, contents }));
   }

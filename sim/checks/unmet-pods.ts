@@ -249,10 +249,7 @@ export function divergentMetadata(world: World, machines: readonly Machine[]): s
   const latestWallUs = WALL_EPOCH_US + world.nowUs + CLOCKS_APART_US;
   return world.podOwners.pods.flatMap((pod) => {
     const hosts = hostsOf(world, pod).filter(
-      (host) =>
-        isAvailable(world, host, machines) &&
-        !host.platter.hasRotten &&
-        host.node.pods!.entries.size < host.node.config.parameters.maxPods,
+      (host) => isAvailable(world, host, machines) && !host.platter.hasRotten,
     );
     return compareHosts(hosts, pod, policiesOn, (known, own) => {
       // A restored host may have only a pod's key, and an empty record for it.

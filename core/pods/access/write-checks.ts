@@ -6,7 +6,8 @@ import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { DEADLINE_EXCEEDED, NO_ELIGIBLE_NODE, NOT_ADMITTED } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { fault, findPrimaryFault, GONE, capacityFault, type Fault } from '../base/errors.ts';
-import { exceedsPodShare } from '../base/fair-share.ts';
+import { podShareOf } from '../base/fair-share.ts';
+import { podLimitsOf } from '../metadata/pod-limits.ts';
 import { isFullyEncrypted } from './exports.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
 import type { PodMetadata } from '../../schema/pod-records.ts';
@@ -40,22 +41,43 @@ export function findLegalHoldFault({ terms }: PodPolicy, entry: PodEntry | undef
   return fault(NO_ELIGIBLE_NODE, because('plaintext-under-hold'));
 }
 
-/** Refuses a new pod beyond its owner's share, or beyond the quota that owners without an account share (R2-5). */
-export function findNewPodFault(node: Node, pods: PodHost, now: Now, pod: string, owner: Peer): Fault | null {
+const LIMIT_REASONS = {
+  living: { full: 'pod-limit', share: 'owner-pod-share' },
+  deleted: { full: 'tombstone-limit', share: 'owner-tombstone-share' },
+  both: { full: 'pod-limit-until-upgrade', share: 'pod-limit-until-upgrade' },
+} as const;
+
+/**
+ * Refuses a new pod beyond a limit, its owner's share of one, or the share of all owners without an account (R2-5).
+ * The deletion of an unknown pod adds a tombstone, so it is limited too: any key can sign any number of them.
+ */
+export function findNewPodFault(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  { pod, deletion }: PodMetadata,
+  owner: Peer,
+): Fault | null {
   if (pods.entries.has(pod)) return null;
-  const unpaid = node.hooks.findAccountFault(node, now, owner, 0, 1);
-  if (unpaid !== null) return capacityFault(unpaid);
-  return exceedsPodShare(node, pods, owner) ? capacityFault(because('owner-pod-share')) : null;
+  const limits = podLimitsOf(node, pods).filter(({ counts }) => deletion === null || counts !== 'living');
+  for (const { counts, most, used, usedBy } of limits) {
+    const unpaid = node.hooks.findAccountFault(node, now, owner, 1, { most, usedBy });
+    if (unpaid !== null) return capacityFault(unpaid);
+    if (used >= most) return capacityFault(because(LIMIT_REASONS[counts].full));
+    const own = usedBy(owner);
+    if (own >= podShareOf(most, used - own)) return capacityFault(because(LIMIT_REASONS[counts].share));
+  }
+  return null;
 }
 
 /** Merges a write's policy. Returns the pod's entry if this host is the primary, otherwise the error. */
 export function openPod(step: Step, pods: PodHost, pod: string, policy: PodPolicy): PodEntry | Fault {
   const { node, now } = step;
-  const unpaid = findNewPodFault(node, pods, now, pod, policy.terms.owner);
-  if (unpaid !== null) return unpaid;
   const metadata = { pod, policy: policy as PodMetadata['policy'], deletion: null, book: NO_CONSENT_LOG };
+  const unpaid = findNewPodFault(node, pods, now, metadata, policy.terms.owner);
+  if (unpaid !== null) return unpaid;
   const entry = learnMetadata(step, pods, metadata);
-  if (entry === null) return capacityFault(because('pod-limit'));
+  if (entry === null) return capacityFault(because('policy-not-accepted'));
   const rule = placementRuleOf(entry.law);
   if (rule === null || isDeletedOrExpired(entry, now)) return GONE;
   return findPrimaryFault(node, pods, now, pod, rule) ?? entry;

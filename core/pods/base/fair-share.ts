@@ -1,5 +1,5 @@
 /**
- * Limits one owner's share of a host's space and of its pod table.
+ * Limits one owner's share of a host's space and of each limit on pods.
  *
  * An owner may grow while it holds at most four times what stays free. A sole owner can therefore use 80 % of a host,
  * and the next one 80 % of the rest. With a fixed share, a few owners could still fill the host. Only growth is refused,
@@ -7,17 +7,8 @@
  */
 import type { Peer } from '../../kernel/peers.ts';
 import type { Node } from '../node.ts';
-import type { PodHost } from './state.ts';
 
 const HELD_PER_FREE = 4;
-
-/** Counts an owner's pods. A deleted pod counts too, because its tombstone stays in the table. */
-function countPodsOf({ entries }: PodHost, owner: Peer): number {
-  let count = 0;
-  for (const { law } of entries.values())
-    if ((law.policy?.terms.owner ?? law.deletion?.owner) === owner) count++;
-  return count;
-}
 
 /** Returns true if a write that leaves `freeBytes` would take the owner beyond its share of the space. */
 export function exceedsSpaceShare(node: Node, owner: Peer, addedBytes: number, freeBytes: number): boolean {
@@ -41,9 +32,7 @@ function growsBeyond({ config, pods }: Node, owner: Peer, addedBytes: number, sh
   return (pods!.bytesByOwner.get(owner) ?? 0) + addedBytes > limitBytes;
 }
 
-/** Returns true if one more pod would take the owner beyond its share of `maxPods`. A first pod never does. */
-export function exceedsPodShare({ config }: Node, pods: PodHost, owner: Peer): boolean {
-  const free = config.parameters.maxPods - pods.entries.size - 1;
-  const limit = Math.max(1, HELD_PER_FREE * free);
-  return free >= 0 && pods.entries.size >= limit && countPodsOf(pods, owner) >= limit;
+/** Returns how many pods an owner may have under a limit, beside those of the other owners. A first pod needs no share. */
+export function podShareOf(most: number, usedByOthers: number): number {
+  return Math.max(1, Math.floor(((most - usedByOthers) * HELD_PER_FREE) / (HELD_PER_FREE + 1)));
 }

@@ -1,13 +1,56 @@
+import { countBefore, insertSorted } from '../../kernel/lists.ts';
 import type { Own } from '../../kernel/shape.ts';
+
+/** Pod ids in the order of their changes. A change is superseded once its pod has a later sequence number. */
+class ChangeLog {
+  private seqs: number[] = [];
+  private pods: string[] = [];
+
+  get size(): number {
+    return this.seqs.length;
+  }
+
+  add(seq: number, pod: string): void {
+    this.seqs.push(seq);
+    this.pods.push(pod);
+  }
+
+  /** Returns up to `most` pods that changed after `seq`, leaving out the changes for which `isWanted` is false. */
+  after(seq: number, most: number, isWanted: (pod: string, seq: number) => boolean): string[] {
+    const { seqs, pods } = this;
+    const found: string[] = [];
+    for (let at = countBefore(seqs, (one) => one <= seq); at < seqs.length && found.length < most; at++)
+      if (isWanted(pods[at], seqs[at])) found.push(pods[at]);
+    return found;
+  }
+
+  /** Drops the superseded changes. */
+  compact(latestOf: (pod: string) => number): void {
+    this.pods = this.pods.filter((pod, at) => latestOf(pod) === this.seqs[at]);
+    this.seqs = this.pods.map(latestOf);
+  }
+
+  clone(): ChangeLog {
+    const log = new ChangeLog();
+    log.seqs = [...this.seqs];
+    log.pods = [...this.pods];
+    return log;
+  }
+}
 
 /** Indexes that avoid scanning a host's pods. They are derived data and are not part of any digest. */
 export class PodIndex implements Own {
+  /** The changes of metadata and of replicas, named after the field that numbers them. */
+  lawSeq = new ChangeLog();
+  inventorySeq = new ChangeLog();
   /** Pod ids by pending write id. */
-  private readonly stored: Map<number, string>;
-  private sorted: readonly string[] = [];
+  private stored = new Map<number, string>();
+  /** Every pod id is in one of these lists. Entries are never removed. */
+  private sorted: string[] = [];
+  private unsorted: string[] = [];
 
-  constructor(stored: ReadonlyMap<number, string> = new Map()) {
-    this.stored = new Map(stored);
+  notePod(pod: string): void {
+    this.unsorted.push(pod);
   }
 
   noteStore(n: number, pod: string): void {
@@ -20,22 +63,21 @@ export class PodIndex implements Own {
     return pod;
   }
 
-  /** Returns up to `most` pod ids after `pod`. Entries are never removed, so a size change detects a stale cache. */
-  after(pod: string, most: number, pods: ReadonlyMap<string, unknown>): readonly string[] {
-    if (this.sorted.length !== pods.size)
-      this.sorted = [...pods.keys()].sort((left, right) => (left < right ? -1 : 1));
-    let from = 0;
-    let to = this.sorted.length;
-    while (from < to) {
-      const middle = (from + to) >>> 1;
-      if (this.sorted[middle] > pod) to = middle;
-      else from = middle + 1;
-    }
+  /** Returns up to `most` pod ids after `pod`. */
+  after(pod: string, most: number): readonly string[] {
+    insertSorted(this.sorted, this.unsorted.splice(0), (left, right) => (left < right ? -1 : 1));
+    const from = countBefore(this.sorted, (one) => one <= pod);
     return this.sorted.slice(from, from + most);
   }
 
   clone(): PodIndex {
-    return new PodIndex(this.stored);
+    const index = new PodIndex();
+    index.lawSeq = this.lawSeq.clone();
+    index.inventorySeq = this.inventorySeq.clone();
+    index.stored = new Map(this.stored);
+    index.sorted = [...this.sorted];
+    index.unsorted = [...this.unsorted];
+    return index;
   }
 
   fold(): void {}

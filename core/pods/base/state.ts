@@ -23,6 +23,7 @@ import { compilePolicy, type PlaceRule } from '../../schema/location-policy.ts';
 import { podId } from '../../schema/pod-terms.ts';
 import { MAX_SEEDS } from '../../schema/admission-documents.ts';
 import {
+  hostReleasesShape,
   MAX_KNOWN_HOSTS,
   MAX_USE_COUNTERS,
   podCopyShape,
@@ -151,6 +152,7 @@ const podEntryShape = record({
   /** The space that the pod takes, and the owner against whose share it is counted; see space.ts. */
   usedBytes: integer,
   chargedTo: optional(peer),
+  isChargedAsDeleted: flag,
   /** The current round of verification by other hosts: its first request number and its end; see surplus.ts. */
   verifyFromN: integer,
   verifyUntilUs: integer,
@@ -245,6 +247,13 @@ export const podHostShape = record({
   inventorySeq: integer,
   usedBytes: integer,
   bytesByOwner: table(peer, integer),
+  /** The numbers of pods, including deleted ones, and of deleted pods alone; see pod-limits.ts. */
+  recordsByOwner: table(peer, integer),
+  tombstonesByOwner: table(peer, integer),
+  tombstones: integer,
+  /** Stored together with `circle`; see releases.ts. */
+  releases: shared(hostReleasesShape),
+  haveReleasesChanged: flag,
   pulls: table(podId, pullShape),
   nextPullUs: integer,
   /** Bytes that were pulled and are not on disk yet. */
@@ -289,6 +298,11 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
     inventorySeq: 0,
     usedBytes: 0,
     bytesByOwner: new Map(),
+    recordsByOwner: new Map(),
+    tombstonesByOwner: new Map(),
+    tombstones: 0,
+    releases: [],
+    haveReleasesChanged: false,
     pulls: new Map(),
     nextPullUs: NEVER_US,
     unstoredBytes: 0,
@@ -309,7 +323,7 @@ export function createEntry(pods: PodHost, metadata: PodEntry['law']): PodEntry 
   const entry: PodEntry = {
     pod: metadata.pod,
     law: metadata,
-    lawSeq: ++pods.lawSeq,
+    lawSeq: 0,
     storedLawSeq: 0,
     flyingLawSeq: 0,
     copy: null,
@@ -342,10 +356,13 @@ export function createEntry(pods: PodHost, metadata: PodEntry['law']): PodEntry 
     inventorySeq: 0,
     usedBytes: 0,
     chargedTo: null,
+    isChargedAsDeleted: false,
     verifyFromN: 0,
     verifyUntilUs: 0,
   };
   pods.entries.set(metadata.pod, entry);
+  pods.index.notePod(entry.pod);
+  noteChange(pods, entry, 'lawSeq');
   return entry;
 }
 
@@ -367,7 +384,15 @@ export function knowsChunks(peerHosts: PeerHosts, host: Peer): boolean {
 
 /** Adds a change of a pod's replica or keys to this host's inventory. */
 export function noteReplicaChanged(pods: PodHost, entry: PodEntry): void {
-  entry.inventorySeq = ++pods.inventorySeq;
+  noteChange(pods, entry, 'inventorySeq');
+}
+
+/** Gives an entry the next sequence number for its metadata or its replica. */
+export function noteChange(pods: PodHost, entry: PodEntry, field: 'lawSeq' | 'inventorySeq'): void {
+  const { entries, index } = pods;
+  entry[field] = ++pods[field];
+  index[field].add(entry[field], entry.pod);
+  if (index[field].size > 2 * entries.size) index[field].compact((pod) => entries.get(pod)![field]);
 }
 
 /** Hurries the current repair pass, or starts the next one by `dueUs`. */
@@ -383,7 +408,7 @@ export function awaitedFor({ circle, unheard }: PodHost, { witnessed }: PodEntry
 
 /** Returns up to `most` entries in pod id order, starting after `after`. */
 export function entriesInOrder({ entries, index }: PodHost, after = '', most = Infinity): PodEntry[] {
-  return index.after(after, most, entries).map((pod) => entries.get(pod)!);
+  return index.after(after, most).map((pod) => entries.get(pod)!);
 }
 
 /** Returns the placement rule for a pod's metadata, or null if the pod has no policy or is deleted. */

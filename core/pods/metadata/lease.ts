@@ -14,6 +14,7 @@ import { isEmptyLog } from '../../consent/consent-log.ts';
 import { countOffers, OFFERS_PER_LEASE } from '../base/pacing.ts';
 import { hasUnconfirmedClock, onPeerClock } from './absence.ts';
 import { learnMetadata } from './metadata.ts';
+import { learnReleases, upgradedHostsOf } from './releases.ts';
 import { isRemovedHost } from './removals.ts';
 import {
   FEW_METADATA,
@@ -196,18 +197,14 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
   // A confirmation lists the known hosts, and must include every host that may hold a lease.
   if (wantsLaws) addKnownHosts(node, pods, [envelope.from]);
   const from = boot === node.bootCount ? seen : 0;
-  // Skip the scan in the common case that the caller is up to date.
   const news =
-    wantsLaws && from < pods.lawSeq && isPeerHost(node, envelope.from)
-      ? [...pods.entries.values()]
-          .filter(({ law, lawSeq }) => lawSeq > from && (law.policy !== null || law.deletion !== null))
-          .sort((left, right) => left.lawSeq - right.lawSeq)
-      : [];
+    wantsLaws && isPeerHost(node, envelope.from) ? metadataAfter(pods, from, MAX_METADATA_PER_REPLY + 1) : [];
   const page = firstPageOf(news, knowsChunks(pods.peerHosts, envelope.from));
   const isAll = page.length === news.length;
 
   const wantsClock = envelope.body.wantsClock === true;
   const storage = node.config.manifest.podStorage!;
+  const upgraded = boot === node.bootCount ? [] : upgradedHostsOf(pods);
   const body: Leased = {
     boot: node.bootCount,
     seen: isAll ? pods.lawSeq : page[page.length - 1].lawSeq,
@@ -227,9 +224,19 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
     inventorySeq: pods.inventorySeq,
     majority: wantsLaws ? reportOf(pods.majority, majority?.known) : null,
     voidedWallUs: node.config.voidedWallUs ?? null,
+    upgraded: wantsLaws ? upgraded : null,
   };
   reply(step, envelope, LEASED, body);
   if (wantsLaws && majority?.hasNews === true) askLease(step, pods.peerHosts, envelope.from, true);
+}
+
+/** Returns up to `most` entries whose metadata changed after the sequence number `seen`, in that order. */
+export function metadataAfter({ entries, index }: PodHost, seen: number, most: number): PodEntry[] {
+  const changed = index.lawSeq.after(seen, most, (pod, seq) => {
+    const { law, lawSeq } = entries.get(pod)!;
+    return lawSeq === seq && (law.policy !== null || law.deletion !== null);
+  });
+  return changed.map((pod) => entries.get(pod)!);
 }
 
 /** Limits a page by its consent logs and erasure orders, which can be large. */
@@ -312,6 +319,7 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
     return;
   }
   const { boot, seen, isComplete, laws, clock, majority = null } = envelope.body;
+  learnReleases(node, pods, envelope.from, envelope.body.upgraded ?? null);
   if (!acceptReport(node, pods, envelope.from, majority)) return;
   if (!node.hooks.learnVoiding(step, envelope.body.voidedWallUs)) return;
   if (clock !== null) onPeerClock(step, pods, envelope.from, clock);
@@ -323,7 +331,7 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
   if (isComplete || laws.length === 0) countOffers(pods, envelope.from, -OFFERS_PER_LEASE);
   let isAllTaken = true;
   for (const metadata of laws) if (learnMetadata(step, pods, metadata) === null) isAllTaken = false;
-  // Invalid metadata, or metadata that does not fit, means that this reply grants no lease.
+  // Invalid metadata means that this reply grants no lease.
   if (!isAllTaken) return;
   peerHost.boot = boot;
   peerHost.seen = seen;

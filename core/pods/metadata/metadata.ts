@@ -23,6 +23,7 @@ import {
 } from '../../schema/pod-records.ts';
 import {
   createEntry,
+  noteChange,
   noteReplicaChanged,
   type PodEntry,
   type PodHost,
@@ -39,7 +40,7 @@ import { countSpace } from '../base/space.ts';
 import { onStagedStored, reclaimStaged, stagedWritesOf } from '../base/staging.ts';
 import { send } from '../../base/send.ts';
 
-/** Applies signed metadata from any source at once, and stores it later. Returns null if it is invalid or does not fit. */
+/** Applies signed metadata from any source at once, and stores it later. Returns null if it is invalid. */
 export function learnMetadata(step: Step, pods: PodHost, received: PodMetadata): PodEntry | null {
   const { node, now } = step;
   if (received.policy === null && received.deletion === null) return null;
@@ -49,13 +50,12 @@ export function learnMetadata(step: Step, pods: PodHost, received: PodMetadata):
   if (known !== undefined && !isNews(node, update, known.law)) return known;
   if (!isSigned(node, update, known?.law ?? null)) return null;
   if (known === undefined) {
-    if (pods.entries.size >= node.config.parameters.maxPods) return null;
     const entry = createEntry(pods, update as PodEntry['law']);
     save(step, entry);
     return entry;
   }
   known.law = mergeMetadata(node.pure, pruneMetadata(node, known.law, confirmed), update) as PodEntry['law'];
-  known.lawSeq = ++pods.lawSeq;
+  noteChange(pods, known, 'lawSeq');
   if (known.law.deletion !== null) dropReplica(step, pods, known);
   save(step, known);
   return known;

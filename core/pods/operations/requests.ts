@@ -48,7 +48,7 @@ export function onPodDelete(step: Step, pods: PodHost, envelope: Envelope<typeof
       !hasLegalHold(pods.entries.get(pod)?.law ?? metadata),
       'a pod is deleted under a legal hold',
     );
-    const isRefused = findNewPodFault(node, pods, now, pod, deletion.owner) !== null;
+    const isRefused = findNewPodFault(node, pods, now, metadata, deletion.owner) !== null;
     const entry = isRefused ? null : learnMetadata(step, pods, metadata);
     if (entry !== null) addWitnessed(entry, circle);
     startMetadataUpdate(step, pods, envelope, metadata, DELETING, time);
@@ -160,7 +160,7 @@ function startMetadataUpdate(
   what: number,
   time: { readonly timeLeftUs: number; readonly notAfterWallUs: number },
 ): void {
-  const unpaid = findNewPodFault(step.node, pods, step.now, metadata.pod, envelope.origin);
+  const unpaid = findNewPodFault(step.node, pods, step.now, metadata, envelope.origin);
   const entry = unpaid === null ? learnMetadata(step, pods, metadata) : null;
   if (entry === null) {
     refuse(step, envelope, unpaid ?? capacityFault(because('policy-not-accepted')));

@@ -209,7 +209,7 @@ function findSpaceFault(
   const freeBytes = node.config.manifest.podStorage!.availableBytes - pods.usedBytes - addedBytes;
   if (freeBytes < 0 && addedBytes > 0) return capacityFault(because('pod-storage-full'));
   const { owner } = entry.law.policy!.terms;
-  const unpaid = node.hooks.findAccountFault(node, now, owner, addedBytes, 0);
+  const unpaid = node.hooks.findAccountFault(node, now, owner, addedBytes);
   if (unpaid !== null) return capacityFault(unpaid);
   return exceedsSpaceShare(node, owner, addedBytes, freeBytes)
     ? capacityFault(because('owner-space-share'))

@@ -27,9 +27,9 @@ export function onInventoryWanted(
 ): void {
   if (!pods.areKeysListed) return;
   const { after } = envelope.body;
-  const changed = [...pods.entries.values()]
-    .filter(({ inventorySeq }) => inventorySeq > after)
-    .sort((left, right) => left.inventorySeq - right.inventorySeq);
+  const changed = pods.index.inventorySeq
+    .after(after, MAX_INVENTORY_PAGE + 1, (pod, seq) => pods.entries.get(pod)!.inventorySeq === seq)
+    .map((pod) => pods.entries.get(pod)!);
   const page = changed.slice(0, MAX_INVENTORY_PAGE);
   const body: Inventory = {
     boot: step.node.bootCount,

@@ -262,7 +262,7 @@ function findLackOfRoom(
     versions.flatMap(chunksOf).length <= MAX_POD_CHUNKS &&
     pods.usedBytes + addedBytes <= availableBytes &&
     !exceedsReplicaShare(node, owner, addedBytes) &&
-    node.hooks.findAccountFault(node, now, owner, addedBytes, 0) === null;
+    node.hooks.findAccountFault(node, now, owner, addedBytes) === null;
   // A host that is over its limits still confirms what it has.
   return fits || fingerprintOf(node, joined) === entry.print
     ? null

@@ -65,7 +65,13 @@ export const PODS = {
   'owner-space-share':
     'your pods use their whole share of the pod host’s space; delete some, or ask an operator to add space',
   'owner-pod-share':
-    'you have reached your share of the pod host’s pod limit; reuse a pod, or ask an operator to raise maxPods',
+    'you have reached your share of the pod host’s pod limit; delete some pods, or ask an operator to raise maxPods',
+  'owner-tombstone-share':
+    'you have reached your share of the limit on deleted pods; ask an operator to raise maxTombstones',
+  'tombstone-limit':
+    'the cluster has reached its limit on deleted pods; ask an operator to raise maxTombstones',
+  'pod-limit-until-upgrade':
+    'the pod limit of release 0.5.0, which counts deleted pods too, leaves you no room; ask an operator to upgrade and start every pod host',
   'concurrent-version-limit': 'there are too many concurrent versions: read and overwrite them',
   'writer-limit': 'too many different hosts have accepted writes to the pod',
   'delete-owner-only': 'only the owner can delete a pod',

@@ -40,10 +40,8 @@ export class TableBoundsCheck extends InternalCheck {
       this.compare(world, name, maxTargets, searcher.targets.size, 'circuit breakers');
     for (const role of [compute, bridge])
       if (role !== null) this.compare(world, name, maxRemembered, role.answered.size, 'remembered answers');
-    if (pods !== null) {
-      this.compare(world, name, parameters.maxPods, pods.entries.size, 'pods');
+    if (pods !== null)
       this.compare(world, name, parameters.maxPodRequests, pods.works.size, 'requests about pods');
-    }
     if (podClient !== null)
       this.compare(world, name, parameters.maxPodRequests, podClient.pending.size, 'requests for pod hosts');
     if (index !== null) {

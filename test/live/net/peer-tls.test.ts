@@ -294,7 +294,13 @@ describe('mutual TLS between nodes', function () {
     const b = await startNode();
     a.send(b);
     await expectReceived(b, 1);
-    const own = { release: VERSION, wire: [1, 1], kinds: OWN_GREETING.kinds, fault: null };
+    const own = {
+      release: VERSION,
+      wire: [1, 1],
+      kinds: OWN_GREETING.kinds,
+      fields: OWN_GREETING.fields,
+      fault: null,
+    };
     expect([a.transport.greetings.get(b.id), b.transport.greetings.get(a.id)]).to.deep.equal([own, own]);
     const future = openSocket(b.address, a.identity, { release: '9.0.0', wire: [8, 9] });
     const [{ message }] = await once(future as never, 'connect_error');
@@ -306,7 +312,13 @@ describe('mutual TLS between nodes', function () {
   });
 
   it('treats a missing greeting as release 0.1.0, and survives malformed ones', () => {
-    expect(readGreeting(undefined)).to.deep.equal({ release: null, wire: [1, 1], kinds: [], fault: null });
+    expect(readGreeting(undefined)).to.deep.equal({
+      release: null,
+      wire: [1, 1],
+      kinds: [],
+      fields: [],
+      fault: null,
+    });
     for (const sent of [7, 'x', {}, { wire: [2, 1] }, { wire: ['1', 1] }, { release: '\u001b[2J', wire: [] }])
       expect(readGreeting(sent)).to.include({
         release: null,

@@ -72,15 +72,18 @@ describe('pod storage without an account', () => {
   });
 
   it('R2-5: cannot use up the pod count, by writes, policies or deletions', () => {
-    const rig = start(1, { maxPods: 20 });
+    const rig = start(1, { maxPods: 20, maxTombstones: 30 });
     const [ann, ben] = ['ann', 'ben'].map((name) => new PodOwner(rig, name));
     const create = (number: number) =>
       ben.rule(signPolicy(rig.cast, ben.peer, number, 1), 8 * SECOND_US)!.kind;
     expect([1, 2, 3].map(create)).to.deep.equal([POD_RULED, POD_RULED, REFUSED]);
     expect(write(ben, 4, 10)!.kind).to.equal(REFUSED);
-    expect(ben.delete(5)!.kind).to.equal(REFUSED);
-    expect(rig.node('host-1').pods!.entries.size).to.equal(2);
-    expect(ben.delete(1, 8 * SECOND_US)!.kind).to.equal(POD_DELETED);
+    const remove = (number: number) => ben.delete(number, 8 * SECOND_US)!.kind;
+    expect(remove(1)).to.equal(POD_DELETED);
+    expect(create(3), 'the deletion has made room').to.equal(POD_RULED);
+    expect([5, 6, 7].map(remove), 'unknown pods').to.deep.equal([POD_DELETED, POD_DELETED, REFUSED]);
+    expect([2, 3].map(remove)).to.deep.equal([POD_DELETED, POD_DELETED]);
+    expect(create(8), 'the tombstones use up the share').to.equal(REFUSED);
     expect(write(ann, 1, 10)!.kind).to.equal(POD_WRITTEN);
   });
 });
