@@ -32,6 +32,7 @@ import {
 } from '../invariants/pods/support/replica-counts.ts';
 import { trustOf } from '../invariants/trust/attested-trust.ts';
 import { MAX_OPEN_WITHDRAWALS } from '../../core/schema/consent-documents.ts';
+import { mayExceedPodLimit } from '../invariants/fault-model/pod-hosts.ts';
 
 /** The minimum trust level for holding keys (R8.1-2). */
 const COMMUNITY = 3;
@@ -45,6 +46,7 @@ export function uncertifiedDeletions(world: World, machines: readonly Machine[])
       .filter(({ policies }) => !policies.some(({ document }) => document.terms.policy.retention.legalHold))
       .filter((pod) => gatewaysOf(world, pod, machines).length > 0)
       .filter((pod) => hostsOf(world, pod).every((host) => isAvailable(world, host, machines)))
+      .filter((pod) => !mayExceedPodLimit(world, pod, hostsOf(world, pod)))
       .filter((pod) => !namesOnlyRemovedNodes(world, pod))
       .map((pod) => `the deletion of pod ${pod.name} has not been certified`)
   );
@@ -69,6 +71,7 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     if (mayBeExpired(world, pod) || isOutOfReach(world, pod, machines)) return [];
     const hosts = hostsOf(world, pod);
     const there = hosts.filter((host) => isAvailable(world, host, machines));
+    if (mayExceedPodLimit(world, pod, there)) return [];
     // To encrypt a pod, its owner must read it. `writes-survive` judges whether the loss of its replicas was acceptable.
     const isGone = there.every((host) => copyOn(host, pod.id) === null) || isBeyondRepair(world, pod, there);
     if (isGone && document.terms.policy.encryptionRequired) return [];

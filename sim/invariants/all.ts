@@ -27,6 +27,7 @@ import { ErasureNoticeCheck } from './pods/policy/erasure-notice.ts';
 import { LocksCheck } from './pods/access/locks.ts';
 import { DataResidencyCheck } from './pods/policy/data-residency.ts';
 import { SlotSharesCheck } from './pods/replication/slot-shares.ts';
+import { PodLimitsCheck } from './pods/replication/pod-limits.ts';
 import { StorageQuotaCheck } from './pods/replication/storage-quota.ts';
 import { AllowedReadersCheck } from './pods/policy/allowed-readers.ts';
 import { PodEncryptionCheck } from './pods/access/encryption.ts';
@@ -211,6 +212,7 @@ const CLASSES = [
   RecordMergeCheck,
   ReadResultsCheck,
   StorageQuotaCheck,
+  PodLimitsCheck,
   SlotSharesCheck,
   FreshReadsCheck,
   WholeVersionsCheck,

@@ -79,6 +79,7 @@ export const STREAM_KEYS = {
   standIns: 959,
   hostChanges: 1611,
   lateHosts: 1612,
+  podLimits: 1671,
   podReleases: 960,
   authority: 961,
   safeguards: 962,

@@ -1,4 +1,5 @@
 import { findPolicyFault, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
+import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { RunSetup } from '../run-length.ts';
 import { randomStream } from '../base/random-streams.ts';
 import { groupOf } from '../../scenario/places/node-group.ts';
@@ -12,8 +13,8 @@ export interface ExtraPods {
   readonly host?: ResolvedNode;
   /** The node group that `host` was copied from, if any, without the name of the cluster. */
   readonly hostGroup?: string;
-  /** Parameters for the schedule, so that a short run fills the tables of pod requests. */
-  readonly limits?: { readonly maxPodRequests: number };
+  /** Parameters for the schedule, so that a short run fills the tables of pods or of their requests. */
+  readonly limits?: Partial<Parameters>;
 }
 
 export const EXTRA_HOST = 'odd-host';
@@ -59,9 +60,21 @@ export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, s
       : drawLateHost(hosts, beginning, seed)),
   };
   const { owners, host } = extra;
-  return owners !== undefined && host !== undefined && ofOwners(2) === 0
-    ? { ...extra, ...withGreedyOwner(owners, host) }
-    : extra;
+  if (owners === undefined) return extra;
+  if (host !== undefined && ofOwners(2) === 0) return { ...extra, ...withGreedyOwner(owners, host) };
+  return { ...extra, ...drawPodLimits(pods, owners, seed) };
+}
+
+/** In a quarter of the seeds, the extra owners create and delete more pods than the cluster's limits allow. */
+function drawPodLimits(groups: readonly ResolvedPods[], owners: ResolvedPods, seed: number): ExtraPods {
+  const draw = randomStream(seed, 'podLimits');
+  if (draw(3) > 0) return {};
+  const local = groups.filter(({ cluster }) => cluster === owners.cluster);
+  const maxPods = local.reduce((sum, { people, each }) => sum + people * each, 1 + draw(3));
+  return {
+    owners: { ...owners, each: 10, deletesPpm: (5 + draw(20)) * PERCENT_PPM },
+    limits: { maxPods, maxTombstones: maxPods + draw(10) },
+  };
 }
 
 /** Two thirds of the extra owners upload in chunks, and abandon many uploads. Models can still read the other pods. */

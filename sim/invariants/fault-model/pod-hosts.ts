@@ -137,3 +137,16 @@ export function mayLackMajority({ machines }: World, cluster: number): boolean {
     return missing.length > 0 && missing.length >= intact.length;
   });
 }
+
+/**
+ * Returns true if a pod may be refused as a new one: one of these hosts lacks its record, and the cluster's owners have more
+ * pods than the smallest share of the limit. `pod-limits` judges each such refusal.
+ */
+export function mayExceedPodLimit(world: World, { id }: OwnedPod, hosts: readonly Machine[]): boolean {
+  const [{ maxPods, strangerStoragePpm }] = parameterRangesOf(world);
+  const share = Math.min(1 / 2, strangerStoragePpm / 1_000_000);
+  return (
+    world.podOwners.pods.length > share * maxPods &&
+    hosts.some(({ platter }) => !platter.records.under('pod-law', id))
+  );
+}

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { createEnvelope } from '../../../core/kernel/envelope.ts';
 import { hasLease } from '../../../core/pods/metadata/lease.ts';
 import { podLimitsOf } from '../../../core/pods/metadata/pod-limits.ts';
 import { LEASED, POD_DELETED, POD_WRITE, REFUSED } from '../../../core/schema/kinds.ts';
@@ -14,9 +15,10 @@ const HOSTS = ['host-1', 'host-2', 'host-3'];
 function start(parameters: Partial<Parameters>, earlier = new Set<string>()) {
   const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { parameters }));
   // A host of release 0.5.0 differs on the wire only by this field.
-  rig.drops = ({ kind, from, body }) => {
-    if (kind === LEASED && earlier.has(rig.stations.get(from)!.name)) Object.assign(body, { upgraded: null });
-    return false;
+  rig.drops = (envelope) => {
+    if (envelope.kind !== LEASED || !earlier.has(rig.stations.get(envelope.from)!.name)) return false;
+    rig.deliver(createEnvelope(envelope, LEASED, { ...envelope.body, upgraded: null }));
+    return true;
   };
   rig.start().advance(5 * SECOND_US);
   const owners = ['ann', 'ben', 'mallory'].map((name) => new PodOwner(rig, name));

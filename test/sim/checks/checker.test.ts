@@ -62,6 +62,7 @@ const IDLE = [
   'pods-kept',
   'pods-told',
   'pods-fit',
+  'pod-limits',
   'pod-slots-shared',
   'reads-fresh',
   'versions-whole',

@@ -17,6 +17,7 @@ import { hasLostChunk, isBeyondRepair, storesIntact } from '../support/stored-da
 import type { StableHosts } from './stable-hosts.ts';
 import { COMMUNITY } from '../../support/constants.ts';
 import { mayBeLocked, mayBeSuspended } from '../../fault-model/restrictions.ts';
+import { mayExceedPodLimit } from '../../fault-model/pod-hosts.ts';
 
 const AGENT_USE = 1;
 /** Below these counts, a host has room for one more concurrent version, version or receipt. */
@@ -45,6 +46,7 @@ export function isDue(world: World, operation: PodOperation, stable: Omit<Stable
   const { pod, kind, atUs } = operation;
   const { policies } = pod;
   if (mayBeLocked(world, operation.origin, atUs)) return false;
+  if (mayExceedPodLimit(world, pod, stable.up)) return false;
   const isRestrictable = kind === POD_RULE || (kind === POD_READ && operation.origin !== pod.owner);
   if (isRestrictable && mayBeSuspended(world, pod, atUs)) return false;
   if (kind === POD_DELETE) return stable.isWhole && !policies.some(isHold);
