@@ -51,7 +51,10 @@ export class PodLimitsCheck extends Guarantee {
     const living = pods.filter(({ id, deletedUs }) => deletedUs === Infinity && policiesOn(host, id)?.policy);
     const deleted = pods.filter(({ id }) => policiesOn(host, id)?.deletion);
     if (living.length >= maxPods || deleted.length >= Math.max(maxPods, maxTombstones))
-      this.violate(world, `${host.spec.name} accepts a new pod beside ${living.length} living and ${deleted.length} deleted ones`);
+      this.violate(
+        world,
+        `${host.spec.name} accepts a new pod beside ${living.length} living and ${deleted.length} deleted ones`,
+      );
   }
 
   private checkRefusal(world: World, host: Machine, pod: OwnedPod, reason: string | null): void {
@@ -60,7 +63,8 @@ export class PodLimitsCheck extends Guarantee {
     this.checked++;
     const [{ maxPods, maxTombstones }] = parameterRangesOf(world);
     const counted = world.podOwners.pods.filter(
-      ({ id, deletedUs }) => this.accepted.has(id) && (isForLiving ? !policiesOn(host, id)?.deletion : deletedUs < Infinity),
+      ({ id, deletedUs }) =>
+        this.accepted.has(id) && (isForLiving ? !policiesOn(host, id)?.deletion : deletedUs < Infinity),
     );
     const own = counted.filter(({ owner }) => owner === pod.owner).length;
     const free = (isForLiving ? maxPods : maxTombstones) - counted.length;
