@@ -11,6 +11,7 @@ import { printCapacity } from './capacity-status.ts';
 import { printGovernance } from './governance-status.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { describeRoute } from '../../live/ops/model-routes.ts';
+import { describeLimit } from '../../live/ops/pod-limit-checks.ts';
 
 /** The exit codes of monitoring plugins for "warning" and "critical", and the LSB code for a service that is not running. */
 const WARNINGS = 1;
@@ -118,6 +119,8 @@ function printPods(pods: NonNullable<NodeStatus['pods']>): void {
   console.log(`\nPods:\n  ${counted(held, 'replica')} (${formatBytes(bytes)}), ${missing} under-replicated`);
   if (short > 0) console.log('    This is a problem only if another admitted host may hold them.');
   console.log(`  ${faulty} damaged, ${locked} without a key, ${late} to catch up on`);
+  for (const limit of pods.usage?.limits.toReversed() ?? [])
+    console.log(`  In the cluster: ${describeLimit(limit)}`);
   console.log(`  Scrubbing: ${scrubbed === null ? 'off' : pass}`);
   if (damageFound > 0)
     console.log(`  Damaged chunks and keys found since the start: ${formatNumber(damageFound)}`);

@@ -9,6 +9,7 @@ import { isRemovedHost } from '../../core/pods/metadata/removals.ts';
 import { MAX_INVENTORY_PAGE } from '../../core/schema/pod-chunks.ts';
 import { countReplicasNow, isResponsive, type ReplicaCounts } from './pod-counts.ts';
 import { describeHandovers, type PodHandovers } from './pod-handovers.ts';
+import { podUsageOf, type PodUsage } from './pod-usage.ts';
 
 export interface PodHealth extends ReplicaCounts {
   /** The share of the pods that the current or last scrubbing pass has verified, or null if scrubbing is off. */
@@ -20,6 +21,8 @@ export interface PodHealth extends ReplicaCounts {
   readonly awaited: readonly string[];
   /** Releases up to 0.5.0 do not report this. */
   readonly handovers?: PodHandovers;
+  /** Absent if the node runs a release before 0.6.0. */
+  readonly usage?: PodUsage;
 }
 
 export function podHealthOf(node: Node, names: ReadonlyMap<string, string>, now: Now): PodHealth | null {
@@ -39,6 +42,7 @@ export function podHealthOf(node: Node, names: ReadonlyMap<string, string>, now:
   return {
     ...counts,
     handovers: describeHandovers(node, names, now)!,
+    usage: podUsageOf(node, pods, names),
     scrubbed: scrubbedShareOf(node, pods),
     isComparing:
       !pods.areKeysListed ||

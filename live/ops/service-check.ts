@@ -23,6 +23,7 @@ import { checkRoutes, routeModels, type ModelRoute } from './model-routes.ts';
 import { checkPaths } from './path-checks.ts';
 import { warning, type Problem } from './problem.ts';
 import { reuseRecent } from './recent.ts';
+import { checkPodLimits } from './pod-limit-checks.ts';
 import { MEMBER_TRUST, reportService, type ServiceSettings } from './service-report.ts';
 import { checkMajorities, listOlderHosts } from './majority-checks.ts';
 
@@ -87,6 +88,7 @@ export class ServiceCheck {
       ...checkPaths(view),
       ...checkMajorities(view, live.names),
       ...checkPodHosts(view),
+      ...checkPodLimits(view),
       ...checkPeerings(view),
       ...(cluster ? checkValidators(view, cluster) : []),
       ...(council?.rules.council ? checkCouncil(view, council) : []),

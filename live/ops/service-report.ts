@@ -16,12 +16,19 @@ import { amountSchema, textSchema } from './neighbours.ts';
 import { billingSumOf } from '../../core/economy/ledger/billing-sum.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
 import { majoritiesOf } from '../../core/node/majorities.ts';
+import { podUsageOf } from '../node/pod-usage.ts';
 
 /** The trust level that the member page asks for. It names no regions, so the gateway's defaults apply. */
 export const MEMBER_TRUST = COMMUNITY;
 
 const names = z.array(textSchema).max(256);
 const level = z.int().min(0).max(4);
+const limitSchema = z.object({
+  counts: z.enum(['living', 'deleted', 'both']),
+  most: amountSchema,
+  used: amountSchema,
+  mostOfOneOwner: amountSchema,
+});
 
 export const serviceReportSchema = z.object({
   region: textSchema,
@@ -55,6 +62,10 @@ export const serviceReportSchema = z.object({
       hasMajority: z.boolean(),
       isQuarantined: z.boolean(),
       isDiskFull: z.boolean(),
+      /** Absent before release 0.6.0. */
+      usage: z
+        .object({ limits: z.array(limitSchema).max(3), awaitingUpgrade: names, heapPercent: amountSchema })
+        .optional(),
     })
     .nullable(),
   /** Tells a node that has lost records when it has caught up. Absent before release 0.5.0. */
@@ -136,6 +147,7 @@ function reportPods(live: LiveNode, pods: PodHost, now: Now): ServiceReport['pod
     hasMajority: isStarting || isMajority(node, pods, alive),
     isQuarantined: pods.isQuarantined,
     isDiskFull: live.room.isFull,
+    usage: podUsageOf(node, pods, live.names),
   };
 }
 

@@ -1,0 +1,40 @@
+/** How much of the limits on pods, and of its memory for them, a host has used. */
+import { getHeapStatistics } from 'node:v8';
+import type { Node } from '../../core/node/node-state.ts';
+import type { PodHost } from '../../core/pods/base/state.ts';
+import { hostsAwaitingUpgrade, podLimitsOf, type PodLimit } from '../../core/pods/metadata/pod-limits.ts';
+
+/** The heap that a file with three replicas and a tombstone take, as measured by `npm run bench -- capacity`. */
+const POD_HEAP_BYTES = 3_600;
+const TOMBSTONE_HEAP_BYTES = 1_300;
+
+export interface LimitUsage extends Omit<PodLimit, 'usedBy'> {
+  /** The largest number of one owner, who is also the closest to its share. */
+  readonly mostOfOneOwner: number;
+}
+
+export interface PodUsage {
+  readonly limits: LimitUsage[];
+  /** The names of the hosts for whose sake the limit of release 0.5.0 applies. */
+  readonly awaitingUpgrade: string[];
+  /** The estimated share of Node's heap limit that the pods take. */
+  readonly heapPercent: number;
+}
+
+export function podUsageOf(node: Node, pods: PodHost, names: ReadonlyMap<string, string>): PodUsage {
+  const owners = [...pods.recordsByOwner.keys()];
+  const living = pods.entries.size - pods.tombstones;
+  const heapBytes = living * POD_HEAP_BYTES + pods.tombstones * TOMBSTONE_HEAP_BYTES;
+  return {
+    limits: podLimitsOf(node, pods).map(({ counts, most, used, usedBy }) => ({
+      counts,
+      most,
+      used,
+      mostOfOneOwner: owners.reduce((largest, owner) => Math.max(largest, usedBy(owner)), 0),
+    })),
+    awaitingUpgrade: hostsAwaitingUpgrade(node, pods)
+      .map((peer) => node.pure.idOf(peer))
+      .map((id) => names.get(id) ?? id.slice(0, 12)),
+    heapPercent: Math.round((100 * heapBytes) / getHeapStatistics().heap_size_limit),
+  };
+}

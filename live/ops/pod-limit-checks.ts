@@ -1,0 +1,59 @@
+/** Warns before a cluster, or one of its members, reaches a limit on the number of pods. */
+import { podShareOf } from '../../core/pods/base/fair-share.ts';
+import { PARAMETERS } from '../../core/schema/parameters.ts';
+import type { LimitUsage, PodUsage } from '../node/pod-usage.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { error, listNames, warning, type Problem } from './problem.ts';
+
+const WARNING_SHARE = 0.8;
+const NOUNS = { living: 'files', deleted: 'deleted files', both: 'files, including deleted ones' } as const;
+
+export function describeLimit({ counts, used, most }: LimitUsage): string {
+  return `${used.toLocaleString('en-US')} of at most ${most.toLocaleString('en-US')} ${NOUNS[counts]}`;
+}
+
+export function* checkPodLimits({ members }: ClusterView): Generator<Problem> {
+  const hosts = members.flatMap(({ name, report }) =>
+    report?.pods?.usage ? { name, ...report.pods.usage } : [],
+  );
+  const limits = hosts.flatMap((host) => host.limits.map((limit) => ({ host, limit })));
+  limits.sort((left, right) => right.limit.used - left.limit.used);
+  // Every host counts the same pods, so each limit is reported once.
+  for (const counts of Object.keys(NOUNS)) {
+    const fullest = limits.find(({ limit }) => limit.counts === counts);
+    if (fullest !== undefined) yield* checkLimit(fullest.limit, adviseRaise(fullest.limit, fullest.host));
+  }
+  for (const { name, heapPercent } of hosts)
+    if (heapPercent >= 100 * WARNING_SHARE)
+      yield warning(
+        'process',
+        `The records of files take about ${heapPercent} % of the memory that Node allows ${name}. The node stops if that runs out.`,
+        'Give its machine more memory, and raise --max-old-space-size in its NODE_OPTIONS.',
+      );
+}
+
+function* checkLimit(limit: LimitUsage, remedy: string): Generator<Problem> {
+  const { used, most, mostOfOneOwner } = limit;
+  const share = podShareOf(most, used - mostOfOneOwner);
+  const total = `The cluster has ${describeLimit(limit)}.`;
+  if (used >= most) yield error('replicas', `${total} Members cannot add files.`, remedy);
+  else if (mostOfOneOwner >= share)
+    yield warning(
+      'replicas',
+      `${total} At least one member has used up their share, and cannot add files.`,
+      remedy,
+    );
+  else if (mostOfOneOwner >= WARNING_SHARE * share) {
+    const left = (share - mostOfOneOwner).toLocaleString('en-US');
+    yield warning('replicas', `${total} One member's share has room for only ${left} more.`, remedy);
+  } else if (used >= WARNING_SHARE * most)
+    yield warning('replicas', `${total} At the limit, members cannot add files.`, remedy);
+}
+
+function adviseRaise({ counts, most }: LimitUsage, { awaitingUpgrade }: PodUsage): string {
+  if (counts === 'both')
+    return `This is the limit of release 0.5.0. To end it, run 0.6.0 or later on ${listNames(awaitingUpgrade.map((name) => ({ name })))}.`;
+  const name = counts === 'living' ? 'maxPods' : 'maxTombstones';
+  const value = Math.min(PARAMETERS[name].most, Math.max(1, Math.ceil(1.5 * most)));
+  return `Check that every pod host has the memory (see docs/reference/storage.md), then raise the limit by vote: watershed propose Room --set ${name}=${value}`;
+}
