@@ -184,6 +184,11 @@ export class ByteReader {
     if (sizeBytes > this.remaining) this.refuse('truncated');
     if (this.refusal !== null) return '';
     const end = this.position + sizeBytes;
+    if (sizeBytes <= MAX_CHAR_CODES && this.isAscii(end)) {
+      const codes = this.bytes.subarray(this.position, end);
+      this.position = end;
+      return Reflect.apply(String.fromCharCode, null, codes);
+    }
     let text = '';
     while (this.position < end && this.refusal === null) text += this.character(end);
     // Reject a surrogate pair that was encoded as two lone surrogates, because it would not round-trip.
@@ -199,6 +204,11 @@ export class ByteReader {
     let hex = '';
     for (let i = 0; i < 32; i++) hex += HEX[this.bytes[this.position++]];
     return hex;
+  }
+
+  private isAscii(end: number): boolean {
+    for (let at = this.position; at < end; at++) if (this.bytes[at] >= 0x80) return false;
+    return true;
   }
 
   private character(end: number): string {
@@ -222,3 +232,6 @@ export class ByteReader {
 }
 
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
+
+/** The chunk size for `String.fromCharCode`, because engines limit the number of call arguments. */
+export const MAX_CHAR_CODES = 4_096;

@@ -1,6 +1,6 @@
 import { assert } from './assert.ts';
 import { type Ids, type Peer, type Pure, ACCELERATOR, DISK, KEYS, NETWORK, OBSERVER } from './peers.ts';
-import { ByteReader, ByteWriter, measureText, measureVarint } from './bytes.ts';
+import { ByteReader, ByteWriter, MAX_CHAR_CODES, measureText, measureVarint } from './bytes.ts';
 import type { Ref, Shape } from './shape.ts';
 
 const DEVICES: readonly Peer[] = [DISK, ACCELERATOR, OBSERVER, KEYS, NETWORK];
@@ -150,9 +150,6 @@ export function writeDocument<T>(pure: Pure, shape: Shape<T>, value: T): string 
     text += Reflect.apply(String.fromCharCode, null, bytes.subarray(from, from + MAX_CHAR_CODES));
   return text;
 }
-
-/** The chunk size for `String.fromCharCode`, because engines limit the number of call arguments. */
-const MAX_CHAR_CODES = 4_096;
 
 /** Reverses `writeDocument`. Returns null if the text does not match the shape. */
 export function readDocument<T>(ids: Ids, shape: Shape<T>, text: string): T | null {

@@ -14,6 +14,9 @@ import { open, rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { withLock } from './file-lock.ts';
 
+/** A large file can be given in pieces, so that it need not be in memory. */
+type Content = string | Uint8Array | Iterable<Uint8Array>;
+
 /** Error codes of systems that cannot open or sync a folder: Windows, and some network and FUSE file systems. */
 const NO_FOLDER_SYNC = new Set(['EPERM', 'EACCES', 'EISDIR', 'EBADF', 'EINVAL', 'ENOTSUP', 'ENOSYS']);
 
@@ -28,7 +31,7 @@ export function isFull(error: unknown): boolean {
 /** Replaces a file atomically and durably: writes a temporary file, syncs it, renames it and syncs the folder. */
 export function writeDurably(
   path: string,
-  content: string | Uint8Array,
+  content: Content,
   mode = 0o644,
   /** Called after the temporary file is synced and before it is renamed. */
   beforeMoved: (aside: string) => void = () => undefined,
@@ -82,12 +85,7 @@ function moveIfAbsent(from: string, to: string): boolean {
   });
 }
 
-function moveInPlace(
-  path: string,
-  content: string | Uint8Array,
-  mode: number,
-  move: (aside: string) => void,
-): void {
+function moveInPlace(path: string, content: Content, mode: number, move: (aside: string) => void): void {
   // Another process may be writing the same file.
   const aside = `${path}.${process.pid}-${written++}.new`;
   try {
@@ -148,11 +146,12 @@ export function syncFile(path: string): void {
   }
 }
 
-function writeSynced(path: string, content: string | Uint8Array, mode: number): void {
+function writeSynced(path: string, content: Content, mode: number): void {
   const file = openSync(path, 'w', mode);
   try {
-    const bytes = typeof content === 'string' ? Buffer.from(content) : content;
-    for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at);
+    const source = typeof content === 'string' ? Buffer.from(content) : content;
+    for (const bytes of source instanceof Uint8Array ? [source] : source)
+      for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at);
     fsyncSync(file);
   } finally {
     closeSync(file);

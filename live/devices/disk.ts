@@ -249,7 +249,8 @@ export class Disk implements Device {
     if (pods.length === 0 || !this.keepsStrays) return;
     this.files.sweep((names) => {
       const strays = this.pods!.findStrays(names);
-      const own = strays.filter((name) => pods.some((pod) => name.startsWith(`${pod}-`)));
+      const deleted = new Set(pods);
+      const own = strays.filter((name) => deleted.has(name.slice(0, name.indexOf('-'))));
       return [...own, ...findContentsInDamagedLogs(this.folder, pods, strays)];
     });
   }

@@ -67,9 +67,9 @@ export class PodStore {
   /** Converts the files of earlier formats. `isStillUsed` says whether a record other than a pod's refers to a hash. */
   adoptShared(isStillUsed: (hash: string) => boolean): void {
     const folder = join(this.options.folder, CONTENTS_FOLDER);
-    const paths = new Set(
-      (existsSync(folder) ? readdirSync(folder) : []).map((name) => `${CONTENTS_FOLDER}/${name}`),
-    );
+    const names = existsSync(folder) ? readdirSync(folder) : [];
+    if (names.every((name) => name.includes('-'))) return;
+    const paths = new Set(names.map((name) => `${CONTENTS_FOLDER}/${name}`));
     const users = new Map<string, string[]>();
     for (const pod of this.listPods())
       for (const hash of this.chunksOf(pod).keys())
@@ -84,12 +84,12 @@ export class PodStore {
 
   /** Returns those of the file names in the contents folder that no record of a pod refers to. */
   findStrays(names: readonly string[]): string[] {
-    const known = new Map<string, Map<string, Ref>>();
-    return names.filter((name) => {
+    let last = { pod: '', chunks: new Map<string, Ref>() };
+    return names.toSorted().filter((name) => {
       const pod = name.slice(0, name.indexOf('-'));
       const hash = name.slice(name.indexOf('-') + 1);
-      if (!known.has(pod)) known.set(pod, this.chunksOf(pod));
-      return !known.get(pod)!.has(hash);
+      if (pod !== last.pod) last = { pod, chunks: this.chunksOf(pod) };
+      return !last.chunks.has(hash);
     });
   }
 

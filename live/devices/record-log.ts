@@ -30,6 +30,7 @@ import { podKey } from '../../core/schema/pod-records.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import { hashBytes } from '../base/identity.ts';
+import { RecordCompactor } from './compact-records.ts';
 import { readIfThere } from './damaged-reads.ts';
 import { HighWaterMark } from './high-water-mark.ts';
 import {
@@ -54,6 +55,9 @@ const NEWLINE = 0x0a;
 const LINE_START = /(?=[0-9a-f]{16} )/;
 /** The log is compacted once it exceeds both this size and four times the size of its live records. */
 const MIN_COMPACT_BYTES = 64 * 1024;
+/** It is also compacted once superseded records take this much, because a start and a backup read it into memory. */
+const MAX_SUPERSEDED_BYTES = 200_000_000;
+const PIECE_BYTES = 1 << 16;
 
 /** Several STOREs may share a line. With a line each, a power failure could garble one that is not the last. */
 export const MAX_LINE_WRITES = 1_024;
@@ -97,6 +101,7 @@ export class RecordLog {
   private readonly onUsage: ReadOptions['onUsage'];
   private readonly path: string;
   private readonly encoder: Encoder;
+  private readonly compactor = new RecordCompactor((key) => this.records.get(key)?.record);
   private sizeBytes = 0;
   private neededBytes = 0;
   /** The CRC-32 of the bytes that the file should have. */
@@ -148,8 +153,8 @@ export class RecordLog {
 
   /** If this throws a file system error, nothing has changed. */
   append(writes: readonly DiskWrite[]): void {
-    if (!this.isInPlace() || this.sizeBytes > Math.max(MIN_COMPACT_BYTES, 4 * this.neededBytes))
-      this.rewrite();
+    const mostBytes = Math.min(4 * this.neededBytes, this.neededBytes + MAX_SUPERSEDED_BYTES);
+    if (!this.isInPlace() || this.sizeBytes > Math.max(MIN_COMPACT_BYTES, mostBytes)) this.rewrite();
     if (this.hasOlderHeader) this.upgradeHeader();
     const line = this.lineOf(writes);
     const file = openSync(this.path, 'a');
@@ -248,7 +253,7 @@ export class RecordLog {
         `${this.path}: line ${lineNumber} is intact, but Watershed ${VERSION} cannot decode it. ` +
           'Start the node with the release that wrote it. The file was not changed.',
       );
-    this.take(batch.writes, line.length + 1);
+    this.take(batch.writes, line.length + 1, (record) => this.compactor.compact(record));
     return true;
   }
 
@@ -264,13 +269,17 @@ export class RecordLog {
     this.hasOlderHeader = false;
   }
 
-  private take(writes: readonly DiskWrite[], lineBytes: number): void {
+  private take(
+    writes: readonly DiskWrite[],
+    lineBytes: number,
+    compact = (record: DiskRecord) => record,
+  ): void {
     const sizeBytes = Math.ceil(lineBytes / writes.length);
     for (const { key, record } of writes) {
       if (isUsageKey(key)) {
         this.hasUsage = true;
         this.onUsage?.({ key, record });
-      } else this.hold(key, record && { record, sizeBytes });
+      } else this.hold(key, record && { record: compact(record), sizeBytes });
     }
   }
 
@@ -303,20 +312,16 @@ export class RecordLog {
       writeDurably(`${this.path}${DAMAGED}${hashBytes(bytes).slice(0, 8)}`, bytes);
       this.damagedBytes = null;
     }
-    const lines = [...this.records].map(([key, { record }]) => this.lineOf([{ key, record }]));
-    const contents = Buffer.concat([`${HEADER}\n`, ...lines].map((line) => Buffer.from(line, 'latin1')));
+    const contents = { length: 0, sum: 0 };
     // If the old file is truncated, it must still look so after a crash.
     const isShort = (statSync(this.path, { throwIfNoEntry: false })?.size ?? 0) < (this.mark.read() ?? 0);
-    writeDurably(this.path, contents, undefined, (aside) => {
+    writeDurably(this.path, this.piecesOf(contents), undefined, (aside) => {
       if (!isShort) this.mark.lower(contents.length);
       // The marker lists both files, so either is recognised after a crash. Renaming keeps a file's fingerprint.
       writeDurably(markerPathOf(this.path), this.ownPrint + fingerprintOf(aside));
     });
-    [...this.records].forEach(([key, { record }], i) =>
-      this.hold(key, { record, sizeBytes: lines[i]!.length }),
-    );
     this.ownPrint = fingerprintOf(this.path);
-    this.sum = crc32(contents);
+    this.sum = contents.sum;
     this.verified = { sizeBytes: 0, sum: 0 };
     this.hasOlderHeader = false;
     this.hasUsage = false;
@@ -324,6 +329,25 @@ export class RecordLog {
     this.isSound = true;
     if (isShort) this.mark.lower(contents.length);
     this.mark.raise(contents.length);
+  }
+
+  /** Yields a compacted log in pieces, and adds up their length and CRC-32 in `total`. */
+  private *piecesOf(total: { length: number; sum: number }): Generator<Buffer> {
+    let text = `${HEADER}\n`;
+    const flush = (): Buffer => {
+      const piece = Buffer.from(text, 'latin1');
+      total.length += piece.length;
+      total.sum = crc32(piece, total.sum);
+      text = '';
+      return piece;
+    };
+    for (const [key, { record }] of this.records) {
+      if (text.length >= PIECE_BYTES) yield flush();
+      const line = this.lineOf([{ key, record }]);
+      this.hold(key, { record, sizeBytes: line.length });
+      text += line;
+    }
+    yield flush();
   }
 
   lineOf(writes: readonly DiskWrite[]): string {
@@ -339,13 +363,18 @@ export function listDamagedLogs(folder: string): string[] {
     .map((name) => join(folder, name));
 }
 
+const POD_KEYS = new RegExp(`${podKey('')}[0-9a-f]{64}`, 'g');
+/** The matches overlap, because a byte beside a hash may also be a hex digit. */
+const HASHES = /(?=([0-9a-f]{64}))/g;
+
 /** Returns the blob hashes that damaged logs mention with these pods. It scans raw bytes, as lines may not decode. */
 export function findContentsInDamagedLogs(
   folder: string,
   pods: readonly string[],
   hashes: readonly string[],
 ): string[] {
-  const lines: string[] = [];
+  const wanted = new Set(pods.map(podKey));
+  const mentioned = new Set<string>();
   for (const path of listDamagedLogs(folder)) {
     const file = readFileSync(path);
     for (let at = 0, end; at < file.length; at = end) {
@@ -353,10 +382,11 @@ export function findContentsInDamagedLogs(
       const bytes = Buffer.from(file.toString('latin1', at + CHECK_DIGITS + 1, end), 'base64').toString(
         'latin1',
       );
-      if (pods.some((pod) => bytes.includes(podKey(pod)))) lines.push(bytes);
+      if (bytes.match(POD_KEYS)?.some((key) => wanted.has(key)))
+        for (const [, hash] of bytes.matchAll(HASHES)) mentioned.add(hash!);
     }
   }
-  return hashes.filter((hash) => lines.some((bytes) => bytes.includes(hash)));
+  return hashes.filter((hash) => mentioned.has(hash));
 }
 
 function withChecksum(payload: string): string {

@@ -107,8 +107,8 @@ export function onKeysListed(step: Step, pods: PodHost, { keys, next }: KeysList
 
 function addKey(pods: PodHost, entry: PodEntry, keyId: number): void {
   if (entry.keys.includes(keyId) || entry.keys.length >= MAX_POD_KEYS) return;
-  entry.keys.push(keyId);
-  entry.keys.sort((left, right) => left - right);
+  // `push` would reserve room for 17 keys in every pod.
+  entry.keys = entry.keys.concat(keyId).sort((left, right) => left - right);
   noteReplicaChanged(pods, entry);
 }
 

@@ -53,7 +53,10 @@ export function onInventory(step: Step, pods: PodHost, { from, body }: Envelope<
   for (const { pod, print, keys } of replicas) {
     const entry = pods.entries.get(pod);
     if (entry === undefined || entry.law.deletion !== null) continue;
-    const other = { ...(entry.others.get(from) ?? createReplicaPeer()), print, keys: [...keys] };
+    const other = entry.others.get(from) ?? createReplicaPeer();
+    // Equal checksums share one string, to save memory.
+    other.print = print === entry.print ? entry.print : print;
+    other.keys = [...keys];
     entry.others.set(from, other);
     if (print === '') other.sinceN = step.node.nextN;
     if (print !== '' && print === entry.print) Object.assign(other, { revision: entry.revision, idleUs: 0 });

@@ -17,6 +17,8 @@ import { toJson } from '../../base/json-shape.ts';
 import type { Authenticator, SignedPodCall } from '../access/authenticator.ts';
 import { rosterOf } from '../../node/roster.ts';
 import { routeAccountPods } from './account-pods.ts';
+import { listOwnedPods, podNameOf } from '../../node/owner-index.ts';
+import { Denied } from '../access/denied.ts';
 
 /** Returns true if this node is a pod host and the caller is the owner. Otherwise it sends an error response. */
 function requireOwner({ driver }: LiveNode, visit: SignedPodCall, response: Response): boolean {
@@ -42,13 +44,17 @@ export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authen
     }
     const { node } = live.driver;
     const idOf = (peer: Peer): string => node.pure.idOf(peer);
-    const all = [...node.pods!.entries.values()].flatMap((entry) => {
-      const { law } = entry;
-      const { owner, number } = law.policy?.terms ?? law.deletion ?? { owner: -1, number: 0 };
-      return owner === visit.owner && number >= (from ?? 0) ? [{ ...law, number, entry }] : [];
-    });
-    all.sort((left, right) => left.number - right.number);
-    const page = from === null ? all : all.slice(0, PODS_PER_PAGE);
+    // During the start, a listing would lack pods or call them unreadable.
+    if (!node.pods!.areKeysListed)
+      throw new Denied(503, 'NOT_READY', 'the pod host is starting; retry later', 1_000);
+    const most = from === null ? Infinity : PODS_PER_PAGE;
+    const all = listOwnedPods(node.pods!, visit.owner, from ?? 0, most + 1).map((entry) => ({
+      number: podNameOf(entry).number,
+      policy: entry.law.policy,
+      deletion: entry.law.deletion,
+      entry,
+    }));
+    const page = all.slice(0, most);
     response.json({
       host: live.config.name,
       ...(page.length < all.length ? { next: all[page.length]!.number } : {}),
