@@ -39,13 +39,14 @@ import {
   listChunkFiles,
   LOG_HEADER,
   RECORDS_FILE,
+  SPARES_FORMAT,
   STORED_FORMAT,
   UnknownFormat,
 } from './stored-format.ts';
 
 const HEADER = `${LOG_HEADER}${STORED_FORMAT}`;
 /** Headers of older formats whose lines need no conversion. */
-const OLDER_HEADERS = [1, 2, 3, 4, 5].map((format) => `${LOG_HEADER}${format}`);
+const OLDER_HEADERS = Array.from({ length: STORED_FORMAT - 1 }, (_, i) => `${LOG_HEADER}${i + 1}`);
 /** A damaged log is preserved under its own name, this suffix and a hash of its bytes. */
 const DAMAGED = '.damaged-';
 /** Length of the SHA-256 prefix that starts each line. */
@@ -214,12 +215,13 @@ export class RecordLog {
     const start = bytes.toString('latin1', 0, 2 * HEADER.length);
     checkLogHeader(this.path, start);
     this.sizeBytes = bytes.length;
-    this.hasOlderHeader = OLDER_HEADERS.some((header) => start.startsWith(`${header}\n`));
+    const olderFormat = 1 + OLDER_HEADERS.findIndex((header) => start.startsWith(`${header}\n`));
+    this.hasOlderHeader = olderFormat > 0;
     const hasHeader = start.startsWith(`${HEADER}\n`) || this.hasOlderHeader;
     // The first append upgrades an older header.
     this.sum = crc32(bytes.subarray(HEADER.length), crc32(HEADER));
-    // Earlier releases did not update the mark.
-    const acknowledged = this.hasOlderHeader ? null : marked;
+    // Releases before 0.5.0 did not update the mark.
+    const acknowledged = this.hasOlderHeader && olderFormat < SPARES_FORMAT ? null : marked;
     this.intactBytes = hasHeader ? HEADER.length + 1 : 0;
     let damagedAt = hasHeader ? Infinity : 0;
     for (let number = hasHeader ? 2 : 1, at = this.intactBytes, end; at < bytes.length; number++, at = end) {

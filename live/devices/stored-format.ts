@@ -20,7 +20,7 @@ export const SPARE_FOLDER = 'spare';
 /** A folder that exists at the root of a mounted disk. */
 export const MOUNT_ENTRY = 'lost+found';
 /** The first format that has marks and spares. */
-const SPARES_FORMAT = 6;
+export const SPARES_FORMAT = 6;
 /** The first line of the record log is this text and the format. */
 export const LOG_HEADER = 'watershed records ';
 
