@@ -12,6 +12,16 @@ const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 const CLI = join(ROOT, 'cli', 'watershed.js');
 const DAY_MS = 86_400_000;
 
+/** Returns the arguments of the `pod` command in a section of the guide. */
+function commandIn(title: string): string {
+  const sections = readFileSync(join(ROOT, 'docs/guides/pods.md'), 'utf8').split(/^##+ /m);
+  const commands = sections
+    .find((one) => one.startsWith(`${title}\n`))
+    ?.match(/(?<=^npx watershed pod ).*/gm);
+  expect(commands ?? [], `commands under "${title}"`).to.have.length(1);
+  return commands![0];
+}
+
 describe('a live federation that was switched off for 45 days', function () {
   this.timeout(300_000);
   let folder = '';
@@ -75,7 +85,7 @@ describe('a live federation that was switched off for 45 days', function () {
     return output;
   }
 
-  it('R6.2-2: keeps its pods, shows what it waits for, and obeys its operator', async () => {
+  it('R6.2-2: keeps its pods, shows what it waits for, and obeys the commands in the guide', async () => {
     setClock(0);
     await start();
     for (const [name, terms] of [
@@ -94,8 +104,10 @@ describe('a live federation that was switched off for 45 days', function () {
     await until('hosts', /lyon-1 +serving\n +clock unconfirmed.* 45 days[^]*pod confirm-clock europe/);
     await sleep(6_000);
     expect(pod('where brief')).to.match(/lyon-1 .* 1 version/);
-    expect(pod('confirm-clock europe/lyon-1')).to.match(/clock confirmed/);
-    await until('where brief', /lyon-1 .* nothing/);
+    expect(pod(commandIn('Retention after a clock jump'))).to.match(/clock confirmed/);
+    for (const host of ['berlin-1', 'lyon-1', 'paris-1'])
+      await until('where brief', new RegExp(`${host} .* nothing`));
+    expect(pod('hosts')).not.to.contain('unconfirmed');
 
     process.kill(Number(nodeFile('berlin-1', 'pid')), 'SIGKILL');
     setClock(90);
@@ -104,7 +116,8 @@ describe('a live federation that was switched off for 45 days', function () {
     expect(pod('where diary')).to.match(/paris-1 .* 1 version.* in quarantine/);
     expect(pod('release europe/paris-1 --key owner')).to.match(/NOT_ADMITTED/);
     expect(pod('release paris')).to.match(/paris is not a pod host/);
-    expect(pod('release europe/paris-1')).to.match(/quarantine released\nWarning: .* may reappear/);
+    expect(pod(commandIn('Quarantine'))).to.match(/quarantine released\n[^]*Warning: .* may reappear/);
+    expect(pod('hosts')).not.to.contain('in quarantine');
     await until('read diary', /^diary$/);
     expect(nodeFile('paris-1', 'node.log')).to.match(/"operator":"[0-9a-f]{64}".*released the quarantine/);
   });
