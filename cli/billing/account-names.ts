@@ -1,7 +1,6 @@
 /** The names of accounts, which come from invitations and from `ledger name`. */
 import { MAX_INVITEE_BYTES } from '../../core/economy/ledger/documents.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
-import { memosOf, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
 import { escapeControls } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -23,16 +22,6 @@ const LETTERS: Readonly<Record<string, string>> = {
   ı: 'i',
 };
 const DIGRAPHS: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' };
-
-export function namesOf(ledger: LedgerReport, ids: Ids): Map<Peer, string> {
-  const given = new Map(memosOf(ledger, 'name').map(({ subject, text }) => [subject, text]));
-  return new Map(
-    [...(ledger.records?.subscriptions ?? [])].map(([peer, all]) => [
-      peer,
-      given.get(ids.idOf(peer)) ?? all.map((one) => one.redemption?.voucher.invitee).find(Boolean) ?? '',
-    ]),
-  );
-}
 
 /** Returns an account's short id, followed by its name if it has one. */
 export function labelOf(
@@ -70,11 +59,15 @@ export function filterByName<T>(items: readonly T[], name: string, nameOf: (item
     : items.filter((one) => spellingsOf(nameOf(one)).some((words) => keys.includes(keyOf(words))));
 }
 
+export function isIdOf({ ids }: NamedAccounts, word: string, account: Peer): boolean {
+  return word.length >= 4 && ids.idOf(account).startsWith(word.toLowerCase());
+}
+
 /** Finds an account by name or id prefix. With `isNew`, also accepts a full id that has no account. Throws UsageError. */
 export function findSubscriber(accounts: NamedAccounts, word: string, isNew = false): Peer {
   const { ids, names } = accounts;
   const all = [...names.keys()];
-  const byId = all.filter((one) => word.length >= 4 && ids.idOf(one).startsWith(word.toLowerCase()));
+  const byId = all.filter((one) => isIdOf(accounts, word, one));
   const found = [...new Set([...byId, ...filterByName(all, word, (one) => names.get(one)!)])];
   if (found.length === 1) return found[0];
   if (isNew && /^[0-9a-f]{64}$/.test(word)) return ids.peerOf(word);

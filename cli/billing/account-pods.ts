@@ -1,17 +1,15 @@
 /** `watershed ledger pods`, `block` and `unblock`. */
 import { NOTICE_US, noticesOf } from '../../core/economy/ledger/notices.ts';
 import { measuresInForce, measuresOf } from '../../core/economy/ledger/standing.ts';
-import type { Peer } from '../../core/kernel/peers.ts';
-import { CallFailed, readFrom } from '../../live/client/caller.ts';
+import { CallFailed } from '../../live/client/caller.ts';
 import { readGrant } from '../../live/client/pod-grants.ts';
 import { PodOwner } from '../../live/client/pod-owner.ts';
 import { formatTime } from '../../live/client/times.ts';
-import type { HostedPod, HostedPods } from '../../live/http/pods/account-pods.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { alignColumns, COLUMNS, formatNumber, printError, printLine } from '../terminal/lines.ts';
 import { UsageError, EXIT_TEMPORARY_FAILURE } from '../terminal/usage.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
-import { withLedger, type Session } from './ledger-entry.ts';
+import { printKnownEntry, withLedger } from './ledger-entry.ts';
 import { describePods, entryId } from './ledger-format.ts';
 import type { ReasonOptions } from './locks.ts';
 import {
@@ -21,47 +19,13 @@ import {
   ENFORCERS,
   enterEverywhere,
   findUpgradedGateways,
-  ignoreFailedCall,
   listNames,
-  surveyNodes,
-  type SurveyedNode,
 } from './measure-delivery.ts';
+import { confirmAct } from './acts.ts';
+import { readInventory } from './inventory.ts';
 
 /** Longer than any name or id. */
 const SHORTEST_CODE = 100;
-
-export interface Inventory {
-  readonly pods: readonly HostedPod[];
-  /** The hosts that answered, and those that did not. */
-  readonly hosts: readonly (SurveyedNode & HostedPods)[];
-  readonly missing: readonly SurveyedNode[];
-}
-
-export async function readInventory(session: Session, account: Peer): Promise<Inventory> {
-  const { caller, ids } = session;
-  const all = await surveyNodes(session, ['pod-host']);
-  const path = `/v1/accounts/${ids.idOf(account)}/pods`;
-  const answers = await Promise.all(
-    all.map(async ({ state, url, id }) =>
-      state === 'current' ? readFrom(url, path, caller.identity, id).catch(ignoreFailedCall) : null,
-    ),
-  );
-  const hosts = all.flatMap((host, i) => {
-    const { pods, noticesLeftUs = {} } = (answers[i] ?? {}) as Partial<HostedPods>;
-    return pods === undefined ? [] : [{ ...host, pods, noticesLeftUs }];
-  });
-  // A tombstone wins, and then the largest replica.
-  const rankOf = ({ state, sizeBytes }: HostedPod): number =>
-    state === 'stored' ? sizeBytes : Number.MAX_SAFE_INTEGER;
-  const ranked = hosts
-    .flatMap(({ pods }) => pods)
-    .sort((left, right) => left.number - right.number || rankOf(left) - rankOf(right));
-  return {
-    pods: [...new Map(ranked.map((pod) => [pod.number, pod])).values()],
-    hosts,
-    missing: all.filter(({ id }) => hosts.every((host) => host.id !== id)),
-  };
-}
 
 export function readPodNumber(word: string): number {
   if (/^\d+$/.test(word) && Number.isSafeInteger(Number(word))) return Number(word);
@@ -132,6 +96,8 @@ export function blockPod(who: string, word: string | undefined, options: ReasonO
     const block =
       ledger.documents.get(known?.name ?? '') ??
       draftMeasure(session, account, { kind: 'block', pod }, reason);
+    if (known === undefined) await confirmAct(session, block, options);
+    else printKnownEntry(session, known.name);
     return enterEverywhere(
       session,
       ENFORCERS,

@@ -188,6 +188,7 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--from <date>', 'start date (default: now)')
     .option('--until <date>', 'end date (default: none)')
     .option('--end', 'close the account now, or on the given date')
+    .yesOption('with --end: do not ask for confirmation')
     .examples('ledger subscribe "$USER_ID"', 'ledger subscribe "$USER_ID" --end')
     .action(operatorAction(async () => (await import('./ledger.ts')).enterSubscription));
   add(
@@ -309,6 +310,7 @@ function addLedgerCommands(program: CliCommand): void {
     .action(operatorAction(async () => (await import('./ledger-reverse.ts')).reverseEntry));
   add('sign', 'Co-sign an entry that needs several operators')
     .argument('<file>', "file that another operator's ledger command wrote")
+    .yesOption()
     .examples('ledger sign entry.json --key 2')
     .action(operatorAction(async () => (await import('./ledger.ts')).signDocument));
 }

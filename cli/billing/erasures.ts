@@ -15,10 +15,10 @@ import type { PodDeleted } from '../../core/schema/pod-records.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import { formatTime } from '../../live/client/times.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
-import { escapeControls, printError, printLine, printNote } from '../terminal/lines.ts';
+import { counted, escapeControls, printError, printLine, printNote } from '../terminal/lines.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
-import { readInventory, readPodNumber, type Inventory } from './account-pods.ts';
-import { printKnownEntry, signAndSubmit, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
+import { readPodNumber } from './account-pods.ts';
+import { printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { describePods } from './ledger-format.ts';
 import type { ReasonOptions } from './locks.ts';
 import {
@@ -31,11 +31,18 @@ import {
 } from './measure-delivery.ts';
 import { TEMPORARY_REFUSAL } from '../../live/base/call-outcome.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../terminal/usage.ts';
+import type { HostedPod } from '../../live/http/pods/account-pods.ts';
+import type { YesOption } from '../terminal/confirm.ts';
+import { confirmAct, signAct } from './acts.ts';
+import { noteFormerAccount } from './former-accounts.ts';
+import { readInventory, type Inventory } from './inventory.ts';
 
 const MAJORITY_MS = 15_000;
 const POLL_MS = 100;
+const BACKUP_LIMIT =
+  'certificates do not cover backups. Back up every pod host again, and delete the older archives.';
 
-interface EraseOptions extends ClusterOptions, OutOptions {
+interface EraseOptions extends ClusterOptions, OutOptions, YesOption {
   readonly overrideHold?: boolean;
   readonly despiteLock?: boolean;
 }
@@ -54,10 +61,11 @@ export function giveNotice(
   return withLedger(options, async (session) => {
     await requireUpgrade(session, ENFORCERS, 'a notice');
     const account = findSubscriber(session, who, true);
+    noteFormerAccount(session, who, account);
     const [known] = findNotices(session, account, pod);
     if (known !== undefined) return printKnownEntry(session, known.name);
     const ground = findGround(session, account, pod);
-    await signAndSubmit(
+    await signAct(
       session,
       draftMeasure(session, account, { kind: 'notice', ground, pod }, options.reason),
       options,
@@ -85,38 +93,69 @@ export function erasePods(who: string, word: string | undefined, options: EraseO
   return withLedger(options, async (session) => {
     await requireUpgrade(session, ENFORCERS, 'an erasure');
     const owner = findSubscriber(session, who, true);
+    noteFormerAccount(session, who, owner);
+    const inventory = await readInventory(session, owner);
+    const pods = inventory.pods.filter(({ number }) => (pod ?? number) === number);
+    const stored = pods.filter(({ state }) => state === 'stored');
+    const erased = pods.filter(({ state }) => state === 'erased');
+    // An erasure is final, so it is reported even if its notice is void by now, or a restored host counts it again.
+    const code = await certifyErased(session, inventory, owner, erased);
+    if (erased.length > 0 && stored.length === 0) {
+      if (pod !== null || inventory.missing.length === 0) return code;
+      printError(`The list may be incomplete; start ${listNames(inventory.missing)}.`);
+      return inventory.missing.length > inventory.hosts.length ? EXIT_TEMPORARY_FAILURE : code;
+    }
+    const more = erased.length > 0 ? ' more' : '';
     const [notice] = findNotices(session, owner, pod);
     if (notice === undefined)
       throw new CallFailed(
         `no notice is in force for ${describePods(pod)} of ${labelOf(session, owner)}; give one with watershed ledger notice`,
       );
-    const inventory = await readInventory(session, owner);
-    const url = chooseHost(session, inventory, notice);
-    const pods = inventory.pods.filter(
-      ({ number, state }) => (pod ?? number) === number && state !== 'deleted',
-    );
-    if (pods.length === 0) return printLine('The owner has left nothing to erase.');
-    const document = await obtainOrder(
-      session,
-      notice,
-      pods.some(({ hasLegalHold }) => hasLegalHold),
-      options,
-    );
+    const url = chooseHost(session, inventory, notice, `nothing${more} was erased`);
+    if (stored.length === 0) return printLine('The owner has left nothing to erase.');
+    const isHeld = stored.some(({ hasLegalHold }) => hasLegalHold);
+    const document = await obtainOrder(session, notice, isHeld, options);
     if (document === null)
-      return printLine('Nothing is erased yet. Repeat this command once the order is signed.');
+      return printLine(`Nothing${more} is erased yet. Repeat this command once the order is signed.`);
     await confirmEverywhere(session, ['pod-host'], [document]);
     const order = nameOfDocument(session.ids, document);
-    const host = await Caller.open(url, session.caller.identity, session.ids);
-    return carryOut(
-      host,
-      inventory,
-      pods.map(({ number }) => ({ order, owner, number })),
-    );
+    const targets = stored.map(({ number }) => ({ order, owner, number }));
+    const result = await carryOut(session, url, inventory, targets);
+    if (erased.length === 0) printNote(BACKUP_LIMIT);
+    return result || code;
   });
 }
 
+/** Prints the certificates of pods that are already erased. Returns the exit code. */
+async function certifyErased(
+  session: Session,
+  inventory: Inventory,
+  owner: Peer,
+  erased: readonly HostedPod[],
+): Promise<number> {
+  if (erased.length === 0) return 0;
+  printLine(`Operators have already erased ${counted(erased.length, 'pod')} of ${labelOf(session, owner)}.`);
+  const remaining = new Set(erased.map(({ number }) => number));
+  let code = 0;
+  for (const { url, pods } of inventory.hosts) {
+    // A host that has the tombstone needs no order.
+    const targets = pods
+      .filter(({ number, state }) => state === 'erased' && remaining.has(number))
+      .map(({ number }) => ({ order: '', owner, number }));
+    for (const { number } of targets) remaining.delete(number);
+    if (targets.length > 0) code = (await carryOut(session, url, inventory, targets)) || code;
+  }
+  printNote(BACKUP_LIMIT);
+  return code;
+}
+
 /** Returns the URL of a host on which the notice period has ended. Throws unless it has ended on half of the hosts. */
-function chooseHost({ ledger }: Session, { hosts, missing }: Inventory, notice: Measure<'notice'>): string {
+function chooseHost(
+  { ledger }: Session,
+  { hosts, missing }: Inventory,
+  notice: Measure<'notice'>,
+  outcome: string,
+): string {
   const leftUs = ({ noticesLeftUs }: Inventory['hosts'][number]): number =>
     noticesLeftUs[notice.name] ?? NOTICE_US;
   const sorted = hosts.toSorted((left, right) => leftUs(left) - leftUs(right));
@@ -129,7 +168,7 @@ function chooseHost({ ledger }: Session, { hosts, missing }: Inventory, notice: 
     ? '. A host counts from when it stored the notice, and counts downtime only once its clock is confirmed; see watershed node status'
     : '';
   throw new CallFailed(
-    `the notice period ends ${formatTime(ledger.wallUs + leftUs(median), 0)}, so nothing was erased${hint}`,
+    `the notice period ends ${formatTime(ledger.wallUs + leftUs(median), 0)}, so ${outcome}${hint}`,
   );
 }
 
@@ -153,7 +192,10 @@ async function obtainOrder(
     )
     .map((one) => ledger.documents.get(one.name)!)
     .findLast((document) => treasurer.lacking(document) === 0);
-  if (known !== undefined) return known;
+  if (known !== undefined) {
+    await confirmAct(session, known, options, 'You are about to carry out this signed order:');
+    return known;
+  }
   const { overrideHold: overridesHold = false, despiteLock: overridesLock = false } = options;
   if (isHeld && !overridesHold)
     throw new CallFailed('a pod is under a legal hold; to erase it anyway, add --override-hold');
@@ -168,18 +210,17 @@ async function obtainOrder(
     overridesHold,
     overridesLock,
   });
-  await signAndSubmit(session, draft, options);
-  const signed = treasurer.sign(draft);
-  return treasurer.lacking(signed) === 0 ? signed : null;
+  return signAct(session, draft, options);
 }
 
 /** Erases the pods one by one, and prints each certificate. Returns the exit code. */
 async function carryOut(
-  host: Caller,
+  { caller, ids }: Session,
+  url: string,
   { hosts, missing: silent }: Inventory,
   targets: readonly Target[],
 ): Promise<number> {
-  const { ids } = host;
+  const host = await Caller.open(url, caller.identity, ids);
   const nameHost = (peer: Peer): string =>
     escapeControls(
       [...hosts, ...silent].find(({ id }) => id === ids.idOf(peer))?.name ?? labelOf({ ids }, peer),
@@ -211,9 +252,6 @@ async function carryOut(
     printLine(`Pod ${number} is erased from every pod host${absent && `, except the removed ${absent}`}.`);
     printLine(`  certified by ${nameHost(by)}, ${formatTime(atWallUs, 0)}`);
   }
-  printNote(
-    'certificates do not cover backups. Back up every pod host again, and delete the older archives.',
-  );
   return code;
 }
 

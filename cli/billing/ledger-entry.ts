@@ -18,23 +18,26 @@ import { formatAmount } from '../../live/client/amount-text.ts';
 import { Caller, CallFailed, callSigned } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { Operator } from '../../live/client/operator.ts';
-import { currencyOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
-import { entryOf, Treasurer } from '../../live/client/treasurer.ts';
+import { currencyOf, namesOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
+import { Treasurer } from '../../live/client/treasurer.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
-import { namesOf, type NamedAccounts } from './account-names.ts';
+import type { NamedAccounts } from './account-names.ts';
 import { warnIfIncomplete } from './incomplete.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
-import { writeOutput } from '../terminal/files.ts';
+import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { explain, type Reason } from '../../core/wording/reason.ts';
 import { draftHash, endorseDraft } from '../../core/board/drafts.ts';
-import { draftsShape, fingerprintOf, jsonOf } from '../../core/board/shapes.ts';
+import { draftsShape, fingerprintOf, jsonOf, type DraftTerms } from '../../core/board/shapes.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
 import { readMeasure } from '../../core/economy/ledger/measures.ts';
+import { draftFileOf, findWaitingDraft } from './waiting-drafts.ts';
 
 const POST_MS = 15_000;
+/** For `withLedger`: includes every charge so far, which balances need. */
+export const ALL_CHARGES = Number.MAX_SAFE_INTEGER;
 
 export interface Session extends NamedAccounts {
   readonly log: DecisionLog;
@@ -83,20 +86,28 @@ export interface OutOptions {
   readonly force?: boolean;
 }
 
+interface SignOptions extends OutOptions {
+  /** Runs after the checks, unless the command would change nothing. It throws to stop the command. */
+  readonly confirm?: (document: LedgerDocument) => Promise<void>;
+}
+
 /**
  * Signs a document and submits it. If it needs more signatures, saves it to a file and, without `out`, on the board.
+ * A waiting draft of the same act takes its place. Returns the signed document if this call submitted it.
  * `basis` is the hash of the latest tariff when the document was drafted.
  */
 export async function signAndSubmit(
   session: Session,
-  drafted: LedgerDocument,
-  { out, force }: OutOptions = {},
+  wanted: LedgerDocument,
+  { out, force, confirm }: SignOptions = {},
   basis = session.ledger.tariffs.at(-1)?.name ?? '',
-): Promise<void> {
+): Promise<LedgerDocument | null> {
   const { treasurer, caller, log, ledger } = session;
+  const waiting = await findWaitingDraft(session, wanted, out);
+  const drafted = waiting?.document ?? wanted;
   const name = nameOfDocument(caller.ids, drafted);
   const isProposal = drafted.tariff !== null && log.archive !== null;
-  if (isKnown(session, name, drafted)) return;
+  if (isKnown(session, name, drafted)) return null;
   const conflict = drafted.tariff && findChangedBasis(ledger.tariffs, basis);
   if (conflict !== null) throw new CallFailed(`the tariff was not signed, because ${explain(conflict)}`);
   const document = treasurer.sign(drafted);
@@ -104,6 +115,7 @@ export async function signAndSubmit(
   checkReversal(session, document);
   checkMeasure(session, document);
   if (lacking === 0) {
+    await confirm?.(document);
     await treasurer.bring(document).catch((error: unknown) => {
       throw error instanceof CallFailed && error.reason !== null
         ? new CallFailed(
@@ -119,16 +131,19 @@ export async function signAndSubmit(
       printLine(
         `Entered in ${escapeControls(ledger.cluster)}. To undo it: watershed ledger reverse ${entryId(name)}`,
       );
-    return;
+    return document;
   }
   checkDraft(session, document);
+  const path = out ?? draftFileOf(session, document);
+  checkOutput(path, force === true || waiting !== null);
   if (lacking === treasurer.lacking(drafted)) printLine('You have already signed this entry.');
-  const path = out ?? `${readMeasure(document.reversal)?.kind ?? entryOf(document)[0]}-${entryId(name)}.json`;
+  else await confirm?.(document);
   const json = toJson(ledgerDocumentShape, document, (peer) => caller.ids.idOf(peer));
-  writeOutput(path, Buffer.from(`${JSON.stringify({ format: 1, document: json, basis }, null, 1)}\n`), force);
+  writeOutput(path, Buffer.from(`${JSON.stringify({ format: 1, document: json, basis }, null, 1)}\n`), true);
   printLine(`Not entered yet in ${escapeControls(ledger.cluster)}:`);
   for (const line of describeDocument(session, document)) printLine(`  ${line}`);
-  const code = out === undefined && caller.card.isGuarded ? await postDraft(session, drafted, basis) : null;
+  const terms = waiting?.terms ?? { draftedWallUs: log.wallUs, basis, charter: null, entry: drafted };
+  const code = out === undefined && caller.card.isGuarded ? await postDraft(session, terms) : null;
   const must = `${counted(lacking, 'more operator')} must sign it:`;
   const byFile = `watershed ledger sign ${path} --key KEY`;
   printLine(
@@ -136,18 +151,14 @@ export async function signAndSubmit(
       ? `${must} ${byFile}`
       : `${must}\n  watershed cluster sign --approve ${code}\nor, with the file:\n  ${byFile}`,
   );
-  if (drafted.tariff === null) return;
+  if (drafted.tariff === null) return null;
   const untilWallUs = announcedUntil(drafted.tariff, ledger.tariffs.length === 0);
   printLine(`The signatures are due by ${formatTime(untilWallUs, log.wallUs)}.`);
+  return null;
 }
 
 /** Puts an entry on the board, and returns its code for `cluster sign`. Returns null if the node does not store it. */
-async function postDraft(
-  { caller, log, ids }: Session,
-  entry: LedgerDocument,
-  basis: string,
-): Promise<string | null> {
-  const terms = { draftedWallUs: log.wallUs, basis, charter: null, entry };
+async function postDraft({ caller, ids }: Session, terms: DraftTerms): Promise<string | null> {
   const drafts = jsonOf(draftsShape, [endorseDraft(terms, signerOf(caller.identity, ids))], ids);
   const response = await callSigned(
     caller.url,

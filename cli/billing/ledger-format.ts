@@ -12,7 +12,7 @@ import { counted, escapeControls } from '../terminal/lines.ts';
 import { labelOf } from './account-names.ts';
 import { readMeasure, type Action } from '../../core/economy/ledger/measures.ts';
 
-interface Reader {
+export interface Reader {
   readonly ledger: Pick<LedgerReport, 'documents' | 'tariffs' | 'wallUs'>;
   readonly ids: Pure;
   readonly names?: ReadonlyMap<Peer, string>;

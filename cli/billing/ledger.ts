@@ -37,7 +37,14 @@ import { formatDay, isImported, isNear } from './import-plan.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';
-import { signAndSubmit, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
+import {
+  ALL_CHARGES,
+  signAndSubmit,
+  printKnownEntry,
+  withLedger,
+  type OutOptions,
+  type Session,
+} from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { readInput, readJsonInput } from '../terminal/files.ts';
@@ -45,6 +52,10 @@ import { UsageError } from '../terminal/usage.ts';
 import { noticesOf } from '../../core/economy/ledger/notices.ts';
 import { findEnding, measuresInForce } from '../../core/economy/ledger/standing.ts';
 import { confirmEverywhere } from './measure-delivery.ts';
+import { readMeasure } from '../../core/economy/ledger/measures.ts';
+import type { YesOption } from '../terminal/confirm.ts';
+import { confirmAct, signAct } from './acts.ts';
+import { noteFormerAccount } from './former-accounts.ts';
 
 export type TariffOptions = ClusterOptions & TariffInput & OutOptions;
 
@@ -120,7 +131,7 @@ function readText(file: string): string {
   return decoded.text;
 }
 
-export interface SubscribeOptions extends ClusterOptions {
+export interface SubscribeOptions extends ClusterOptions, YesOption {
   readonly prepaid?: string;
   readonly from?: string;
   readonly until?: string;
@@ -130,7 +141,13 @@ export interface SubscribeOptions extends ClusterOptions {
 export function enterSubscription(who: string, options: SubscribeOptions): Promise<number> {
   const { from, until, end } = options;
   const prepaid = options.prepaid === undefined ? undefined : readCount(options.prepaid, 0, MAX_TOKENS);
-  if (end === true) return withLedger(options, (session) => endSubscription(session, who, until ?? from));
+  if (end === true)
+    return withLedger(
+      options,
+      (session) =>
+        endSubscription(session, who, until ?? from, (closure) => signAct(session, closure, options)),
+      ALL_CHARGES,
+    );
   return withLedger(options, async (session) => {
     const { ledger, log, treasurer } = session;
     const subscriber = findSubscriber(session, who, true);
@@ -184,6 +201,7 @@ export async function endSubscription(
   session: Session,
   who: string,
   date: string | undefined,
+  submit = (closure: LedgerDocument) => signAndSubmit(session, closure),
 ): Promise<void> {
   const { ledger, log, treasurer } = session;
   const subscriber = findSubscriber(session, who);
@@ -200,7 +218,8 @@ export async function endSubscription(
     throw new UsageError(`${who} has no account that could end ${when(untilWallUs)}${note}`);
   }
   const terms = { subscriber, fromWallUs: untilWallUs - 1, untilWallUs, prepaidTokens: last.prepaidTokens };
-  await signAndSubmit(session, treasurer.draft('subscription', terms));
+  noteFormerAccount(session, who, subscriber);
+  await submit(treasurer.draft('subscription', terms));
   const next = ledger
     .records!.subscriptions.get(subscriber)!
     .find((one) => one.fromWallUs >= untilWallUs && !isAccountClosure(one));
@@ -288,21 +307,25 @@ function checkIsNew<T extends BankLine>(
 }
 
 /** `ledger sign`: adds this operator's signature to the document in a file. */
-export function signDocument(file: string, options: ClusterOptions): Promise<number> {
+export function signDocument(file: string, options: ClusterOptions & YesOption): Promise<number> {
   const { document, basis } = fieldsOf(readJsonInput(file), file);
-  return withLedger(options, async (session) => {
+  const sign = async (session: Session): Promise<void> => {
     const read = readLedgerDocument(document, session.caller.ids, `${file}: document`);
     if (entryOf(read) === undefined) throw new UsageError(`${file} contains no entry to sign`);
     const { ids, ledger } = session;
     if (read.spending !== null && !ledger.documents.has(nameOf(ids, 'spending', read.spending)))
       checkIsNew(ledger.records!.spendings, read.spending, true, (one) => nameOf(ids, 'spending', one));
+    const confirm = async (signed: LedgerDocument): Promise<void> => {
+      if (readMeasure(signed.reversal) !== null) await confirmAct(session, signed, options);
+    };
     await signAndSubmit(
       session,
       read,
-      { out: file, force: true },
+      { out: file, force: true, confirm },
       typeof basis === 'string' ? basis : undefined,
     );
-  });
+  };
+  return withLedger(options, sign, ALL_CHARGES);
 }
 
 export function readPositive(amount: string, ledger: LedgerReport): number {

@@ -16,8 +16,11 @@ import {
   enterEverywhere,
   findUpgradedGateways,
 } from './measure-delivery.ts';
+import type { YesOption } from '../terminal/confirm.ts';
+import { confirmAct } from './acts.ts';
+import { checkLockTarget, noteFormerAccount } from './former-accounts.ts';
 
-export interface ReasonOptions extends ClusterOptions {
+export interface ReasonOptions extends ClusterOptions, YesOption {
   readonly reason?: string;
 }
 
@@ -28,6 +31,7 @@ export function lockAccount(who: string, options: ReasonOptions): Promise<number
     const { ledger, log } = session;
     await findUpgradedGateways(session);
     const account = findSubscriber(session, who);
+    checkLockTarget(session, who, account);
     const known = measuresInForce(ledger.records!, account, 'lock').at(-1);
     const isRepeated = known !== undefined && known.signed.reason === reason;
     const lock = isRepeated
@@ -50,6 +54,7 @@ export function unlockAccount(who: string, options: ReasonOptions): Promise<numb
   return withLedger(options, async (session) => {
     await findUpgradedGateways(session);
     const account = findSubscriber(session, who);
+    noteFormerAccount(session, who, account);
     const label = labelOf(session, account);
     const locks = measuresOf(session.ledger.records!, account, 'lock');
     if (locks.length === 0) return printLine(`${label} is not locked, so nothing has changed.`);
@@ -98,6 +103,8 @@ export function revokeAccountKey(who: string, word: string, options: ReasonOptio
     const revocation =
       ledger.documents.get(known?.name ?? '') ??
       draftMeasure(session, account, { kind: 'revocation', key: id }, options.reason);
+    if (known === undefined)
+      await confirmAct(session, revocation, options, `You are about to revoke "${grant.label}":`);
     return enterEverywhere(
       session,
       ['gateway'],

@@ -16,7 +16,8 @@ export function addMeasureCommands(add: Add): void {
   const withDraft: Add = (...words) =>
     onAccount(...words)
       .option('--out <file>', OUT_HELP)
-      .option('--force', FORCE_HELP);
+      .option('--force', FORCE_HELP)
+      .yesOption();
   addLockCommands(onAccount);
   addCreditCommands(onAccount, withDraft);
   addPodCommands(onAccount, withDraft);
@@ -45,6 +46,7 @@ function addLockCommands(onAccount: Add): void {
     .argument('<key>', 'name of the API key, or the start of its id')
     .option('--reason <text>', 'reason, which the ledger keeps')
     .idempotent()
+    .yesOption()
     .examples('ledger revoke Ann laptop')
     .action(operatorAction(async () => (await import('./locks.ts')).revokeAccountKey));
 }
@@ -67,6 +69,7 @@ function addCreditCommands(onAccount: Add, withDraft: Add): void {
     'This closes the old account, moves its name and credit, and returns any monthly fee that both accounts pay. Files stay with the old key.',
   )
     .argument('<new>', "new account, or the id that the member's `pod key` prints")
+    .yesOption()
     .examples('ledger replace Ann "$NEW_ID"')
     .action(operatorAction(async () => (await import('./replace-account.ts')).replaceAccount));
 }
@@ -84,6 +87,7 @@ function addPodCommands(onAccount: Add, withDraft: Add): void {
     .argument('[pod]', POD_HELP)
     .requiredOption('--reason <text>', REASON_HELP)
     .idempotent()
+    .yesOption()
     .examples('ledger block Ann 17 --reason "court order"', 'ledger block "$CODE" --reason "court order"')
     .action(operatorAction(async () => (await import('./account-pods.ts')).blockPod));
   onAccount('unblock', "Allow a pod's sharing again", 'This voids any notice of its erasure.')

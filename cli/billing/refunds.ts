@@ -10,14 +10,15 @@ import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
 import { checkLength } from './bank-reference.ts';
-import { rowsOf } from './ledger-accounts.ts';
-import { signAndSubmit, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
+import { findBalance, signAct } from './acts.ts';
+import { ALL_CHARGES, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
 import { readPositive } from './ledger.ts';
 import { draftMeasure, requireUpgrade } from './measure-delivery.ts';
 import { TEMPORARY_REFUSAL } from '../../live/base/call-outcome.ts';
+import type { YesOption } from '../terminal/confirm.ts';
 
-interface RefundOptions extends ClusterOptions, OutOptions {
+interface RefundOptions extends ClusterOptions, OutOptions, YesOption {
   readonly reference?: string;
 }
 
@@ -30,15 +31,15 @@ export function withBalances(
     await requireUpgrade(session, ['gateway'], 'moving credit');
     await act(session);
   };
-  return withLedger(where, checked, Number.MAX_SAFE_INTEGER);
+  return withLedger(where, checked, ALL_CHARGES);
 }
 
 /** Returns an account's balance. Throws if a gateway may know of further charges or refunds. */
 export function requireBalance(session: Session, account: Peer): number {
-  const { ledger, ids } = session;
-  const { balanceMicros } = rowsOf(session, ledger.wallUs).find(({ id }) => id === ids.idOf(account))!;
+  const { ledger } = session;
+  const balanceMicros = findBalance(session, account);
+  if (balanceMicros !== null) return balanceMicros;
   const gap = ledger.silent.length > 0 ? `${ledger.silent.join(', ')} did not answer` : ledger.incomplete;
-  if (gap === null && balanceMicros !== null) return balanceMicros;
   throw new CallFailed(
     `the balance may be incomplete, so no credit was moved: ${gap ?? 'no gateway reported its charges'}; retry when all gateways run`,
     TEMPORARY_REFUSAL,
@@ -88,17 +89,21 @@ export function transferCredit(
     // A bank cannot pay out a fraction of a cent.
     const whole = to === null ? balance - (balance % minorUnitOf(currency)) : balance;
     const micros = amount === undefined ? whole : readPositive(amount, ledger);
-    const same = ledger.records!.refunds?.find(
-      (one) => one.from === from && one.to === to && one.micros === micros && one.reference === reference,
+    const earlier = ledger.records!.refunds?.filter(
+      (one) => one.from === from && one.to === to && one.reference === reference,
     );
+    const same = earlier?.find((one) => one.micros === micros);
     if (same !== undefined)
       throw new UsageError(
         `already entered as ${entryId(same.name)}, so nothing has changed. To enter a second one, give a different --reference`,
       );
+    // Without an amount, a repeated command finds that its first run has used up the credit.
+    const last = earlier?.at(-1);
+    if (micros <= 0 && last !== undefined) printKnownEntry(session, last.name);
     if (micros <= 0 || micros > balance)
       throw new CallFailed(
         `${labelOf(session, from)} has too little credit: its balance is ${formatAmount(balance, currency)}`,
       );
-    await signAndSubmit(session, draftRefund(session, from, to, micros, reference), options);
+    await signAct(session, draftRefund(session, from, to, micros, reference), options);
   });
 }

@@ -2,65 +2,148 @@
 import { billedMonthsOf, findFirstTariff } from '../../core/economy/billing/bill.ts';
 import { PURPOSES } from '../../core/economy/ledger/documents.ts';
 import { subscriptionAt } from '../../core/economy/ledger/records.ts';
-import { findEnding } from '../../core/economy/ledger/standing.ts';
+import { findEnding, measuresInForce } from '../../core/economy/ledger/standing.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import { currencyOf } from '../../live/client/ledger-client.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { printLine } from '../terminal/lines.ts';
-import { UsageError } from '../terminal/usage.ts';
-import { findSubscriber, labelOf } from './account-names.ts';
+import { CommandFailed, UsageError } from '../terminal/usage.ts';
+import { filterByName, findSubscriber, isIdOf, labelOf, spellingsOf } from './account-names.ts';
 import { setName } from './ledger-accounts.ts';
 import { signAndSubmit, type Session } from './ledger-entry.ts';
 import { endSubscription } from './ledger.ts';
 import { draftRefund, requireBalance, withBalances } from './refunds.ts';
+import { requireConfirmation, type YesOption } from '../terminal/confirm.ts';
+import { describeTotals, NEW_KEY } from './act-text.ts';
+import { findBalance, readPodTotals } from './acts.ts';
+import { findFormerAccount } from './former-accounts.ts';
 
 export async function replaceAccount(
   oldWord: string,
   newWord: string,
-  options: ClusterOptions,
+  options: ClusterOptions & YesOption,
 ): Promise<number> {
+  let confirmedIds: string[] = [];
   await withBalances(options, async (session) => {
-    const { ledger, log, treasurer } = session;
+    const { ledger, log, ids } = session;
     const records = ledger.records!;
-    const old = findSubscriber(session, oldWord);
-    const subscriber = findSubscriber(session, newWord, true);
-    if (old === subscriber)
+    const named = findSubscriber(session, oldWord);
+    const next = findSubscriber(session, newWord, true);
+    const former = findFormerAccount(session, next);
+    // When the command is repeated, the name has already moved.
+    const old = named === next && !isIdOf(session, oldWord, next) ? (former ?? named) : named;
+    if (old === next)
       throw new UsageError("both arguments name the same account; give the old account's id first");
-    if (records.subscriptions.has(subscriber) && subscriptionAt(records, subscriber, log.wallUs) === null)
+    if (records.subscriptions.has(next) && subscriptionAt(records, next, log.wallUs) === null)
       throw new UsageError(
-        `${labelOf(session, subscriber)} is not open; give the old account first, and then the new one`,
+        `${labelOf(session, next)} is not open; give the old account first, and then the new one`,
       );
-    requireBalance(session, old);
-    if (findEnding(records, old, log.wallUs) === null) await endSubscription(session, oldWord, undefined);
-    if (records.subscriptions.has(subscriber)) return;
-    const { prepaidTokens } = records.subscriptions.get(old)!.at(-1)!;
-    await signAndSubmit(
-      session,
-      treasurer.draft('subscription', {
-        subscriber,
-        fromWallUs: log.wallUs,
-        untilWallUs: NEVER_US,
-        prepaidTokens,
-      }),
-    );
+    const hasCredit = requireBalance(session, old) > 0;
+    if (old === former) printLine(`${labelOf(session, next)} has already replaced ${labelOf(session, old)}.`);
+    else await checkSameMember(session, old, next);
+    if (old !== former || hasCredit)
+      await requireConfirmation({
+        description: await describeReplacement(session, old, next),
+        yes: options.yes,
+      });
+    if (old !== former) await switchAccounts(session, old, next);
+    confirmedIds = [ids.idOf(old), ids.idOf(next)];
   });
   // The fees follow from the entries above, so read the ledger again.
   return withBalances(options, async (session) => {
-    const old = findSubscriber(session, oldWord);
-    const next = findSubscriber(session, newWord);
+    const [old, next] = confirmedIds.map((id) => session.ids.peerOf(id));
     const micros = requireBalance(session, old) + (await returnFees(session, old, next));
-    if (micros > 0) await signAndSubmit(session, draftRefund(session, old, next, micros, 'new key'));
+    if (micros > 0) await signAndSubmit(session, draftRefund(session, old, next, micros, NEW_KEY));
     if (micros < 0)
       printLine(
         `A debt of ${formatAmount(-micros, currencyOf(session.ledger))} stays with the old account, ${labelOf({ ids: session.ids }, old)}.`,
       );
     const name = session.names.get(old)!;
-    if (name === '') return;
-    await setName(session, next, name);
-    await setName(session, old, '');
+    if (name !== '') {
+      await setName(session, next, name);
+      await setName(session, old, '');
+    }
+    printLaterSteps(session, old);
   });
+}
+
+/**
+ * Refuses a new account that has another member's name. A fresh invitation may have a shorter or longer form of the old
+ * name, such as "Uma (new)". An account with payments or pods must have the same name.
+ */
+async function checkSameMember(session: Session, old: Peer, next: Peer): Promise<void> {
+  const { names, ledger } = session;
+  const { payments, refunds = [] } = ledger.records!;
+  const oldName = names.get(old)!;
+  const newName = names.get(next) ?? '';
+  if (newName === '' || filterByName([newName], oldName, String).length > 0) return;
+  // Release 0.5.0 recorded a replacement only by its transfer.
+  if (
+    oldName === '' &&
+    refunds.some((one) => one.from === old && one.to === next && one.reference === NEW_KEY)
+  )
+    return;
+  const pods = await readPodTotals(session, next, 'all');
+  const isUsed = payments.some(({ subscriber }) => subscriber === next) || (pods?.count ?? 0) > 0;
+  if (!isUsed && (isPartOf(oldName, newName) || isPartOf(newName, oldName))) return;
+  throw new CommandFailed(
+    `${labelOf(session, old)} and ${labelOf(session, next)} seem to be different members, so nothing was changed. If they are one person, give both accounts the same name with watershed ledger name, and repeat this command with their ids.`,
+  );
+}
+
+function isPartOf(part: string, name: string): boolean {
+  const words = spellingsOf(name).flat();
+  return spellingsOf(part).some((spelling) => spelling.every((word) => words.includes(word)));
+}
+
+async function describeReplacement(session: Session, old: Peer, next: Peer): Promise<string[]> {
+  const { ledger, log, names } = session;
+  const describe = async (account: Peer): Promise<string> => {
+    const label = labelOf(session, account);
+    if (!names.has(account)) return `${label}, which has no account yet`;
+    const micros = findBalance(session, account);
+    const balance = micros === null ? 'unknown' : formatAmount(micros, currencyOf(ledger));
+    return `${label}, balance ${balance}, ${describeTotals(await readPodTotals(session, account, 'all'))}`;
+  };
+  const { threshold } = log.authority;
+  const steps = [
+    ...(findEnding(ledger.records!, old, log.wallUs) === null
+      ? ['Your signature alone closes the old account, and revokes its API keys.']
+      : []),
+    ...(names.get(old) === '' ? [] : ['The name moves at once, and with it later bank payments.']),
+    `Any credit moves ${threshold === 1 ? 'at once' : `when ${threshold} operators have signed`}.`,
+    'Files and debts stay with the old key.',
+  ];
+  return [
+    'You are about to move a member to a new key:',
+    `  Old: ${await describe(old)}`,
+    `  New: ${await describe(next)}`,
+    ...steps.map((step) => `  ${step}`),
+  ];
+}
+
+/** Closes the old account, opens the new one, and records that they belong together. */
+async function switchAccounts(session: Session, old: Peer, subscriber: Peer): Promise<void> {
+  const { ledger, log, treasurer, ids } = session;
+  const records = ledger.records!;
+  if (findEnding(records, old, log.wallUs) === null) await endSubscription(session, ids.idOf(old), undefined);
+  if (!records.subscriptions.has(subscriber)) {
+    const { prepaidTokens } = records.subscriptions.get(old)!.at(-1)!;
+    const terms = { subscriber, fromWallUs: log.wallUs, untilWallUs: NEVER_US, prepaidTokens };
+    await signAndSubmit(session, treasurer.draft('subscription', terms));
+  }
+  await treasurer.bring(treasurer.signMemo('replacement', ids.idOf(subscriber), log.wallUs, ids.idOf(old)));
+}
+
+function printLaterSteps({ ids, ledger }: Session, old: Peer): void {
+  const id = labelOf({ ids }, old);
+  printLine(`From now on, address the old account by its id, ${id}.`);
+  if (measuresInForce(ledger.records!, old, 'lock').length === 0) return;
+  printLine('To let the member rescue its files, and to lock it again afterwards:');
+  printLine(`  watershed ledger unlock ${id} --reason "rescue of files"`);
+  printLine(`  watershed ledger lock ${id} --reason "files rescued"`);
 }
 
 /** Gives the old account a rebate for each month in which both accounts pay the fee. Returns its amount, or 0 if it is entered already. */

@@ -32,6 +32,7 @@ import { type LiveBoard, liveBoard } from '../../live/cluster/live-board.ts';
 import { explain } from '../../core/wording/reason.ts';
 import { draftHash } from '../../core/board/drafts.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
+import { draftFactsShape, type EntryFacts } from '../../live/client/entry-facts.ts';
 
 const CALL_MS = 45_000;
 
@@ -123,6 +124,8 @@ export class BoardView {
   readonly agenda: RenewalAgenda;
   /** The node's list of deadlines. Null if it runs 0.3.0 or earlier, which sends no rulings either. */
   readonly deadlines: readonly Expiry[] | null;
+  /** What each waiting ledger entry affects, by the draft's hash. Nodes up to 0.5.0 send nothing. */
+  readonly facts: Map<string, EntryFacts>;
   private readonly fields: Fields;
   private readonly states: readonly DraftState[];
 
@@ -134,6 +137,7 @@ export class BoardView {
       admissionUs,
       board,
       draftStates = [],
+      draftFacts = [],
       rulings = [],
       deadlines,
     } = fieldsOf(json, what);
@@ -142,6 +146,9 @@ export class BoardView {
     this.fields = { format, decisions, admissionUs, draftStates, rulings, deadlines };
     this.deadlines = Array.isArray(deadlines) ? deadlines.map((one) => readExpiry(one, what)) : null;
     this.states = fromJson(draftStatesShape, draftStates, ids, what);
+    this.facts = new Map(
+      fromJson(draftFactsShape, draftFacts, ids, what).map(({ hash, facts }) => [hash, facts]),
+    );
     this.log = new DecisionLog(decisions, ids, what);
     const { authority } = this.log;
     this.board = liveBoard(ids, () => authority).review(fromJson(boardShape, board, ids, what));
@@ -169,7 +176,12 @@ export class BoardView {
   }
 
   toJson(): object {
-    return { ...this.fields, board: this.board.toJson() };
+    const facts = [...this.facts].map(([hash, one]) => ({ hash, facts: one }));
+    return {
+      ...this.fields,
+      draftFacts: jsonOf(draftFactsShape, facts, this.board.ids),
+      board: this.board.toJson(),
+    };
   }
 }
 

@@ -3,8 +3,9 @@ import { batchTermsShape, draftTermsShape, fingerprintOf, jsonOf } from '../../c
 import { countNeeded } from '../../core/board/drafts.ts';
 import { PEER } from '../../core/trust/attestation.ts';
 import { findBatchWarnings } from './batch-warnings.ts';
-import { type BoardView } from './board-access.ts';
+import type { BoardView, DraftItem } from './board-access.ts';
 import { admissionChoicesOf, type Choices } from './selection.ts';
+import { describeEntry } from './item-text.ts';
 
 export function pendingToJson(view: BoardView, choices: Choices): object {
   const { ids, authority, genesis } = view.board;
@@ -18,20 +19,25 @@ export function pendingToJson(view: BoardView, choices: Choices): object {
       warnings: findBatchWarnings(view.agenda, terms),
       terms: jsonOf(batchTermsShape, terms, ids),
     }));
-  const drafts = view.drafts
-    .filter(({ fault }) => fault === '')
-    .map(({ code, terms, signers }) => ({
-      fingerprint: code,
-      kind: terms.charter === null ? 'entry' : 'charter',
-      signers: signers.map((one) => ids.idOf(one)),
-      needed: countNeeded(terms, authority),
-      warnings: [],
-      terms: jsonOf(draftTermsShape, terms, ids),
-    }));
+  const drafts = view.drafts.filter(({ fault }) => fault === '').map((draft) => draftToJson(view, draft));
   return {
     cluster: authority.cluster,
     fingerprint: fingerprintOf(genesis),
     pending: [...batches, ...drafts],
     deadlines: view.deadlines,
+  };
+}
+
+function draftToJson(view: BoardView, draft: DraftItem): object {
+  const { ids, authority } = view.board;
+  const { code, terms, signers } = draft;
+  return {
+    fingerprint: code,
+    kind: terms.charter === null ? 'entry' : 'charter',
+    signers: signers.map((one) => ids.idOf(one)),
+    needed: countNeeded(terms, authority),
+    warnings: [],
+    description: terms.charter === null ? describeEntry(view, draft) : undefined,
+    terms: jsonOf(draftTermsShape, terms, ids),
   };
 }

@@ -154,6 +154,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
     'peer',
   )
     .jsonOption('list the pending items as JSON')
+    .yesOption('with --approve: do not ask for confirmation')
     .examples(
       'cluster sign --gateway https://a.example.org:7443 --key ./my-key',
       'cluster sign --approve 3f9a-07c2-b1d4-66e0-9a5b --trust community',
@@ -192,6 +193,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
     .option('--valid-for <time>', 'lifetime of the peering (default: 365d)', lifetime)
     .option('--end', 'end the peering, or decline an offer')
     .jsonOption('list the peerings as JSON')
+    .yesOption('with --end: do not ask for confirmation')
     .examples(
       'cluster peer --invite',
       'cluster peer "$LINE" --import lifeos/summary-v1 --price 0.002EUR',
@@ -222,6 +224,7 @@ export function addMembershipCommands(node: CliCommand): void {
     )
     .argument('<dir>', "the node's folder")
     .option('--force', 'leave even if some data remains only on this node')
+    .yesOption()
     .examples('node leave ./lyon')
     .action(action('leave'));
 }

@@ -14,7 +14,7 @@ import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import { announcedUntil } from '../../core/economy/ledger/validation.ts';
 import type { Charter } from '../../core/governance/documents/documents.ts';
 import { findShareWarnings } from '../../formats/vote-shares.ts';
-import { describeDocument } from '../billing/ledger-format.ts';
+import { describeAct } from '../billing/act-text.ts';
 import { describeTrack } from '../governance/format.ts';
 import { describeVotesNeeded } from '../governance/vote-counts.ts';
 import { beginChain } from '../../core/governance/log/chain.ts';
@@ -113,12 +113,13 @@ function printCouncilDraft(view: BoardView, { code, signers }: DraftItem, charte
   printJoinCommand(charter, nameOf(view.board.ids, 'charter', charter));
 }
 
-function describeEntry({ log }: BoardView, { terms, reverses }: DraftItem): string[] {
+export function describeEntry({ log, facts }: BoardView, { hash, terms, reverses }: DraftItem): string[] {
   const { ids, wallUs, adoptedTariffs: tariffs } = log;
   const documents = new Map(reverses === null ? [] : [[nameOfDocument(ids, reverses), reverses]]);
+  const known = facts.get(hash) ?? { names: [], balanceMicros: null, pods: null };
   const { tariff } = terms.entry!;
   return [
-    ...describeDocument({ ids, ledger: { documents, tariffs, wallUs } }, terms.entry!),
+    ...describeAct({ ids, ledger: { documents, tariffs, wallUs } }, terms.entry!, known),
     ...(tariff === null
       ? []
       : [`signatures are due by ${dateOf(announcedUntil(tariff, tariffs.length === 0))}`]),

@@ -5,12 +5,14 @@ import { LEAVE_MS } from '../../live/cluster/live-board.ts';
 import { callAdmin } from '../../live/folder/admin-socket.ts';
 import { describeSingleReplicas } from '../../live/host/handover-checks.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import type { NodeReport } from '../../live/host/node-report.ts';
+import { requireConfirmation, type YesOption } from '../terminal/confirm.ts';
 
 const PROGRESS_MS = 15_000;
 
 export async function leave(
   folder: string,
-  { force = false }: { readonly force?: boolean },
+  { force = false, yes }: YesOption & { readonly force?: boolean },
 ): Promise<number> {
   let shown = '';
   const showProgress = async (): Promise<void> => {
@@ -20,6 +22,14 @@ export async function leave(
     shown = JSON.stringify(remaining);
   };
   await callAdmin(folder, 'GET', '/v1/cluster/membership');
+  const { name } = await callAdmin<NodeReport>(folder, 'GET', '/status');
+  const description = [
+    `You are about to take ${name} out of its cluster.`,
+    force
+      ? 'Data that no other node takes over becomes unavailable.'
+      : 'It stays unless other nodes take over all its data.',
+  ];
+  await requireConfirmation({ description, yes });
   printError('Finishing open requests and handing over stored data...');
   const timer = setInterval(() => void showProgress().catch(() => undefined), PROGRESS_MS);
   const leaving = callAdmin<Partial<Departure>>(folder, 'POST', '/v1/cluster/leave', { force }, LEAVE_MS);

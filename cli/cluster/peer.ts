@@ -14,8 +14,10 @@ import { describePeering, printItem } from './item-text.ts';
 import { readLine } from './membership.ts';
 import { operatorKey, signItems } from './sign.ts';
 import { isoTime, printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
+import { PEER } from '../../core/trust/attestation.ts';
+import { requireConfirmation, type YesOption } from '../terminal/confirm.ts';
 
-export interface PeerOptions extends AccessOptions, JsonOption {
+export interface PeerOptions extends AccessOptions, JsonOption, YesOption {
   readonly invite?: boolean;
   readonly end?: boolean;
   readonly export?: readonly string[];
@@ -71,8 +73,12 @@ export async function peer(other: string | undefined, options: PeerOptions): Pro
           },
           validFor ?? 365 * DAY_US,
         );
-  const item = agenda.itemOf(draft, []);
+  const waiting = agenda
+    .list({ trust: PEER, runBy: '' })
+    .find((one) => one.kind === 'ending' && one.terms.revocations.join() === draft.revocations.join());
+  const item = waiting ?? agenda.itemOf(draft, []);
   printItem(view, item);
+  if (options.end === true) await requireConfirmation({ question: 'Sign', yes: options.yes });
   await signItems(view, [item], key, call);
   if (terms !== null)
     printLine(

@@ -4,7 +4,7 @@ import { countNeeded, signersOf } from '../../core/board/drafts.ts';
 import { ClusterError, fingerprintOf, type Card } from '../../core/board/shapes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { PEER, TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import { confirm } from '../terminal/confirm.ts';
+import { confirm, type YesOption } from '../terminal/confirm.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import type { BoardView, Call, DraftItem } from './board-access.ts';
@@ -12,6 +12,7 @@ import { chooseCharter, listCandidates } from './charter.ts';
 import { printDeadlines, printDraft, printItem } from './item-text.ts';
 import { draftCouncil, type CouncilChoices } from './council.ts';
 import { findBatchWarnings } from './batch-warnings.ts';
+import { readMeasure } from '../../core/economy/ledger/measures.ts';
 
 export interface Choices extends CouncilChoices {
   readonly approve?: readonly string[];
@@ -195,10 +196,18 @@ export async function ask(
   return { items, drafts };
 }
 
-/** Asks again if an item that --approve names has a warning, which the operator may not have seen before. */
-export async function confirmWarnings({ agenda }: BoardView, items: readonly AgendaItem[]): Promise<void> {
+/** Asks if an item that --approve names has a warning or is hard to undo. The operator may have seen only its code. */
+export async function confirmSelection(
+  { agenda }: BoardView,
+  { items, drafts }: Selection,
+  { yes }: YesOption,
+): Promise<void> {
   const isHarmful = items.some(({ terms }) => findBatchWarnings(agenda, terms).length > 0);
-  if (isHarmful && !(await askToSign('Sign anyway'))) throw new ClusterError('nothing was signed');
+  const isHardToUndo =
+    items.some(({ kind }) => kind === 'ending') ||
+    drafts.some(({ terms }) => readMeasure(terms.entry?.reversal ?? null) !== null);
+  if ((isHarmful || isHardToUndo) && !(await confirm({ question: isHarmful ? 'Sign anyway' : 'Sign', yes })))
+    throw new ClusterError('nothing was signed');
 }
 
 /** Ctrl-D also discards the earlier answers. */

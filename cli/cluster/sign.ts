@@ -3,9 +3,9 @@ import { LiveIds, type Identity } from '../../live/base/identity.ts';
 import type { AgendaItem } from '../../core/board/agenda.ts';
 import { batchHash, endorse } from '../../core/board/batches.ts';
 import { ClusterError, fingerprintOf } from '../../core/board/shapes.ts';
-import { isInteractive } from '../terminal/confirm.ts';
+import { isInteractive, type YesOption } from '../terminal/confirm.ts';
 import { checkOutput, readJsonInput, writeOutput } from '../terminal/files.ts';
-import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { counted, escapeControls, printError, printLine, printNote } from '../terminal/lines.ts';
 import {
   boardAccessOf,
   BoardView,
@@ -18,11 +18,13 @@ import { readKey } from './operator-keys.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
 import { explain } from '../../core/wording/reason.ts';
 import { countNeeded, endorseDraft } from '../../core/board/drafts.ts';
-import { ask, confirmWarnings, readApprovals, select, type Choices } from './selection.ts';
+import { ask, confirmSelection, readApprovals, select, type Choices } from './selection.ts';
 import { printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
 import { pendingToJson } from './board-json.ts';
+import { UsageError } from '../terminal/usage.ts';
+import { completeFacts } from './draft-facts.ts';
 
-export interface SignOptions extends AccessOptions, Choices, JsonOption {
+export interface SignOptions extends AccessOptions, Choices, JsonOption, YesOption {
   readonly export?: string;
   readonly force?: boolean;
 }
@@ -30,6 +32,8 @@ export interface SignOptions extends AccessOptions, Choices, JsonOption {
 export async function sign(file: string | undefined, options: SignOptions): Promise<number> {
   const ids = new LiveIds([]);
   const isApproving = readApprovals(options).size > 0;
+  if (options.yes && !isApproving)
+    throw new UsageError('--yes signs nothing by itself; name the items with --approve');
   if (options.export !== undefined) checkOutput(options.export, options.force);
   const isOffline = file !== undefined && options.gateway === undefined && options.folder === undefined;
   if (isApproving || options.export !== undefined || (file !== undefined && !isOffline))
@@ -38,6 +42,7 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   let view = file === undefined ? null : new BoardView(readJsonInput(file), ids, file);
   if (call !== null)
     view = view === null ? new BoardView(await call(''), ids, 'the node') : await deliver(call, view);
+  await completeFacts(view!, options);
   const { board, agenda } = view!;
   const { cluster, threshold, operators } = board.authority;
   if (!options.json)
@@ -55,13 +60,15 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
     printJson(pendingToJson(view!, options));
     return 0;
   }
+  if (isOffline && [...view!.facts.values()].some(({ names }) => names.length > 0))
+    printNote("members' names, balances and sizes date from the export, and no signature covers them.");
   const isAsking = isInteractive() && options.key !== undefined && options.export === undefined;
   const key = isApproving || isAsking ? operatorKey(view!, options) : null;
   const self = key && ids.peerOf(key.id);
   const { items, drafts } = await (isApproving
     ? select(view!, self!, options, call)
     : ask(view!, self, options, call));
-  if (isApproving && isAsking) await confirmWarnings(view!, items);
+  if (isApproving) await confirmSelection(view!, { items, drafts }, options);
   if (items.length > 0) view = await signItems(view!, items, key!, call);
   for (const draft of chartersLast(drafts)) view = await signDraft(view!, draft, key!, call);
   const target = options.export ?? (isOffline && items.length + drafts.length > 0 ? file : undefined);

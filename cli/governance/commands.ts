@@ -147,6 +147,7 @@ export function addGovernanceCommands(program: CliCommand): void {
       'voting track (set of voting rules), e.g. emergency (default: the first track that covers the changes)',
     )
     .addOption(scopeOption())
+    .yesOption('do not ask before proposing a removal')
     .examples(
       'propose "More retries" --set retries=5',
       'propose "Admit Ann" --admit ann.json',
@@ -164,6 +165,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     .argument('<choice>', 'yes, no or abstain')
     .addOption(scopeOption())
     .idempotent()
+    .yesOption('do not ask before voting for a removal')
     .examples('vote "More retries" yes --key 2')
     .action(operatorAction(async () => (await import('./operator.ts')).vote));
   signed('delegate', 'Delegate your vote', 'Your delegate votes for you whenever you do not vote yourself.')

@@ -2,7 +2,7 @@
 import { HOUR_US, MINUTE_US, SECOND_US } from '../../core/kernel/time.ts';
 import { openDocumentsOf } from '../../core/governance/log/archive.ts';
 import { scheduleOf, trackOf, quorumOfChain, type Chain } from '../../core/governance/log/chain.ts';
-import { CHANGES } from '../../core/governance/documents/changes.ts';
+import { type Change, CHANGES } from '../../core/governance/documents/changes.ts';
 import {
   EXTENDED,
   NO,
@@ -29,6 +29,7 @@ import { isReview, votersOn } from '../../core/governance/councils/model-reviews
 import type { Peer } from '../../core/kernel/peers.ts';
 import { isContinuation } from '../../core/governance/log/continuation.ts';
 import { dateOf } from '../../core/governance/log/decisions.ts';
+import { describeRemovals } from './removal-text.ts';
 
 export { formatTime };
 
@@ -126,7 +127,7 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
   const delegations = all.flatMap(({ delegation }) => delegation ?? []);
   const head = `${log.shortNameOf(name)}  ${escapeControls(proposal.title)}`;
   const by = `proposed by ${escapeControls(log.callOperator(proposal.author))}, track ${proposal.track}`;
-  const changes = describeChanges(log, proposal);
+  const changes = [...describeChanges(log, proposal), ...describeRemovals(log, proposal.changes)];
   if (track === undefined) return [head, by, ...changes, 'cannot be decided: its track was removed'];
   if (track.ballotUs === 0) return [head, ...changes, 'needs no vote, and waits to be recorded'];
   const { opensWallUs, closesWallUs } = scheduleOf(chain, name, proposal, track);
@@ -155,7 +156,10 @@ export function describeReviewers(log: DecisionLog, chain: Chain, proposal: Prop
   return [escapeControls(`reviewers: ${names.join(', ')}`)];
 }
 
-export function describeChanges(log: DecisionLog, { changes }: Proposal): string[] {
+export function describeChanges(
+  log: DecisionLog,
+  { changes }: { readonly changes: readonly Change[] },
+): string[] {
   return changes.flatMap((change, i) => {
     if (describeReplacement(log, change, changes[i + 1]) !== null) return [];
     return [

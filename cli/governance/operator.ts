@@ -34,6 +34,7 @@ import { printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { checkNewName, checkOperatorChanges, assignedValidators } from './operator-changes.ts';
 import { findUnknownLogs, findUnknownNames } from './unknown-names.ts';
+import type { YesOption } from '../terminal/confirm.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
 import { checkAuditChanges } from '../trust/audits.ts';
@@ -52,9 +53,9 @@ import { markRepeatedRemoval } from '../../core/governance/log/change-validation
 import { checkAppointee, checkStoppedAppointee, findAppointee } from './appointee.ts';
 import { continueLog, type RecoverOptions } from './continuation.ts';
 import { warnIfStalled } from './running-validators.ts';
-import { checkRemovals } from './removals.ts';
+import { checkRemovals, confirmRemovals } from './removals.ts';
 
-interface ProposeOptions extends ClusterOptions, CouncilOptions, Omit<ChangeOptions, 'admit'> {
+interface ProposeOptions extends ClusterOptions, CouncilOptions, YesOption, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
   readonly replaceKey?: readonly string[];
   readonly track?: string;
@@ -124,6 +125,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     if (known === undefined) checkOperatorChanges(log, changes);
     await checkAuditChanges({ at, url, log, identity }, changes);
     await checkRemovals({ at, url, log, identity }, changes);
+    if (known === undefined) await confirmRemovals({ at, url, log, identity }, changes, 'propose', options);
     const { name, proposal } =
       known === undefined
         ? await operator.propose(title, changes, wanted)
@@ -205,7 +207,7 @@ function readCandidate(file: string, wanted = 'cluster'): Candidate {
 
 const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abstain: [] };
 
-export function vote(word: string, typed: string, where: ClusterOptions): Promise<number> {
+export function vote(word: string, typed: string, where: ClusterOptions & YesOption): Promise<number> {
   const choice = typed.toLowerCase();
   const chosen = Object.entries(CHOICES).find(([name]) => name === choice)?.[1];
   if (chosen === undefined) throw new UsageError(`${typed}: expected yes, no or abstain`);
@@ -239,6 +241,8 @@ export function vote(word: string, typed: string, where: ClusterOptions): Promis
     if (choice === 'yes') await checkRemovals({ at, url, log, identity }, proposal.changes);
     if (choice === 'yes' && !log.isCouncil)
       await warnOfDemotions({ at, url, log, identity }, proposal.changes);
+    if (choice === 'yes' && !cast)
+      await confirmRemovals({ at, url, log, identity }, proposal.changes, 'vote for', where);
     const isNew = await operator.vote(name, chosen);
     printLine(`${log.shortNameOf(name)}  ${escapeControls(proposal.title)}: ${choice}`);
     warnOfMissingPeerings(log, proposal.changes);

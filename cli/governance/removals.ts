@@ -5,6 +5,10 @@ import { CallFailed } from '../../live/client/caller.ts';
 import { readTrustReport } from '../../live/client/trust-view.ts';
 import { warn } from '../trust/rulings.ts';
 import type { TrustContext } from '../trust/session.ts';
+import { listMembers } from '../../live/client/members.ts';
+import { requireConfirmation, type YesOption } from '../terminal/confirm.ts';
+import { describeChanges } from './format.ts';
+import { describeRemovals, removalsIn } from './removal-text.ts';
 
 export async function checkRemovals(context: TrustContext, changes: readonly Change[]): Promise<void> {
   if (context.log.isCouncil) return;
@@ -15,6 +19,49 @@ export async function checkRemovals(context: TrustContext, changes: readonly Cha
     if (!(error instanceof CallFailed)) throw error;
     warn(`could not check whether this removes the last bridge: ${error.message}`);
   });
+}
+
+/** Does nothing unless the changes remove something. */
+export async function confirmRemovals(
+  context: TrustContext,
+  changes: readonly Change[],
+  verb: 'propose' | 'vote for',
+  { yes }: YesOption,
+): Promise<void> {
+  const { log } = context;
+  const removals = removalsIn(log, changes);
+  if (removals.length === 0) return;
+  const lines = [
+    ...describeChanges(log, { changes }),
+    ...describeRemovals(log, changes),
+    ...(await describeNodeStates(context, removals)),
+  ];
+  await requireConfirmation({
+    description: [`You are about to ${verb} this:`, ...lines.map((line) => `  ${line}`)],
+    yes,
+  });
+}
+
+/** Lets an operator who means a lost node notice that the named one is running. */
+async function describeNodeStates(
+  { url, identity, log }: TrustContext,
+  removals: readonly Change[],
+): Promise<string[]> {
+  const removed = removals.flatMap(({ what, subject }) =>
+    CHANGES[what] === 'node' ? log.ids.idOf(subject!) : [],
+  );
+  if (removed.length === 0) return [];
+  try {
+    return (await listMembers([url], identity))
+      .filter(({ id }) => removed.includes(id))
+      .map(
+        ({ name, types, isAlive }) =>
+          `${name} (${types.join(', ')}) ${isAlive ? 'is running' : 'does not answer'}`,
+      );
+  } catch (error) {
+    if (!(error instanceof CallFailed)) throw error;
+    return [`could not check which nodes are running: ${error.message}`];
+  }
 }
 
 async function checkRepeatedRemoval({ url, identity, log }: TrustContext): Promise<void> {

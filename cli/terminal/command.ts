@@ -64,6 +64,10 @@ export class CliCommand extends Command {
     return this;
   }
 
+  yesOption(help = 'do not ask for confirmation'): this {
+    return this.option('-y, --yes', help);
+  }
+
   jsonOption(help = 'print JSON'): this {
     return this.option('--json', help);
   }

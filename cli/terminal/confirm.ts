@@ -1,14 +1,17 @@
 /** The confirmation that every command uses before an act that is hard to undo. */
 import { createInterface } from 'node:readline';
-import { escapeControls, wrapLongLines } from './lines.ts';
+import { escapeControls, printError, printLine } from './lines.ts';
+import { CommandFailed } from './usage.ts';
 
-export interface Confirmation {
+export interface YesOption {
+  readonly yes?: boolean | undefined;
+}
+
+export interface Confirmation extends YesOption {
   /** What the act affects. The lines are escaped, wrapped and printed, even if no question follows. */
   readonly description?: readonly string[];
   /** Default: `Continue`. */
   readonly question?: string;
-  /** The value of --yes. */
-  readonly yes?: boolean | undefined;
   /** Whether a person can answer. Default: standard input and output are both terminals. */
   readonly canAsk?: boolean;
   /** Declines if there is neither --yes nor a person to ask. By default, a script proceeds. */
@@ -32,13 +35,19 @@ export async function confirm({
   const isAsking = canAsk && !yes;
   // The question must stay visible if standard error is redirected.
   const output = isAsking && !process.stderr.isTTY && process.stdout.isTTY ? process.stdout : process.stderr;
-  for (const line of description.map(escapeControls).flatMap(wrapLongLines)) output.write(`${line}\n`);
+  const print = output === process.stdout ? printLine : printError;
+  for (const line of description) print(escapeControls(line));
   if (!isAsking) return yes || !needsYes;
   output.write(`${escapeControls(question)}? [y/N] `);
   const answer = await readLine(signal);
   if (answer === null) output.write('\n');
   signal?.throwIfAborted();
   return /^\s*y(es)?\s*$/i.test(answer ?? '');
+}
+
+/** Like `confirm`, but a refusal ends the command with exit code 1. Call it before the first change. */
+export async function requireConfirmation(confirmation: Confirmation): Promise<void> {
+  if (!(await confirm(confirmation))) throw new CommandFailed('Nothing was changed.');
 }
 
 /** Returns null at the end of the input. */

@@ -12,7 +12,7 @@ import type { MemoTopic } from '../../core/economy/ledger/memos.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { collectRecords, nameOfDocument, type Records } from '../../core/economy/ledger/records.ts';
 import type { TariffInForce } from '../../core/economy/ledger/tariffs.ts';
-import type { Ids } from '../../core/kernel/peers.ts';
+import type { Ids, Peer } from '../../core/kernel/peers.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { rethrowAsCallFailed } from './caller.ts';
@@ -106,6 +106,17 @@ export function memosOf(
     .map(({ entry, reason, wallUs }) => ({ subject: entry.slice(topic.length + 1), text: reason, wallUs }));
 }
 
+/** Returns every account, with '' if it has no name. */
+export function namesOf(ledger: Pick<LedgerReport, 'memos' | 'records'>, ids: Ids): Map<Peer, string> {
+  const given = new Map(memosOf(ledger, 'name').map(({ subject, text }) => [subject, text]));
+  return new Map(
+    [...(ledger.records?.subscriptions ?? [])].map(([peer, all]) => [
+      peer,
+      given.get(ids.idOf(peer)) ?? all.map((one) => one.redemption?.voucher.invitee).find(Boolean) ?? '',
+    ]),
+  );
+}
+
 async function readOne(
   urls: readonly string[],
   identity: Identity,
@@ -169,7 +180,11 @@ function mergeMemos(answers: readonly Record<string, unknown>[]): Memo[] | null 
   const lists = answers.map(({ memos }) => memos).filter((memos): memos is Memo[] => Array.isArray(memos));
   if (lists.length === 0) return null;
   const distinct = new Map(lists.flat().map((memo) => [JSON.stringify(memo), memo]));
-  return [...distinct.values()].sort(
+  return sortMemos([...distinct.values()]);
+}
+
+export function sortMemos(memos: readonly Memo[]): Memo[] {
+  return memos.toSorted(
     (left, right) => left.wallUs - right.wallUs || compareTexts(left.reason, right.reason),
   );
 }

@@ -24,6 +24,8 @@ import { fetchBootNumber, listDraftStates, receiveDraft } from './drafts.ts';
 import { rulingShape } from '../../core/rulings/ruling.ts';
 import { listDeadlines } from './deadlines.ts';
 import { rulingsOf } from '../../core/board/renewal.ts';
+import { draftFactsShape } from '../client/entry-facts.ts';
+import { listDraftFacts } from './draft-facts.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -31,12 +33,14 @@ export type Fields = Readonly<Record<string, unknown>>;
 export function view(replica: BoardReplica): object {
   const { live, board, users } = replica;
   const { format, node, wallMs, genesis, names, documents, tariffs } = describeDecisions(live);
+  const states = listDraftStates(replica);
   return {
     format: 1,
     decisions: { format, node, wallMs, genesis, names, documents, tariffs },
     admissionUs: live.driver.node.config.parameters.admissionUs,
     board: board.toJson(),
-    draftStates: jsonOf(draftStatesShape, listDraftStates(replica), live.ids),
+    draftStates: jsonOf(draftStatesShape, states, live.ids),
+    draftFacts: jsonOf(draftFactsShape, listDraftFacts(replica, states), live.ids),
     rulings: [...rulingsOf(live.driver.node).values()]
       .flat()
       .map((one) => jsonOf(rulingShape, one, live.ids)),

@@ -116,6 +116,7 @@ export function addModelCommands(program: CliCommand): void {
         .argParser(parseNumber)
         .default(60),
     )
+    .yesOption()
     .examples('model revoke my/model-v1 2 --after 300')
     .action((name: string, version: number, options: ModelTarget & { in: number }) =>
       run('revoke', options, name, version, options.in),
@@ -133,8 +134,8 @@ export function addModelCommands(program: CliCommand): void {
       'The node refuses if it has the last replica in a region that must keep one.',
     ],
     ['check', "Compare a node's version with the stable version"],
-  ] as const)
-    add(`${verb} <name>`, summary, details)
+  ] as const) {
+    const command = add(`${verb} <name>`, summary, details)
       .idempotent()
       .jsonOption()
       .examples(
@@ -142,6 +143,8 @@ export function addModelCommands(program: CliCommand): void {
         `model ${verb} my/model-v1 --node /var/lib/watershed`,
       )
       .action((name: string, where: ModelTarget) => run(verb, where, name));
+    if (verb === 'remove') command.yesOption();
+  }
 }
 
 function parseNumber(text: string): number {

@@ -15,6 +15,7 @@ import { publishModel, type PublishOptions } from './publish.ts';
 import { nextVersionToFetch, awaitOrder, describeWait, type Wait } from './wait.ts';
 import { UsageError } from '../../terminal/usage.ts';
 import { printJson } from '../../terminal/json.ts';
+import { requireConfirmation } from '../../terminal/confirm.ts';
 
 const MB = 1_000_000;
 /** Timeout for an order. It is long because large downloads and trials are slow. */
@@ -104,6 +105,10 @@ class ModelCommands {
   async revoke(name: string, version: number, inSeconds: number): Promise<void> {
     const model = await this.find(name);
     const ids = versionsOf(model, version).map(({ id }) => id);
+    await requireConfirmation({
+      description: [`You are about to revoke version ${version} of ${name} on all nodes, permanently.`],
+      yes: this.where.yes,
+    });
     const untilMs = Date.now() + inSeconds * 1_000;
     await this.nodes.withCaller('publisher', async (caller) => {
       const publisher = new Publisher(caller);
@@ -123,6 +128,11 @@ class ModelCommands {
     const isLong = verb === 'pull' || verb === 'update';
     if (isLong) await this.awaitRelease(name);
     await this.nodes.withOrders(async (order, node, region) => {
+      if (verb === 'remove')
+        await requireConfirmation({
+          description: [`You are about to remove ${name} from ${node}.`],
+          yes: this.where.yes,
+        });
       const body: ModelOrder = {
         order: MODEL_ORDERS.indexOf(verb as (typeof MODEL_ORDERS)[number]),
         model: name,

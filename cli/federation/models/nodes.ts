@@ -17,6 +17,7 @@ export interface ModelTarget {
   readonly node?: string;
   readonly key?: string;
   readonly json?: boolean;
+  readonly yes?: boolean;
 }
 
 export interface ModelNode extends ListedNode {

@@ -356,6 +356,7 @@ function addHostCommands(pod: CliCommand): void {
           "folder of your key (default: the operator's key in the federation folder)",
         ).env('WATERSHED_KEY'),
       )
+      .yesOption()
       .examples(`pod ${verb} europe/lyon`, `pod ${verb} /var/lib/watershed`)
       .action(async (hosts: string[], options: HostOptions) => {
         process.exitCode = await (await import('./hosts.ts')).overrideHosts(verb, hosts, options);

@@ -14,8 +14,9 @@ import { ADDRESS_PATTERN, matchesNodeName, isNodeFolder } from '../../connection
 import { EXIT_TEMPORARY_FAILURE, UsageError } from '../../terminal/usage.ts';
 import { because, explain } from '../../../core/wording/reason.ts';
 import { printJson, type JsonOption } from '../../terminal/json.ts';
+import { requireConfirmation, type YesOption } from '../../terminal/confirm.ts';
 
-export interface HostOptions extends JsonOption {
+export interface HostOptions extends JsonOption, YesOption {
   readonly at?: string;
   readonly key?: string;
 }
@@ -106,7 +107,7 @@ async function readState({ url }: Host, reader: Identity | null): Promise<PodAbs
 export async function overrideHosts(
   verb: 'release' | 'confirm-clock',
   names: readonly string[],
-  { at, key }: HostOptions,
+  { at, key, yes }: HostOptions,
 ): Promise<number> {
   const known = names.every(isNodeFolder)
     ? []
@@ -122,6 +123,11 @@ export async function overrideHosts(
     );
   });
   const order: PodOverride = { release: verb === 'release', confirmClock: verb === 'confirm-clock' };
+  const listed = hosts.map(({ name }) => name).join(', ');
+  const description = order.release
+    ? `You are about to end the quarantine of ${listed}, so ${explain(because('pods-may-reappear'))}.`
+    : `You are about to confirm the clock of ${listed}. If it is ahead, pods expire and notices end too early.`;
+  await requireConfirmation({ description: [description], yes });
   for (const { name, url } of hosts) {
     const done =
       url === null

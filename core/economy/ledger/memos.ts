@@ -15,8 +15,9 @@ import type { Ids } from '../../kernel/peers.ts';
  * - `invitation`: the subject is a voucher's nonce, expiry and gateway, and the text is the invitee.
  * - `withdrawal`: the subject is a voucher's nonce.
  * - `assignment`: the subject is the hash of an imported payment whose account an operator chose.
+ * - `replacement`: the subject is the id of a member's new account, and the text is the id of the old one.
  */
-export type MemoTopic = 'name' | 'invitation' | 'withdrawal' | 'assignment';
+export type MemoTopic = 'name' | 'invitation' | 'withdrawal' | 'assignment' | 'replacement';
 
 export function memoTerms(
   topic: MemoTopic,

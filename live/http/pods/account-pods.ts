@@ -42,7 +42,7 @@ export function routeAccountPods(app: Express, live: LiveNode, authenticator: Au
   });
 }
 
-function listPods(node: Node, account: Peer, now: Now): HostedPods {
+export function listPods(node: Node, account: Peer, now: Now): HostedPods {
   const pods: HostedPod[] = [];
   for (const { law, copy } of node.pods!.entries.values()) {
     const named = law.policy?.terms ?? law.deletion;

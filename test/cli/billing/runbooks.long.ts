@@ -8,6 +8,7 @@ import { readIdentity } from '../../../live/base/identity.ts';
 import { redeemVoucher } from '../../../live/client/vouchers.ts';
 import { cli, eventually, Hosts, type Host, type Ran } from '../../live/hosts.ts';
 import { routeCalls, routesClosedTo } from '../../live/support/route-calls.ts';
+import { runOnTerminal } from '../../support/terminal.ts';
 
 const GUIDE = readFileSync(new URL('../../../docs/guides/accounts.md', import.meta.url), 'utf8');
 const SHIFTED_CLOCK = fileURLToPath(new URL('../../real/pilot/shifted-clock.cjs', import.meta.url));
@@ -158,6 +159,7 @@ describe('the runbooks for accounts', function () {
     it(`after a ${runbook.toLowerCase()}, the new account has the name and the credit, less one fee`, async () => {
       const next = `new-${member}`;
       variables['NEW_ID'] = keyOf(next).id;
+      variables['OLD_ID'] = keyOf(member).id;
       if (isLocked)
         await redeemVoucher(
           keyOf(next),
@@ -234,13 +236,28 @@ describe('the runbooks for accounts', function () {
   it('an order erases the pods after 30 days, with certificates', async () => {
     setDay(31);
     await soon('Finn', 'pod read film --out copy --force');
-    expect(await follow('Unlawful file', 'Finn')).to.contain('Nothing is erased yet');
+    const erase = ['ledger', 'erase', 'Finn', variables['POD'], '--key', hosts.key('town-1')];
+    await eventually('the first signature', async () => (await run(erase)).code === 0, 90_000);
+    expect(await follow('Unlawful file', 'Finn')).to.match(/already signed.*Nothing is erased yet/);
+    const env = { ...process.env, PILOT_CLOCK: clockFile, NODE_OPTIONS: `--require "${SHIFTED_CLOCK}"` };
+    const { screen } = await runOnTerminal([paris.program, ...erase, ...paris.gateway], ['n\n'], { env });
+    expect(screen).to.match(/signed order.*\(Finn\).*covers 1 pod.*Nothing was changed/s);
+    await soon('Finn', 'pod read film --out copy --force');
     expect(await soon('Finn', 'ledger erase Uma $POD')).to.match(/erased from every pod host\. certified by/);
     expect(await soon('Finn', 'pod list')).to.contain('film erased by the operators');
     expect(await type('Gus', 'ledger erase Uma', 1)).to.contain('--override-hold');
     expect(await soon('Gus', 'ledger erase Uma --override-hold')).to.contain('overrides legal holds');
     expect(await follow('Member has died', 'Gus')).to.contain('certified by');
     expect([...remaining.values()].flat(), 'commands that were not run').to.deep.equal([]);
+  });
+
+  it('a repeated erasure prints its certificates, also if the notice is void or counted again', async () => {
+    const certified = /already erased 1 pod of \w+ \(Gus\).*certified by/;
+    await type('Gus', 'ledger subscribe Uma');
+    expect(await type('Gus', 'ledger erase Uma')).to.match(certified);
+    await type('Gus', 'ledger subscribe Uma --end');
+    await type('Gus', 'ledger notice Uma --reason again');
+    expect(await type('Gus', 'ledger erase Uma')).to.match(certified);
   });
 
   it('a lock names a node that is down', async () => {

@@ -1,0 +1,44 @@
+/** Describes what a proposal's removals affect, in the same words for its author, its voters and the list of proposals. */
+import { fingerprintOf } from '../../core/board/shapes.ts';
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
+import { isRemoved } from '../../core/trust/genesis.ts';
+import type { DecisionLog } from '../../live/client/decision-log.ts';
+import { escapeControls } from '../terminal/lines.ts';
+
+/** Returns the removals among the changes, and those that the changes make permanent. */
+export function removalsIn({ steps, archive }: DecisionLog, changes: readonly Change[]): Change[] {
+  const changesOf = (decision: string): readonly Change[] =>
+    steps.find(({ height }) => archive!.chain.names[height] === decision)?.decision.entry.proposal?.changes ??
+    [];
+  return changes
+    .flatMap((one) => (CHANGES[one.what] === 'confirm' ? changesOf(one.name) : one))
+    .filter(isRemoval);
+}
+
+function isRemoval({ what, value }: Change): boolean {
+  const kind = CHANGES[what];
+  return (
+    kind === 'remove-operator' || (value === 0 && (kind === 'node' || kind === 'cluster' || kind === 'join'))
+  );
+}
+
+export function describeRemovals(log: DecisionLog, changes: readonly Change[]): string[] {
+  return removalsIn(log, changes)
+    .flatMap((removal) => describeRemoval(log, removal))
+    .map(escapeControls);
+}
+
+function describeRemoval(log: DecisionLog, { what, name, subject }: Change): string[] {
+  if (subject === null) return [];
+  const fingerprint = fingerprintOf(log.ids.idOf(subject));
+  if (CHANGES[what] === 'remove-operator')
+    return [`the key of ${log.callOperator(subject)} (${fingerprint}) can then neither sign nor vote`];
+  if (CHANGES[what] !== 'node') return [];
+  const node = `${name || log.callNode(subject)} (${fingerprint})`;
+  if (isRemoved(log.authority, subject)) return [`${node} is already removed, and stays out`];
+  const seat = log.archive!.chain.rules.seats.find(({ teller }) => teller === subject);
+  return [
+    `${node} is cut off, with any data that only it stores`,
+    ...(seat === undefined ? [] : [`${log.callOperator(seat.operator)} then needs another validator`]),
+  ];
+}
