@@ -48,6 +48,9 @@ class TwoDevices {
     for (const path of PATHS) this.edit(member.laptop, path);
     await this.upload(member.laptop, []);
     expect(this.owed.size).to.equal(PATHS.length);
+    // Random steps often replace a damaged file before an upload can repair it.
+    await this.damage();
+    await this.upload(member.laptop, []);
     for (let round = 0; round < rounds; round++) {
       await this.steps(25);
       await this.damage();
@@ -116,6 +119,7 @@ class TwoDevices {
     for (const text of Object.values(files)) {
       const version = stored.find((one) => one.text === text) ?? expect.fail(`${text.trim()} is not stored`);
       await this.expectReadable(version);
+      this.damaged.delete(text);
       if (!this.doomed.has(version.number)) this.owed.set(text, version);
     }
   }
