@@ -13,6 +13,7 @@ export { GatewayRefused } from './client/gateway-calls.ts';
 export type { ByteSource } from './base/byte-source.ts';
 export { openFileSource, spoolStream, type FileSource } from './base/file-source.ts';
 export { formatGrant, openShared } from './client/pod-grants.ts';
+export type { FileState, ListedPod, ListedVersion } from './client/pod-listing.ts';
 export type { PodOwner, SharedConsent } from './client/pod-owner.ts';
 export type { OpenOptions } from './client/pod-reader.ts';
 export type { ListingOptions } from './client/pod-replicas.ts';
