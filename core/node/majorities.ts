@@ -1,10 +1,12 @@
 /** The majorities of pod hosts and of key hosts together: their state, and the operator's order that resets them (R6.1-11). */
 import { CHECK_US, type Message } from '../base/message.ts';
 import { noteDecision, reply } from '../base/send.ts';
+import { apiKeys } from '../economy/api-keys/api-keys.ts';
 import { isKeyHost } from '../economy/api-keys/hosts.ts';
 import { apiKeysIn } from '../economy/api-keys/key-status.ts';
-import { viewKeyHosts } from '../economy/api-keys/majority.ts';
-import { forgetNextWake } from '../feature/node.ts';
+import { findFoundingShortfall, viewKeyHosts } from '../economy/api-keys/majority.ts';
+import { keysOf } from '../economy/api-keys/state.ts';
+import { Step as FeatureStep } from '../feature/feature.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { SECOND_US, type Now } from '../kernel/time.ts';
 import { findShortfall, type HostView, type Shortfall } from '../majority/counting.ts';
@@ -61,6 +63,8 @@ interface MajorityState {
 export interface Majorities {
   readonly podHosts: MajorityState | null;
   readonly keyHosts: MajorityState | null;
+  /** Set if this key host stores no keys yet, and too few hosts are running to confirm the first one. */
+  readonly firstKey: Shortfall | null;
 }
 
 /** Returns null if the node is no member, or has only just started. It does not change the node. */
@@ -76,6 +80,7 @@ export function majoritiesOf(node: Node, now: Now): Majorities | null {
   return {
     podHosts: pods && stateOf(pods.majority, viewPodHosts(node, pods, now)),
     keyHosts: keys && stateOf(keys.majority, viewKeyHosts(node, keys, now)),
+    firstKey: keys === null ? findFoundingShortfall(node) : null,
   };
 }
 
@@ -87,22 +92,26 @@ function onResetOrder(step: Step, { isPreview }: ResetMajority, envelope: Envelo
     reply(step, envelope, REFUSED, { code: NOT_READY, retryAfterUs: CONTACT_US, detail, struck: [] });
     return;
   }
-  const { podHosts, keyHosts } = majorities;
-  const result: MajorityReset = { podHosts: missingOf(podHosts), keyHosts: missingOf(keyHosts) };
+  const { podHosts, keyHosts, firstKey } = majorities;
+  const keyShortfall = keyHosts?.shortfall ?? firstKey;
+  const result: MajorityReset = {
+    podHosts: missingOf(podHosts?.shortfall ?? null),
+    keyHosts: missingOf(keyShortfall),
+  };
   if (!isPreview && podHosts?.shortfall) {
     resetSet(step, podHosts.majority, podHosts.view.reached);
     node.pods!.nextRenewUs = now.monoUs;
     noteDecision(step, NOTE_POD_OVERRIDE, '', envelope.from, because('pod-majority-reset'));
   }
-  if (!isPreview && keyHosts?.shortfall) {
-    resetSet(step, keyHosts.majority, keyHosts.view.reached);
-    apiKeysIn(node)!.nextRoundUs = now.monoUs;
-    forgetNextWake(node);
+  if (!isPreview && keyShortfall !== null) {
+    const keys = keysOf(new FeatureStep(apiKeys, step));
+    resetSet(step, keys.majority, viewKeyHosts(node, keys, now).reached);
+    keys.nextRoundUs = now.monoUs;
     noteDecision(step, NOTE_POD_OVERRIDE, '', envelope.from, because('key-majority-reset'));
   }
   reply(step, envelope, MAJORITY_RESET, result);
 }
 
-function missingOf(state: MajorityState | null): number | null {
-  return state?.shortfall ? state.shortfall.silent.length + state.shortfall.lost.length : null;
+function missingOf(shortfall: Shortfall | null): number | null {
+  return shortfall && shortfall.silent.length + shortfall.lost.length;
 }

@@ -2,10 +2,19 @@
 import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { SECOND_US, type Now } from '../../kernel/time.ts';
-import { formsMajority, hasLostDisk, isGoneHost, type HostView } from '../../majority/counting.ts';
+import {
+  formsMajority,
+  hasLostDisk,
+  isGoneHost,
+  type HostView,
+  type Shortfall,
+} from '../../majority/counting.ts';
 import { hostsIn } from '../../majority/host-set.ts';
 import { foundSet, reconfigure } from '../../majority/reconfiguration.ts';
 import { isSetStored } from '../../majority/state.ts';
+import { DEAD, isLiveState, LEFT } from '../../membership/member.ts';
+import { memberStateOf } from '../../membership/members.ts';
+import { isRemoved } from '../../trust/genesis.ts';
 import type { HostSet } from '../../schema/host-sets.ts';
 import { isCutOff, otherHostsOf } from './hosts.ts';
 import { writeOwnRecord, type ApiKeys, type KeysStep } from './state.ts';
@@ -45,6 +54,17 @@ export function reconfigureKeyHosts(step: KeysStep, keys: ApiKeys): void {
 /** More than half of the known hosts found the first set. If they are all new or wiped, their horizons exclude earlier keys. */
 function mayFound(node: Node, { known, reached }: HostView): boolean {
   return 2 * reached.length > known.length && !isCutOff(node);
+}
+
+/** For a node that has never heard of a key: returns null if enough hosts are running to found the first set. */
+export function findFoundingShortfall(node: Node): Shortfall | null {
+  const { keyHosts = [], genesis } = node.config;
+  const known = keyHosts.filter((host) => !isRemoved(genesis, host) && memberStateOf(node, host) !== LEFT);
+  const reached = known.filter(
+    (host) => host === node.self || isLiveState(memberStateOf(node, host) ?? DEAD),
+  );
+  if (!known.includes(node.self) || mayFound(node, { known, reached })) return null;
+  return { silent: known.filter((host) => !reached.includes(host)), lost: [], needsReset: false };
 }
 
 /** Returns true if no disk of the set is left. The hosts can then start again, because their horizons exclude its keys. */

@@ -202,6 +202,21 @@ describe('the order to reset a majority', () => {
     );
   });
 
+  it('lets the survivor of two hosts confirm its first API key', () => {
+    const cluster = new HostCluster();
+    cluster.add(first, second);
+    cluster.wait(15);
+    expect(cluster.reset(first).body).to.deep.equal({ podHosts: null, keyHosts: null });
+    cluster.stop(second);
+    cluster.wait(30);
+    expect(cluster.reset(first).body).to.deep.equal({ podHosts: null, keyHosts: 1 });
+    cluster.wait(1);
+    expect(cluster.createKey(first)).to.equal(true);
+    cluster.restart(second);
+    cluster.wait(20);
+    expect(cluster.acceptsKey(second)).to.equal(true);
+  });
+
   it('changes nothing as a preview, from a user, just after a start, or beside a majority', () => {
     const cluster = withStaleHost();
     expect(cluster.reset(first, true).body).to.deep.equal({ podHosts: 2, keyHosts: 2 });

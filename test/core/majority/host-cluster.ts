@@ -58,8 +58,7 @@ export class HostCluster extends Rig {
     this.ann.gateway = names[0];
     this.ann.write(signPolicy(this.cast, this.ann.peer, 1, 1), 'diary');
     this.stop(...late);
-    this.key = this.signKey();
-    if (!this.submitKey(names[0], null)) throw new Error('the key was not confirmed');
+    if (!this.createKey(names[0])) throw new Error('the key was not confirmed');
     this.wait(6);
     for (const name of names) this.backUp(name);
     return this;
@@ -132,7 +131,7 @@ export class HostCluster extends Rig {
     return this.tell(at, kinds.RESET_MAJORITY, { isPreview }, from)!;
   }
 
-  /** These three return true if the change was confirmed. */
+  /** These four return true if the change was confirmed. */
   setPolicy(at: string, version: number): boolean {
     this.ann.gateway = at;
     return (
@@ -146,6 +145,11 @@ export class HostCluster extends Rig {
     ann.gateway = at;
     const all = signWithdrawal(this.cast, ann.peer, ann.podId(), '', this.nowUs + this.wallOffsetUs);
     return ann.consent({ all }, ann.peer, {}, 11 * SECOND_US)?.kind === kinds.POD_CONSENTED;
+  }
+
+  createKey(at: string): boolean {
+    this.key = this.signKey();
+    return this.submitKey(at, null);
   }
 
   revokeKey(at: string): boolean {
