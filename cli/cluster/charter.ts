@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AgendaItem } from '../../core/board/agenda.ts';
 import { ClusterError, type Card, type DraftTerms } from '../../core/board/shapes.ts';
-import { memberCardsOf } from '../../core/board/supply.ts';
+import { memberCardsOf, nodeNamesOf } from '../../core/board/supply.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { findNode } from '../../live/base/node-names.ts';
 import { tracksWith } from '../../live/client/charter-draft.ts';
@@ -112,8 +112,13 @@ export function chooseValidators(
 ): Card[] {
   if (names === undefined) return candidates.slice(0, board.authority.operators.length);
   const known = candidates.map((card) => ({ ...card, id: board.ids.idOf(card.node) }));
+  const uniqueNames = nodeNamesOf(board);
   const cards = names.map((name) => {
-    const found = findNode(known, name);
+    // `node status` prints names with their cluster.
+    const qualified = known.find(
+      ({ node }) => name === `${board.authority.cluster}/${uniqueNames.get(node)}`,
+    );
+    const found = qualified ?? findNode(known, name);
     if (typeof found === 'string') throw new UsageError(`--validator: ${found}`);
     return found;
   });

@@ -3,6 +3,7 @@ import { RECORDS_FILE, USAGE_FILE } from '../../live/devices/stored-format.ts';
 import type { Condition } from '../../live/host/backup-format.ts';
 import type { ArchivedPod, Assessment, PodState } from '../../live/host/backup-inventory.ts';
 import type { Opened } from '../../live/host/restore.ts';
+import { describeArchiveDate, UNDONE_ENTRIES } from '../../live/host/restore-note.ts';
 import { counted, formatNumber, printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
 
 /** `backup` and `restore` name at most this many pods for each cause, except in a salvage. */
@@ -117,12 +118,15 @@ export function reportDamage({ condition, lostFiles, summary, hasLostRecords, is
     printError('  This backup has no list of its files, so others may be lost too.');
 }
 
-/** Explains what a restore does to later revocations, and offers to void the access that it may bring back. */
-export function reportAccess(hosts: number, folder: string, isVoided: boolean): void {
+/** Explains what a restore does to later revocations and ledger entries, and offers to void the access that it may bring back. */
+export function reportAccess({ hosts, summary }: Opened, folder: string, isVoided: boolean): void {
   if (hosts > 1) printLine('The node asks the other pod hosts for later deletions before it serves any pod.');
   const cause = hosts === 1 ? 'this is the only pod host, so' : 'unless another node still has them,';
   printError(
-    `warning: ${cause} ${isVoided ? '' : 'revocations, '}policies, files and payments from after the backup are undone. So are deletions, except for those in a newer key file. Tell the members.`,
+    `warning: ${cause} ${isVoided ? '' : 'revocations, '}policies and files from after the backup are undone. So are deletions, except for those in a newer key file. Tell the members.`,
+  );
+  printError(
+    `warning: the backup is from ${describeArchiveDate(summary?.createdMs)}. Unless another node kept them, all later ledger entries are undone, ${UNDONE_ENTRIES} Enter them again, locks first. The node's status repeats this until you acknowledge it.`,
   );
   if (isVoided)
     return printLine(

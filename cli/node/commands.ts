@@ -195,6 +195,19 @@ export function addNodeCommands(program: CliCommand): void {
 
   node
     .add(
+      'acknowledge-restore',
+      "Remove the status's note about a restore",
+      'Run it once you have entered the locks, blocks, closures, refunds and payments that the restore undid.',
+    )
+    .argument('<dir>', "the node's folder")
+    .examples('node acknowledge-restore ./paris')
+    .action(async (folder: string) => {
+      const { acknowledgeRestore } = await import('./acknowledge-restore.ts');
+      acknowledgeRestore(folder);
+    });
+
+  node
+    .add(
       'salvage',
       'Keep the intact records of a damaged node',
       'Use it on a stopped node whose lost records no other node has. It lists what may be missing. If that could include a revocation, all earlier grants and API keys become void. Without --yes, it changes nothing and exits with 1.',

@@ -1,5 +1,6 @@
 import { KeyError } from '../../live/base/identity.ts';
-import { labelOf } from '../../live/host/diagnosis.ts';
+import { labelOf } from '../../live/host/node-report.ts';
+import { groupByCause } from '../../formats/problem-groups.ts';
 import { daysLeft } from '../../live/host/expiry.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
 import { statusOf, type NodeStatus } from '../../live/host/status.ts';
@@ -10,6 +11,7 @@ import { USAGE } from '../terminal/usage.ts';
 import { printCapacity } from './capacity-status.ts';
 import { printGovernance } from './governance-status.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
+import { NEXT_STEP } from '../../live/ops/problem.ts';
 import { describeRoute } from '../../live/ops/model-routes.ts';
 import { describeLimit } from '../../live/ops/pod-limit-checks.ts';
 
@@ -94,15 +96,19 @@ function print(found: NodeStatus): void {
     );
   }
   if (problems.length === 0) console.log('\nNo problems found.');
-  for (const { severity, area, message, remedy } of problems) {
+  for (const { severity, area, message, effects, remedy } of groupByCause(problems)) {
     console.log();
     // An error in node.yaml has an excerpt, whose columns must stay aligned.
     if (area === 'settings' && message.includes('\n')) console.log(`${severity}: ${message}`);
     else printLine(`${severity}: ${escapeControls(message)}`);
-    const [advice = '', ...command] = splitRemedy(escapeControls(remedy));
-    for (const line of wrap(advice, 78)) console.log(`  ${line}`);
-    // A wrapped command could not be pasted into a shell.
-    if (command.length > 0) console.log(`    ${command.join(' ')}`);
+    for (const effect of effects)
+      for (const [i, line] of wrap(escapeControls(effect), 76).entries())
+        console.log(`  ${i === 0 ? '-' : ' '} ${line}`);
+    printRemedy(remedy);
+  }
+  for (const { message, remedy } of found.notes) {
+    printLine(`\nnote: ${escapeControls(message)}`);
+    printRemedy(remedy);
   }
   if (found.governance !== null) printGovernance(found.governance);
   if (found.stop !== null) {
@@ -110,6 +116,14 @@ function print(found: NodeStatus): void {
     for (const { message } of found.stop.reasons) printLine(`  ${escapeControls(message)}`);
   } else if (pid !== null && cluster !== null)
     printLine('\nSafe to stop: unknown. The node is starting, or runs an earlier release.');
+}
+
+function printRemedy(remedy: string): void {
+  const [advice = '', ...command] = splitRemedy(escapeControls(remedy));
+  const parts = advice.split(new RegExp(` (?=${NEXT_STEP})`));
+  for (const line of parts.flatMap((part) => wrap(part, 78))) console.log(`  ${line}`);
+  // A wrapped command could not be pasted into a shell.
+  if (command.length > 0) console.log(`    ${command.join(' ')}`);
 }
 
 function printPods(pods: NonNullable<NodeStatus['pods']>): void {

@@ -1,7 +1,10 @@
 /** The form of a deadline, and the deadlines that follow from a decision log. */
 import { CHANGES, numberOfChange } from '../../core/governance/documents/changes.ts';
 import { mayDecide } from '../../core/governance/documents/tracks.ts';
-import type { Archive } from '../../core/governance/log/archive.ts';
+import type { Proposal } from '../../core/governance/documents/documents.ts';
+import { openDocumentsOf, type Archive } from '../../core/governance/log/archive.ts';
+import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
+import { isCertainToPass } from '../../core/governance/voting/tally.ts';
 import { keyOf, type Effect } from '../../core/governance/rules/rules.ts';
 import { effectsAt } from '../../core/governance/rules/effects.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
@@ -86,7 +89,8 @@ export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry
       wallUs + voteUs < untilWallUs
         ? `to make it permanent, start a vote before ${dayOf((untilWallUs - voteUs) / 1_000)} with \`watershed propose "Confirm ${height}" --confirm ${height}${scope}\``
         : `a new vote to confirm it would end too late. If it is still needed, repeat it with \`watershed propose --track ${decidedOn}${scope}\`, and confirm the new decision`;
-    return {
+    const confirmedWallUs = vote === undefined ? null : predictPassing(archive, vote[0], vote[1].proposal!);
+    const expiry: Expiry = {
       what: `the unconfirmed decision ${height}${body} (${title})`,
       untilMs: Math.floor(untilWallUs / 1_000),
       remedy:
@@ -96,7 +100,25 @@ export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry
       isOptional: true,
       warnDays: Math.ceil((untilWallUs - fromWallUs) / 1_000 / DAY_MS),
     };
+    if (confirmedWallUs === null || confirmedWallUs >= untilWallUs) return expiry;
+    // The operators have done their part, so warn again only if the count is overdue.
+    return {
+      ...expiry,
+      remedy: `its confirmation has enough votes, and is due on ${dayOf(confirmedWallUs / 1_000)}; see \`watershed decisions${scope}\``,
+      warnDays: (untilWallUs - confirmedWallUs) / 1_000 / DAY_MS,
+    };
   });
+}
+
+/** Returns the time at which a proposal takes effect, or null if the outstanding votes could still defeat it. */
+function predictPassing(archive: Archive, id: string, proposal: Proposal): number | null {
+  const { chain } = archive;
+  const track = trackOf(chain, proposal);
+  if (track === undefined) return null;
+  const voters = chain.electorate.map(({ operator }) => operator);
+  const ballots = openDocumentsOf(archive, 'ballot').filter((ballot) => ballot.proposal === id);
+  if (!isCertainToPass({ ...track, endsEarly: true }, voters, ballots)) return null;
+  return scheduleOf(chain, id, proposal, track).closesWallUs + track.timelockUs;
 }
 
 function isRemoval({ change: { what, value } }: Effect): boolean {

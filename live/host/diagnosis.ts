@@ -2,16 +2,18 @@
 import { join } from 'node:path';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { checkExpiries, type Expiry } from './expiry.ts';
-import type { MemberReport, NodeReport } from './node-report.ts';
-import type { Probe } from './probes.ts';
+import { checkHandovers } from './handover-checks.ts';
+import { labelOf } from './node-report.ts';
+import { explainOutages } from './outages.ts';
+import { checkReachability, listDown, listOutages, type Probes } from './reachability.ts';
 import { stopVerdictOf } from './stop-verdict.ts';
 import { formatEndpoint, type Endpoint } from '../folder/settings-schema.ts';
 import type { NodeSettings } from '../folder/settings.ts';
+import { HOST_TYPES } from '../../core/economy/api-keys/state.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { codeOf, explain, type Reason } from '../../core/wording/reason.ts';
-import { RENEW_COMMAND } from '../cluster/deadlines.ts';
 import { isAdvice } from '../ops/governance-report.ts';
-import { error, podsText, shellWord, warning, type Problem } from '../ops/problem.ts';
+import { dueTo, error, podsText, warning, type Problem } from '../ops/problem.ts';
 
 const WARN_CLOCK_MS = 2_000;
 const UNCOUNTED_MS = 3_600_000;
@@ -19,18 +21,9 @@ const LOW_DISK_BYTES = 1e9;
 
 export type { Problem };
 
-export interface ProbedMember extends MemberReport {
-  /** Null if the member was not contacted. */
-  readonly probe: Probe | null;
-}
-
-export interface Facts {
+export interface Facts extends Probes {
   readonly folder: string;
   readonly settings: NodeSettings | null;
-  readonly report: NodeReport | null;
-  readonly members: readonly ProbedMember[];
-  /** The result of connecting to the node's own announced address. */
-  readonly ownProbe: Probe | null;
   /** The ports that a stopped node will need, each with its key in node.yaml and the error code of listening there. */
   readonly ports: readonly (Endpoint & { readonly key: string; readonly failure: string | null })[];
   readonly expiries: readonly Expiry[];
@@ -61,11 +54,13 @@ export function diagnose(facts: Facts): Problem[] {
     ...checks.flatMap((check) => [...check(facts)]),
     ...(facts.report?.service?.problems ?? []),
   ];
-  return problems.sort((left, right) => +(left.severity === 'warning') - +(right.severity === 'warning'));
+  problems.sort((left, right) => +(left.severity === 'warning') - +(right.severity === 'warning'));
+  return facts.report === null ? problems : explainOutages(problems, listOutages(facts), facts.report);
 }
 
 /** Reports the effects of a copied folder: two processes with one key, and API keys that may have been revoked. */
-function* checkCopies({ report }: Facts): Generator<Problem> {
+function* checkCopies(facts: Facts): Generator<Problem> {
+  const { report } = facts;
   for (const conflict of report?.keyConflicts ?? [])
     yield error(
       'membership',
@@ -74,14 +69,18 @@ function* checkCopies({ report }: Facts): Generator<Problem> {
     );
   const count = report?.unverifiedApiKeys ?? 0;
   if (count > 0)
-    yield warning(
-      'disk',
-      `This gateway refuses ${count} API ${count === 1 ? 'key' : 'keys'}. Its folder is new, moved or restored, and no other node has confirmed that it knows all revocations.`,
-      'Start all other nodes. If there are none or this persists, the owners must replace the keys with `watershed key revoke` and `watershed key create`.',
+    yield dueTo(
+      listDown(facts, HOST_TYPES),
+      warning(
+        'disk',
+        `This gateway refuses ${count} API ${count === 1 ? 'key' : 'keys'}. Its folder is new, moved or restored, and no other node has confirmed that it knows all revocations.`,
+        'Start all other nodes. If there are none or this persists, the owners must replace the keys with `watershed key revoke` and `watershed key create`.',
+      ),
     );
 }
 
-function* checkMembership({ report, folder, members, settings }: Facts): Generator<Problem> {
+function* checkMembership(facts: Facts): Generator<Problem> {
+  const { report, folder, settings } = facts;
   if (report === null) return;
   const { cluster, admittedMs, standing, readiness } = report;
   const join = `watershed node join ${folder} INVITATION`;
@@ -119,15 +118,22 @@ function* checkMembership({ report, folder, members, settings }: Facts): Generat
       'Ask them to check `watershed decisions`. A removed node must apply again with a new key.',
     );
   else if (readiness?.phase === 'isolated')
-    yield error(
-      'membership',
-      `The node is alone: ${readiness.reason}.`,
-      members.some(({ probe }) => probe?.failure === null)
-        ? 'Members accept connections but do not answer this node. Check their logs, the clocks, and that they can reach its address.'
-        : 'Restore the connection to at least one member.',
-    );
+    yield describeIsolation(facts, `The node is alone: ${readiness.reason}.`);
   else if (readiness !== null && !readiness.isReady && readiness.phase !== 'recovering')
     yield error('process', `The node is not ready: ${readiness.reason}.`, 'If this persists, read its log.');
+}
+
+function describeIsolation(facts: Facts, message: string): Problem {
+  if (facts.members.some(({ probe }) => probe?.failure === null))
+    return error(
+      'membership',
+      message,
+      'Members accept connections but do not answer this node. Check their logs, the clocks, and that they can reach its address.',
+    );
+  return dueTo(
+    listDown(facts),
+    error('membership', message, 'Restore the connection to at least one member.'),
+  );
 }
 
 function describeJoinFault(fault: Reason | null, settings: NodeSettings | null): Problem {
@@ -173,62 +179,19 @@ function* checkPorts({ ports }: Facts): Generator<Problem> {
       );
 }
 
-const FAILURES = {
-  refused: [
-    'refuses connections',
-    'Start the node there, or check that it listens on that port and that its router forwards it.',
-  ],
-  timeout: [
-    'does not answer',
-    'Check that the machine is up, that its router forwards that TCP port, and that the firewalls on both sides allow it.',
-  ],
-  dns: ['has a name that does not resolve', "Correct the DNS record, or `address` in that node's node.yaml."],
-  'wrong-key': [
-    'answers with another key',
-    'Check that the address leads to that node, and that no proxy terminates TLS on the way.',
-  ],
-  other: ['does not complete a connection', "Check that the address leads to that node's peer port."],
-} as const;
-
-function* checkReachability({ members, ownProbe, report }: Facts): Generator<Problem> {
-  if (ownProbe !== null && ownProbe.failure !== null)
-    yield warning(
-      'reachability',
-      `This node's own address ${FAILURES[ownProbe.failure][0]} from this machine (${ownProbe.detail}).`,
-      'Check `address` and `listen` in node.yaml, and the port forwarding. Some routers fail this test although other machines get through.',
-    );
-  for (const member of members) {
-    const { probe, state, address } = member;
-    const name = labelOf(member);
-    const isDown = state === 'dead' || (state === 'unknown' && report?.readiness?.phase === 'isolated');
-    const removal = ` If it is permanently lost, pass this proposal: watershed propose Remove --remove-node ${shellWord(member.name ?? member.id)}`;
-    if (probe !== null && probe.failure !== null) {
-      const [symptom, remedy] = FAILURES[probe.failure];
-      yield warning('reachability', `${name} at ${address} ${symptom}.`, isDown ? remedy + removal : remedy);
-    } else if (member.hasExpired)
-      yield warning(
-        'reachability',
-        `${name} is outside the cluster, because its admission has expired.`,
-        `The operators run: ${RENEW_COMMAND}`,
-      );
-    else if (state === 'dead' || (isDown && probe === null))
-      yield warning(
-        'reachability',
-        `${name} is declared dead.`,
-        `Run \`watershed node status\` on its machine.${removal}`,
-      );
-  }
-}
-
 function* checkGovernance({ report }: Facts): Generator<Problem> {
   for (const found of report?.governance?.warnings ?? [])
     if (!isAdvice(found)) yield warning('governance', found.message, found.remedy);
+  const validators = report?.service?.removal?.beforeVote?.lost ?? [];
   for (const { id, scope, closesMs } of report?.governance?.votes ?? [])
     if (Date.now() > closesMs + UNCOUNTED_MS)
-      yield warning(
-        'governance',
-        `Proposal ${id.slice(0, 8)} has waited over an hour for its count.`,
-        `Start the validators that this command names: watershed decisions${scope === CLUSTER ? '' : ' --scope council'}`,
+      yield dueTo(
+        scope === CLUSTER ? validators : [],
+        warning(
+          'governance',
+          `Proposal ${id.slice(0, 8)} has waited over an hour for its count.`,
+          `Start the validators that this command names: watershed decisions${scope === CLUSTER ? '' : ' --scope council'}`,
+        ),
       );
 }
 
@@ -291,7 +254,8 @@ function* checkDisk({ disk, report, settings, damagedLogs }: Facts): Generator<P
     );
 }
 
-function* checkData({ report }: Facts): Generator<Problem> {
+function* checkData(facts: Facts): Generator<Problem> {
+  const { report } = facts;
   const { damaged = 0, keyless = 0, unrepairable = 0 } = report?.pods ?? {};
   if (damaged > 0)
     yield error(
@@ -311,8 +275,10 @@ function* checkData({ report }: Facts): Generator<Problem> {
       `No live host is known to have the missing data or keys of ${podsText(unrepairable)}.`,
       'Start the other pod hosts. If that does not help, restore a backup with its key file, or have the owners write these pods again. `watershed node backup` names them.',
     );
-  for (const { message, remedy } of stopVerdictOf(report)?.reasons ?? [])
-    if (remedy !== null) yield warning('data', message, remedy);
+  yield* checkHandovers(report);
+  for (const { message, remedy, needsHosts } of stopVerdictOf(report)?.reasons ?? [])
+    if (remedy !== null)
+      yield dueTo(needsHosts ? listDown(facts, ['pod-host']) : [], warning('data', message, remedy));
 }
 
 const GAP_REMEDIES = {
@@ -321,11 +287,15 @@ const GAP_REMEDIES = {
   unreachable: 'Restore the connection, or have the operators remove a gateway that is permanently lost.',
 } as const;
 
-function* checkBilling({ report }: Facts): Generator<Problem> {
-  const gap = report?.billing?.gap;
+function* checkBilling(facts: Facts): Generator<Problem> {
+  const gap = facts.report?.billing?.gap;
+  const absent = gap?.cause === 'unreachable' ? listDown(facts, ['gateway']) : [];
   // Gateways of earlier releases are expected during a rolling upgrade, and a departure is a problem of its own.
   if (gap && gap.cause !== 'old-release' && gap.cause !== 'left')
-    yield warning('billing', `Bills may be incomplete: ${gap.message}.`, GAP_REMEDIES[gap.cause]);
+    yield dueTo(
+      absent,
+      warning('billing', `Bills may be incomplete: ${gap.message}. Refunds wait.`, GAP_REMEDIES[gap.cause]),
+    );
 }
 
 function* checkModels({ folder, report }: Facts): Generator<Problem> {
@@ -382,8 +352,4 @@ function* checkUpkeep({ folder, report, members, isKeyExposed }: Facts): Generat
         `${labelOf(member)}: ${member.incompatibility}`,
         'Upgrade the node with the older release.',
       );
-}
-
-export function labelOf({ name, id }: Pick<MemberReport, 'name' | 'id'>): string {
-  return name ?? `node ${id.slice(0, 12)}`;
 }

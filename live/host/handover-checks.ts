@@ -1,5 +1,5 @@
 /** Tells the operator why a host keeps replicas that it must give up, and when a handover has left only one (R6.1-9). */
-import { podsText, warning, type Problem } from '../ops/problem.ts';
+import { dueTo, idsOf, podsText, warning, type Problem } from '../ops/problem.ts';
 import type { NodeReport } from './node-report.ts';
 
 export function* checkHandovers(report: NodeReport | null): Generator<Problem> {
@@ -8,11 +8,15 @@ export function* checkHandovers(report: NodeReport | null): Generator<Problem> {
   if (handovers === undefined || report?.standing === 'left' || report?.standing === 'removed') return;
   const { waiting, forbidden, heirless, unavailable, refusing, single } = handovers;
   const kept = `The node still has to hand over ${podsText(waiting)}`;
+  const absent = report!.members.filter(({ name }) => name !== null && unavailable.includes(name));
   if (unavailable.length > 0)
-    yield warning(
-      'data',
-      `${kept}, and waits for ${unavailable.join(', ')} (unreachable or in quarantine).`,
-      'Bring back the missing pod hosts, add another, or have the operators remove those that are permanently lost.',
+    yield dueTo(
+      idsOf(absent),
+      warning(
+        'data',
+        `${kept}, and waits for ${unavailable.join(', ')} (unreachable or in quarantine).`,
+        'Bring back the missing pod hosts, add another, or have the operators remove those that are permanently lost.',
+      ),
     );
   if (refusing.length > 0)
     yield warning(

@@ -19,6 +19,8 @@ import type { KeyConflict } from '../net/instances.ts';
 import { podHealthOf, type PodHealth } from '../node/pod-health.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
 import { governanceWarningsOf, openVotesOf, type GovernanceReport } from '../ops/governance-report.ts';
+import { listEndedNotices } from '../ops/notice-notes.ts';
+import type { Note } from '../ops/problem.ts';
 import { rosterOf } from '../node/roster.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
 import type { UpstreamConfig } from '../upstream/config.ts';
@@ -91,6 +93,8 @@ export interface NodeReport {
   readonly service?: Diagnosis;
   /** The damage that the scrub could not repair. Absent unless the core runs release 0.5.0 or later. */
   readonly diskFaults?: readonly string[];
+  /** Absent unless the core runs release 0.6.0 or later. */
+  readonly notes?: readonly Note[];
   readonly isDiskFull: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
   readonly staleSettings: readonly string[];
@@ -189,6 +193,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     pods: pods && { ...pods, damageFound: live.damageFound },
     ...(billing && { billing: { gap: describeGap(live), isReplicated: billing.isReplicated } }),
     diskFaults: [...(live.disk.scrub?.faults.values() ?? [])],
+    notes: listEndedNotices(node, live.driver.readClocks()),
     isDiskFull: live.room.isFull,
     ...own,
   };
@@ -236,4 +241,8 @@ export function reportStored(folder: string, identity: Identity): NodeReport {
 
 function startOf(certificate: Certificate | null): number | null {
   return certificate === null ? null : Math.floor(certificate.fromWallUs / 1_000);
+}
+
+export function labelOf({ name, id }: Pick<MemberReport, 'name' | 'id'>): string {
+  return name ?? `node ${id.slice(0, 12)}`;
 }

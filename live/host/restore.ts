@@ -18,6 +18,7 @@ import {
 import { LogSnapshot, NOTHING_STORED, type ArchivedPod, type Assessment } from './backup-inventory.ts';
 import { checkKeysOf, type KeyFile, type PodKeys } from './backup-keys.ts';
 import { INVALID_CONTENTS, Unpacker, type FileSink, type LostFile } from './backup-unpacker.ts';
+import { noteRestore } from './restore-note.ts';
 
 const STAGING = '.restoring';
 /** The file that is being unpacked, in the staging folder. */
@@ -83,6 +84,7 @@ export async function restore(
       noteLoss(staging, LOG_PARTS, 'the backup was damaged');
       salvageFolder(staging);
     } else if (voidAccess) voidEarlierAccess(staging);
+    noteRestore(staging, opened.summary?.createdMs);
     chmodSync(folder, 0o700);
     // Move the key last, so that the node cannot start from a partial restore.
     const names = readdirSync(staging).sort((left, right) => +(left === KEY_FILE) - +(right === KEY_FILE));

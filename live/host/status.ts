@@ -5,7 +5,7 @@ import { basename, join, resolve } from 'node:path';
 import { KeyError, readIdentity, type Identity } from '../base/identity.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { AdminError, callAdmin, NodeNotRunning } from '../folder/admin-socket.ts';
-import { diagnose, type Facts, type Problem, type ProbedMember } from './diagnosis.ts';
+import { diagnose, type Facts, type Problem } from './diagnosis.ts';
 import type { Expiry } from './expiry.ts';
 import { describeDeniedFiles, findDeniedFiles } from './file-access.ts';
 import { addressOf, listenerOf } from '../folder/node-config.ts';
@@ -22,6 +22,9 @@ import type { Diagnosis } from '../ops/service-check.ts';
 import type { AdminHost } from './admin-host.ts';
 import type { ModelReport } from './pinned-models.ts';
 import { probeNode, probePort, type Probe } from './probes.ts';
+import type { ProbedMember } from './reachability.ts';
+import { listRestoreNotes } from './restore-note.ts';
+import type { Note } from '../ops/problem.ts';
 import { stopVerdictOf, type StopVerdict } from './stop-verdict.ts';
 import {
   OLD_CONFIG_FILE,
@@ -67,6 +70,7 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   /** Null unless the node runs and its cluster has a ledger. */
   readonly billing: BillingReport | null;
   readonly problems: readonly Problem[];
+  readonly notes: readonly Note[];
 }
 
 /** Throws SettingsError or KeyError if the folder is not a node's. */
@@ -149,6 +153,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     stop: stopVerdictOf(report),
     billing: report?.billing ?? null,
     problems: [...problems, ...diagnose(facts)],
+    notes: [...(denied === null ? listRestoreNotes(folder) : []), ...(report?.notes ?? [])],
   };
 }
 

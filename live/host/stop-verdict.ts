@@ -6,6 +6,8 @@ interface StopReason {
   readonly message: string;
   /** Null if the reason needs no warning: waiting does not help, as on a sole host, or another warning covers it. */
   readonly remedy: string | null;
+  /** Set if a pod host that is down explains the reason. */
+  readonly needsHosts?: true;
 }
 
 export interface StopVerdict {
@@ -52,11 +54,13 @@ function* podReasons({ pods }: NodeReport): Generator<StopReason> {
     yield {
       message: `No other live host has confirmed an intact, current replica of ${podsText(sole)}.`,
       remedy: `${WAIT} If the number does not fall, run \`watershed node status\` on the other pod hosts.`,
+      needsHosts: true,
     };
   if (awaited.length > 0)
     yield {
       message: `Without this node, the pod hosts would have no majority, because it does not reach ${awaited.join(', ')}.`,
       remedy: 'Bring back the missing pod hosts first, or have the operators remove them.',
+      needsHosts: true,
     };
   if (confined > 0)
     yield {

@@ -22,6 +22,7 @@ import {
 } from '../../core/pods/base/state.ts';
 import { awaitedHosts } from '../../core/pods/metadata/absence.ts';
 import { isDeletedOrExpired } from '../../core/pods/metadata/metadata.ts';
+import { isRemovedHost } from '../../core/pods/metadata/removals.ts';
 import { missingOf } from '../../core/pods/operations/confirmations.ts';
 import { isAwaited } from '../../core/pods/replication/pulls.ts';
 
@@ -129,7 +130,8 @@ export function countReplicasNow(
 ): ReplicaCounts {
   const counts = { ...NO_PODS };
   const places = placesOf(node, pods.peerHosts, now).filter(
-    ({ peer }) => pods.peerHosts.get(peer)?.isQuarantined !== true,
+    ({ peer }) =>
+      pods.peerHosts.get(peer)?.isQuarantined !== true && (peer === node.self || !isRemovedHost(node, peer)),
   );
   const live = new Set(places.map(({ peer }) => peer).filter((peer) => isResponsive(node, pods, now, peer)));
   const survey = { node, pods, now, places, live, counts };
@@ -160,7 +162,7 @@ interface Survey {
   readonly node: Node;
   readonly pods: PodHost;
   readonly now: Now;
-  /** This host, and then the other hosts outside quarantine. */
+  /** This host, and then the other hosts that are neither in quarantine nor removed. */
   readonly places: readonly PlacementHost[];
   readonly live: ReadonlySet<Peer>;
   readonly counts: Tally;

@@ -34,7 +34,7 @@ export interface Readiness {
 export function readinessOf(live: LiveNode): Readiness {
   const { node } = live.driver;
   const unreached = [...findUnreached(node)]
-    .filter(([peer]) => !live.departed.has(peer))
+    .filter(([peer]) => !live.departed.has(peer) && !isRemoved(node.config.genesis, peer))
     .map(([peer, address]) => address || nameOf(live, peer));
   const alive = node.membership?.table.liveCount ?? 1;
   const members = { alive, known: alive + unreached.length };
@@ -68,7 +68,7 @@ export function describeReach({ members, unreached }: Pick<Readiness, 'members' 
 }
 
 /** Returns the addresses of dead members. A node that is alone also counts its seeds and the members of its last boot. */
-function findUnreached({ membership, config, given, known }: Node): Map<Peer, string> {
+function findUnreached({ membership, given, known }: Node): Map<Peer, string> {
   const unreached = new Map<Peer, string>();
   if (membership === null) return unreached;
   const { table } = membership;
@@ -79,7 +79,7 @@ function findUnreached({ membership, config, given, known }: Node): Map<Peer, st
   if (table.liveCount > 1) return unreached;
   // A seed that was added since the boot may be a newly admitted node that has not started yet.
   for (const { peer, address } of [...known, ...given.seeds]) {
-    if (peer === null || table.find(peer) >= 0 || isRemoved(config.genesis, peer)) continue;
+    if (peer === null || table.find(peer) >= 0) continue;
     if (!unreached.has(peer)) unreached.set(peer, address);
   }
   return unreached;

@@ -11,7 +11,7 @@ import {
   withRole,
   type ClusterView,
 } from './cluster-view.ts';
-import { error, listNames, podsText, warning, type Problem } from './problem.ts';
+import { dueTo, error, idsOf, listNames, podsText, warning, type Problem } from './problem.ts';
 import { NO_POD_MAJORITY } from './majority-checks.ts';
 import { majoritiesOf } from '../../core/node/majorities.ts';
 
@@ -19,11 +19,16 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
   const hosts = withRole(view, 'pod-host');
   if (hosts.length === 0) return;
   const down = hosts.filter((host) => !isUp(host));
+  const absent = idsOf(down);
   if (down.length === hosts.length)
-    return yield error(
-      'replicas',
-      'Members cannot read or store files: no pod host is up.',
-      adviseStart(down),
+    return yield dueTo(
+      absent,
+      error('replicas', 'Members cannot read or store files: no pod host is up.', adviseStart(down)),
+    );
+  if (down.length > 0)
+    yield dueTo(
+      absent,
+      warning('reachability', `Deletion certificates wait for ${listNames(down)}.`, adviseStart(down)),
     );
   const told = hosts.flatMap((host) =>
     host.report?.pods ? { ...host, ...host.report, ...host.report.pods } : [],
@@ -39,33 +44,41 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
   // A pod host explains its own lack of a majority in more detail.
   const isExplained = Boolean(majoritiesOf(view.node, view.now)?.podHosts?.shortfall);
   if (isComplete && !isExplained && !told.some(({ hasMajority }) => hasMajority))
-    yield error('replicas', NO_POD_MAJORITY, start ?? inspect);
+    yield dueTo(absent, error('replicas', NO_POD_MAJORITY, start ?? inspect));
   if (isComplete && untrusted.length === told.length)
-    yield error(
-      'replicas',
-      'Members cannot store files: no live pod host has the trust level verified.',
-      start ?? promote!,
+    yield dueTo(
+      absent,
+      error(
+        'replicas',
+        'Members cannot store files: no live pod host has the trust level verified.',
+        start ?? promote!,
+      ),
     );
   const quarantined = told.filter(({ isQuarantined }) => isQuarantined);
   if (quarantined.length > 0 && start !== null)
-    yield error(
-      'replicas',
-      `Members cannot use their files on ${listNames(quarantined)}: the quarantine there waits for ${listNames(down)}.`,
-      `${start} If that is impossible, see \`watershed pod release --help\`.`,
+    yield dueTo(
+      absent,
+      error(
+        'replicas',
+        `Members cannot use their files on ${listNames(quarantined)}: the quarantine there waits for ${listNames(down)}, or for \`watershed pod release\`.`,
+        start,
+      ),
     );
   // Several hosts count the same pod, so their counts cannot be added.
   const most = (count: 'lacking' | 'unserved'): number => Math.max(0, ...told.map((host) => host[count]));
   if (most('unserved') > 0)
-    yield error(
-      'replicas',
-      `No live host has the region and trust level to serve ${podsText(most('unserved'))}.`,
-      start ?? promote ?? inspect,
+    yield dueTo(
+      absent,
+      error(
+        'replicas',
+        `No live host has the region and trust level to serve ${podsText(most('unserved'))}.`,
+        start ?? promote ?? inspect,
+      ),
     );
   if (most('lacking') > 0)
-    yield warning(
-      'replicas',
-      `Replicas of at least ${podsText(most('lacking'))} are missing.`,
-      start ?? inspect,
+    yield dueTo(
+      absent,
+      warning('replicas', `Replicas of at least ${podsText(most('lacking'))} are missing.`, start ?? inspect),
     );
   // The diagnosis describes this node's own disk and replicas in more detail.
   for (const host of told.filter(({ peer }) => peer !== view.node.self)) {
@@ -89,24 +102,9 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
 /** The list of deadlines reports expired peerings. */
 export function* checkPeerings(view: ClusterView): Generator<Problem> {
   for (const peering of view.peerings.filter(({ state }) => state === 'down')) {
-    const [cause, remedy] = explainPeering(view, peering);
-    yield warning('peering', `The peering with ${peering.name} is down: ${cause}.`, remedy);
+    const [cause, remedy, absent = []] = explainPeering(view, peering);
+    yield dueTo(absent, warning('peering', `The peering with ${peering.name} is down: ${cause}.`, remedy));
   }
-}
-
-export function* checkValidators({ members }: ClusterView, { electorate }: Chain): Generator<Problem> {
-  const validators = members.filter(({ peer }) => electorate.some(({ teller }) => teller === peer));
-  const down = validators.filter((one) => !isUp(one));
-  const count = validators.length - down.length;
-  const quorum = quorumOf(electorate.length);
-  if (count < quorum)
-    yield error(
-      'governance',
-      `The cluster cannot count votes: it reaches ${count} of ${electorate.length} validators, and needs ${quorum}.`,
-      down.length > 0
-        ? `A lost validator must be restored from its backup. ${adviseStart(down)}`
-        : 'Bring back the validators that `watershed decisions` names, with `watershed node join`.',
-    );
 }
 
 export function* checkCouncil(view: ClusterView, { electorate, charter }: Chain): Generator<Problem> {

@@ -10,7 +10,7 @@ import type { LiveNode } from '../node/live-node.ts';
 import { rosterOf, type RosterEntry } from '../node/roster.ts';
 import { findMissingPaths } from './missing-paths.ts';
 import { parseReply, PeerCalls } from './peer-calls.ts';
-import { listNames, shellWord } from './problem.ts';
+import { idsOf, listNames, shellWord } from './problem.ts';
 import { grantedLevelOf, serviceReportSchema, type ServiceReport } from './service-report.ts';
 
 export const SERVICE_PATH = '/v1/reports/service';
@@ -107,6 +107,15 @@ export function adviseStart(down: readonly MemberView[]): string {
     : `Start ${listNames(down)}, or restore the connection.`;
 }
 
+export function adviseInvitation(folder: string): string {
+  return `Start the new node with this invitation, and sign its admission: watershed cluster invite ${shellWord(folder)}`;
+}
+
+/** Sorts nodes in the same way everywhere, so that each status suggests the same ones. */
+export function sortByName(members: readonly RosterEntry[]): RosterEntry[] {
+  return members.toSorted((left, right) => (left.name < right.name ? -1 : 1));
+}
+
 /** Returns the remedy for a node whose trust level is below `needed`. */
 export function advisePromotion({ name, report, grantedLevel }: MemberView, needed: number): string {
   if (report !== null && report.maxTrust < needed)
@@ -117,7 +126,10 @@ export function advisePromotion({ name, report, grantedLevel }: MemberView, need
 }
 
 /** Returns the cause and the remedy for a peering that carries no requests. */
-export function explainPeering(view: ClusterView, { name, state }: PeeringView): [string, string] {
+export function explainPeering(
+  view: ClusterView,
+  { name, state }: PeeringView,
+): [cause: string, remedy: string, absent?: string[]] {
   if (state === 'expired')
     return [`the peering with ${name} has expired`, `The operators of both clusters run: ${RENEW_COMMAND}`];
   if (state === 'suspended')
@@ -130,6 +142,7 @@ export function explainPeering(view: ClusterView, { name, state }: PeeringView):
     return [
       `this cluster has no live bridge to ${name}`,
       bridges.length > 0 ? adviseStart(bridges) : 'Admit a node with the role `bridge`.',
+      idsOf(bridges),
     ];
   return [
     `no bridge of ${name} answers`,

@@ -1,9 +1,10 @@
 /** The open votes and governance warnings of a running node's cluster, for its status, log and metrics. */
+import { resolve } from 'node:path';
 import { findFollowedLogs, findJoinedCouncil } from '../../core/governance/councils/following.ts';
 import { CHANGES, type ChangeName } from '../../core/governance/documents/changes.ts';
 import { sortedOpenDocuments, openDocumentsOf, type Archive } from '../../core/governance/log/archive.ts';
-import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
-import { rulesAt } from '../../core/governance/rules/rules.ts';
+import { scheduleOf, trackOf, type Chain } from '../../core/governance/log/chain.ts';
+import { rulesAt, type Rules } from '../../core/governance/rules/rules.ts';
 import type { Scopes } from '../../core/governance/state.ts';
 import { countBallots } from '../../core/governance/voting/tally.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -18,6 +19,10 @@ import {
 import type { LiveNode } from '../node/live-node.ts';
 import { peeredClustersOf } from '../node/peered-clusters.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
+import { shellWord } from './problem.ts';
+import { adviseInvitation } from './cluster-view.ts';
+import { listFreeNodes } from './validator-checks.ts';
+import { rosterOf } from '../node/roster.ts';
 import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 import { isOfCouncil } from '../../core/governance/rules/scopes.ts';
 import { awaitedMembersOf, lacksWitness } from '../../core/governance/sole-validator.ts';
@@ -49,7 +54,7 @@ export function isAdvice({ code }: GovernanceWarning): boolean {
   return code === 'operator-key-final' || code === 'validator-key-final';
 }
 
-function labelOf(live: LiveNode, operator: Peer, archive = archiveOf(live)): string {
+export function labelOf(live: LiveNode, operator: Peer, archive = archiveOf(live)): string {
   return operatorLabel({ ids: live.ids, genesis: live.driver.node.given.genesis, archive }, operator);
 }
 
@@ -91,12 +96,7 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
   if (chain === undefined) return [warningWithoutCharter(operators.length, threshold)];
   const rules = rulesAt(chain, chain.effects, Math.max(chain.wallUs, Date.now() * 1_000));
   const warnings = findRuleWarnings(rules, chain.wallUs);
-  for (const seat of rules.seats.filter((one) => !hasValidator(rules, one)))
-    warnings.push({
-      code: 'validator-missing',
-      message: `No validator counts votes for ${labelOf(live, seat.operator)}.`,
-      remedy: 'Ask that operator to run `watershed appoint NODE`.',
-    });
+  warnings.push(...checkAppointments(live, chain, rules));
   const state = live.driver.node.features['governance'] as Scopes;
   const followed = findFollowedLogs(state).filter(
     (one) => !isOfCouncil(one) || one.charter === findJoinedCouncil(state)?.charter,
@@ -109,6 +109,22 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
         'Check the peerings, the signatures in `watershed cluster sign`, and the charter hash in `watershed settings`.',
     });
   return [...warnings, ...checkSoleValidator(live, state), ...checkSeat(live), ...checkRedundancy(live)];
+}
+
+function* checkAppointments(live: LiveNode, chain: Chain, rules: Rules): Generator<GovernanceWarning> {
+  const free = listFreeNodes(rosterOf(live), chain);
+  for (const seat of rules.seats.filter((one) => !hasValidator(rules, one))) {
+    const operator = labelOf(live, seat.operator);
+    const node = free.shift();
+    yield {
+      code: 'validator-missing',
+      message: `No validator counts votes for ${operator}.`,
+      remedy:
+        node === undefined
+          ? `No running node is free for \`watershed appoint NODE\`, so add one. ${adviseInvitation(resolve(live.folder))}`
+          : `Ask ${operator} to run: watershed appoint ${shellWord(node.name)}`,
+    };
+  }
 }
 
 function* checkSoleValidator(live: LiveNode, { scopes }: Scopes): Generator<GovernanceWarning> {

@@ -26,7 +26,7 @@ import {
   type PeeringView,
 } from './cluster-view.ts';
 import { advisePath, describePath, lacksPath } from './path-checks.ts';
-import { error, listNames, shellWord, warning, type Problem } from './problem.ts';
+import { dueTo, error, idsOf, listNames, shellWord, warning, type Problem } from './problem.ts';
 import { MEMBER_TRUST } from './service-report.ts';
 
 interface Obstacle {
@@ -42,6 +42,8 @@ interface Obstacle {
     | 'path';
   readonly cause: string;
   readonly remedy: string;
+  /** The ids of the nodes whose absence is the obstacle. */
+  readonly absent?: readonly string[];
   /** True if the operators chose this state, e.g. by retiring the model. It is a problem only if no other model works. */
   readonly isIntended?: boolean;
 }
@@ -105,12 +107,15 @@ export function describeRoute({ state, via, obstacles, isOverridable }: ListedRo
 export function* checkRoutes(view: ClusterView, routes: readonly ModelRoute[]): Generator<Problem> {
   const gateways = withRole(view, 'gateway');
   if (gateways.length > 0 && !gateways.some(isUp))
-    yield error('routing', 'Members are not served, because no gateway is up.', adviseStart(gateways));
+    yield dueTo(
+      idsOf(gateways),
+      error('routing', 'Members are not served, because no gateway is up.', adviseStart(gateways)),
+    );
   const hasChoice = routes.some(({ state }) => state !== 'blocked');
   for (const { model, obstacles } of routes)
-    for (const { cause, remedy, isIntended = false } of obstacles)
+    for (const { cause, remedy, absent = [], isIntended = false } of obstacles)
       if (!(isIntended && hasChoice))
-        yield error('routing', `Members cannot use ${model}: ${cause}.`, remedy);
+        yield dueTo(absent, error('routing', `Members cannot use ${model}: ${cause}.`, remedy));
   for (const { name, report } of view.members.slice(1))
     for (const { model } of report?.upstreams.filter(({ state }) => state === 'degraded') ?? [])
       yield warning(
@@ -127,7 +132,7 @@ function findPaths(query: Query): Path[] {
   const remedy = indexNodes.length > 0 ? adviseStart(indexNodes) : 'Admit a node with the role `index`.';
   const lookup: Obstacle[] = indexNodes.some(isUp)
     ? []
-    : [{ rule: 'index', cause: 'no index node is up', remedy }];
+    : [{ rule: 'index', cause: 'no index node is up', remedy, absent: idsOf(indexNodes) }];
   // Cards do not list published models, so any compute node without a report may have one.
   const isPublished = query.node.models?.registry.channels.has(model) === true;
   const paths: Path[] = [
@@ -164,7 +169,7 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
   const ban = isPinned ? findPinnedBan(query) : findVersionBan(query);
   if (!isUp(member)) {
     const cause = `${name}, which ${isPinned ? 'provides' : 'may provide'} it, is down`;
-    return [ban ?? { rule: 'provider', cause, remedy: adviseStart([member]) }];
+    return [ban ?? { rule: 'provider', cause, remedy: adviseStart([member]), absent: [member.id] }];
   }
   const missingPath = findPathObstacle(query, member);
   if (missingPath !== null) return [ban ?? missingPath];
@@ -230,8 +235,8 @@ function findPathObstacle(query: Query, provider: MemberView): Obstacle | null {
 function checkCrossings(query: Query, peering: PeeringView): Path['obstacles'][] {
   const { name, state } = peering;
   if (state !== 'up' && state !== 'unknown') {
-    const [cause, remedy] = explainPeering(query, peering);
-    return [[{ rule: 'peering', cause, remedy, isIntended: state === 'suspended' }]];
+    const [cause, remedy, absent = []] = explainPeering(query, peering);
+    return [[{ rule: 'peering', cause, remedy, absent, isIntended: state === 'suspended' }]];
   }
   const remedy = `Ask the operators of ${name} to run \`watershed node status\` and \`watershed settings\`.`;
   const crossings: Path['obstacles'][] = [];

@@ -1,4 +1,5 @@
 /** One finding of the diagnosis. `node status`, the metrics and the dashboard show the same findings. */
+import type { Finding } from '../../formats/problem-groups.ts';
 
 export const AREAS = [
   'process',
@@ -19,13 +20,35 @@ export const AREAS = [
   'governance',
 ] as const;
 
-export interface Problem {
-  /** An error stops the node or its cluster from doing its work. A warning needs attention before it becomes an error. */
-  readonly severity: 'error' | 'warning';
+/** An error stops the node or its cluster from doing its work. A warning needs attention before it becomes an error. */
+export interface Problem extends Finding {
   readonly area: (typeof AREAS)[number];
-  readonly message: string;
-  /** It may end with a colon and a command, which `node status` prints on its own line. */
-  readonly remedy: string;
+  /** The ids of the nodes whose absence explains the problem. */
+  readonly absent?: readonly string[];
+}
+
+/** A reminder, which affects neither the exit code nor the metrics. */
+export interface Note extends Pick<Finding, 'message' | 'remedy'> {
+  readonly code: 'restored' | 'notice-ended';
+}
+
+/** Starts the second part of a remedy, which `node status` prints on a new line. */
+export const NEXT_STEP = 'Next step:';
+
+export interface RecoveryStep {
+  /** The ids of the nodes that the step assumes to be permanently lost. */
+  readonly lost: readonly string[];
+  /** Whole sentences, in the form of a remedy. */
+  readonly advice: string;
+}
+
+/** Marks a problem as an effect of absent nodes, if there are any. */
+export function dueTo(absent: readonly string[], problem: Problem): Problem {
+  return absent.length === 0 ? problem : { ...problem, absent };
+}
+
+export function idsOf(nodes: readonly { readonly id: string }[]): string[] {
+  return nodes.map(({ id }) => id);
 }
 
 export function error(area: Problem['area'], message: string, remedy: string): Problem {

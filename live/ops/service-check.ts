@@ -1,4 +1,5 @@
 /** The part of the diagnosis that asks whether the cluster serves its members. It runs only on demand. */
+import { resolve } from 'node:path';
 import type { Express } from 'express';
 import { subscriptionOf } from '../../core/economy/ledger/accounts.ts';
 import { isTrialJob } from '../../core/inference/trial-jobs.ts';
@@ -16,7 +17,7 @@ import { sendError } from '../http/base/http-replies.ts';
 import type { RequestOutcome } from '../http/inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { CapacityLog, type CapacityReport } from './capacity-log.ts';
-import { checkCouncil, checkPeerings, checkPodHosts, checkValidators } from './cluster-checks.ts';
+import { checkCouncil, checkPeerings, checkPodHosts } from './cluster-checks.ts';
 import { SERVICE_PATH, viewCluster, type ClusterView } from './cluster-view.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
 import { checkRoutes, routeModels, type ModelRoute } from './model-routes.ts';
@@ -24,7 +25,10 @@ import { checkPaths } from './path-checks.ts';
 import { warning, type Problem } from './problem.ts';
 import { reuseRecent } from './recent.ts';
 import { checkPodLimits } from './pod-limit-checks.ts';
+import { findRemovalSteps, type RemovalSteps } from './removal-steps.ts';
 import { MEMBER_TRUST, reportService, type ServiceSettings } from './service-report.ts';
+import { labelOf } from './governance-report.ts';
+import { checkLog, type LogView } from './validator-checks.ts';
 import { checkMajorities, listOlderHosts } from './majority-checks.ts';
 
 /** Limits the work that other nodes and clients can cause. */
@@ -38,6 +42,7 @@ export interface Diagnosis {
   readonly problems: readonly Problem[];
   readonly olderHosts?: readonly string[];
   readonly capacity?: CapacityReport;
+  readonly removal?: RemovalSteps;
 }
 
 interface Refusal {
@@ -78,24 +83,36 @@ export class ServiceCheck {
     const { live } = this;
     if (!isStarted(live.driver.node) || live.isRefused) return { routes: [], problems: [] };
     const view = await viewCluster(live, reportService(live, this.readSettings()));
+    const folder = resolve(live.folder);
     const routes = routeModels(view);
-    const cluster = archiveOf(live)?.chain;
+    const archive = archiveOf(live);
+    const log: LogView | null = archive && {
+      ...view,
+      archive,
+      labelOf: (operator) => labelOf(live, operator),
+    };
     const council = councilArchiveOf(live)?.chain;
     const problems = [
       ...checkRoutes(view, routes),
       ...this.checkRefusals(view, routes),
       ...this.capacity.check(performance.now()),
       ...checkPaths(view),
-      ...checkMajorities(view, live.names),
+      ...checkMajorities(view, live.names, folder),
       ...checkPodHosts(view),
       ...checkPodLimits(view),
       ...checkPeerings(view),
-      ...(cluster ? checkValidators(view, cluster) : []),
+      ...(log ? checkLog(log, folder) : []),
       ...(council?.rules.council ? checkCouncil(view, council) : []),
     ];
     const jobs = live.driver.node.compute?.jobs.filter((job) => !isTrialJob(job)) ?? [];
     const capacity = this.capacity.report(jobs, performance.now());
-    return { routes, problems, capacity, olderHosts: listOlderHosts(view, live.names) };
+    return {
+      routes,
+      problems,
+      capacity,
+      olderHosts: listOlderHosts(view, live.names),
+      removal: findRemovalSteps(view, log, folder),
+    };
   }
 
   onEnded(outcome: RequestOutcome): void {

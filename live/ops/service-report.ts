@@ -1,5 +1,6 @@
 /** The facts that each node sends the others for their diagnosis. They describe no user, request or single pod. */
 import { z } from 'zod';
+import { logHealthOf } from '../../core/governance/log-health.ts';
 import { loadOf } from '../../core/inference/load.ts';
 import type { Now } from '../../core/kernel/time.ts';
 import { isSessionLive } from '../../core/peering/sessions.ts';
@@ -72,6 +73,8 @@ export const serviceReportSchema = z.object({
   records: z.object({ ledgerSum: z.number(), decisions: amountSchema, isRecovering: z.boolean() }).optional(),
   /** Absent before release 0.5.0. */
   unreached: unreachedSchema.optional(),
+  /** True if the node is a validator that may have forgotten its votes. Absent before release 0.6.0. */
+  isValidatorRecovering: z.boolean().optional(),
 });
 export type ServiceReport = z.output<typeof serviceReportSchema>;
 
@@ -115,6 +118,7 @@ export function reportService(live: LiveNode, settings: ServiceSettings): Servic
     pods: node.pods && reportPods(live, node.pods, now),
     records: summariseRecords(live),
     unreached: listUnreached(live),
+    isValidatorRecovering: logHealthOf(node)?.isRecovering === true,
   };
 }
 

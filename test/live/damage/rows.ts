@@ -68,6 +68,7 @@ class Row {
     const { pilot, folder } = this;
     const podFiles = listFiles(folder).filter((name) => /^(contents|keys)\/\w+-/.test(name));
     const podBytes = podFiles.map((name) => readFileSync(join(folder, name)));
+    kind.create?.(folder);
     this.checkKinds();
     if (kind.after !== undefined) {
       damageAll(folder, kind.after, 'flipped bit');

@@ -1,5 +1,6 @@
 /** Every kind of file in a node's folder and its backups, and what may be lost if it is damaged. */
 import { metadataKey } from '../../../core/schema/pod-records.ts';
+import { noteRestore } from '../../../live/host/restore-note.ts';
 import type { Fault } from './faults.ts';
 
 /** For each fault, matches the assets that may be lost, provided that the operator is told. The default is none. */
@@ -16,6 +17,8 @@ export interface FileKind {
   readonly aim?: (bytes: Buffer) => number;
   /** The file exists only after a bit of this other kind has flipped. */
   readonly after?: FileKind;
+  /** Creates the file, if the pilot's history has not. */
+  readonly create?: (folder: string) => void;
 }
 
 /** A late mount destroys nothing. */
@@ -72,6 +75,7 @@ export const NODE_FILES: readonly FileKind[] = [
   { name: 'model copies', path: /^(models|loaded)\// },
   { name: 'recordings', path: /^(journal-[\d.-]+\.jsonl$|dashboard\/)/ },
   { name: 'locks and reserve', path: /^(lock|usage\.mdb-lock|reserve)$/ },
+  { name: 'restore note', path: /^restores\.txt$/, create: (folder) => noteRestore(folder, Date.now()) },
   { name: 'loss report', path: /^loss\.json$/, after: USAGE },
   { name: 'preserved database', path: /^usage\.mdb\.damaged$/, after: USAGE },
   { name: 'preserved log', path: /^records\.log\.damaged-\w+$/, after: LOG },

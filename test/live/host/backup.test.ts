@@ -53,6 +53,7 @@ describe('node backup and node restore', function () {
       'contents',
       'cluster.json',
       'records.log',
+      'restores.txt',
     ]);
     expect(readFileSync(at('restored', 'contents', hashBytes(large))).equals(large)).to.equal(true);
     expect(statSync(at('restored', 'key.pem')).mode & 0o777).to.equal(0o600);

@@ -1,6 +1,8 @@
 import { expect } from 'chai';
-import { diagnose, type Facts, type ProbedMember } from '../../../live/host/diagnosis.ts';
+import { diagnose, type Facts } from '../../../live/host/diagnosis.ts';
 import { DAY_MS } from '../../../live/host/expiry.ts';
+import type { NodeReport } from '../../../live/host/node-report.ts';
+import type { ProbedMember } from '../../../live/host/reachability.ts';
 
 const HEALTHY: Facts = {
   folder: 'n',
@@ -42,6 +44,18 @@ describe('the diagnosis of node status', () => {
     expect(found(withClocks(0, -400_000))).to.deep.equal([
       "error: The clock of n1 is 400 s behind this machine's.",
     ]);
+  });
+
+  it('leads the restarted survivor of two nodes to the removal of the other', () => {
+    const [partner] = withClocks(0).members!;
+    const members: ProbedMember[] = [
+      { ...partner, state: 'unknown', probe: { failure: 'refused', detail: '' } },
+    ];
+    const report = {
+      readiness: { phase: 'ready', isReady: true },
+      staleSettings: [],
+    } as unknown as NodeReport;
+    expect(diagnose({ ...HEALTHY, members, report })[0].remedy).to.match(/--remove-node n0$/);
   });
 
   it('warns 60 days before an expiry date', () => {

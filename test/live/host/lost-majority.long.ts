@@ -46,11 +46,13 @@ describe('a pilot that has lost two of three hosts', function () {
         .and.include('Without town/nice, the majority of key hosts depends on town/lyon.'),
     );
     await lost[0].stop('SIGKILL');
-    await eventually('both errors', async () => expect(await lacking()).to.have.length(2));
+    await eventually('both errors', async () =>
+      expect((await lacking()).filter(({ remedy }) => /all these nodes/.test(remedy))).to.have.length(2),
+    );
     for (const { message, remedy } of await lacking()) {
       expect(message).to.include('town/lyon').and.include('town/nice');
       expect(remedy).to.include('only the role `compute`');
-      expect(remedy).to.match(/may undo revocations.*: watershed node reset-majority DIR$/);
+      expect(remedy).to.match(/may undo revocations.*: watershed node reset-majority \S+paris$/);
     }
     await asOwner('pod', 'read', 'note', '--out', `${file}.read`);
     expect(readFileSync(`${file}.read`, 'utf8')).to.equal('by the river');

@@ -164,17 +164,14 @@ describe('node status in a cluster that fails its members', function () {
     expect((await must('trust', 'show', ...as(town))).out).to.match(/town\/lyon .*operator 1/);
     await run(town, 'trust', 'attest', lyon.fingerprint, '--level', 'verified');
     expect((await cli('appoint', lyon.fingerprint, ...as(town))).said).to.contain('cannot reach town/lyon');
-    const problem = await reports(paris, /town\/lyon at/);
-    await follow(town, problem);
+    await eventually('the advice to reset', async () =>
+      expect((await reports(paris, /town\/lyon at/)).remedy).to.contain('node reset-majority'),
+    );
+    await must('node', 'reset-majority', paris.folder, '--yes');
+    await eventually('the removal', async () => follow(town, await reports(paris, /town\/lyon at/)));
     const { remedy } = await reports(paris, /unconfirmed decision/);
     await run(town, 'propose', 'Confirm', '--confirm', /--confirm (\d+)/.exec(remedy)![1]);
-    // The ids are random. Of two pod hosts, only the one with the lower id keeps a majority alone.
-    await eventually('a majority', async () => {
-      const problems = await problemsAt(paris);
-      if (problems.some((one) => one.remedy.endsWith('node reset-majority DIR')))
-        await must('node', 'reset-majority', paris.folder, '--yes');
-      expect(problems, JSON.stringify(problems)).to.have.length(0);
-    });
+    await isHealthy(paris);
   });
 });
 

@@ -1,0 +1,50 @@
+/** Remembers a restore until an operator acknowledges it, because the node cannot know which entries it has lost. */
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { syncFolder, writeDurably } from '../base/durable-file.ts';
+import { readIfThere } from '../devices/damaged-reads.ts';
+import { shellWord, type Note } from '../ops/problem.ts';
+
+/** One line per restore, with the archive's date. Backups include it, so a second restore does not hide the first. */
+const RESTORES_FILE = 'restores.txt';
+const DATE = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
+const UNKNOWN_DATE = 'an unknown date';
+
+export const UNDONE_ENTRIES =
+  'including locks, blocks, closures, refunds and payments. A stolen key that was locked since then works again, and refunded money is credit again.';
+
+/** @param createdMs undefined if a salvage has lost the archive's date */
+export function describeArchiveDate(createdMs: number | undefined): string {
+  return createdMs === undefined ? UNKNOWN_DATE : new Date(createdMs).toISOString();
+}
+
+export function noteRestore(folder: string, createdMs: number | undefined): void {
+  const dates = [...readDates(folder), describeArchiveDate(createdMs)];
+  writeDurably(join(folder, RESTORES_FILE), `${dates.join('\n')}\n`, 0o600);
+}
+
+export function listRestoreNotes(folder: string): Note[] {
+  const dates = readDates(folder);
+  if (dates.length === 0) return [];
+  return [
+    {
+      code: 'restored',
+      message: `The node was restored from a backup of ${dates.join(', and then from one of ')}. Unless another node kept them, all ledger entries between backup and restore are undone, ${UNDONE_ENTRIES}`,
+      remedy: `Check \`watershed ledger accounts\`, enter the missing entries again, locks first, and tell the members. Do not pay out a refund twice. Then remove this note: watershed node acknowledge-restore ${shellWord(folder)}`,
+    },
+  ];
+}
+
+/** Returns false if there was no note. */
+export function clearRestoreNote(folder: string): boolean {
+  const path = join(folder, RESTORES_FILE);
+  if (!existsSync(path)) return false;
+  rmSync(path);
+  syncFolder(folder);
+  return true;
+}
+
+function readDates(folder: string): string[] {
+  const lines = readIfThere(join(folder, RESTORES_FILE))?.toString().trim().split(/\r?\n/) ?? [];
+  return [...new Set(lines.map((line) => (DATE.test(line) ? line : UNKNOWN_DATE)))];
+}

@@ -1,0 +1,57 @@
+/** Finds the steps that must precede the removal of a lost node. It performs no I/O. */
+import { CHANGES } from '../../core/governance/documents/changes.ts';
+import { sortedOpenDocuments } from '../../core/governance/log/archive.ts';
+import { adviseInvitation, isUp, sortByName, withRole, type ClusterView } from './cluster-view.ts';
+import { findReset, knowsMajorities } from './majority-checks.ts';
+import { idsOf, shellWord, type RecoveryStep } from './problem.ts';
+import { findQuorumStep, type LogView } from './validator-checks.ts';
+
+export interface RemovalSteps {
+  /** True for some seconds after a start or a failure, until the node knows whether it has its majorities. */
+  readonly isEarly: boolean;
+  /** Null unless a majority of pod hosts or key hosts is missing. */
+  readonly reset: RecoveryStep | null;
+  /** Null if the cluster can count a vote now. */
+  readonly beforeVote: RecoveryStep | null;
+  /** The open proposals that do nothing but remove nodes. */
+  readonly proposals: readonly { readonly id: string; readonly nodes: readonly string[] }[];
+}
+
+export function findRemovalSteps(view: ClusterView, log: LogView | null, folder: string): RemovalSteps {
+  const open = log === null ? [] : sortedOpenDocuments(log.archive, 'proposal');
+  return {
+    isEarly: !knowsMajorities(view),
+    reset: findReset(view, folder),
+    beforeVote:
+      findGatewayStep(view, folder) ??
+      (log === null ? findCharterStep(view, folder) : findQuorumStep(log, folder)),
+    proposals: open.flatMap(([id, { proposal }]) => {
+      const { changes } = proposal!;
+      if (!changes.every(({ what, value }) => CHANGES[what] === 'node' && value === 0)) return [];
+      return { id, nodes: changes.map(({ subject }) => view.node.pure.idOf(subject!)) };
+    }),
+  };
+}
+
+function findGatewayStep(view: ClusterView, folder: string): RecoveryStep | null {
+  const gateways = withRole(view, 'gateway');
+  if (gateways.some(isUp)) return null;
+  return {
+    lost: idsOf(gateways),
+    advice: `Operators vote through a gateway, so add a node with that role. Until then, \`watershed cluster sign\` needs --folder on this machine. ${adviseInvitation(folder)}`,
+  };
+}
+
+function findCharterStep({ node, members }: ClusterView, folder: string): RecoveryStep {
+  const { length } = node.config.genesis.operators;
+  const validators = sortByName(members.filter(isUp)).slice(0, length);
+  const options = validators.map((one) => `--validator ${shellWord(one.name)}`).join(' ');
+  const reason = 'A removal needs a vote, and a vote needs a charter';
+  return {
+    lost: [],
+    advice:
+      validators.length < length
+        ? `${reason} with a running node for each of the ${length} operators, so add a node. ${adviseInvitation(folder)}`
+        : `${reason}. Every operator runs: watershed cluster sign --approve charter ${options}`,
+  };
+}
