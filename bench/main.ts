@@ -49,6 +49,11 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'idle cost, memory, copy rate and chat latency of live pod hosts  [--only PART] [--pods N] [--megabytes M] [--seconds S]',
     load: () => import('./pods.ts'),
   },
+  folders: {
+    summary:
+      'CPU time to upload and delete many small files, compared with another release  [--baseline DIR] [--files N]',
+    load: () => import('./folders.ts'),
+  },
   cores: {
     summary: 'speed-up of a 100,000-node run on several cores  [--nodes N] [--cores C] [--seconds S]',
     load: () => import('./cores.ts'),

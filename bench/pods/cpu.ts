@@ -8,12 +8,11 @@ import type { PodOwner } from '../../live/client/pod-owner.ts';
 import { DEFAULT_PERIODS, eventually, Hosts, must, type Host } from '../../test/live/hosts.ts';
 import { seededBytes } from '../../test/live/support/pod-cluster.ts';
 import { AT_HOME } from '../../test/support/pods.ts';
-import { rounded } from '../cpu-time.ts';
+import { rounded, usedSeconds } from '../cpu-time.ts';
 import { say } from './progress.ts';
 
 const PHOTO_BYTES = 4e6;
 const WARM_UP_BYTES = 12e6;
-const TICKS_PER_SECOND = 100;
 
 export async function measureCpu(bytes: number, otherBuild: string | undefined) {
   const secondsPerGb = await measureBuild(fileURLToPath(new URL('../..', import.meta.url)), bytes);
@@ -83,11 +82,4 @@ async function upload(pods: PodOwner, numbers: readonly number[], data: Uint8Arr
 async function download(pods: PodOwner, numbers: readonly number[]): Promise<void> {
   for (const number of numbers)
     for await (const piece of (await pods.open(number)).versions[0].download()) void piece;
-}
-
-function usedSeconds(pids: readonly number[]): number {
-  const ticks = pids.flatMap((pid) =>
-    readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 13),
-  );
-  return ticks.reduce((sum, count) => sum + Number(count), 0) / TICKS_PER_SECOND;
 }

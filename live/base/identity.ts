@@ -25,6 +25,8 @@ export const MAX_PEERS = 65_536;
 const MAX_STRANGERS = 16_384;
 /** Size of the LRU cache of parsed public keys. */
 const MAX_CACHED_KEYS = 4_096;
+/** Number of valid signatures of documents that are remembered. One pod write presents the same policy to several roles. */
+const MAX_CACHED_SIGNATURES = 256;
 /** Separates a signature (base64) from its public key (base64url). */
 const KEY_MARK = '.';
 /** 32 bytes in base64url. */
@@ -203,6 +205,8 @@ export class LiveIds implements Pure {
   private readonly onRoster = new Set<string>();
   /** Parsed keys by public key, least recently used first. */
   private readonly keys = new Map<string, KeyObject>();
+  /** The hash that each recently verified signature covers, oldest first. */
+  private readonly verified = new Map<string, string>();
   private strangers = 0;
   /** A view of the id table for decoding messages from unauthorised peers. It rejects new ids beyond their quota. */
   readonly forStrangers: Ids = {
@@ -255,8 +259,12 @@ export class LiveIds implements Pure {
     const mark = signature.indexOf(KEY_MARK);
     const publicKey = signature.slice(mark + 1);
     if (mark < 0 || idOfPublicKey(publicKey) !== this.ids[signer]) return false;
+    if (this.verified.get(signature) === hash) return true;
     const message = Buffer.concat([DOCUMENT_DOMAIN, Buffer.from(hash)]);
-    return this.check(publicKey, message, Buffer.from(signature.slice(0, mark), 'base64'));
+    if (!this.check(publicKey, message, Buffer.from(signature.slice(0, mark), 'base64'))) return false;
+    if (this.verified.size >= MAX_CACHED_SIGNATURES) this.verified.delete(this.verified.keys().next().value!);
+    this.verified.set(signature, hash);
+    return true;
   }
 
   verifyFrame(publicKey: string, place: FramePosition, bytes: Uint8Array, signature: Uint8Array): boolean {

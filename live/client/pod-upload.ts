@@ -42,6 +42,8 @@ const MIB = 1024 * 1024;
 const TAIL_BYTES = 1_024;
 /** The slowest copy that an upload waits for if hosts report no progress, in bytes per ms (2 Mbit/s). */
 const MIN_COPY_RATE = 250;
+/** Below this size, hashing costs less than the calls to Web Crypto. */
+const MIN_GMAC_BYTES = 64 * 1024;
 const MAX_REWINDS = 8;
 /** After this many chunks have reached the host too early, the rest go one by one. Release 0.4.0 does not order them. */
 const MAX_OVERTAKES = 3;
@@ -179,19 +181,13 @@ function checkHostLimits(hosts: readonly ReplicaState[], bytes: number): void {
 /** Hashes the source. `readChunk` then throws if a chunk has changed, because no download could verify the mixture. */
 async function hashChunks(source: ByteSource, bounds: readonly number[], onChunk: (index: number) => void) {
   const whole = createHash('sha256');
-  const key = await crypto.subtle.generateKey({ name: 'AES-GCM', length: 128 }, false, ['encrypt']);
+  const fingerprintOf = source.size < MIN_GMAC_BYTES ? hashBytes : await createGmac();
   const fingerprints: string[] = [];
   const readChunk = async (index: number): Promise<Uint8Array> => {
     const start = bounds[index]!;
     const end = bounds[index + 1]!;
     const bytes = await source.read(start, end);
-    // A GMAC tag is many times cheaper than a hash. The nonce may repeat, because no tag leaves this function.
-    const gmac = {
-      name: 'AES-GCM',
-      iv: new Uint8Array(12),
-      additionalData: bytes as Uint8Array<ArrayBuffer>,
-    };
-    const fingerprint = Buffer.from(await crypto.subtle.encrypt(gmac, key, new Uint8Array())).toString('hex');
+    const fingerprint = await fingerprintOf(bytes);
     if (bytes.length !== end - start || fingerprint !== (fingerprints[index] ??= fingerprint))
       throw GatewayRefused.definitely('FILE_CHANGED', 'the file changed during the upload; write it again');
     return bytes;
@@ -201,6 +197,19 @@ async function hashChunks(source: ByteSource, bounds: readonly number[], onChunk
     whole.update(await readChunk(index));
   }
   return { sha256: whole.digest('hex'), readChunk };
+}
+
+/** A GMAC tag is many times cheaper per byte than a hash. The nonce may repeat, because no tag leaves this module. */
+async function createGmac(): Promise<(bytes: Uint8Array) => Promise<string>> {
+  const key = await crypto.subtle.generateKey({ name: 'AES-GCM', length: 128 }, false, ['encrypt']);
+  return async (bytes) => {
+    const gmac = {
+      name: 'AES-GCM',
+      iv: new Uint8Array(12),
+      additionalData: bytes as Uint8Array<ArrayBuffer>,
+    };
+    return Buffer.from(await crypto.subtle.encrypt(gmac, key, new Uint8Array())).toString('hex');
+  };
 }
 
 function resultOf({ ids }: PodCalls, { said, names }: Record<string, unknown>): PodWriteResult {
