@@ -99,6 +99,12 @@ export class FolderUpload {
     return 'different';
   }
 
+  /** Returns the numbers of the pods that `store` would compare with or write to. */
+  async findTargets(path: string): Promise<number[]> {
+    const key = pathKeyOf(path);
+    return this.byPath.get(key)?.map(({ number }) => number) ?? [await this.choosePod(key)];
+  }
+
   /** Replaces exactly the versions that the conflict describes. */
   async replace({ local, pods }: Conflict, options: TransferOptions): Promise<FileOutcome> {
     if (pods.length > 1)
@@ -176,11 +182,13 @@ export class FolderUpload {
   }
 
   private async create(local: LocalFile, options: TransferOptions): Promise<FileOutcome> {
-    const policy = await this.choosePod(pathKeyOf(local.path));
+    const { owner, plan } = this;
+    const number = await this.choosePod(pathKeyOf(local.path));
+    const policy = this.byNumber.get(number)?.policy ?? owner.signPolicy(number, 1, plan.home, plan.policy);
     try {
       await this.write(local, { policy, vector: [] }, options);
     } catch (error) {
-      if (fullQuotaOf(error) !== null) await this.discardIfEmpty(policy.terms.number);
+      if (fullQuotaOf(error) !== null) await this.discardIfEmpty(number);
       throw error;
     }
     return 'copied';
@@ -231,19 +239,19 @@ export class FolderUpload {
   }
 
   /**
-   * Returns the policy of the pod for a new file. Its number is derived from the path, so a repeated upload finds the
+   * Returns the number of the pod for a new file. It is derived from the path, so a repeated upload finds the
    * unfinished pod and its chunks. The next generation is used if that pod was deleted, renamed or has another policy.
    */
-  private async choosePod(pathKey: string): Promise<PodPolicy> {
-    const { owner, plan } = this;
+  private async choosePod(pathKey: string): Promise<number> {
+    const { plan } = this;
     for (let generation = 0; ; generation++) {
       const number = await this.cipher.deriveNumber(JSON.stringify([plan.cluster, pathKey, generation]));
       if (this.erased.has(number) || this.discarded.has(number)) continue;
       const pod = this.byNumber.get(number);
-      if (pod === undefined) return owner.signPolicy(number, 1, plan.home, plan.policy);
+      if (pod === undefined) return number;
       // An unavailable pod may hold this file on a silent host. A second pod would make the path ambiguous.
       const isUsable = pod.state === 'empty' || pod.state === 'unavailable';
-      if (isUsable && this.matchesPlan(pod.policy!)) return pod.policy!;
+      if (isUsable && this.matchesPlan(pod.policy!)) return number;
     }
   }
 

@@ -95,7 +95,7 @@ export async function listLibrary(
   return { pods, gaps, silentHosts: [...silent], erased, usedBytes: usedBytesOf(pods) };
 }
 
-function usedBytesOf(pods: readonly ListedPod[]): number {
+export function usedBytesOf(pods: readonly ListedPod[]): number {
   // Hosts of release 0.5.0 do not say which of their versions are outdated.
   const versions = pods.flatMap((pod) => (pod.state === 'unchecked' ? pod.versions.slice(-1) : pod.versions));
   return versions.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);

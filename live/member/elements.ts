@@ -155,26 +155,14 @@ export function fileAction(
   className = '',
   ...fields: Child[]
 ): HTMLElement {
-  return filesAction(label, {}, ([file], show) => act(file, show), className, ...fields);
-}
-
-/** Like `fileAction`, for a chooser of several files or of a folder. */
-export function filesAction(
-  label: string,
-  chooser: { multiple?: true; webkitdirectory?: true },
-  act: (files: File[], show: Show) => Promise<Result>,
-  className = '',
-  ...fields: Child[]
-): HTMLElement {
   const input = element('input', {
-    ...chooser,
     type: 'file',
     hidden: true,
     onchange: () => form.requestSubmit(),
   });
   const form = action(
     label,
-    (show) => act(Array.from(input.files!), show).finally(() => (input.value = '')),
+    (show) => act(input.files![0], show).finally(() => (input.value = '')),
     className,
     ...fields,
     input,
@@ -184,6 +172,21 @@ export function filesAction(
     if (input.value === '') input.click();
   };
   return form;
+}
+
+/** Creates a button that opens the file chooser. Unlike `fileAction`, it shows no result. */
+export function fileButton(
+  label: string,
+  onChosen: (files: File[]) => void,
+  chooser: { multiple?: true; webkitdirectory?: true } = {},
+  className = '',
+): HTMLElement {
+  const input = element('input', { ...chooser, type: 'file', hidden: true });
+  input.onchange = () => {
+    onChosen(Array.from(input.files!));
+    input.value = '';
+  };
+  return element('div', {}, element('button', { className, onclick: () => input.click() }, label), input);
 }
 
 export function copyable(label: string, value: string): HTMLElement {

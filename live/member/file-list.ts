@@ -1,91 +1,206 @@
-/** The member's list of files: its entries, their order and the search. */
-import { pathOf } from '../client/file-paths.ts';
-import { MAX_NAME_BYTES, recordOf, type RecordedPod } from '../client/pod-records.ts';
-import type { KnownPod } from '../client/pod-responses.ts';
-import { element, field, note, paged, stack } from './elements.ts';
-import type { Session } from './session.ts';
-import { counted } from './wording.ts';
+/** The list of files and folders, with navigation, search and selection. */
+import { foldersOf, splitPath } from '../client/file-paths.ts';
+import type { Library, LibraryPod } from '../client/pod-library.ts';
+import { button, element, note, paragraph, stack } from './elements.ts';
+import { iconButton, showRow } from './file-row.ts';
+import { FileTree, type Row } from './file-tree.ts';
+import { counted, formatSize } from './wording.ts';
 
-/**
- * With more files than this, the browser stops copying names from the hosts' list for the recovery file, because its
- * storage is small.
- */
-const MAX_RECORDED_FILES = 100;
-const MIN_SEARCHED_FILES = 5;
+const FIRST_ROWS = 100;
+const MORE_ROWS = 500;
 
-export interface FileEntry {
-  readonly pod: RecordedPod;
-  listed: Pick<KnownPod, 'file' | 'contents'>;
+interface ListActions {
+  /** @param folder the folder that the rows' names are relative to */
+  readonly download: (rows: readonly Row[], folder: string) => void;
+  readonly remove: (rows: readonly Row[]) => void;
+  readonly refresh: () => void;
+  readonly showDetails: (pod: LibraryPod) => HTMLElement;
 }
 
-const titleOf = ({ pod, listed }: FileEntry): string => pathOf(listed.file) ?? pod.name;
+export class FileList {
+  readonly box: HTMLElement;
+  /** The open folder. It is stored in the history entry, so that Back works without private names in the address. */
+  folder: string = history.state?.folder ?? '';
+  private readonly actions: ListActions;
+  private tree = new FileTree([]);
+  private library: Library | undefined;
+  private rows: Row[] = [];
+  private shownCount = FIRST_ROWS;
+  private readonly selected = new Set<Row['key']>();
+  /** The open details. They keep their state, such as a sharing code, until their file changes. */
+  private readonly opened = new Map<Row['key'], { version: string; card: HTMLElement }>();
 
-/** Returns unfinished uploads first, then files without a folder, then the others, each in the order of their paths. */
-export function listEntries(session: Session, known: readonly KnownPod[]): FileEntry[] {
-  const entries = new Map<number, FileEntry>();
-  for (const pod of updateRecords(session, known))
-    if (pod.goneWallUs === 0) entries.set(pod.number, { pod, listed: { contents: 'unknown' } });
-  for (const listed of known) {
-    const { number, policy } = listed;
-    if (policy !== null)
-      entries.set(number, {
-        pod: entries.get(number)?.pod ?? recordOf(`pod-${number}`, policy, true),
-        listed,
-      });
+  private readonly trail = element('div', { className: 'trail', role: 'group', ariaLabel: 'Open folder' });
+  private readonly search = element('input', {
+    type: 'search',
+    ariaLabel: 'Search by name or folder',
+    placeholder: 'Search all files',
+    oninput: () => this.restart(),
+  });
+  private readonly all = element('input', {
+    type: 'checkbox',
+    ariaLabel: 'Select all',
+    onchange: () => this.selectAll(),
+  });
+  private readonly summary = Object.assign(note(''), { role: 'status' });
+  private readonly tools = element('div', { className: 'buttons' });
+  private readonly items = element('ul', { ariaLabel: 'Files and folders' });
+  private readonly empty = paragraph('', 'empty');
+  private readonly more = button('Show more', () => this.showMore());
+
+  constructor(actions: ListActions) {
+    this.actions = actions;
+    this.tools.append(
+      Object.assign(
+        button('Download', () => this.download(this.selectedRows)),
+        { ariaLabel: 'Download selected' },
+      ),
+      Object.assign(
+        button('Delete', () => actions.remove(this.selectedRows)),
+        { ariaLabel: 'Delete selected', className: 'danger' },
+      ),
+    );
+    const head = element(
+      'div',
+      { className: 'line head' },
+      element('label', {}, this.all),
+      this.summary,
+      this.tools,
+    );
+    this.box = stack(
+      element(
+        'div',
+        { className: 'toolbar' },
+        this.trail,
+        this.search,
+        iconButton('refresh', 'Refresh', actions.refresh),
+      ),
+      element('div', { className: 'files' }, head, this.items, this.empty),
+      this.more,
+    );
+    window.onpopstate = () => this.enter(history.state?.folder ?? '');
   }
-  const collator = new Intl.Collator(undefined, { numeric: true });
-  const rankOf = ({ listed }: FileEntry): number => (listed.contents ? 0 : listed.file?.folder ? 2 : 1);
-  return [...entries.values()].sort(
-    (one, other) => rankOf(one) - rankOf(other) || collator.compare(titleOf(one), titleOf(other)),
-  );
-}
 
-function updateRecords({ owner, records }: Session, known: readonly KnownPod[]): readonly RecordedPod[] {
-  const recorded = new Set(records.pods.map(({ number }) => number));
-  const deleted = records.heed(
-    known.filter(({ number }) => known.length <= MAX_RECORDED_FILES || recorded.has(number)),
-  );
-  const files = new Map(known.map(({ number, file }) => [number, file]));
-  for (const { name, number, goneWallUs } of records.pods) {
-    // A file that another device has deleted gives up its name.
-    if (deleted.has(number) && goneWallUs === 0)
-      records.update(number, { goneWallUs: owner.nowMs() * 1_000 });
-    const given = pathOf(files.get(number))?.normalize() ?? name;
-    if (given !== name && Buffer.byteLength(given) <= MAX_NAME_BYTES && !records.living(given))
-      records.update(number, { name: given });
+  show(library: Library): void {
+    if (library === this.library) return;
+    this.library = library;
+    this.tree = new FileTree(library.pods);
+    this.arrange();
   }
-  return records.pods;
-}
 
-export function showEntries(
-  entries: readonly FileEntry[],
-  showEntry: (entry: FileEntry) => HTMLElement,
-): HTMLElement {
-  if (entries.length < MIN_SEARCHED_FILES) return stack(...entries.map(showEntry));
-  // A card keeps its state, such as a running download, while a search hides it.
-  const cards = new Map<FileEntry, HTMLElement>();
-  const cardOf = (entry: FileEntry): HTMLElement => {
-    if (!cards.has(entry)) cards.set(entry, stack(showEntry(entry)));
-    return cards.get(entry)!;
-  };
-  const count = Object.assign(note(''), { role: 'status' });
-  const results = stack();
-  const search = (): void => {
-    const words = simplify(input.value).split(/\s+/);
-    const found = entries.filter((entry) => words.every((word) => simplify(titleOf(entry)).includes(word)));
-    const total = counted(entries.length, 'file');
-    count.textContent = input.value === '' ? total : `Found ${found.length.toLocaleString('en')} of ${total}`;
-    results.replaceChildren(paged(found, cardOf));
-  };
-  const input = element('input', { type: 'search', oninput: search });
-  search();
-  return stack(field('Search by name or folder', input), count, results);
-}
+  private get isSearching(): boolean {
+    return this.search.value.trim() !== '';
+  }
 
-/** Removes case and accents. */
-function simplify(text: string): string {
-  return text
-    .normalize('NFKD')
-    .replace(/[\u0300-\u036f]/g, '')
-    .toLowerCase();
+  private get selectedRows(): Row[] {
+    return this.rows.filter(({ key }) => this.selected.has(key));
+  }
+
+  private download(rows: readonly Row[]): void {
+    this.actions.download(rows, this.isSearching ? '' : this.folder);
+  }
+
+  private open(folder: string): void {
+    if (folder !== this.folder) history.pushState({ folder }, '');
+    this.enter(folder);
+    scrollTo(0, 0);
+  }
+
+  private enter(folder: string): void {
+    this.folder = folder;
+    this.search.value = '';
+    this.restart();
+  }
+
+  /** A selection ends with its view, so that a deletion cannot include files from another. */
+  private restart(): void {
+    this.selected.clear();
+    this.opened.clear();
+    this.shownCount = FIRST_ROWS;
+    this.arrange();
+  }
+
+  private arrange(): void {
+    this.folder = this.tree.nearest(this.folder);
+    this.rows = this.isSearching ? this.tree.search(this.search.value) : this.tree.list(this.folder);
+    const keys = new Set(this.rows.map(({ key }) => key));
+    for (const key of this.selected) if (!keys.has(key)) this.selected.delete(key);
+    this.draw();
+  }
+
+  private draw(): void {
+    const focused = document.activeElement as HTMLElement;
+    const hadFocus = this.box.contains(focused);
+    const steps = foldersOf(`${this.folder}/_`).map((folder) =>
+      button(splitPath(folder).name || 'All files', () => this.open(folder)),
+    );
+    const current = Object.assign(steps.at(-1)!, { ariaCurrent: 'location' });
+    this.trail.replaceChildren(...steps);
+    this.items.replaceChildren(...this.rows.slice(0, this.shownCount).map((row) => this.drawRow(row)));
+    this.drawSummary();
+    if (!hadFocus) return;
+    const target = focused.offsetParent === null ? document.getElementById(focused.id) : focused;
+    (target ?? current).focus({ preventScroll: true });
+  }
+
+  private drawRow(row: Row): HTMLElement {
+    const { key } = row;
+    const toggleDetails = (): void => {
+      if (!this.opened.delete(key)) this.openDetails(row);
+      const redrawn = this.drawRow(row);
+      item.replaceWith(redrawn);
+      redrawn.querySelector('button')!.focus();
+      redrawn.scrollIntoView({ block: 'nearest' });
+    };
+    const item = showRow(row, {
+      isSelected: this.selected.has(key),
+      details: this.opened.has(key) ? this.openDetails(row) : undefined,
+      onSelect: (isSelected) => {
+        if (isSelected) this.selected.add(key);
+        else this.selected.delete(key);
+        this.drawSummary();
+      },
+      onOpen: typeof key === 'string' ? () => this.open(key) : toggleDetails,
+      onDownload: () => this.download([row]),
+      onDelete: () => this.actions.remove([row]),
+    });
+    return item;
+  }
+
+  private openDetails({ key, pods: [pod] }: Row): HTMLElement {
+    const version = JSON.stringify([pod.state, pod.file]);
+    if (this.opened.get(key)?.version !== version)
+      this.opened.set(key, { version, card: this.actions.showDetails(pod) });
+    return this.opened.get(key)!.card;
+  }
+
+  private drawSummary(): void {
+    const { rows, selected, tree } = this;
+    const total = counted(tree.size, 'file');
+    const isComplete = this.library?.gaps.length === 0;
+    const used = `${isComplete ? '' : 'At least '}${formatSize(this.library?.usedBytes ?? 0)} used by ${total} in total`;
+    const found = `Found ${rows.length.toLocaleString('en')} of ${total}`;
+    this.summary.textContent =
+      selected.size > 0 ? `${selected.size.toLocaleString('en')} selected` : this.isSearching ? found : used;
+    this.empty.textContent = tree.size === 0 && isComplete ? 'You have no files here.' : '';
+    this.all.checked = selected.size > 0 && selected.size === rows.length;
+    this.all.indeterminate = selected.size > 0 && !this.all.checked;
+    this.tools.hidden = selected.size === 0;
+    this.more.hidden = rows.length <= this.shownCount;
+  }
+
+  private selectAll(): void {
+    this.selected.clear();
+    if (this.all.checked) for (const { key } of this.rows) this.selected.add(key);
+    this.draw();
+  }
+
+  private showMore(): void {
+    const added = this.rows
+      .slice(this.shownCount, (this.shownCount += MORE_ROWS))
+      .map((row) => this.drawRow(row));
+    this.items.append(...added);
+    added[0].querySelector('button')!.focus();
+    this.drawSummary();
+  }
 }

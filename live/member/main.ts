@@ -17,7 +17,7 @@ import { showInvitation, showRecoveryStep, showSignIn } from './welcome.ts';
 let session: Session | undefined;
 /** The conversation continues while the member visits another tab. */
 let chat: HTMLElement | undefined;
-/** So does a transfer. Otherwise the files are listed afresh on each visit. */
+/** So does a transfer. Otherwise the tab is drawn afresh on each visit. */
 let files: HTMLElement | undefined;
 
 const TABS: Readonly<Record<string, (session: Session) => HTMLElement>> = {

@@ -1,24 +1,13 @@
 /** The Account tab's card for downloading all of a member's data, and for deleting all their files. */
-import { isTemporary } from '../client/file-batch.ts';
-import { deleteLibrary, listLibrary, type Gap } from '../client/pod-library.ts';
+import { countLiving, deleteLibrary, listLibrary } from '../client/pod-library.ts';
 import { Takeout } from '../portability/takeout.ts';
 import { Conversations } from './conversations.ts';
-import {
-  action,
-  button,
-  card,
-  download,
-  note,
-  paged,
-  paragraph,
-  problem,
-  stack,
-  type Child,
-  type Show,
-} from './elements.ts';
+import { action, card, note, paragraph, stack, type Child, type Show } from './elements.ts';
+import { describeDeletion } from './file-deletion.ts';
+import { describeDownload, openZip } from './file-download.ts';
 import { FOLDER, type Session } from './session.ts';
-import { withBatchProgress } from './transfers.ts';
-import { counted, describeError } from './wording.ts';
+import { isTransferring, withBatchProgress } from './transfers.ts';
+import { counted, formatSize } from './wording.ts';
 
 let isBusy = false;
 
@@ -35,19 +24,14 @@ export function showOwnData(session: Session): HTMLElement {
 
 /** A deletion must not overtake the download. */
 async function runAlone(act: () => Promise<Child>): Promise<Child> {
-  if (isBusy) throw new Error('Wait until the download or deletion has finished.');
+  if (isBusy || isTransferring())
+    throw new Error('Wait until the running transfer or deletion has finished.');
   isBusy = true;
   return act().finally(() => (isBusy = false));
 }
 
 async function downloadAll({ client, owner }: Session, show: Show): Promise<Child> {
-  const { ZipParts } = await import('../portability/zip-parts.ts');
-  const stem = `watershed-data-${owner.id.slice(0, 8)}`;
-  let parts = 0;
-  const target = new ZipParts((part, isLast) => {
-    parts++;
-    download(isLast && parts === 1 ? `${stem}.zip` : `${stem}-part-${parts}.zip`, part);
-  });
+  const zip = await openZip(`watershed-data-${owner.id.slice(0, 8)}`);
   const source = {
     client,
     owner,
@@ -56,46 +40,21 @@ async function downloadAll({ client, owner }: Session, show: Show): Promise<Chil
     readChats: () => new Conversations(owner.id).list(),
   };
   return withBatchProgress(show, async (options) => {
-    const takeout = new Takeout(source, target, options);
-    const { files, emptyPods, isComplete } = await takeout.saveAll();
-    await target.close();
+    const takeout = new Takeout(source, zip.target, options);
+    const { files, emptyPods } = await takeout.saveAll();
     return stack(
-      isComplete
-        ? paragraph(`The download is complete, with ${counted(files, 'file')}.`, 'good')
-        : showGaps(`The download is incomplete. It has ${counted(files, 'file')}.`, takeout.gaps),
+      describeDownload(files, takeout.gaps),
       emptyPods > 0 && note(`No contents are stored for ${counted(emptyPods, 'unfinished upload')}.`),
-      note(
-        parts === 1
-          ? `Look for ${stem}.zip in your downloads.`
-          : `Check that your downloads have all ${parts} parts of ${stem}. If not, allow this site to download several files, and try again.`,
-      ),
+      await zip.close(),
     );
   });
 }
 
-async function deleteAll({ owner, records }: Session, show: Show): Promise<Child> {
+async function deleteAll({ owner, records, files }: Session, show: Show): Promise<Child> {
   const library = await listLibrary(owner, records);
-  const count = library.pods.filter(({ policy }) => policy !== null).length;
-  const question = `Delete your ${counted(count, 'file')} everywhere? This cannot be undone, so download your data first. Your account and chats stay.`;
+  const count = countLiving(library);
+  const question = `Delete your ${counted(count, 'file')} (${formatSize(library.usedBytes)}) everywhere? This cannot be undone, so download your data first. Your account and chats stay.`;
   if (count > 0 && !confirm(question)) return false;
-  const { deleted, certificates, gaps } = await withBatchProgress(show, (options) =>
-    deleteLibrary(owner, records, library, options),
-  );
-  const summary = `Deleted ${counted(deleted, 'file')}.`;
-  const save = (): Child => download('deletion-certificates.json', JSON.stringify(certificates, null, 1));
-  return stack(
-    gaps.length === 0
-      ? paragraph(`${summary} The deletion is complete.`, 'good')
-      : showGaps(`${summary} The deletion is incomplete.`, gaps),
-    deleted > 0 &&
-      note('Encrypted files become unreadable in backups once each computer has made its next backup.'),
-    certificates.length > 0 && button('Save certificates', save),
-  );
-}
-
-function showGaps(summary: string, gaps: readonly Gap[]): HTMLElement {
-  return stack(
-    problem(gaps.some(({ error }) => isTemporary(error)) ? `${summary} Try again later.` : summary),
-    paged(gaps, ({ path, error }) => note(`${path}: ${describeError(error)}`)),
-  );
+  const deletion = withBatchProgress(show, (options) => deleteLibrary(owner, records, library, options));
+  return describeDeletion(await deletion.finally(() => files.invalidate()));
 }

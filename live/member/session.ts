@@ -5,6 +5,7 @@ import { AccountClient } from '../client/account-client.ts';
 import { PodOwner } from '../client/pod-owner.ts';
 import { PodRecords } from '../client/pod-records.ts';
 import { Receipts } from '../client/receipts.ts';
+import { FileStore } from './file-store.ts';
 
 /** The owner's folder, which is a prefix of items in `localStorage`. */
 export const FOLDER = 'member';
@@ -30,6 +31,7 @@ export class Session {
   readonly identity: Identity;
   readonly client: AccountClient;
   readonly owner: PodOwner;
+  readonly files: FileStore = new FileStore(this);
 
   constructor(identity: Identity) {
     this.identity = identity;

@@ -63,12 +63,13 @@ async function withProgressBar<T>(
       button('Cancel', () => stopper.abort(new Error('You cancelled the transfer.'))),
     ),
   );
+  return whileBusy(() => run(update, stopper.signal));
+}
+
+/** Makes `isTransferring` true until `run` has finished. */
+export function whileBusy<T>(run: () => Promise<T>): Promise<T> {
   running++;
-  try {
-    return await run(update, stopper.signal);
-  } finally {
-    running--;
-  }
+  return run().finally(() => running--);
 }
 
 export async function receive(version: OpenVersion, options: TransferOptions): Promise<Blob> {

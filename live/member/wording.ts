@@ -1,6 +1,9 @@
 /** Plain wording for errors, places, dates and counts. */
 import { GatewayRefused } from '../client/gateway-calls.ts';
 
+const STORAGE_FULL = "The service's storage is full. Delete some files, or ask your operator for more space.";
+const DATE_FORMAT = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+
 /** Texts by error or reason code. They replace a gateway's own, which are written for people at a terminal. */
 const REFUSALS: Readonly<Record<string, string>> = {
   VOUCHER_USED:
@@ -33,6 +36,19 @@ const REFUSALS: Readonly<Record<string, string>> = {
     'No available computer has the key of this file. Try again later, or tell your operator.',
   'legal-hold':
     'This file is under a legal hold. To delete it, first lift the hold with the command watershed pod policy.',
+  'owner-space-share': 'Your storage quota is full. Delete some files, or ask your operator for more space.',
+  'owner-pod-share':
+    'Your quota for the number of files is full. Delete some files, or ask your operator to raise it.',
+  'guest-storage-full': 'The storage quota for guests is full. Ask your operator for an account.',
+  'pod-storage-full': STORAGE_FULL,
+  'pod-disk-full': STORAGE_FULL,
+  'pod-limit':
+    'The service has reached its limit on the number of files. Delete some files, or ask your operator to raise it.',
+  'pod-limit-until-upgrade':
+    'The service has reached its limit on the number of files, and deleting does not help. Ask your operator to upgrade it.',
+  'tombstone-limit':
+    'The service has reached its limit on records of deleted files. Ask your operator to raise it.',
+  'owner-tombstone-share': 'Your quota for records of deleted files is full. Ask your operator to raise it.',
   'pod-deleted': 'This file has been deleted.',
 };
 
@@ -59,7 +75,19 @@ export function describeRegion(region: string): string {
 }
 
 export function formatDate(wallUs: number): string {
-  return new Date(wallUs / 1_000).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+  const date = new Date(wallUs / 1_000);
+  return Number.isNaN(date.getTime()) ? 'an invalid date' : DATE_FORMAT.format(date);
+}
+
+/** Gives the exact size, because two versions of a file often differ by little. */
+export function describeVersion({
+  sizeBytes,
+  modifiedMs,
+}: {
+  sizeBytes: number;
+  modifiedMs: number;
+}): string {
+  return `${counted(sizeBytes, 'byte')}, changed ${formatDate(modifiedMs * 1_000)}`;
 }
 
 /** Rounds down, so that a file of the size shown as a limit fits. */

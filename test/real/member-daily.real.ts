@@ -276,7 +276,7 @@ describe('the member page in daily use @browser', function () {
       return index >= stalledFrom || route.continue();
     });
     await upload(path);
-    await see(phone, 'Uploading 3.1 MB of 5.5 MB');
+    await see(phone, '3.1 MB of 5.5 MB');
     await visit(phone, 'Chat');
     await visit(phone, 'Files');
     await checkScreen(phone, 'uploading');
@@ -284,7 +284,7 @@ describe('the member page in daily use @browser', function () {
     await see(phone, 'You cancelled');
     await phone.reload();
     await visit(laptop, 'Files');
-    for (const page of [phone, laptop]) await see(page, 'the file is not stored');
+    for (const page of [phone, laptop]) await see(page, '1 unfinished upload');
     await checkScreen(phone, 'unfinished');
     chunks.length = 0;
     stalledFrom = Infinity;
@@ -293,17 +293,18 @@ describe('the member page in daily use @browser', function () {
     expect([...new Set(chunks)], 'chunks of the second attempt').to.have.members([0, 3, 4, 5]);
     await phone.unrouteAll();
     await upload(path);
-    await see(phone, 'You already have a file named');
+    await see(phone, '1 identical');
   });
 
   it('shows a name, and a change of name, on the other device', async () => {
     await laptop.reload();
-    await see(laptop, 'photo.jpg');
+    await press(laptop, 'photo.jpg');
     await unfold(laptop, 'More');
     await laptop.getByLabel('File name').fill('Loire é.jpg');
     await press(laptop, 'Rename');
     await see(laptop, 'Loire é.jpg is stored');
     await phone.reload();
+    await press(phone, 'Loire é.jpg');
     await see(phone, '5.5 MB, image/jpeg');
     expect(
       readFileSync(await download(phone, 'Download')).equals(readFileSync(join(hosts.root, 'photo.jpg'))),
@@ -345,6 +346,7 @@ describe('the member page in daily use @browser', function () {
     const path = writeFile('film.mp4', 100e6);
     await upload(path);
     await see(phone, 'film.mp4 is stored');
+    await press(phone, 'film.mp4');
     const card = phone.locator('section', { hasText: 'film.mp4' });
     const save = async (name: string): Promise<string> =>
       (
@@ -366,10 +368,13 @@ describe('the member page in daily use @browser', function () {
     // The laptop keeps showing the upload as unfinished, while the phone finishes and replaces it.
     await laptop.reload();
     await visit(laptop, 'Files');
+    await unfold(laptop, '1 unfinished upload');
+    await unfold(laptop, 'Begun on');
     const unfinished = laptop.locator('section', { hasText: 'Finish upload' }).locator('input[type=file]');
     await unfinished.waitFor({ state: 'attached' });
     await upload(draft);
     await see(phone, 'draft.txt is stored');
+    await press(phone, 'draft.txt');
     const card = phone.locator('section', { hasText: 'draft.txt' });
     await card.getByText('More').click();
     await card.locator('input[type=file]').setInputFiles(writeFile('final.txt', 20));
@@ -389,6 +394,8 @@ describe('the member page in daily use @browser', function () {
     ]);
     expect(readFileSync(await saved.path())).to.deep.equal(readFileSync(other));
     await see(phone, 'no available computer has its key');
+    await press(phone, 'Refresh');
+    await see(phone, 'unreadable');
   });
 
   it('shows both times if the clock is 16 minutes off', async () => {

@@ -59,14 +59,28 @@ describe('the member page with many files @browser', function () {
   it("lists the command's files in pages, without filling the browser's storage", async () => {
     await visit(page, 'Files');
     await see(page, `${COUNT.toLocaleString('en')} files`);
-    expect(await page.locator('section').count()).to.equal(20);
+    await press(page, 'folder Photos');
+    await press(page, 'folder Été');
+    expect(await page.locator('.name').count()).to.equal(100);
     await press(page, 'Show more');
-    expect(await page.locator('h2').last().innerText()).to.equal('IMG_39.jpg');
+    expect(await page.locator(':focus').textContent()).to.equal('IMG_100.jpg');
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await page.reload();
+    await page.getByLabel('Store new files').waitFor();
+    await page.evaluate('scrollTo(0, 0)');
+    const twelfth = (await page.locator('.name').nth(11).boundingBox())!;
+    expect(twelfth.y + twelfth.height).to.be.below(800);
+    await checkScreen(page, 'wide-list');
+    await page.setViewportSize({ width: 375, height: 740 });
+    await page.goBack();
+    await page.getByLabel('Select folder Été').waitFor();
+    await press(page, 'All files');
     expect(await page.evaluate('JSON.stringify(localStorage).length')).to.be.below(10_000);
   });
 
   it('finds, downloads and renames a file, which stays in its folder', async () => {
     await search('\u00e9te img_77.');
+    await press(page, 'Photos/Été/IMG_77.jpg');
     expect(readFileSync(await download(page, 'Download'))).to.have.length(77);
     await unfold(page, 'More');
     for (const [name, result] of [
@@ -99,7 +113,7 @@ describe('the member page with many files @browser', function () {
     await see(page, '7 identical, 1 different');
     await search('trip _2');
     await checkScreen(page, 'many-files');
-    await press(page, 'Replace 1 stored file');
+    await press(page, 'Replace');
     await see(page, '1 replaced');
     await must('pod', 'download-folder', 'Trip', at('copy'), ...asMember);
     expect(readdirSync(at('copy/day 1'))).to.have.length(8);
@@ -111,7 +125,7 @@ describe('the member page with many files @browser', function () {
     await pick('Upload files', 'loose/IMG_0.jpg', 'loose/IMG_1.jpg');
     await see(page, '2 uploaded.');
     await choose(page, 'Upload files', 'IMG_1.jpg', Buffer.from('other'));
-    await see(page, 'You already have');
+    await see(page, '1 different');
     const { out } = await must('pod', 'download-folder', '/', hosts.root, ...asMember);
     expect(out).to.match(/\s3\s+downloaded/);
     expect(readFileSync(at('IMG_1.jpg'), 'utf8')).to.equal('x');

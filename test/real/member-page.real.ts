@@ -271,6 +271,7 @@ describe('the member page @browser', function () {
     await visit(ann, 'Files');
     await choose(ann, 'Upload files', NAME, Buffer.alloc(4_000_000));
     await see(ann, `${NAME} is stored`);
+    await press(ann, NAME);
     await unfold(ann, 'More');
     await choose(ann, 'Replace contents', 'new.txt', DIARY);
     await see(ann, `${DIARY.length} bytes, application/octet-stream, last changed`);
@@ -353,7 +354,7 @@ describe('the member page @browser', function () {
 
   it('deletes a file and shows the certificate', async () => {
     await visit(ann, 'Files');
-    await unfold(ann, 'More');
+    await press(ann, NAME);
     await press(ann, 'Delete');
     await eventually('the certificate', async () => {
       if (await ann.getByText('Check again').isVisible()) await press(ann, 'Check again');
@@ -402,6 +403,7 @@ describe('the member page @browser', function () {
       await seeOnBill(page, 'Verified.');
       await see(page, 'this browser had no receipt');
       await visit(page, 'Files');
+      await unfold(page, 'Certificates of deleted files');
       await unfold(page, 'pod-');
       await see(page, 'Deletion certificate');
       await page.close();
@@ -415,6 +417,7 @@ describe('the member page @browser', function () {
     writeFileSync(join(folder, 'a.ttl'), '<#a> <http://x.example/p> [ <http://x.example/q> "é" ] .');
     await must('pod', 'pack', folder, packed, '--owner', hosts.key('other'));
     await choose(bo, 'Upload files', 'tree.zip', readFileSync(packed));
+    await press(bo, 'tree.zip');
     await unfold(bo, 'More');
     await bo.getByLabel('File name').fill('notes');
     await press(bo, 'Rename');
@@ -440,6 +443,7 @@ describe('the member page @browser', function () {
     });
     await seeOnBill(bo, 'Verified.');
     await visit(bo, 'Files');
+    await press(bo, 'notes');
     expect(readFileSync(await download(bo, 'Download'))).to.deep.equal(
       readFileSync(join(hosts.root, 'tree.zip')),
     );
@@ -472,6 +476,7 @@ describe('the member page @browser', function () {
       await createAccount(page);
       await visit(page, 'Files');
       await choose(page, 'Upload files', NAME, DIARY);
+      await press(page, NAME);
       await seeReplicas(page);
     } finally {
       await federation.stop();

@@ -55,6 +55,7 @@ describe("operators' measures on the member page @browser", function () {
     await ledger('notice', 'Ann Weber', number, '--reason', 'court order');
     await page.reload();
     await see(page, /Notice of erasure.*song\.mp3.*court order.*may order the erasure from/);
+    await press(page, 'song.mp3');
     await see(page, 'blocked the sharing of this file. Reason: <b>copyright</b>');
     await unfold(page, 'Sharing');
     await see(page, 'Stop all sharing');
@@ -62,6 +63,7 @@ describe("operators' measures on the member page @browser", function () {
     await checkScreen(page, 'blocked');
     await ledger('unblock', 'Ann Weber', number);
     await page.reload();
+    await press(page, 'song.mp3');
     await unfold(page, 'Sharing');
     await see(page, 'Give consent');
     expect(await page.innerText('body')).not.to.match(/blocked|erasure/);

@@ -16,7 +16,7 @@ const waitUntilLoaded = (page: Page) => page.getByText('Loading…').first().wai
 /** Opens a tab and waits for all its parts, because one that arrives during a click moves the target away. */
 export async function visit(page: Page, name: string): Promise<void> {
   await page.getByRole('link', { name, exact: true }).click();
-  await page.locator('[aria-current]', { hasText: name }).waitFor();
+  await page.locator('nav [aria-current]', { hasText: name }).waitFor();
   await waitUntilLoaded(page);
 }
 

@@ -52,6 +52,7 @@ export class Member {
   /** Downloads the member's only file. */
   async download(): Promise<string> {
     await this.visit('Files');
+    await (await this.find(this.page.locator('.files .name'))).click();
     const finished = this.press('Download').then(() => this.find(this.page.getByText('in your downloads')));
     const [file] = await Promise.all([this.page.waitForEvent('download'), finished]);
     return readFileSync(await file.path(), 'utf8');
@@ -78,6 +79,6 @@ export class Member {
   private async visit(name: string): Promise<void> {
     await this.page.reload();
     await this.page.getByRole('link', { name, exact: true }).click();
-    await this.page.locator('[aria-current]', { hasText: name }).waitFor();
+    await this.page.locator('nav [aria-current]', { hasText: name }).waitFor();
   }
 }
