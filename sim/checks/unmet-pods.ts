@@ -30,7 +30,7 @@ import {
   storedVersionsOf,
   isKnown,
 } from '../invariants/pods/support/replica-counts.ts';
-import { trustOf } from '../invariants/trust/attested-trust.ts';
+import { ceilingKnownTo, trustOf } from '../invariants/trust/attested-trust.ts';
 import { MAX_OPEN_WITHDRAWALS } from '../../core/schema/consent-documents.ts';
 import { mayExceedPodLimit } from '../invariants/fault-model/pod-hosts.ts';
 
@@ -109,6 +109,11 @@ function gatewaysOf(world: World, { owner }: OwnedPod, core: readonly Machine[])
   );
 }
 
+/** A demotion outlasts the recovery phase if no node was running when the operator lifted it. */
+function mayHaveKeys(world: World, host: Machine): boolean {
+  return Math.min(trustOf(world, host.peer), ceilingKnownTo(world, host, host.peer)) >= COMMUNITY;
+}
+
 function mayHold({ spec, adversary }: Machine, { policies }: OwnedPod): boolean {
   const policy = policies[policies.length - 1];
   const isFit = spec.podStorage?.encryption === true || !policy.document.terms.policy.encryptionRequired;
@@ -130,11 +135,7 @@ function mayBeSafe(
   const isAwaited = (host: Machine): boolean =>
     isLive(host) && (!there.includes(host) || lacksRoom(host)) && allows(policy, host.spec.region);
   const able = there.filter(
-    (host) =>
-      mayHold(host, pod) &&
-      isDurable(policy, host) &&
-      trustOf(world, host.peer) >= COMMUNITY &&
-      !lacksRoom(host),
+    (host) => mayHold(host, pod) && isDurable(policy, host) && mayHaveKeys(world, host) && !lacksRoom(host),
   );
   const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
   if (crossBorderAllowed && requiredRegion !== null) return able.length > 1;
@@ -223,7 +224,7 @@ export function misplacedReplicas(world: World, machines: readonly Machine[]): s
       !allows(policy, host.spec.region) && (holders.includes(host) || hasKey(host, pod));
     const lacksKey = (host: Machine): boolean =>
       allows(policy, host.spec.region) &&
-      trustOf(world, host.peer) >= COMMUNITY &&
+      mayHaveKeys(world, host) &&
       copyOn(host, id)!.versions.some(
         ({ content: { keyId } }) => keyId !== 0 && !host.platter.keys.has(keyId),
       );
@@ -241,7 +242,7 @@ export function misplacedReplicas(world: World, machines: readonly Machine[]): s
     )
       return [];
 
-    const places = hosts.filter((host) => mayHold(host, pod) && trustOf(world, host.peer) >= COMMUNITY);
+    const places = hosts.filter((host) => mayHold(host, pod) && mayHaveKeys(world, host));
     const fit = places.filter((host) => !isTooLarge(world, [host], pod));
     return fit.length > 0 && !isLost(world, holders, pod) && !isTooLarge(world, holders, pod) ? wrong : [];
   });
