@@ -6,6 +6,7 @@ import { diagnose, type Facts } from '../../../live/host/diagnosis.ts';
 import type { NodeReport } from '../../../live/host/node-report.ts';
 import { stopVerdictOf } from '../../../live/host/stop-verdict.ts';
 import { podHealthOf } from '../../../live/node/pod-health.ts';
+import { leave, setStorage, startHosts } from '../../support/large-pods.ts';
 import { podCluster, PodOwner, signPolicy } from '../../support/pods.ts';
 import { Rig, SECOND_US } from '../../support/rig.ts';
 import { countShortfall } from '../../../live/node/pod-counts.ts';
@@ -125,6 +126,38 @@ describe('the status of a pod host', () => {
       rig.advance(60 * SECOND_US);
       expectAllSafe(rig);
     });
+
+  it('names the host that a handover waits for, whether it is down or full', () => {
+    const { rig, writeAll } = start(3);
+    const problems = (): string => statusAt(rig, 'host-1').problems.join();
+    rig.crash('host-3');
+    rig.advance(40 * SECOND_US);
+    writeAll('second');
+    leave(rig, 'host-1');
+    rig.advance(10 * SECOND_US);
+    expect(problems()).to.include('hand over 3 pods, and waits for host-3 (unreachable');
+    setStorage(rig, 'host-3', 10);
+    rig.boot('host-3');
+    rig.pump();
+    rig.advance(50 * SECOND_US);
+    expect(problems()).to.include('hand over 3 pods, and waits for host-3 (not accepting');
+  });
+
+  it('reports a replica in a forbidden region, and says when no other host may take it', () => {
+    const { rig, ann, home } = startHosts(['eu/fr', 'eu/de'], {
+      crossBorderAllowed: true,
+      allowedRegions: ['eu'],
+    });
+    ann.write(home, 'diary');
+    rig.drops = ({ kind }) => kind === kinds.VERIFIED;
+    ann.rule(signPolicy(rig.cast, ann.peer, 1, 2), 10 * SECOND_US);
+    expect(statusAt(rig, 'host-2').problems.join()).to.include(
+      '1 pod in a region that the policy now forbids',
+    );
+    leave(rig, 'host-1');
+    rig.advance(5 * SECOND_US);
+    expect(statusAt(rig, 'host-2').problems.join()).to.include('1 pod that no other host may hold');
+  });
 
   it('does not call live hosts unreachable just after a restart', () => {
     const { rig } = start(3);
