@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import type { Confirmation } from '../../../cli/terminal/confirm.ts';
-import { runOnTerminal } from '../../support/terminal.ts';
+import type { Confirmation } from '../../cli/terminal/confirm.ts';
+import { runOnTerminal } from '../support/terminal.ts';
 
-const MODULE = new URL('../../../dist/cli/terminal/confirm.js', import.meta.url);
+const MODULE = new URL('../../dist/cli/terminal/confirm.js', import.meta.url);
 const CTRL_C = '\x03';
 const CTRL_D = '\x04';
 
