@@ -17,6 +17,7 @@ import type { PodPolicy } from '../../../core/schema/pod-terms.ts';
 import {
   NO_CAPABLE_NODE,
   NOT_ADMITTED,
+  TRUST_TOO_LOW,
   OK,
   NO_ELIGIBLE_NODE,
   UNKNOWN_OUTCOME,
@@ -94,12 +95,12 @@ export function nextPolicyStep({ policies, requests }: OwnedPod): 'read' | 'writ
   return last.act === 'read' ? 'write' : 'rule';
 }
 
-/** Returns the gateway to try first. Each earlier failure skips a gateway, which may be in a forbidden region, unreachable or removed. */
+/** Returns the gateway to try first. Each earlier failure skips a gateway, which may be in a forbidden region, unreachable, demoted or removed. */
 export function firstGatewayOf({ pod: { requests }, act, toward }: PodRequest): number {
   if (toward > 0) return requests.filter((one) => one.toward === toward && one.code !== OK).length;
   if (act !== 'write' && act !== 'delete') return 0;
-  const refusal = act === 'write' ? NO_ELIGIBLE_NODE : NOT_ADMITTED;
-  return requests.filter((one) => one.act === act && one.code === refusal).length;
+  const refusals = act === 'write' ? [NO_ELIGIBLE_NODE] : [NOT_ADMITTED, TRUST_TOO_LOW];
+  return requests.filter((one) => one.act === act && refusals.includes(one.code)).length;
 }
 
 export function signPolicy(
