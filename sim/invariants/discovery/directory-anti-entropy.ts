@@ -1,3 +1,4 @@
+import { isIndexNode } from '../../../core/membership/members.ts';
 import { DIRECTORY, EVIDENCE, ROWS, TESTIMONY_SUM } from '../../../core/schema/kinds.ts';
 import type { DirectoryPart } from '../../../core/schema/registry-bodies.ts';
 import type { TestimonySum } from '../../../core/schema/standing-documents.ts';
@@ -43,6 +44,8 @@ export class DirectoryAntiEntropyCheck extends InternalCheck {
     const { index, membership, config } = machine.node;
     if (index === null || asker.node.index === null || machine.wire !== null) return;
     if (!isHonest(machine) || asker.adversary !== null || !acceptsFrom(world, machine, from)) return;
+    // A forged member record can hide the asker's role for a while, and only index nodes may compare directories.
+    if (!isIndexNode(machine.node, from)) return;
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
     // The node first removes members whose admission has expired, which changes its checksums.
     if (membership !== null && wallUs >= membership.table.nextExpiryWallUs) return;
