@@ -27,7 +27,7 @@ import { gatewaysIn } from '../connection/targets.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { describeConsequences, findContradiction } from './consequences.ts';
 import { warnOfMissingPeerings } from './council-text.ts';
-import { describeChanges, formatTime, describeReviewers } from './format.ts';
+import { describeChanges, describeConflicts, formatTime, describeReviewers } from './format.ts';
 import { isReplacementKey, withKeyReplacements } from './key-replacement.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, escapeControls, printLine } from '../terminal/lines.ts';
@@ -35,7 +35,7 @@ import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { checkNewName, checkOperatorChanges, assignedValidators } from './operator-changes.ts';
 import { findUnknownLogs, findUnknownNames } from './unknown-names.ts';
 import type { YesOption } from '../terminal/confirm.ts';
-import { UsageError } from '../terminal/usage.ts';
+import { CommandFailed, UsageError } from '../terminal/usage.ts';
 import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
 import { checkAuditChanges } from '../trust/audits.ts';
 import { warnOfDemotions } from '../trust/show.ts';
@@ -54,6 +54,7 @@ import { checkAppointee, checkStoppedAppointee, findAppointee } from './appointe
 import { continueLog, type RecoverOptions } from './continuation.ts';
 import { warnIfStalled } from './running-validators.ts';
 import { checkRemovals, confirmRemovals } from './removals.ts';
+import { confirm } from '../terminal/confirm.ts';
 
 interface ProposeOptions extends ClusterOptions, CouncilOptions, YesOption, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
@@ -304,7 +305,7 @@ export function delegate(word: string, where: ClusterOptions): Promise<number> {
   });
 }
 
-export function settle(word: string, where: ClusterOptions): Promise<number> {
+export function settle(word: string, where: ClusterOptions & { yes?: boolean }): Promise<number> {
   return withOperator(where, async ({ log, operator }) => {
     const found = log.rivals.filter(([name]) => name.startsWith(word));
     if (log.rivals.length === 0) throw new UsageError('there are no conflicting decisions');
@@ -312,6 +313,11 @@ export function settle(word: string, where: ClusterOptions): Promise<number> {
       throw new UsageError(
         `${word} does not identify a conflicting decision; watershed decisions lists them`,
       );
+    const description = [
+      ...describeConflicts(log),
+      `Keep ${found[0]![0].slice(0, 8)}, and discard the other with every decision after it. Your choice is final and must match every other operator's, so agree on it first.`,
+    ];
+    if (!(await confirm({ description, yes: where.yes }))) throw new CommandFailed('Nothing was signed.');
     if (!(await operator.settle(found[0]![0]))) printLine('You had already chosen this decision.');
     printLine(
       'The choice takes effect once all operators have made the same choice. Operators proven to have signed both decisions are not counted.',

@@ -4,6 +4,7 @@ import { createServer } from 'node:net';
 import type { Identity } from '../base/identity.ts';
 import { peerRequest, WrongPeer } from '../net/peer-tls.ts';
 import type { Endpoint } from '../folder/settings-schema.ts';
+import { callPeer, KeyRefused } from '../cluster/peer-calls.ts';
 
 const PROBE_MS = 4_000;
 
@@ -38,6 +39,14 @@ export async function probeNode(identity: Identity, id: string, address: string)
     if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return { failure: 'dns', detail };
     return { failure: signal.aborted || /TIMEDOUT|UNREACH/.test(code) ? 'timeout' : 'other', detail };
   }
+}
+
+/** Returns true if the node answers, but does not accept this identity as a member. Never rejects. */
+export function probeRefusal(identity: Identity, id: string, address: string): Promise<boolean> {
+  return callPeer(identity, { id, address }, 'sync', { digest: '' }).then(
+    () => false,
+    (error: unknown) => error instanceof KeyRefused,
+  );
 }
 
 /** Returns null if this process can listen at the endpoint, or else the error code. */

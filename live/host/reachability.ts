@@ -1,7 +1,7 @@
 /** Interprets the probes of this node and the other members. It performs no I/O. */
 import type { NodeType } from '../../core/schema/manifest.ts';
 import { RENEW_COMMAND } from '../cluster/deadlines.ts';
-import { dueTo, idsOf, warning, type Problem } from '../ops/problem.ts';
+import { dueTo, error, idsOf, warning, type Problem } from '../ops/problem.ts';
 import { labelOf, type MemberReport, type NodeReport } from './node-report.ts';
 import type { Outage } from './outages.ts';
 import type { Probe } from './probes.ts';
@@ -9,6 +9,8 @@ import type { Probe } from './probes.ts';
 export interface ProbedMember extends MemberReport {
   /** Null if the member was not contacted. */
   readonly probe: Probe | null;
+  /** True if the member runs, but refuses this node's key. */
+  readonly isRefusing?: boolean;
 }
 
 export interface Probes {
@@ -42,6 +44,14 @@ export function* checkReachability({ members, ownProbe, report }: Probes): Gener
       `This node's own address ${FAILURES[ownProbe.failure][0]} from this machine (${ownProbe.detail}).`,
       'Check `address` and `listen` in node.yaml, and the port forwarding. Some routers fail this test although other machines get through.',
     );
+  // Removed validators that return together take the members for dead, and could count votes among themselves (R8.2-12).
+  const refusing = members.filter(({ isRefusing }) => isRefusing);
+  if (refusing.length > 0)
+    yield error(
+      'membership',
+      `This node is refused by running members: ${refusing.map(labelOf).join(', ')}. The operators may have removed it, and made decisions that it lacks.`,
+      'Do not vote through this node. Check `watershed decisions` at one of those members, and stop this node if it was removed.',
+    );
   for (const member of members) yield* checkMember(member, report);
 }
 
@@ -64,8 +74,8 @@ function* checkMember(member: ProbedMember, report: NodeReport | null): Generato
     yield dueTo(absent, warning('reachability', `${name} is declared dead.`, adviseReturn(member)));
 }
 
-function isDown({ state, probe, hasExpired }: ProbedMember, report: NodeReport | null): boolean {
-  if (hasExpired && !probe?.failure) return false;
+function isDown({ state, probe, hasExpired, isRefusing }: ProbedMember, report: NodeReport | null): boolean {
+  if (isRefusing || (hasExpired && !probe?.failure)) return false;
   if (state !== 'unknown') return state === 'dead';
   // A node that has been alone since its start never declares the others dead.
   if (probe === null) return report?.readiness?.phase === 'isolated';

@@ -21,7 +21,7 @@ import type { GovernanceReport } from '../ops/governance-report.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
 import type { AdminHost } from './admin-host.ts';
 import type { ModelReport } from './pinned-models.ts';
-import { probeNode, probePort, type Probe } from './probes.ts';
+import { probeNode, probePort, probeRefusal, type Probe } from './probes.ts';
 import type { ProbedMember } from './reachability.ts';
 import { listRestoreNotes } from './restore-note.ts';
 import type { Note } from '../ops/problem.ts';
@@ -203,11 +203,15 @@ function probeMembers(identity: Identity, report: NodeReport | null): Promise<Pr
     .filter(({ state }) => state !== 'left')
     .sort((left, right) => +(left.state === 'alive') - +(right.state === 'alive'))
     .slice(0, MAX_PROBES);
+  const isJoined = ['isolated', 'recovering', 'ready'].includes(report?.readiness?.phase ?? '');
   return Promise.all(
-    members.map(async (member) => ({
-      ...member,
-      probe: chosen.includes(member) ? await probeIfPossible(identity, member.id, member.address) : null,
-    })),
+    members.map(async (member) => {
+      const { id, address, state, hasExpired } = member;
+      const probe = chosen.includes(member) ? await probeIfPossible(identity, id, address) : null;
+      const isSilent = probe?.failure === null && state !== 'alive' && !hasExpired;
+      const isRefusing = isSilent && isJoined && (await probeRefusal(identity, id, address));
+      return { ...member, probe, isRefusing };
+    }),
   );
 }
 

@@ -78,6 +78,22 @@ describe('R8.2-12: `appoint --recover`', function () {
     expect((await must('decisions', '--verify', file)).said).to.contain('continued by the operators');
   });
 
+  itLong('two removed validators that return together report that the members refuse them', async () => {
+    const [a, b, c] = (await start(3, 'abcd')) as [Host, Host, Host];
+    for (const node of [b, c]) await node.stop('SIGKILL');
+    await must('appoint', 'd', '--recover', '--yes', ...as(2, a));
+    await must('appoint', 'a', '--recover', '--yes', ...as(1, a));
+    await must('propose', 'Removal', '--remove-node', b.id, '--remove-node', c.id, '--yes', ...as(1, a));
+    for (const number of [1, 2]) await must('vote', 'Removal', 'yes', '--yes', ...as(number, a));
+    await untilListed(a, /passed +Removal/);
+    for (const node of [b, c]) await node.start().until(true);
+    await eventually('the report', async () => {
+      expect((await cli('node', 'status', b.folder)).said).to.match(
+        /refused by running members: [^.]*town\/a/,
+      );
+    });
+  });
+
   itLong('two operators settle the fork that their returning validators reveal', async () => {
     const [a, b, c, d] = (await start(2, 'abcd')) as [Host, Host, Host, Host];
     for (const node of [c, d]) await node.stop('SIGKILL');
