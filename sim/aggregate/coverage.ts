@@ -63,6 +63,7 @@ const DECISIONS = 'admit-operator remove-operator export peering node confirm st
 /** The keys that are not the resolved name without its prefix and unit. */
 const KEYS: Readonly<Record<string, string>> = {
   lookUs: 'looks',
+  recoverUs: 'recovers',
   replaceUs: 'replaces',
   signers: 'by',
   maxInFlight: 'inFlight',

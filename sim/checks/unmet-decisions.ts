@@ -15,6 +15,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 import { worldPeerOf } from '../invariants/support/node-conditions.ts';
+import { isQuorum as areQuorum } from '../invariants/governance/recount.ts';
 
 /** Checks that members have the same decisions and that closed ballots are counted (R8.2-5). */
 export function missingDecisions(world: World, members: readonly Machine[]): string[] {
@@ -143,6 +144,11 @@ function hasValidatorQuorum(world: World, scope: Scope, ahead: Machine, own: rea
     const validator = worldPeerOf(world, ahead, teller);
     return own.find(({ peer }) => peer === validator) ?? [];
   }).filter((machine) => !isSwamped(machine));
+  // Operators who continue the log need only enough nodes that no operator on probation has (R8.2-12).
+  if (scope.governance.recoverUs !== undefined) {
+    const reserved = (decisionsOf(ahead, scope)?.archive.chain.rules.seats.length ?? 0) - electorate.length;
+    if (areQuorum(own.filter((one) => !isSwamped(one)).length - reserved, electorate.length)) return true;
+  }
   if (electorate.length > 3) return 3 * there.length > 2 * electorate.length;
   // With up to three validators, a validator that may have lost state must first hear from all the others.
   const areAll = there.length === electorate.length;

@@ -9,6 +9,7 @@ import { drawAllGovernance } from './governance/governance.ts';
 import { drawAgendas, withAgenda } from './governance/agendas.ts';
 import { withAuthorityProposals } from './governance/authority.ts';
 import { drawFork } from './governance/forks.ts';
+import { drawLostValidators } from './governance/lost-validators.ts';
 import { drawLongPartition } from './membership/partitions.ts';
 import { drawHabits, type Habits } from './workload/habits.ts';
 import { drawRequiredRegions } from './pods/required-regions.ts';
@@ -158,6 +159,8 @@ export function addGovernance(
   };
   if (isOn) Object.assign(deciding, withCloseVotes(scenario, window.untilUs, deciding));
   if (isOn && !profile.isQuiet) {
+    const loss = drawLostValidators(scenario, deciding, window);
+    if (loss !== null && schedule.add(loss)) Object.assign(deciding, loss.deciding);
     const fork = drawFork(scenario, window);
     if (fork !== null && schedule.add(fork)) Object.assign(deciding, fork.deciding);
     schedule.add({ faults: drawConsensusFaults(scenario, deciding, window) });

@@ -105,6 +105,7 @@ import { RateLimitsCheck } from './runtime/rate-limits.ts';
 import { RestartRecoveryCheck } from './runtime/restart-recovery.ts';
 import { AdmissionProtocolCheck } from './membership/admission-protocol.ts';
 import { PeeringUpdatesCheck } from './federation/peering-updates.ts';
+import { ForkReportCheck } from './governance/fork-reports.ts';
 import { DecisionAgreementCheck } from './governance/agreement.ts';
 import { MajorityRuleCheck } from './governance/majority-rule.ts';
 import { BallotCountCheck } from './governance/ballot-count.ts';
@@ -254,6 +255,7 @@ const CLASSES = [
   AppointedCouncilCheck,
   ValidatorSafetyCheck,
   ValidatorLivenessCheck,
+  ForkReportCheck,
   DocumentPersistenceCheck,
   DecisionGossipCheck,
   CharterRulesCheck,

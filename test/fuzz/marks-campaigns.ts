@@ -28,6 +28,7 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
   },
   'dear-tariff': {
     'consensus-reset': 50051,
+    'log-continued': 97015,
     'ledger-repaired': 50051,
     'members-unadmitted': 50051,
     'recovery-waits': 50051,
@@ -86,7 +87,7 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
   },
 };
 
-/** The generators fork only the logs of single validators, and those forks have not left a lock behind. */
+/** This needs a fork whose chosen branch ends just before the height at which a validator last voted on the other. */
 const UNREACHED: readonly Mark[] = ['lock-discarded'];
 
 /** Defines the campaigns of all scenarios, or `only` of some. */

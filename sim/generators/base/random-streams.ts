@@ -83,6 +83,7 @@ export const STREAM_KEYS = {
   podReleases: 960,
   authority: 961,
   safeguards: 962,
+  lostValidators: 8212,
   linkCuts: 971,
   homeNetworks: 972,
   replacements: 981,

@@ -35,7 +35,7 @@ export function earliestRecoveryUs({ calm, durationUs }: ResolvedScenario): numb
 /**
  * Fixes the time of the recovery phase (`calm`) and its core, the set of nodes that must recover. At that time, faults
  * on the core end and active faults elsewhere become permanent. Each core cluster gets users that send probe requests.
- * Adversaries are never in the core, because other nodes may rightly have excluded them.
+ * Adversaries are never in the core, because other nodes may rightly have excluded them. Nor are lost validators.
  *
  * The result is plain faults and workloads, so it replays and shrinks like any scenario. A scenario without `calm`, or
  * with one already fixed, is returned unchanged.
@@ -52,7 +52,8 @@ export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false
   const leftUs = Math.max(durationUs - drawnUs, mayBeWhole ? MIN_WITHIN_US : 0);
   const withinUs = calm.fromUs === null ? Math.min(calm.withinUs, leftUs) : calm.withinUs;
   const adversaries = new Set(scenario.malice?.map(({ node }) => node));
-  const honest = scenario.nodes.filter(({ name }) => !adversaries.has(name));
+  const lost = calm.isWhole === true ? [] : lostValidatorsOf(scenario);
+  const honest = scenario.nodes.filter(({ name }) => !adversaries.has(name) && !lost.includes(name));
   const isDrawnWhole = mayBeWhole && adversaries.size === 0 && drawKeyed(root, WHOLE, 0) < WHOLE_SHARE;
   const isWhole = calm.isWhole === true || isDrawnWhole;
   const all = isWhole ? scenario.clusters.map(({ name }) => name) : null;
@@ -75,6 +76,16 @@ export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false
       settled: { core: nodes.map(({ name }) => name), probes: probes.map((_, i) => first + i) },
     },
   });
+}
+
+/** Returns the validators that crash permanently, in clusters whose operators can continue without them (R8.2-12). */
+function lostValidatorsOf({ clusters, faults }: ResolvedScenario): string[] {
+  const crashed = faults.flatMap((fault) =>
+    fault.kind === 'crash' && fault.untilUs === null ? fault.nodes : [],
+  );
+  return clusters
+    .flatMap(({ governance }) => (governance?.recoverUs === undefined ? [] : governance.tellers))
+    .filter((name) => crashed.includes(name));
 }
 
 /** Postpones the recovery phase until every fault has begun. It must still start before the end of the scenario. */

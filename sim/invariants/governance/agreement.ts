@@ -14,7 +14,8 @@ export class DecisionAgreementCheck extends Guarantee {
   readonly name = 'one-decision';
   readonly holds = withinModel('decisions');
   override readonly subject = 'decisions';
-  readonly promise = 'nodes never hold different decisions at the same position of a decision log';
+  readonly promise =
+    'nodes never hold different decisions at the same position of a decision log, unless operators signed one of them to replace lost validators';
   readonly watches = { ticks: true } as const;
   /** Keyed by scope and preceding entry, so that a fork is reported once and not at every later height. */
   private readonly firsts = new Map<string, First>();
@@ -38,6 +39,8 @@ export class DecisionAgreementCheck extends Guarantee {
   }
 
   private check(world: World, { machine, scope, log }: WrittenLog, height: number): void {
+    // Operators cannot know what their lost validators decided (R8.2-12). `forks-reported` checks that case.
+    if ((log.decisions[height - 1]?.entry.continuedWallUs ?? null) !== null) return;
     const { names } = log.chain;
     const before = names[height - 1] ?? '';
     const entry = names[height];

@@ -146,8 +146,9 @@ export class DocumentPersistenceCheck extends InternalCheck {
       const entries = chain.height - chain.names.indexOf(before.head);
       if (proposal !== null && entries > 0 && there.countBy(proposal.author) + entries >= MOST_PROPOSALS)
         continue;
-      // An entry may have counted the proposal and been rolled back since the last tick.
-      if (document.proposal === null || !isContested(open)) this.miss(world, machine, document, 'had');
+      // Since the last tick, a fork may have rolled back the entry that counted a proposal, or appointed a list's signer.
+      if ((document.proposal ?? document.poll) === null || !isContested(open))
+        this.miss(world, machine, document, 'had');
     }
   }
 

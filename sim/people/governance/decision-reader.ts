@@ -2,7 +2,11 @@ import { nameOfDocument, type Archive } from '../../../core/governance/log/archi
 import { isCounted, type Chain } from '../../../core/governance/log/chain.ts';
 import { rivalsOf } from '../../../core/governance/log/decisions.ts';
 import { verifyLog } from '../../../core/governance/log/exported-log.ts';
-import type { GovernanceDocument, Proposal } from '../../../core/governance/documents/documents.ts';
+import type {
+  Endorsement,
+  GovernanceDocument,
+  Proposal,
+} from '../../../core/governance/documents/documents.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import type { Page } from '../../../core/governance/governance.ts';
 import { isOfCluster } from '../../../core/governance/rules/scopes.ts';
@@ -16,6 +20,7 @@ class PendingDocuments {
   /** Hashes of all the documents. */
   readonly names = new Set<string>();
   readonly proposals = new Map<string, Proposal>();
+  readonly endorsements: Endorsement[] = [];
   /** The hashes of two conflicting log entries, between which operators must choose. */
   fork: { readonly height: number; readonly rivals: readonly string[] } | null = null;
 }
@@ -55,6 +60,7 @@ export class DecisionReader {
       if (document.charter !== null || document.decision !== null) decided.set(name, document);
       else this.open.names.add(name);
       if (document.proposal !== null) this.open.proposals.set(name, document.proposal);
+      if (document.endorsement !== null) this.open.endorsements.push(document.endorsement);
     }
     const archive = this.verify(decided, wallUs);
     this.chain = archive?.chain ?? null;
@@ -70,7 +76,7 @@ export class DecisionReader {
     const { pure, genesis, verified } = this;
     const key = [genesis.threshold, ...decided.keys()].join();
     if (!verified.has(key)) {
-      const documents = [...decided.values()];
+      const documents = endAtFork([...decided.values()]);
       const isCouncil = documents.some(({ charter }) => charter !== null && !isOfCluster(charter));
       verified.set(key, verifyLog(pure, genesis, documents, wallUs, isCouncil).archive);
     }
@@ -80,4 +86,17 @@ export class DecisionReader {
   isDecided(proposal: string): boolean {
     return this.chain !== null && isCounted(this.chain, proposal);
   }
+}
+
+/** Reduces a forked log to its common entries and the contested ones, as a node's export does. */
+function endAtFork(documents: readonly GovernanceDocument[]): readonly GovernanceDocument[] {
+  const entries = documents.flatMap(({ decision }) => decision?.entry ?? []);
+  const [contested] = entries
+    .filter((entry) => entries.some((other) => other !== entry && other.before === entry.before))
+    .sort((left, right) => left.height - right.height);
+  if (contested === undefined) return documents;
+  return [
+    ...documents.filter(({ decision }) => (decision?.entry.height ?? 0) < contested.height),
+    ...documents.filter(({ decision }) => decision?.entry.before === contested.before),
+  ];
 }

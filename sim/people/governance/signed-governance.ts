@@ -4,6 +4,7 @@ import type {
   Charter,
   Comment,
   Delegation,
+  Entry,
   GovernanceDocument,
   Proposal,
   Resolution,
@@ -11,6 +12,7 @@ import type {
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Identities } from '../../base/identities.ts';
+import { endorse } from '../../../core/governance/log/continuation.ts';
 
 export interface SignedDocument {
   readonly name: string;
@@ -67,4 +69,9 @@ export function signResolution(identities: Identities, terms: Terms<Resolution>)
   const name = nameOf(identities, 'resolution', terms);
   const signature = identities.mint(terms.operator, name);
   return { name, document: documentOf({ resolution: { ...terms, signature } }) };
+}
+
+export function signEndorsement(identities: Identities, entry: Entry, operator: Peer): SignedDocument {
+  const endorsement = endorse(identities, entry, operator, (hash) => identities.mint(operator, hash));
+  return { name: nameOf(identities, 'endorsement', endorsement), document: documentOf({ endorsement }) };
 }

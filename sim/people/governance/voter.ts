@@ -15,6 +15,7 @@ import {
   signBallot,
   signComment,
   signDelegation,
+  signEndorsement,
   signResolution,
 } from './signed-governance.ts';
 import { Messenger, type OutgoingMessage } from './messenger.ts';
@@ -24,6 +25,8 @@ import type { VotingBody, Voters } from './voters.ts';
 import { awaitedMembersOf, lacksWitness } from '../../../core/governance/sole-validator.ts';
 import type { Scopes } from '../../../core/governance/state.ts';
 import type { Machine } from '../../world/machine.ts';
+import { chooseContinuation, findUncontestable, hasLostQuorum, reachedThrough } from './continuations.ts';
+import { logHealthOf } from '../../../core/governance/log-health.ts';
 
 /** The number of polls after which an operator ends a sole validator's wait for absent members. */
 const PATIENCE_POLLS = 2;
@@ -60,6 +63,8 @@ export class Voter {
   private downSinceUs = Infinity;
   /** The number of consecutive polls in which the validator was waiting for other members' logs. */
   private waitingPolls = 0;
+  /** The time at which the operator first saw that the validators had no quorum. */
+  private stalledSinceUs = Infinity;
   private appointments = 0;
   private moves = 0;
   private delegations = 0;
@@ -117,19 +122,20 @@ export class Voter {
   receive(envelope: Envelope): void {
     const { machines, nowUs } = this.voters.world;
     const answer = this.messenger.hear(envelope, machines[envelope.from], nowUs);
-    if (answer === true) this.think();
+    if (answer === true) this.think(machines[envelope.from]);
     this.say(typeof answer === 'object' ? [answer] : []);
   }
 
   /** Reacts to the decision log after a complete read. */
-  private think(): void {
+  private think(source: Machine): void {
     const { chain, open } = this.read;
     if (chain === null) return;
     this.maintainValidator();
     this.endValidatorWait();
-    if (open.fork !== null) this.choose(open.fork.height, open.fork.rivals);
+    if (open.fork !== null) this.choose(source, open.fork.height, open.fork.rivals);
     this.takeSeats();
     if (seatOf(chain, this.operator) === undefined) return;
+    this.continueLog(source);
     this.delegate();
     for (const [name, proposal] of open.proposals) this.consider(name, proposal);
   }
@@ -280,8 +286,34 @@ export class Voter {
     this.appoint(machine);
   }
 
+  /** Drafts or signs a continuation once the validators have long had no quorum. This may fork the log. */
+  private continueLog(source: Machine): void {
+    const { recoverUs, lookUs } = this.deciding.scope.governance;
+    if (recoverUs === undefined) return;
+    const { world } = this.voters;
+    const { nowUs } = world;
+    const chain = this.read.chain!;
+    const { fork, endorsements } = this.read.open;
+    // The other side of a conflict may have a fork to settle.
+    if (logHealthOf(source.node)?.conflicts.length) return this.messenger.turnToNext(nowUs);
+    const reached = reachedThrough(world, source);
+    const isStalled = fork === null && hasLostQuorum(chain, reached);
+    this.stalledSinceUs = isStalled ? Math.min(this.stalledSinceUs, nowUs) : Infinity;
+    if (nowUs < this.stalledSinceUs + recoverUs) return;
+    const entry = chooseContinuation(chain, this.operator, { reached, endorsements }, WALL_EPOCH_US + nowUs);
+    // Another node may reach enough members.
+    if (entry === null) return this.messenger.turnToNext(nowUs);
+    const endorsement = signEndorsement(world.identities, entry, this.operator);
+    if (this.messenger.isMissing(endorsement)) this.messenger.bring(endorsement, nowUs, nowUs + lookUs);
+  }
+
   private appoint(validator: Machine): void {
     const { identities, nowUs } = this.voters.world;
+    // A continuation also raises the version.
+    this.appointments = Math.max(
+      this.appointments,
+      this.read.chain!.appointed.get(this.operator)?.version ?? 0,
+    );
     const terms = {
       chain: this.read.chain!.id,
       operator: this.operator,
@@ -292,10 +324,19 @@ export class Voter {
     this.messenger.bring(signAppointment(identities, terms), nowUs, Infinity);
   }
 
-  /** Resolves a fork. All operators choose the entry with the smaller hash. */
-  private choose(height: number, rivals: readonly string[]): void {
-    const { identities, nowUs } = this.voters.world;
-    const [entry] = [...rivals].sort((left, right) => (left < right ? -1 : 1));
+  /** Resolves a fork. All operators choose the entry with the smaller hash, unless a continuation gives them reason not to. */
+  private choose(source: Machine, height: number, rivals: readonly string[]): void {
+    const { world } = this.voters;
+    const { identities, nowUs } = world;
+    const { kept, scope } = this.deciding;
+    let [entry] = [...rivals].sort((left, right) => (left < right ? -1 : 1));
+    if (scope.governance.recoverUs !== undefined) {
+      entry =
+        rivals.find((one) => kept.has(one)) ??
+        findUncontestable(world, source, WALL_EPOCH_US + nowUs) ??
+        entry;
+      kept.add(entry);
+    }
     const terms = { chain: this.read.chain!.id, height, entry, operator: this.operator };
     const resolution = signResolution(identities, terms);
     // A node may lose the resolution with its disk, before it has passed it on.

@@ -3,7 +3,7 @@ import { CLUSTER, type Proposal } from '../../../core/governance/documents/docum
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { genesisHash } from '../../../core/trust/genesis.ts';
+import { genesisHash, isRemoved } from '../../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { ResolvedChange, ResolvedProposal } from '../../scenario/governance/resolved-governance.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -16,6 +16,7 @@ import type { Scope } from './scopes.ts';
 import { Voter } from './voter.ts';
 import type { VerifiedLogs } from './decision-reader.ts';
 import { markRepeatedRemoval } from '../../../core/governance/log/change-validation.ts';
+import { ownPeerOf } from '../../invariants/support/node-conditions.ts';
 
 /** A voter's tasks. Proposal `i` uses `PROPOSE + i`. */
 const ACT = 0;
@@ -30,6 +31,8 @@ export interface VotingBody {
   readonly opinions: Opinions;
   /** Null until the operators have signed the charter. */
   charter: SignedDocument | null;
+  /** The entries that a cluster's operators have agreed to keep in forks. */
+  readonly kept: Set<string>;
 }
 
 /** All simulated voters: one per operator and voting body. Their documents are signed, so the sender's identity does not matter. */
@@ -48,6 +51,7 @@ export class Voters implements Population {
     this.deciding = world.scopes.map((scope) => ({
       scope,
       charter: scope.charter,
+      kept: new Set<string>(),
       opinions: new Opinions(world.roots.users, scope, world),
     }));
     this.list = this.deciding.flatMap((deciding) => this.createVoters(deciding));
@@ -145,11 +149,24 @@ export class Voters implements Population {
 
   /** Sends a message to the operator's validator or, after failover, to a gateway of its cluster. */
   say(voter: Voter, { kind, n, place, body }: OutgoingMessage): void {
-    const { client } = this.world;
-    const { peer, cluster } = voter;
+    this.world.client.sendTo(this.nodeAt(voter, place), voter.peer, kind, n, body);
+  }
+
+  private nodeAt(voter: Voter, place: number): Machine {
+    const { client, machines } = this.world;
+    const { peer, cluster, deciding } = voter;
+    // Operators who recover from lost hosts can use any running node, because the gateways may be lost too.
+    if (deciding.scope.governance.recoverUs !== undefined) {
+      const own = this.nodeOf(voter);
+      const running = [own, ...machines].filter((one) => one.cluster === cluster && one.isUp);
+      // A removed node may have missed that decision, but its status says that the others refuse it.
+      const usable = running.filter(({ peer: node }) =>
+        running.every((other) => !isRemoved(other.node.config.genesis, ownPeerOf(this.world, other, node))),
+      );
+      return usable[place % usable.length] ?? own;
+    }
     const at = place % (client.countGateways(cluster) + 1);
-    const to = at === 0 ? this.nodeOf(voter) : client.gatewayOf(peer, cluster, at - 1);
-    client.sendTo(to, peer, kind, n, body);
+    return at === 0 ? this.nodeOf(voter) : client.gatewayOf(peer, cluster, at - 1);
   }
 
   /** Returns the operator's validator, according to its copy of the log. */

@@ -280,6 +280,9 @@ const clusterFields = {
   safeguards: flagField(
     'Whether the cluster uses the tracks of a newly drafted charter, on which a change of control needs yes votes from more than half of all operators. Default false.',
   ).optional(),
+  recovers: durationField(
+    'Time without a quorum of validators after which the operators continue the decision log on other nodes, as with appoint --recover. Default never.',
+  ).optional(),
   assembly: assemblySchema.optional(),
   ...scopeFields,
 };

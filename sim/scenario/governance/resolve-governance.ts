@@ -58,7 +58,11 @@ export function resolveGovernance(
       validators: resolveValidators(all, operators, nodes, ground),
       tariffs: economies.get(name)?.tariffs.slice(1) ?? [],
     };
-    const governance = resolveCluster(all, body, followed);
+    const recoverUs = value.governance?.recovers ?? forAll?.value?.recovers;
+    const governance = {
+      ...resolveCluster(all, body, followed),
+      ...(recoverUs === undefined ? {} : { recoverUs }),
+    };
     const sections = all.flatMap((one) =>
       one.value.assembly === undefined ? [] : { place: one.place.at('assembly'), value: one.value.assembly },
     );

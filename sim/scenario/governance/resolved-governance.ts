@@ -17,6 +17,8 @@ export interface ResolvedGovernance {
   readonly lookUs: number;
   /** An operator appoints a new validator after its current one has been down for this duration. */
   readonly replaceUs: number;
+  /** A cluster's operators continue the log after its validators have had no quorum for this duration. Absent: never. */
+  readonly recoverUs?: number;
   /** Voter fatigue: the share by which turnout drops for each other recent ballot. */
   readonly tiresPpm: number;
   /** The name of each operator's validator node. */

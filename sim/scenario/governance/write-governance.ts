@@ -76,6 +76,7 @@ function writeGovernance(governance: ResolvedGovernance): Written {
     ...(governance.hasSafeguards === true ? { safeguards: true } : {}),
     looks: writeDuration(lookUs),
     replaces: writeDuration(replaceUs),
+    ...(governance.recoverUs === undefined ? {} : { recovers: writeDuration(governance.recoverUs) }),
     tires: writeShare(tiresPpm),
     people: people.map(writePeople),
     tracks: Object.fromEntries(tracks.map((track) => [track.name, writeTrack(track)])),

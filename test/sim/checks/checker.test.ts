@@ -109,6 +109,7 @@ const IDLE = [
   'decisions-act',
   'tellers-true',
   'tellers-prompt',
+  'forks-reported',
   'documents-kept',
   'decisions-told',
   'rules-followed',

@@ -38,7 +38,7 @@ function admit(cluster: LosingAssembly, number: number, node: string): ReturnTyp
   });
 }
 
-describe('R8.2-12: operators continue the log after losing their validators', () => {
+describe('operators continue the log after losing their validators', () => {
   it('a waiting vote is counted after the last signature, and only the signers’ validators change', () => {
     const cluster = new LosingAssembly(3);
     cluster.lose(['n2', 'n3']);
@@ -60,7 +60,7 @@ describe('R8.2-12: operators continue the log after losing their validators', ()
     expect(cluster.stateOf('s2').archive.open.size).to.equal(0);
   });
 
-  it('a restored validator stops waiting for a lost one, also after a restart', () => {
+  it('R8.2-12: a restored validator stops waiting for a lost one, also after a restart', () => {
     const cluster = new LosingAssembly(3);
     const restore = cluster.backUp('n2');
     cluster.lose(['n2', 'n3']);
@@ -73,7 +73,7 @@ describe('R8.2-12: operators continue the log after losing their validators', ()
     expect(cluster.retries).to.deep.equal([5]);
   });
 
-  it('nodes refuse a document that lacks a signature, takes a node, or does more than appoint', () => {
+  it('R8.2-12: nodes refuse a document that lacks a signature, takes a node, or does more than appoint', () => {
     const cluster = new LosingAssembly(3);
     const { rig } = cluster;
     const entry = cluster.draft({ 1: 's1', 2: 's2' })!;
@@ -127,7 +127,7 @@ describe('R8.2-12: operators continue the log after losing their validators', ()
       }
     });
 
-  it('a quorum of removed operators changes nothing, and a node that it has misled is reported on both sides', () => {
+  it('R8.2-12: removed operators change nothing, and both sides report a node that they have misled', () => {
     const cluster = new LosingAssembly(3);
     const decision = cluster.signed(cluster.draft({ 1: 'n1', 2: 's2' })!);
     cluster.lose(['s2'], () => cluster.bring({ decision }, 's2'));

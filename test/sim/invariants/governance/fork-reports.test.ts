@@ -1,0 +1,51 @@
+import { expect } from 'chai';
+import { SECOND_US } from '../../../../core/kernel/time.ts';
+import { Lineage } from '../../../../sim/checks/lineage.ts';
+import { missingDecisions } from '../../../../sim/checks/unmet-decisions.ts';
+import { decisionsOf } from '../../../../sim/invariants/governance/decision-logs.ts';
+import { ForkReportCheck } from '../../../../sim/invariants/governance/fork-reports.ts';
+import { writtenBy } from '../../../../sim/invariants/support/written-records.ts';
+import { loadScenario } from '../../../../sim/run/load.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
+import { DECISIONS } from '../../support/governance-scenario.ts';
+import { load } from '../../support/scenario-text.ts';
+
+describe('R8.2-12: lost validators in a simulation', () => {
+  it('clusters of one, two and three operators count votes again, also after a fork', () => {
+    const { world, checker } = simulate(loadScenario('test/fuzz/validators-lost.yaml'));
+    expect(checker.breaches()).to.deep.equal([]);
+    expect(checker.witnesses(world)['decision-contested']).to.be.greaterThan(0);
+    for (const { node, spec } of world.machines.filter(({ isUp }) => isUp))
+      expect(node.config.parameters.retries, spec.name).to.equal(4);
+  });
+
+  it('an uncounted vote is a failure only if the operators are meant to recover', () => {
+    const [without, withRecovery] = ['', 'governance: { recovers: 1h }'].map((line) => {
+      const faults = 'faults: [{ crash: france/node-1, at: 15s }]';
+      const { world } = simulate(load(`${DECISIONS.replace('count: 4', 'count: 2')}${faults}\n${line}`));
+      return missingDecisions(world, world.machines.slice(1)).join();
+    });
+    expect(without).to.equal('');
+    expect(withRecovery).to.contain('still waiting for the count');
+  });
+
+  it('forks-reported detects a second history until both sides report it', () => {
+    const { world } = simulate(load(DECISIONS));
+    const [first, second] = world.machines;
+    const { logs } = writtenBy(second!)!;
+    const log = logs.get('cluster')!;
+    logs.set('cluster', { ...log, chain: { names: [log.chain.names[0]!, 'other'] } });
+    const countSilentSides = (): number => {
+      const invariant = new ForkReportCheck(new Lineage());
+      invariant.onTick(world);
+      world.nowUs += 40 * SECOND_US;
+      invariant.onTick(world);
+      return invariant.violated;
+    };
+    expect(countSilentSides()).to.equal(2);
+    decisionsOf(first!)!.conflicts.set(second!.peer, true);
+    expect(countSilentSides()).to.equal(1);
+    decisionsOf(second!)!.conflicts.set(first!.peer, true);
+    expect(countSilentSides()).to.equal(0);
+  });
+});
