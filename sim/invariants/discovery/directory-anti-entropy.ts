@@ -1,4 +1,3 @@
-import { isIndexNode } from '../../../core/membership/members.ts';
 import { DIRECTORY, EVIDENCE, ROWS, TESTIMONY_SUM } from '../../../core/schema/kinds.ts';
 import type { DirectoryPart } from '../../../core/schema/registry-bodies.ts';
 import type { TestimonySum } from '../../../core/schema/standing-documents.ts';
@@ -11,6 +10,9 @@ import { PendingReplies } from '../support/pending-replies.ts';
 
 type Index = NonNullable<Machine['node']['index']>;
 type Directory = Index['directory'];
+
+/** The role `index` in a member's set of types. */
+const INDEX_BIT = 8;
 
 /** The rows, proofs and queries that an index node must send to another within one step. */
 interface Due {
@@ -45,7 +47,8 @@ export class DirectoryAntiEntropyCheck extends InternalCheck {
     if (index === null || asker.node.index === null || machine.wire !== null) return;
     if (!isHonest(machine) || asker.adversary !== null || !acceptsFrom(world, machine, from)) return;
     // A forged member record can hide the asker's role for a while, and only index nodes may compare directories.
-    if (!isIndexNode(machine.node, from)) return;
+    if (membership !== null && (membership.table.typesAt(membership.table.find(from)) & INDEX_BIT) === 0)
+      return;
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
     // The node first removes members whose admission has expired, which changes its checksums.
     if (membership !== null && wallUs >= membership.table.nextExpiryWallUs) return;

@@ -1,4 +1,4 @@
-import { logHealthOf } from '../../../core/governance/log-health.ts';
+import type { Voters } from '../../people/governance/voters.ts';
 import type { World } from '../../world/world.ts';
 import { onceSettled } from '../fault-model/limits.ts';
 import { quietForUs } from '../fault-model/settled.ts';
@@ -34,7 +34,7 @@ export class ForkReportCheck extends InternalCheck {
       const opponent = logs.find(
         (other) => differ(side[0], other) && side.some((one) => canTalk(world, one, other)),
       );
-      if (opponent === undefined || side.some(isReporting)) continue;
+      if (opponent === undefined || side.some((one) => isReporting(world, one))) continue;
       const sinceUs = this.silentSinceUs.get(head) ?? world.nowUs;
       silentSinceUs.set(head, sinceUs);
       if (world.nowUs - sinceUs >= REPORTED_US)
@@ -60,7 +60,7 @@ function canTalk(world: World, { machine: left }: WrittenLog, { machine: right }
   );
 }
 
-function isReporting({ machine }: WrittenLog): boolean {
-  const health = logHealthOf(machine.node);
+function isReporting({ populations }: World, { machine }: WrittenLog): boolean {
+  const health = populations.find((one): one is Voters => 'deciding' in one)!.readStatus(machine);
   return health !== null && (health.fork !== null || health.conflicts.length > 0);
 }

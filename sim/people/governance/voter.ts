@@ -26,7 +26,6 @@ import { awaitedMembersOf, lacksWitness } from '../../../core/governance/sole-va
 import type { Scopes } from '../../../core/governance/state.ts';
 import type { Machine } from '../../world/machine.ts';
 import { chooseContinuation, findUncontestable, hasLostQuorum, reachedThrough } from './continuations.ts';
-import { logHealthOf } from '../../../core/governance/log-health.ts';
 
 /** The number of polls after which an operator ends a sole validator's wait for absent members. */
 const PATIENCE_POLLS = 2;
@@ -295,7 +294,7 @@ export class Voter {
     const chain = this.read.chain!;
     const { fork, endorsements } = this.read.open;
     // The other side of a conflict may have a fork to settle.
-    if (logHealthOf(source.node)?.conflicts.length) return this.messenger.turnToNext(nowUs);
+    if (this.voters.readStatus(source)?.conflicts.length) return this.messenger.turnToNext(nowUs);
     const reached = reachedThrough(world, source);
     const isStalled = fork === null && hasLostQuorum(chain, reached);
     this.stalledSinceUs = isStalled ? Math.min(this.stalledSinceUs, nowUs) : Infinity;

@@ -17,6 +17,7 @@ import { Voter } from './voter.ts';
 import type { VerifiedLogs } from './decision-reader.ts';
 import { markRepeatedRemoval } from '../../../core/governance/log/change-validation.ts';
 import { ownPeerOf } from '../../invariants/support/node-conditions.ts';
+import { logHealthOf, type LogHealth } from '../../../core/governance/log-health.ts';
 
 /** A voter's tasks. Proposal `i` uses `PROPOSE + i`. */
 const ACT = 0;
@@ -108,6 +109,11 @@ export class Voters implements Population {
   /** Returns the `Voter` that represents the same operator in another voting body, e.g. `region eu`. */
   elsewhere({ operator }: Voter, scope: string): Voter | undefined {
     return this.list.find((one) => one.operator === operator && one.deciding.scope.name === scope);
+  }
+
+  /** Returns what `node status` tells an operator about a node's decision log. */
+  readStatus({ node }: Machine): LogHealth | null {
+    return logHealthOf(node);
   }
 
   clusterOf(person: Peer): number {
