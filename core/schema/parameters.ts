@@ -271,9 +271,9 @@ export const PARAMETERS = {
     'maximum bytes per second that a pod host reads to find damaged replicas; 0 turns scrubbing off'),
   podScrubUs: us(MINUTE_US, 400 * 1_440 * MINUTE_US, 'R6.1-9',
     'minimum pause between scrubbing passes; the pause is also at least 20 times as long as the last pass'),
-  maxPods: count(320_000, 10_000_000, 'own',
+  maxPods: count(256_000, 10_000_000, 'own',
     'number of pods in a cluster, without deleted ones, at which pod hosts refuse new pods'),
-  maxTombstones: count(400_000, 10_000_000, 'own',
+  maxTombstones: count(320_000, 10_000_000, 'own',
     'number of deleted pods in a cluster at which pod hosts refuse new pods; `maxPods` applies instead if it is larger'),
   maxPodRequests: count(1_024, 100_000, 'own', 'maximum open pod requests; owners have priority'),
   billingDayUs: {

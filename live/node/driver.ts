@@ -6,7 +6,7 @@ import { copyEnvelope, Envelope, Outbox, setPayload } from '../../core/kernel/en
 import { classOfKind, Inbox, STEPS_PER_TURN } from '../../core/node/inbox.ts';
 import { boot, receive, wake, type Boot } from '../../core/node/node.ts';
 import type { Node } from '../../core/node/node-state.ts';
-import { NOTED } from '../../core/schema/kinds.ts';
+import { LOADED, NOTED } from '../../core/schema/kinds.ts';
 import { Clocks } from '../base/clocks.ts';
 import type { Device } from '../devices/device.ts';
 import type { JournalStep } from '../devices/journal.ts';
@@ -105,6 +105,7 @@ export class Driver {
   /** Queues a local envelope, re-encoded so that the step sees exactly what is journaled. Returns an error or null. */
   deliverOwn(envelope: Envelope): string | null {
     const bytes = this.encoder.envelope(envelope);
+    if (isPageOfPods(envelope)) return this.deliver(envelope, bytes);
     const arrived = new Envelope();
     const reason = decodeEnvelope(bytes, this.node.pure, arrived) ?? this.deliver(arrived, bytes);
     if (reason !== null) this.undelivered.set(reason, (this.undelivered.get(reason) ?? 0) + 1);
@@ -193,4 +194,12 @@ export class Driver {
       this.turn ??= setImmediate(() => this.takeTurn());
     }, delayMs);
   }
+}
+
+/**
+ * Returns true for loaded records of pods, which need no re-encoding: the disk has just decoded them, and the core never
+ * mutates them. A copy would keep every pod in memory twice.
+ */
+function isPageOfPods({ kind, body }: Envelope): boolean {
+  return kind === LOADED && body.entries.every(({ record }) => record.pod !== null || record.podLaw !== null);
 }

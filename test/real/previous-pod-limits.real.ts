@@ -66,10 +66,10 @@ describe('pod limits beside release 0.5.0', function () {
 
     await restartAlone();
     await expectRefusal('the pod limit of release 0.5.0');
-    const { said } = await cli('node', 'status', current.folder);
-    expect(said)
-      .to.include('4 of at most 5 files, including deleted ones')
-      .and.include('or later on earlier');
+    await eventually('a warning', async () => {
+      const { said } = await cli('node', 'status', current.folder);
+      expect(said, said).to.match(/4 of at most 5 files, including deleted ones.*or later on town\/earlier/);
+    });
 
     earlier.program = CURRENT.program;
     await earlier.start().until(true);

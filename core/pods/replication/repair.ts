@@ -99,8 +99,11 @@ function forgetFormerHolders(
   entry: PodEntry,
   holders: readonly PlacementHost[],
 ): void {
-  if (replicaRuleOf(entry) === null || entry.others.size === 0) return;
+  if (entry.others.size === 0) return;
   if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return;
+  // A tombstone stays in memory permanently, and has no holders.
+  if (entry.law.deletion !== null) entry.others.clear();
+  if (replicaRuleOf(entry) === null) return;
   for (const peer of [...entry.others.keys()])
     if (!holders.some((holder) => holder.peer === peer) && !mayHaveEncryptedReplica(node, pods, entry, peer))
       entry.others.delete(peer);
