@@ -72,9 +72,12 @@ export function expectKept(released: readonly string[], current: Iterable<string
   ).to.deep.equal([]);
 }
 
-/** Fails unless the JSON text has every field and type of the release's list with this name. */
-export function expectFields(commit: Commit, name: string, text: string): void {
-  expectKept(readOffered(commit, `json/${name}.txt`), listFields(JSON.parse(text)));
+/** Fails unless the JSON texts together have every field and type of the release's list with this name. */
+export function expectFields(commit: Commit, name: string, ...texts: string[]): void {
+  expectKept(
+    readOffered(commit, `json/${name}.txt`),
+    texts.flatMap((text) => listFields(JSON.parse(text))),
+  );
 }
 
 /** Lists the path of each field of a JSON value, and also the path with its type unless the field is null. */

@@ -62,7 +62,7 @@ describe(`the stored accounts of release ${COMMIT}`, function () {
 
   it('keep a folder, whose next upload finds it identical', async () => {
     await expectPhotos('downloaded');
-    expect((await must('pod upload-folder Photos')).said).to.contain('2 identical');
+    expect((await must('pod upload-folder Photos --home eu/no')).said).to.contain('2 identical');
   });
 
   it('keep a grant, a withdrawal, a block and a notice', async () => {
@@ -77,18 +77,22 @@ describe(`the stored accounts of release ${COMMIT}`, function () {
   for (const [name, line] of Object.entries({
     account: 'account',
     'accounts-locked': 'ledger accounts',
-    'ledger-keys': 'ledger keys Bo',
     'ledger-pods': 'ledger pods Bo',
     'ledger-reverse': 'ledger reverse',
     'node-verify-backup': `node verify-backup bergen.backup ${SECRETS}`,
-    'pod-agents': 'pod agents',
     'pod-history': 'pod history Photos/about.txt',
     'pod-list': 'pod list',
     'pod-log': 'pod log poster',
-    'pod-show': 'pod show note.pod.zip',
   }))
     it(`keep the JSON fields of ${line}`, async () =>
       expectFields(COMMIT, name, (await must(`${line} --json`)).out));
+
+  it('keep the JSON fields of pod show, for a file and for a tree', async () => {
+    await must('pod export Photos/about.txt about.pod.zip');
+    const file = await must('pod show about.pod.zip --json');
+    const tree = await must('pod show album.pod.zip --json');
+    expectFields(COMMIT, 'pod-show', file.out, tree.out);
+  });
 
   it('give a takeout with the same files', async () => {
     expectFields(COMMIT, 'takeout', (await must('takeout out --json')).out);

@@ -38,7 +38,8 @@ const JSON_COMMANDS = {
   ledger: 'ledger',
   'model-list': 'model list',
   'model-versions': `model versions ${QUESTION.model}`,
-  'model-check': `model check ${QUESTION.model}`,
+  'model-check': `model check ${QUESTION.model} --node ./berlin`,
+  'pod-agents': 'pod agents',
   'pod-certificate': 'pod certificate old',
   'pod-hosts': 'pod hosts',
   'pod-policy': 'pod policy diary',
@@ -182,9 +183,15 @@ for (const commit of COMMITS)
     });
 
     if (hasSample(commit, 'offered/json/bill.txt'))
-      for (const [name, line] of Object.entries(JSON_COMMANDS))
-        it(`keep the JSON fields of ${line}`, async () =>
-          expectFields(commit, name, (await must(`${line} --json`)).out));
+      it("keep the JSON fields of the operators' and members' commands", async () => {
+        // Empty lists would show no fields.
+        await must('ledger spend 1EUR operations --to Printer');
+        await must('propose "Six tries" --set retries=6');
+        await must('pod agent agent.json');
+        const user = (await must('pod key')).out.trim();
+        for (const [name, line] of Object.entries({ ...JSON_COMMANDS, 'ledger-keys': `ledger keys ${user}` }))
+          await eventually(line, async () => expectFields(commit, name, (await run(`${line} --json`)).out));
+      });
 
     itSlow('include a backup, from which a lost node is restored', async () => {
       await daemons[1].stop('SIGKILL');
