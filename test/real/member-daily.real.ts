@@ -358,13 +358,18 @@ describe('the member page in daily use @browser', function () {
   });
 
   itLong('reports a superseded upload, and downloads a version beside one without its key', async () => {
-    const draft = writeFile('draft.txt', 10);
     await visit(phone, 'Files');
-    await phone.route(/\/contents/, () => undefined);
-    await Promise.all([phone.waitForRequest(/\/contents/), upload(draft)]);
+    // Only a file of several chunks can leave an unfinished upload.
+    await phone.route(
+      /\/chunks/,
+      (route) => route.request().postData()!.includes('"index":2') || route.continue(),
+    );
+    await upload(writeFile('draft.txt', 5_500_000));
+    await see(phone, 'MB of 5.5 MB');
     await press(phone, 'Cancel');
     await see(phone, 'You cancelled');
     await phone.unrouteAll();
+    const draft = writeFile('draft.txt', 10);
     // The laptop keeps showing the upload as unfinished, while the phone finishes and replaces it.
     await laptop.reload();
     await visit(laptop, 'Files');
