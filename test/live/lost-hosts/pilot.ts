@@ -1,5 +1,5 @@
 /** A pilot with a paying member, her files and a backup of each host. It can be rolled back for each row. */
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { isCounted } from '../../../core/majority/host-set.ts';
@@ -45,8 +45,9 @@ export class Pilot {
     this.cluster = await hosts.form('town', founders, { operators, threshold: Math.min(2, operators) });
     await this.enter('tariff', '--fixed', '3.50EUR', '--block', '0.004EUR');
     if (!isNew) await approve({ ...this.cluster, threshold: operators }, 'charter');
-    for (const name of ['uma', 'vic']) await this.enter('subscribe', this.idOf(name));
-    await this.enter('pay', this.idOf('uma'), '20EUR');
+    for (const name of ['uma', 'vic'])
+      await this.asOperator(this.cluster.keys[0], 'ledger', 'subscribe', this.idOf(name));
+    await this.asOperator(this.cluster.keys[0], 'ledger', 'pay', this.idOf('uma'), '20EUR');
     const file = join(hosts.root, 'diary.txt');
     writeFileSync(file, DIARY);
     for (const pod of ['diary', 'draft']) {
@@ -107,9 +108,10 @@ export class Pilot {
   /** Makes a ledger entry, with a second signature if it needs one. */
   async enter(...words: string[]): Promise<void> {
     const [first, second] = this.cluster.keys;
-    const { said } = await this.asOperator(first, 'ledger', ...words);
-    const code = /--approve ([0-9a-f-]+)/.exec(said)?.[1];
-    if (code !== undefined) await this.asOperator(second, 'cluster', 'sign', '--approve', code);
+    const draft = join(this.hosts.root, 'entry.json');
+    rmSync(draft, { force: true });
+    await this.asOperator(first, 'ledger', ...words, '--out', draft);
+    if (existsSync(draft)) await this.asOperator(second, 'ledger', 'sign', draft);
   }
 
   asOperator(key: string, ...words: string[]): Promise<Ran> {
