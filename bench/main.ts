@@ -44,6 +44,11 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'failure detection times and false positives  [--seeds N] [--members 3,5,…] [--frozen SEEDS] [--hours H]',
     load: () => import('./swim.ts'),
   },
+  capacity: {
+    summary:
+      'memory, start, idle cost and listing of a live pod host with many files  [--files N,N] [--deleted N] [--hosts N] [--seconds S] [--keep]',
+    load: () => import('./capacity.ts'),
+  },
   pods: {
     summary:
       'idle cost, memory, copy rate and chat latency of live pod hosts  [--only PART] [--pods N] [--megabytes M] [--seconds S]',
