@@ -15,7 +15,7 @@ import { findNamed } from './name-matching.ts';
 export const RECORDS_FILE = 'pods.json';
 const FORMAT = 2;
 /** The most pods that are copied from the hosts' list. It keeps the file below the largest string that Node can read. */
-const MAX_PODS = 500_000;
+export const MAX_PODS = 500_000;
 export const MAX_NAME_BYTES = 256;
 const MAX_HINTED_NAMES = 20;
 const recordsShape = record({

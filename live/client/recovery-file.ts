@@ -9,11 +9,11 @@ import { makeFolderDurably, writeOnceDurably } from '../base/durable-file.ts';
 import { identityOf, KEY_FILE, KeyError, readIdentity, type Identity } from '../base/identity.ts';
 import { fieldsOf } from '../base/json-shape.ts';
 import { PodOwner } from './pod-owner.ts';
-import { PodRecords } from './pod-records.ts';
+import { MAX_PODS, PodRecords } from './pod-records.ts';
 
 const FORMAT = 'watershed recovery file';
 const WARNING = 'Keep this file private. Anyone who has it can use your account.';
-const podsShape = list(record({ name: text(256), policy: podPolicyShape }), 65_536);
+const podsShape = list(record({ name: text(256), policy: podPolicyShape }), MAX_PODS);
 
 export interface Recovery {
   readonly identity: Identity;

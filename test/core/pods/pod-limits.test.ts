@@ -54,7 +54,7 @@ function startWithTombstones(earlier?: Set<string>) {
 }
 
 describe('the limits on the number of pods', () => {
-  it('count deleted pods under their own limit, at which only new pods are refused', () => {
+  it('R6.1-13: count deleted pods under their own limit, at which only new pods are refused', () => {
     const { owners, write, remove, restart } = startWithTombstones();
     const [ann, ben, mallory] = owners;
     for (const number of [5, 6, 7, 8]) expect(write(ann, number)).to.equal('written');
