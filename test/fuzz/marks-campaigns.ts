@@ -87,7 +87,7 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
   },
 };
 
-/** This needs a fork whose chosen branch ends just before the height at which a validator last voted on the other. */
+/** Too rare for these campaigns: a fork must end just before the height at which a validator voted on the other branch. */
 const UNREACHED: readonly Mark[] = ['lock-discarded'];
 
 /** Defines the campaigns of all scenarios, or `only` of some. */
