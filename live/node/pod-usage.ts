@@ -4,9 +4,9 @@ import type { Node } from '../../core/node/node-state.ts';
 import type { PodHost } from '../../core/pods/base/state.ts';
 import { hostsAwaitingUpgrade, podLimitsOf, type PodLimit } from '../../core/pods/metadata/pod-limits.ts';
 
-/** The heap that a file with three replicas and a tombstone take, as measured by `npm run bench -- capacity`. */
-const POD_HEAP_BYTES = 3_600;
-const TOMBSTONE_HEAP_BYTES = 1_300;
+/** Estimates from `npm run bench -- capacity`, with an allowance for the state of a file's two other replicas. */
+const POD_HEAP_BYTES = 4_200;
+const TOMBSTONE_HEAP_BYTES = 1_400;
 
 export interface LimitUsage extends Omit<PodLimit, 'usedBy'> {
   /** The largest number of one owner, who is also the closest to its share. */
