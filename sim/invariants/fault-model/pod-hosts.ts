@@ -1,5 +1,4 @@
 /** The states in which pod hosts have fewer copies or votes than their number suggests. */
-import { savedCountersKey } from '../../../core/schema/pod-records.ts';
 import type { OwnedPod, OwnedPolicy } from '../../people/pods/owned-pod.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -73,7 +72,7 @@ export function findShortHandover(world: World, host: Machine): string | null {
     if (hasLeft && platter.records.has(`pod/${pod.id}`))
       return `${spec.name} had left without handing over pod ${pod.name}`;
     // An erased replica leaves its counters behind.
-    const wasHeld = platter.records.has(`pod/${pod.id}`) || platter.records.has(savedCountersKey(pod.id));
+    const wasHeld = platter.records.has(`pod/${pod.id}`) || platter.records.has(`pod-past/${pod.id}`);
     if (wasHeld && !hasTwoHeirs(world, host, pod))
       return `${spec.name} had no second host to hand pod ${pod.name} to`;
   }
