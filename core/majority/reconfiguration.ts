@@ -57,6 +57,8 @@ import { hasDeparted } from '../membership/members.ts';
 
 /** The time in which a leaving host learns which others are leaving too. */
 const LEAVERS_US = SECOND_US;
+/** The shortest interval at which a host undoes its own retirement. */
+const REJOIN_US = SECOND_US;
 
 /**
  * Chooses this host's disk number after its records are loaded. `olderHosts` is the list over which it counted before an
@@ -138,7 +140,8 @@ export function reconfigure(
     adoptSet(node, majority, commitChanges(set));
 }
 
-function propose({ node, now }: Step, majority: Majority, reached: readonly Peer[]): void {
+function propose(step: Step, majority: Majority, reached: readonly Peer[]): void {
+  const { node, now } = step;
   const { pure, self } = node;
   let set = majority.current.set!;
   // A host of an older release cannot propose its own departure, so it is assumed to agree after it has gone.
@@ -155,10 +158,20 @@ function propose({ node, now }: Step, majority: Majority, reached: readonly Peer
     const knowsLeavers =
       hostsIn(set).every((host) => reached.includes(host)) ||
       now.monoUs >= (majority.leavingSinceUs ?? 0) + LEAVERS_US;
-    if (!isDeparting(node)) set = proposeHost(pure, set, self, majority.disk);
+    if (!isDeparting(node)) set = proposeSelf(step, majority, set);
     else if (knowsLeavers && canRetire(node, majority, reached)) set = proposeHost(pure, set, self, null);
   } else mark('host-uncounted', !set.disks.some(({ host, disk }) => host === self && disk === majority.disk));
   adoptSet(node, majority, set);
+}
+
+/** Members that have not heard of a host's return keep retiring it, so undoing that at once would cause a message storm. */
+function proposeSelf({ node, now }: Step, majority: Majority, set: HostSet): HostSet {
+  const own = set.disks.find(({ host, disk }) => host === node.self && disk === majority.disk);
+  if (own !== undefined && !isStaying(own)) {
+    if (now.monoUs < majority.nextRejoinUs) return set;
+    majority.nextRejoinUs = now.monoUs + REJOIN_US;
+  }
+  return proposeHost(node.pure, set, node.self, majority.disk);
 }
 
 /** Returns true if the reached hosts can commit all known departures, and are still a majority afterwards. */

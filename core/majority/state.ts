@@ -46,6 +46,8 @@ export const majorityShape = record({
   hasNews: flag,
   /** The monotonic time since which this host has been leaving, or null. */
   leavingSinceUs: optional(integer),
+  /** The monotonic time from which this host may again undo its own retirement. */
+  nextRejoinUs: integer,
   heard: table(peer, heardShape),
 });
 export type Majority = Of<typeof majorityShape>;
@@ -68,6 +70,7 @@ export function createMajority(roles: readonly NodeType[], breaksTies: boolean):
     caughtUp: null,
     hasNews: false,
     leavingSinceUs: null,
+    nextRejoinUs: 0,
     heard: new Map(),
   };
 }
