@@ -29,6 +29,7 @@ import { OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { KEPT } from '../../support/constants.ts';
 import { isCounted, isRetired } from '../../support/host-sets.ts';
+import { earlyConfirmationUs } from '../../fault-model/clock-jumps.ts';
 
 /** Maximum drift between monotonic clocks over the longest lease. */
 const LATE_US = 10_000;
@@ -111,6 +112,7 @@ export class PolicyLeaseCheck extends InternalCheck {
         return;
       case POD_RULED: {
         const { pod, version } = body;
+        if (earlyConfirmationUs(world, machine.cluster) > 0) return;
         this.checkInForce(world, machine, body);
         this.inForce.set(pod, Math.max(version, this.inForce.get(pod) ?? 0));
         return;
