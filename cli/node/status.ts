@@ -13,7 +13,7 @@ import { printGovernance } from './governance-status.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { NEXT_STEP } from '../../live/ops/problem.ts';
 import { describeRoute } from '../../live/ops/model-routes.ts';
-import { describeLimit } from '../../live/ops/pod-limit-checks.ts';
+import { describeLimit, describeSpace } from '../../live/ops/pod-limit-checks.ts';
 
 /** The exit codes of monitoring plugins for "warning" and "critical", and the LSB code for a service that is not running. */
 const WARNINGS = 1;
@@ -133,6 +133,7 @@ function printPods(pods: NonNullable<NodeStatus['pods']>): void {
   console.log(`\nPods:\n  ${counted(held, 'replica')} (${formatBytes(bytes)}), ${missing} under-replicated`);
   if (short > 0) console.log('    This is a problem only if another admitted host may hold them.');
   console.log(`  ${faulty} damaged, ${locked} without a key, ${late} to catch up on`);
+  if (pods.usage !== undefined) console.log(`  Pod storage: ${describeSpace(pods.usage.space)} used`);
   for (const limit of pods.usage?.limits.toReversed() ?? [])
     console.log(`  In the cluster: ${describeLimit(limit)}`);
   console.log(`  Scrubbing: ${scrubbed === null ? 'off' : pass}`);

@@ -18,6 +18,12 @@ export function pathKeyOf(path: string): string {
   return cleanPath(path).normalize();
 }
 
+/** Orders an upload. The first of several files with one key is stored, which should be the one that really has that name. */
+export function cleanPathsFirst<File extends { readonly path: string }>(files: readonly File[]): File[] {
+  const isClean = ({ path }: File): boolean => cleanPath(path) === path;
+  return [...files.filter(isClean), ...files.filter((file) => !isClean(file))];
+}
+
 export function pathOf({ folder, name }: FileDetails = {}): string | undefined {
   return folder && name ? `${folder}/${name}` : name;
 }

@@ -30,6 +30,8 @@ export interface Conflict extends BatchFile {
   readonly stored: readonly { readonly sizeBytes: number; readonly modifiedMs: number }[];
   /** True if `shouldReplace` alone does not replace them. */
   readonly isUnseen: boolean;
+  /** True if this device has no record of the file, so that only the dates decide `isUnseen`. */
+  readonly isByDate: boolean;
   readonly pods: readonly FilePod[];
 }
 
@@ -60,6 +62,8 @@ export class FolderUpload {
   /** The pod and contents of each written file, by path. */
   readonly written = new Map<string, { readonly number: number; readonly sha256: string }>();
   readonly conflicts: Conflict[] = [];
+  /** The files that were replaced only because the stored date was older. */
+  readonly replacedByDate: Conflict[] = [];
   /** The paths that `keepBoth` has chosen, by original path. */
   readonly keptAs = new Map<string, string>();
   /** The number of written files that only one host has. */
@@ -94,9 +98,13 @@ export class FolderUpload {
     const result = await this.storeUnlessDifferent(local, options);
     if (typeof result === 'string') return result;
     const { shouldReplace, isForced } = this.plan;
-    if (shouldReplace && (isForced || !result.isUnseen)) return this.replace(result, options);
-    this.conflicts.push(result);
-    return 'different';
+    if (!shouldReplace || (result.isUnseen && !isForced)) {
+      this.conflicts.push(result);
+      return 'different';
+    }
+    const outcome = await this.replace(result, options);
+    if (result.isByDate && !isForced) this.replacedByDate.push(result);
+    return outcome;
   }
 
   /** Returns the numbers of the pods that `store` would compare with or write to. */
@@ -136,8 +144,9 @@ export class FolderUpload {
       if (pod === undefined || pod.state === 'unchecked') continue;
       if (pod.state !== 'deleted' && pod.versions.every(({ file }) => file?.sha256 === sha256)) continue;
       raced.add(path);
-      const detail =
-        'it was uploaded, but was also changed or deleted elsewhere; repeat the upload to compare';
+      const detail = pod.versions.some(({ file }) => file?.sha256 === sha256)
+        ? 'another device also changed it, so it has concurrent versions; repeat the upload to choose'
+        : 'another device replaced or deleted it meanwhile; repeat the upload to compare';
       result.failed.push({ path, error: new Error(detail) });
     }
     for (const outcome of ['copied', 'replaced', 'repaired'] as const)
@@ -174,11 +183,11 @@ export class FolderUpload {
       modifiedMs: file?.modifiedMs ?? wallUs / 1_000,
     }));
     const seen = this.plan.seen?.get(local.path);
-    const isUnseen =
-      seen === undefined
-        ? stored.some(({ modifiedMs }) => modifiedMs >= Math.round(local.modifiedMs))
-        : others.some(({ file }) => file?.sha256 !== seen);
-    return { path: local.path, sizeBytes: local.sizeBytes, local, stored, isUnseen, pods };
+    const isByDate = seen === undefined;
+    const isUnseen = isByDate
+      ? stored.some(({ modifiedMs }) => modifiedMs >= Math.round(local.modifiedMs))
+      : others.some(({ file }) => file?.sha256 !== seen);
+    return { path: local.path, sizeBytes: local.sizeBytes, local, stored, isUnseen, isByDate, pods };
   }
 
   private async create(local: LocalFile, options: TransferOptions): Promise<FileOutcome> {

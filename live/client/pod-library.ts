@@ -51,6 +51,8 @@ export interface LibraryDeletion {
   readonly deleted: number;
   readonly certificates: readonly (PodDeletionState & { readonly name: string })[];
   readonly gaps: readonly Gap[];
+  /** The hosts that left the cluster without confirming. They are not gaps, because a qualified certificate is final. */
+  readonly formerHosts: readonly string[];
 }
 
 export function temporaryGap(path: string, detail: string): Gap {
@@ -134,14 +136,19 @@ function matcherOf({ folders = [], numbers = [] }: Selection): (number: number, 
   return (number, path) => chosen.has(number) || foldersOf(path).some((folder) => keys.has(folder));
 }
 
-/** Deletes the listed pods. It also repeats earlier deletions whose certificates this device has not seen. */
+/**
+ * Deletes the listed pods. It also repeats earlier deletions whose certificates this device has not seen, and those
+ * with qualified certificates, because the records do not name the former hosts.
+ */
 export async function deleteLibrary(
   owner: PodOwner,
   records: PodRecords,
   library: Library,
   options: BatchOptions,
 ): Promise<LibraryDeletion> {
-  const certified = new Set(records.pods.filter((pod) => pod.goneWallUs > 0).map((pod) => pod.number));
+  const certified = new Set(
+    records.pods.filter((pod) => pod.goneWallUs > 0 && !pod.isQualified).map((pod) => pod.number),
+  );
   const living = library.pods.filter(({ policy }) => policy !== null);
   const unconfirmed = library.pods.filter(({ number, policy }) => policy === null && !certified.has(number));
   const certificates = new Map<number, LibraryDeletion['certificates'][number]>();
@@ -164,10 +171,13 @@ export async function deleteLibrary(
   records.markDeleted(certificates);
   const gaps = [...library.gaps, ...gapsOf(result)];
   for (const host of awaited) gaps.push(temporaryGap(host, 'this host has not confirmed the deletion yet'));
-  for (const host of departed)
-    gaps.push({ path: host, error: new Error('this host has left the cluster, and may still have copies') });
   const added = gaps.length === 0 ? await findAdded(owner, records, library) : [];
-  return { deleted, certificates: [...certificates.values()], gaps: [...gaps, ...added] };
+  return {
+    deleted,
+    certificates: [...certificates.values()],
+    gaps: [...gaps, ...added],
+    formerHosts: [...departed].sort(),
+  };
 }
 
 /** Finds pods that another device stored after the listing. The owner has not confirmed their deletion. */

@@ -9,7 +9,7 @@ import {
   type BatchResult,
   type FileOutcome,
 } from '../client/file-batch.ts';
-import { cleanPath, pathOf } from '../client/file-paths.ts';
+import { cleanPath, cleanPathsFirst, pathOf } from '../client/file-paths.ts';
 import { FolderUpload, type Conflict, type LocalFile, type UploadPlan } from '../client/folder-upload.ts';
 import type { PodOwner } from '../client/pod-owner.ts';
 import type { TransferOptions } from '../client/pod-responses.ts';
@@ -109,7 +109,7 @@ class Batch {
   async store(files: readonly LocalFile[], show: Show): Promise<Child> {
     await this.refreshTargets(files);
     const upload = this.createUpload();
-    return this.send(upload, files, (file, options) => upload.store(file, options), show);
+    return this.send(upload, cleanPathsFirst(files), (file, options) => upload.store(file, options), show);
   }
 
   private createUpload(): FolderUpload {

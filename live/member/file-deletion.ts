@@ -93,13 +93,16 @@ async function deletePart(
   return result;
 }
 
-export function describeDeletion({ deleted, certificates, gaps }: LibraryDeletion): HTMLElement {
+export function describeDeletion({ deleted, certificates, gaps, formerHosts }: LibraryDeletion): HTMLElement {
   const summary = deleted > 0 ? `Deleted ${counted(deleted, 'file')}. ` : '';
+  const scope = formerHosts.length > 0 ? ' on every current computer' : '';
   const save = (): Child => download('deletion-certificates.json', JSON.stringify(certificates, null, 1));
   return stack(
     gaps.length === 0
-      ? paragraph(`${summary}The deletion is complete.`, 'good')
+      ? paragraph(`${summary}The deletion is complete${scope}.`, 'good')
       : showGaps(`${summary}The deletion is incomplete.`, gaps),
+    formerHosts.length > 0 &&
+      problem(`These computers left the service and may still have a copy: ${formerHosts.join(', ')}.`),
     deleted > 0 &&
       note('Encrypted files become unreadable in backups once each computer has made its next backup.'),
     certificates.length > 0 && button('Save certificates', save),
@@ -109,7 +112,7 @@ export function describeDeletion({ deleted, certificates, gaps }: LibraryDeletio
 /** Deletes a pod. Hosts return the certificate only in reply to a deletion, so this also fetches it again. */
 export async function deletePod(session: Session, number: number): Promise<PodDeletionState> {
   const state = await session.owner.remove(number);
-  if (state.isCertified || state.isQualified) session.records.update(number, { goneWallUs: state.atWallUs });
+  if (state.isCertified || state.isQualified) session.records.markDeleted(new Map([[number, state]]));
   return state;
 }
 

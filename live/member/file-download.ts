@@ -1,5 +1,6 @@
 /** Downloads a selection of files and folders as ZIP files. */
 import { transferFiles, type FileOutcome } from '../client/file-batch.ts';
+import { watchForDamage } from '../client/file-check.ts';
 import { splitPath } from '../client/file-paths.ts';
 import { gapsOf, selectFrom, temporaryGap, type Gap, type LibraryPod } from '../client/pod-library.ts';
 import { versionsWithPrefix } from '../client/pod-owner.ts';
@@ -61,7 +62,9 @@ export async function downloadRows(
     if (found.mayBeStale) stale.push(path);
     return 'copied';
   };
-  const result = await withBatchProgress(show, (options) => transferFiles(pods, save, options));
+  const saveWatched: typeof save = (pod, options) =>
+    watchForDamage(owner, pod.number, options, (watched) => save(pod, watched));
+  const result = await withBatchProgress(show, (options) => transferFiles(pods, saveWatched, options));
   const gaps = [
     ...part.gaps,
     ...gapsOf(result),

@@ -1,4 +1,4 @@
-/** How much of the limits on pods, and of its memory for them, a host has used. */
+/** How much of the limits on pods, and of its space and memory for them, a host has used. */
 import { getHeapStatistics } from 'node:v8';
 import type { Node } from '../../core/node/node-state.ts';
 import type { PodHost } from '../../core/pods/base/state.ts';
@@ -13,7 +13,13 @@ export interface LimitUsage extends Omit<PodLimit, 'usedBy'> {
   readonly mostOfOneOwner: number;
 }
 
+/** One host's `podStorage`, in bytes. */
+export interface SpaceUsage extends Omit<LimitUsage, 'counts'> {
+  readonly maxPodBytes: number;
+}
+
 export interface PodUsage {
+  readonly space: SpaceUsage;
   readonly limits: LimitUsage[];
   /** The names of the hosts for whose sake the limit of release 0.5.0 applies. */
   readonly awaitingUpgrade: string[];
@@ -25,7 +31,14 @@ export function podUsageOf(node: Node, pods: PodHost, names: ReadonlyMap<string,
   const owners = [...pods.recordsByOwner.keys()];
   const living = pods.entries.size - pods.tombstones;
   const heapBytes = living * POD_HEAP_BYTES + pods.tombstones * TOMBSTONE_HEAP_BYTES;
+  const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
   return {
+    space: {
+      most: availableBytes,
+      used: pods.usedBytes,
+      mostOfOneOwner: [...pods.bytesByOwner.values()].reduce((largest, bytes) => Math.max(largest, bytes), 0),
+      maxPodBytes,
+    },
     limits: podLimitsOf(node, pods).map(({ counts, most, used, usedBy }) => ({
       counts,
       most,

@@ -1,7 +1,7 @@
-/** Warns before a cluster, or one of its members, reaches a limit on the number of pods. */
+/** Warns before a cluster, or one of its members, reaches a limit on the number of pods or on their space. */
 import { podShareOf } from '../../core/pods/base/fair-share.ts';
 import { PARAMETERS } from '../../core/schema/parameters.ts';
-import type { LimitUsage, PodUsage } from '../node/pod-usage.ts';
+import type { LimitUsage, PodUsage, SpaceUsage } from '../node/pod-usage.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { error, listNames, warning, type Problem } from './problem.ts';
 
@@ -10,6 +10,14 @@ const NOUNS = { living: 'files', deleted: 'deleted files', both: 'files, includi
 
 export function describeLimit({ counts, used, most }: LimitUsage): string {
   return `${used.toLocaleString('en-US')} of at most ${most.toLocaleString('en-US')} ${NOUNS[counts]}`;
+}
+
+export function describeSpace({ used, most }: SpaceUsage): string {
+  return `${sizeText(used)} of ${sizeText(most)}`;
+}
+
+function sizeText(bytes: number): string {
+  return bytes < 1e9 ? `${Math.round(bytes / 1e5) / 10} MB` : `${Math.round(bytes / 1e8) / 10} GB`;
 }
 
 export function* checkPodLimits({ members }: ClusterView): Generator<Problem> {
@@ -23,6 +31,7 @@ export function* checkPodLimits({ members }: ClusterView): Generator<Problem> {
     const fullest = limits.find(({ limit }) => limit.counts === counts);
     if (fullest !== undefined) yield* checkLimit(fullest.limit, adviseRaise(fullest.limit, fullest.host));
   }
+  for (const { name, space } of hosts) yield* checkSpace(name, space);
   for (const { name, heapPercent } of hosts)
     if (heapPercent >= 100 * WARNING_SHARE)
       yield warning(
@@ -48,6 +57,24 @@ function* checkLimit(limit: LimitUsage, remedy: string): Generator<Problem> {
     yield warning('replicas', `${total} One member's share has room for only ${left} more.`, remedy);
   } else if (used >= WARNING_SHARE * most)
     yield warning('replicas', `${total} At the limit, members cannot add files.`, remedy);
+}
+
+/** A full host is only a warning, because other hosts may have room. */
+function* checkSpace(name: string, space: SpaceUsage): Generator<Problem> {
+  const { used, most, mostOfOneOwner, maxPodBytes } = space;
+  const share = Math.max(maxPodBytes, podShareOf(most, used - mostOfOneOwner));
+  const warn = (effect: string): Problem =>
+    warning(
+      'replicas',
+      `The pod storage of ${name} holds ${describeSpace(space)}. ${effect}`,
+      'Raise `podStorage.size` in its node.yaml and restart it, or ask members to delete files.',
+    );
+  if (mostOfOneOwner >= share)
+    yield warn('At least one member has used up their share, and cannot add files there.');
+  else if (mostOfOneOwner >= WARNING_SHARE * share) {
+    const left = Math.min(share - mostOfOneOwner, Math.max(0, most - used));
+    yield warn(`One member's share has room for only ${sizeText(left)} more.`);
+  } else if (used >= WARNING_SHARE * most) yield warn('It refuses files that do not fit.');
 }
 
 function adviseRaise({ counts, most }: LimitUsage, { awaitingUpgrade }: PodUsage): string {

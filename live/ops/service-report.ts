@@ -30,6 +30,7 @@ const limitSchema = z.object({
   used: amountSchema,
   mostOfOneOwner: amountSchema,
 });
+const spaceSchema = limitSchema.omit({ counts: true }).extend({ maxPodBytes: amountSchema });
 
 export const serviceReportSchema = z.object({
   region: textSchema,
@@ -65,7 +66,12 @@ export const serviceReportSchema = z.object({
       isDiskFull: z.boolean(),
       /** Absent before release 0.6.0. */
       usage: z
-        .object({ limits: z.array(limitSchema).max(3), awaitingUpgrade: names, heapPercent: amountSchema })
+        .object({
+          space: spaceSchema,
+          limits: z.array(limitSchema).max(3),
+          awaitingUpgrade: names,
+          heapPercent: amountSchema,
+        })
         .optional(),
     })
     .nullable(),

@@ -4,7 +4,7 @@ import { receiptShape } from '../../core/schema/pod-records.ts';
 import { podPolicyShape } from '../../core/schema/pod-terms.ts';
 import { currentVersionsOf } from '../../core/schema/pod-version.ts';
 import { transferFiles, type BatchOptions, type FileOutcome } from '../client/file-batch.ts';
-import { requireReadable } from '../client/file-check.ts';
+import { requireReadable, watchForDamage } from '../client/file-check.ts';
 import { splitPath } from '../client/file-paths.ts';
 import { gapsOf, temporaryGap, type Gap, type LibraryPod } from '../client/pod-library.ts';
 import type { PodLog } from '../client/pod-log.ts';
@@ -21,6 +21,8 @@ export interface TakeoutTarget {
   save(path: string, pieces: AsyncIterable<Uint8Array>, modifiedMs?: number): Promise<void>;
   /** Returns true if an earlier attempt has saved these contents. */
   has?(path: string, file: StoredFile): Promise<boolean>;
+  /** Returns the paths of all files below a folder, including those of earlier attempts. */
+  list?(folder: string): string[];
 }
 
 /** An entry of pods.json. */
@@ -72,6 +74,15 @@ export class PodTakeout {
     return [...gapsOf(result), ...this.stale];
   }
 
+  /** Returns the target's files that this attempt has neither saved nor found identical. */
+  findLeftOver(): string[] {
+    const saved = new Set(
+      this.entries.flatMap(({ versions }) => versions.map(({ savedAs }) => savedAs.normalize())),
+    );
+    const present = ['files', 'versions'].flatMap((folder) => this.target.list?.(folder) ?? []);
+    return present.filter((path) => !saved.has(path.normalize())).sort();
+  }
+
   private stateOf({ state }: LibraryPod): PodEntry['state'] {
     return state === 'deleted' || state === 'expired' || state === 'empty' ? state : 'incomplete';
   }
@@ -92,7 +103,11 @@ export class PodTakeout {
     const hasOneVersion = pod.versions.length === 1 && !pod.policy?.terms.policy.retention.legalHold;
     if (saved === null && hasOneVersion) requireReadable(pod);
     if (saved !== null) entry.versions.push({ savedAs: path, wallUs: saved.wallUs, file: saved.file });
-    if (saved !== null || (await this.saveVersions(entry, path, transfer))) entry.state = 'saved';
+    const save = (options: TransferOptions): Promise<boolean> => this.saveVersions(entry, path, options);
+    const isLatest =
+      saved !== null ||
+      (await (hasOneVersion ? watchForDamage(owner, pod.number, transfer, save) : save(transfer)));
+    if (isLatest) entry.state = 'saved';
     else
       this.stale.push(
         temporaryGap(entry.name, 'it is saved, but the hosts cannot confirm that this is its latest version'),

@@ -45,6 +45,8 @@ export interface TakeoutReport {
   /** Pods for which no host has contents, e.g. after an unfinished upload. */
   readonly emptyPods: number;
   readonly missing: readonly { readonly part: string; readonly reason: string }[];
+  /** Files in the folder of a complete takeout that are not part of it, e.g. those deleted since an earlier attempt. */
+  readonly leftOver: readonly string[];
 }
 
 export function gapsToJson(gaps: readonly Gap[]): TakeoutReport['missing'] {
@@ -91,6 +93,7 @@ export class Takeout {
       files: entries.filter(({ versions }) => versions.length > 0).length,
       emptyPods: entries.filter(({ state }) => state === 'empty').length,
       missing: gapsToJson(gaps),
+      leftOver: gaps.length === 0 ? this.pods.findLeftOver() : [],
     };
     const lines = [
       `Your data in Watershed, ${report.madeAt}`,
@@ -98,6 +101,7 @@ export class Takeout {
       '',
       report.isComplete ? 'This copy is complete.' : 'This copy is INCOMPLETE:',
       ...report.missing.map(({ part, reason }) => `- ${part}: ${reason}`),
+      ...report.leftOver.map((path) => `- ${path} is left over, and is not part of this copy`),
       '',
       CONTENTS,
     ];

@@ -162,8 +162,11 @@ function addFolderCommands(pod: CliCommand): void {
   )
     .option('--no-encrypt', 'store the contents as plaintext; paths stay encrypted')
     .option('--name <name>', "name of the stored folder (default: the folder's own)")
-    .option('--replace', 'update stored files that differ, unless they were changed elsewhere')
-    .option('--force', 'with --replace, also overwrite files that were changed elsewhere')
+    .option(
+      '--replace',
+      'update stored files that are unchanged since this device last saw them; without such a record, overwrite any older stored file',
+    )
+    .option('--force', 'with --replace, overwrite every stored file that differs')
     .examples(
       'pod upload-folder ~/Photos --home eu/fr',
       'pod upload-folder ./DCIM --name Photos/2024 --home eu/fr',

@@ -1,10 +1,17 @@
 /** `watershed pod delete-folder` and `delete-all`. */
-import { countLiving, deleteLibrary, selectFrom, type Library } from '../../../live/client/pod-library.ts';
+import {
+  countLiving,
+  deleteLibrary,
+  selectFrom,
+  type Gap,
+  type Library,
+  type LibraryDeletion,
+} from '../../../live/client/pod-library.ts';
 import { GatewayRefused, type PodOwner } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
 import { gapsToJson } from '../../../live/portability/takeout.ts';
 import { confirm } from '../../terminal/confirm.ts';
-import { counted, printError, printLine, printNote } from '../../terminal/lines.ts';
+import { counted, escapeControls, printError, printLine, printNote } from '../../terminal/lines.ts';
 import { REFUSED, UsageError } from '../../terminal/usage.ts';
 import { reportGaps, withBatchProgress } from './batches.ts';
 import { BACKUP_LIMIT } from './deletion.ts';
@@ -32,7 +39,8 @@ export async function deleteFolder(
     `This permanently deletes ${counted(countLiving(folder), 'file')} (${describeSize(folder.usedBytes)}) in ${name}.`,
   ];
   if (!(await confirmDeletion(folder, description, options))) return REFUSED;
-  return deleteAndReport(owner, records, folder, 'file', options);
+  const result = await withBatchProgress((progress) => deleteLibrary(owner, records, folder, progress));
+  return reportDeletion(result, 'file', options);
 }
 
 export async function deleteAllPods(
@@ -49,7 +57,13 @@ export async function deleteAllPods(
     'To save a copy first, run: watershed takeout DIR',
   ];
   if (!options.yes && !(await confirmDeletion(listed, description, options))) return REFUSED;
-  return deleteAndReport(owner, records, { ...listed, pods }, 'pod', options);
+  const result = await withBatchProgress((progress) =>
+    deleteLibrary(owner, records, { ...listed, pods }, progress),
+  );
+  // Since release 0.5.0, scripts can rely on this command's success to mean that no former host has a copy either.
+  const error = new Error('this host has left the cluster, and may still have copies');
+  const unconfirmed = result.formerHosts.map((path) => ({ path, error }));
+  return reportDeletion(result, 'pod', options, unconfirmed);
 }
 
 async function confirmDeletion(
@@ -69,26 +83,33 @@ async function confirmDeletion(
   return false;
 }
 
-async function deleteAndReport(
-  owner: PodOwner,
-  records: PodRecords,
-  library: Library,
+/** @param formerGaps gaps that affect the exit code and the JSON, although every current host has confirmed */
+function reportDeletion(
+  result: LibraryDeletion,
   noun: 'file' | 'pod',
   { json }: DeletionOptions,
-): Promise<number> {
-  const { deleted, certificates, gaps } = await withBatchProgress((progress) =>
-    deleteLibrary(owner, records, library, progress),
-  );
+  formerGaps: readonly Gap[] = [],
+): number {
+  const { deleted, certificates, formerHosts } = result;
+  const gaps = [...result.gaps, ...formerGaps];
   const code = reportGaps(gaps);
   if (gaps.some(({ error }) => error instanceof GatewayRefused && error.reason?.code === 'legal-hold'))
     printError('To lift a legal hold, run: watershed pod policy NAME --no-hold');
   const isComplete = gaps.length === 0;
   if (json)
-    console.log(JSON.stringify({ isComplete, deleted, missing: gapsToJson(gaps), certificates }, null, 2));
-  else
-    printLine(
-      `${counted(deleted, noun)} deleted; ${isComplete ? 'none is left' : 'the deletion is INCOMPLETE'}`,
+    console.log(
+      JSON.stringify({ isComplete, deleted, missing: gapsToJson(gaps), formerHosts, certificates }, null, 2),
+    );
+  else printLine(`${counted(deleted, noun)} deleted; ${describeOutcome(result)}`);
+  if (formerHosts.length > 0)
+    printNote(
+      `these former hosts did not confirm, and may hold copies until their operators erase them: ${escapeControls(formerHosts.join(', '))}`,
     );
   if (certificates.length > 0) printNote(BACKUP_LIMIT);
   return code;
+}
+
+function describeOutcome({ gaps, formerHosts }: LibraryDeletion): string {
+  if (gaps.length > 0) return 'the deletion is INCOMPLETE';
+  return formerHosts.length > 0 ? 'none is left on any current host' : 'none is left';
 }

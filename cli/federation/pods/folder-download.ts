@@ -2,7 +2,7 @@
 import type { Vector } from '../../../core/schema/pod-version.ts';
 import { openRegularFile } from '../../../live/base/file-source.ts';
 import { hasSameContents, type BatchFile, type FileOutcome } from '../../../live/client/file-batch.ts';
-import { checkFile, requireReadable } from '../../../live/client/file-check.ts';
+import { checkFile, requireReadable, watchForDamage } from '../../../live/client/file-check.ts';
 import {
   groupByPath,
   selectFrom,
@@ -91,7 +91,18 @@ class FolderDownload {
       const outcome = await this.compare(await checkFile(this.owner, pod), local);
       if (outcome !== 'different' || !this.shouldReplace) return outcome;
     }
-    const found = await this.owner.open(pod.number);
+    return watchForDamage(this.owner, pod.number, transfer, (watched) =>
+      this.fetch(pod, path, exists, watched),
+    );
+  }
+
+  private async fetch(
+    pod: FilePod,
+    path: string,
+    exists: boolean,
+    transfer: TransferOptions,
+  ): Promise<FileOutcome> {
+    const found = await this.owner.open(pod.number, transfer);
     const versions = versionsWithPrefix(found, '');
     requireOneVersion(versions.length);
     if (found.mayBeStale && exists) {
@@ -101,7 +112,7 @@ class FolderDownload {
     this.mayBeStale ||= found.mayBeStale;
     const { download, file, content } = versions[0]!;
     // A link may have appeared while the hosts were answering.
-    this.target.prepare(path);
+    const { local } = this.target.prepare(path);
     await saveStream(local, download(transfer), { force: exists, modifiedMs: file?.modifiedMs });
     this.seen.set(local, pod.path, content.hash);
     if (!found.mayBeStale) this.vectors.set(pod.number, found.vector);

@@ -51,6 +51,7 @@ export async function uploadFolder(
   if (upload.written.size > 0) await checkWritten(owner, records, upload, result);
   records.setVectors(upload.vectors);
   printWarnings(upload, library);
+  printReplacedByDate(upload.replacedByDate);
   printConflicts(upload.conflicts);
   return reportBatch(name || '/', result, 'uploaded');
 }
@@ -93,19 +94,36 @@ function printWarnings({ fragileCount, otherPolicyCount }: FolderUpload, { silen
     );
 }
 
-function printConflicts(conflicts: readonly Conflict[]): void {
+function printComparisons(conflicts: readonly Conflict[], titleOf: (conflict: Conflict) => string): void {
   const describe = ({ sizeBytes, modifiedMs }: Conflict['stored'][number]): string =>
     `${dateOf(modifiedMs * 1_000)}, ${describeSize(sizeBytes)}`;
-  for (const { path, local, stored, isUnseen } of conflicts.toSorted((one, other) =>
-    one.path < other.path ? -1 : 1,
-  )) {
-    console.error(`different: ${escapeControls(path)}${isUnseen ? ' (changed elsewhere)' : ''}`);
-    console.error(`  local   ${describe(local)}`);
-    for (const version of stored) console.error(`  stored  ${describe(version)}`);
+  for (const conflict of conflicts.toSorted((one, other) => (one.path < other.path ? -1 : 1))) {
+    console.error(escapeControls(titleOf(conflict)));
+    console.error(`  local   ${describe(conflict.local)}`);
+    for (const version of conflict.stored) console.error(`  stored  ${describe(version)}`);
   }
+}
+
+function printReplacedByDate(replaced: readonly Conflict[]): void {
+  if (replaced.length === 0) return;
+  printComparisons(replaced, ({ path }) => `replaced by date: ${path}`);
+  printError(
+    `This device had no record of ${counted(replaced.length, 'file')}, so only the dates were compared. Any changes made elsewhere were overwritten.`,
+  );
+}
+
+function printConflicts(conflicts: readonly Conflict[]): void {
+  printComparisons(conflicts, ({ path, isUnseen, isByDate }) => {
+    if (isUnseen) return `different: ${path} (changed elsewhere)`;
+    return `different: ${path}${isByDate ? ' (no record on this device)' : ''}`;
+  });
   const unseen = conflicts.filter(({ isUnseen }) => isUnseen).length;
   if (unseen < conflicts.length)
     printError(`To update ${counted(conflicts.length - unseen, 'stored file')}, add --replace.`);
+  if (conflicts.some(({ isUnseen, isByDate }) => isByDate && !isUnseen))
+    printError(
+      'Without a record, --replace overwrites the older stored file even if it was changed elsewhere. To compare first, download into another folder.',
+    );
   if (unseen > 0)
     printError(
       `--replace keeps the ${counted(unseen, 'stored file')} changed elsewhere. To compare, download into another folder. To keep both, rename the local file. To erase the stored changes, use --replace --force.`,

@@ -52,7 +52,7 @@ export async function listPods(owner: PodOwner, records: PodRecords, json: boole
       usedBytes: library?.usedBytes ?? null,
       pods: rows.map(rowToJson),
     });
-  else printRows(owner, rows, library);
+  else printRows(owner, sortByName(rows), library);
   if (library !== null && !isComplete)
     printError(`The list may be incomplete: no answer from ${library.silentHosts.join(', ')}.`);
   return isComplete ? 0 : EXIT_TEMPORARY_FAILURE;
@@ -68,6 +68,11 @@ function rowsOf(records: PodRecords, library: Library | null): Row[] {
     const fileState = listed?.state ?? (missing.has(pod.number) ? 'missing' : null);
     return { pod, name: records.nameOf(pod), state, fileState, listed };
   });
+}
+
+function sortByName(rows: readonly Row[]): Row[] {
+  const collator = new Intl.Collator('en', { numeric: true });
+  return rows.toSorted((one, other) => collator.compare(one.name, other.name));
 }
 
 function rowToJson({ pod: { number, policy }, name, state, fileState, listed }: Row): object {
@@ -103,7 +108,8 @@ function printRow(owner: PodOwner, { pod, name, state, fileState, listed }: Row)
       describeEncryptionAndRetention(policy),
     );
   if (!pod.isBegun) console.log('  creation was not confirmed; repeat pod create');
-  if (state !== 'expired') printDetails(listed?.file);
+  const size = listed?.versions.length ? describeSize(listed.sizeBytes) : '';
+  if (state !== 'expired') printDetails(listed?.file, size);
   console.log(`  ${owner.id}/${pod.number}`);
   const problem = state === 'active' && fileState !== null && PROBLEMS[fileState];
   if (problem) console.log(`  ${problem}`);

@@ -3,7 +3,7 @@ import { lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { openRegularFile } from '../../../live/base/file-source.ts';
 import type { BatchResult } from '../../../live/client/file-batch.ts';
-import { cleanName, cleanPath, pathKeyOf } from '../../../live/client/file-paths.ts';
+import { cleanPath, cleanPathsFirst, pathKeyOf } from '../../../live/client/file-paths.ts';
 import type { LocalFile } from '../../../live/client/folder-upload.ts';
 import { mediaTypeOf } from '../../../live/portability/media-types.ts';
 import { portablePaths } from '../../../live/portability/portable-paths.ts';
@@ -39,11 +39,7 @@ export function scanFolder(root: string, prefix: string, keyFolder: string): Fol
       if (stats.ino === keys.ino && stats.dev === keys.dev) return skip('holds your private key');
       const names = readdirSync(local).sort();
       if (names.length === 0) skip('empty folder');
-      for (const name of names) {
-        const child = path === '' ? name : `${path}/${name}`;
-        if (cleanName(name) !== name) scan.notes.push(`renamed: ${child} is stored as ${cleanPath(child)}`);
-        visit(join(local, name), child);
-      }
+      for (const name of names) visit(join(local, name), path === '' ? name : `${path}/${name}`);
     } catch (error) {
       const isMisread = path.includes('\ufffd') && (error as NodeJS.ErrnoException).code === 'ENOENT';
       scan.failed.push({
@@ -53,7 +49,18 @@ export function scanFolder(root: string, prefix: string, keyFolder: string): Fol
     }
   };
   visit(root, prefix);
-  return scan;
+  const files = cleanPathsFirst(scan.files);
+  return { ...scan, files, notes: [...scan.notes, ...describeRenames(files)] };
+}
+
+/** Omits a file whose new name is taken, because its upload fails. */
+function* describeRenames(files: readonly LocalFile[]): Generator<string> {
+  const taken = new Set<string>();
+  for (const { path } of files) {
+    const key = pathKeyOf(path);
+    if (cleanPath(path) !== path && !taken.has(key)) yield `renamed: ${path} is stored as ${cleanPath(path)}`;
+    taken.add(key);
+  }
 }
 
 /** The folder into which files are downloaded. */

@@ -1,6 +1,6 @@
 /** `watershed takeout`. */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { openRegularFile } from '../../../live/base/file-source.ts';
 import { fieldsOf } from '../../../live/base/json-shape.ts';
 import { AccountClient } from '../../../live/client/account-client.ts';
@@ -12,7 +12,7 @@ import type { TakeoutTarget } from '../../../live/portability/takeout-pods.ts';
 import { REPORT_FILE, Takeout } from '../../../live/portability/takeout.ts';
 import { gatewaysAt } from '../../connection/owner.ts';
 import { readJsonInput } from '../../terminal/files.ts';
-import { counted, printLine, printNote } from '../../terminal/lines.ts';
+import { counted, escapeControls, printLine, printNote } from '../../terminal/lines.ts';
 import { UsageError } from '../../terminal/usage.ts';
 import { reportGaps, withBatchProgress } from './batches.ts';
 import { diskAt } from './local-disk.ts';
@@ -43,6 +43,11 @@ export async function takeOut(
   });
   if (report.emptyPods > 0)
     printNote(`no contents are stored for ${counted(report.emptyPods, 'pod')}; see pods.json`);
+  for (const path of report.leftOver) console.error(`left over: ${escapeControls(path)}`);
+  if (report.leftOver.length > 0)
+    printNote(
+      `the folder also has ${counted(report.leftOver.length, 'file')} that this takeout does not include, probably deleted or renamed since an earlier attempt. Nothing was removed.`,
+    );
   const code = reportGaps(gaps);
   if (options.json) console.log(JSON.stringify(report, null, 2));
   else {
@@ -71,6 +76,12 @@ function openTarget(folder: string): TakeoutTarget {
     disk: diskAt(folder),
     async save(path, pieces, modifiedMs) {
       await saveStream(target.prepare(path).local, pieces, { force: true, mode: 0o600, modifiedMs });
+    },
+    list(part) {
+      if (!existsSync(join(folder, part))) return [];
+      return readdirSync(join(folder, part), { recursive: true, withFileTypes: true })
+        .filter((entry) => entry.isFile())
+        .map(({ parentPath, name }) => relative(folder, join(parentPath, name)).replaceAll(sep, '/'));
     },
     async has(path, file) {
       const { local, exists } = target.prepare(path);

@@ -44,11 +44,14 @@ export function warnOfLostDetails(): void {
   );
 }
 
-export function printDetails(file: FileDetails | null | undefined): void {
+export function printDetails(file: FileDetails | null | undefined, size = ''): void {
   const { type, modifiedMs } = file ?? {};
-  const parts = [pathOf(file ?? {}), type, modifiedMs !== undefined && dateOf(modifiedMs * 1_000)].filter(
-    Boolean,
-  );
+  const parts = [
+    pathOf(file ?? {}),
+    type,
+    modifiedMs !== undefined && dateOf(modifiedMs * 1_000),
+    size,
+  ].filter(Boolean);
   if (parts.length > 0) printLine(`  ${escapeControls(parts.join('  '))}`);
 }
 

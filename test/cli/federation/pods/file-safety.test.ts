@@ -8,6 +8,7 @@ import { FolderUpload } from '../../../../live/client/folder-upload.ts';
 import { deleteLibrary, listLibrary, selectFrom } from '../../../../live/client/pod-library.ts';
 import { PodRecords } from '../../../../live/client/pod-records.ts';
 import { CURRENT } from '../../../compat/release.ts';
+import { cli, eventually, must } from '../../../live/hosts.ts';
 import { itLong } from '../../../support/long.ts';
 import { runOnTerminal } from '../../../support/terminal.ts';
 import { Device, FileCluster, readStored, type Member } from './support/file-cluster.ts';
@@ -81,6 +82,41 @@ describe("a member's files on two devices", function () {
     expect(codes).to.deep.equal([1, 1, 0]);
   });
 
+  it('a replacement that goes by date alone is announced, and reported with both dates', async () => {
+    const { laptop, desktop } = await cluster.addMember();
+    laptop.edit('thesis', 'a week of work', 10);
+    await laptop.upload();
+    desktop.edit('thesis', 'typo', 11);
+    expect((await desktop.upload()).said)
+      .to.include('thesis (no record')
+      .and.include('even if');
+    expect((await desktop.upload('--replace')).said).to.match(
+      /replaced by date: Docs\/thesis local +2024-01-11 .* stored +2024-01-10/,
+    );
+    desktop.edit('thesis', 'more', 12);
+    expect((await desktop.upload()).said).not.to.include('no record');
+    expect((await desktop.upload('--replace')).said).not.to.include('by date');
+  });
+
+  it('a name that needs no change wins over one that would be changed to it', async () => {
+    const { laptop, desktop } = await cluster.addMember();
+    for (const path of ['b\\s', 'b_s', 'c\\d/e', 'c_d/e']) laptop.edit(path, path);
+    const { said } = await laptop.upload();
+    await desktop.download();
+    expect(desktop.files()).to.deep.equal({ b_s: 'b_s', 'c_d/e': 'c_d/e' });
+    expect(said).to.include('2 uploaded, 2 failed').and.not.include('is stored as');
+  });
+
+  it('pod list sorts by name, and shows sizes', async () => {
+    const { laptop } = await cluster.addMember();
+    const names = ['a', 'B', 'c2', 'c10', 'd', 'e'];
+    for (const name of names) laptop.edit(name, '12345');
+    await laptop.upload();
+    const { out } = await laptop.pod('list');
+    expect(out.match(/(?<=^Docs\/)\w+/gm)).to.deep.equal(names);
+    expect(out.match(/ 5 bytes/g)).to.have.length(names.length);
+  });
+
   it('a version that is stored between the listing and the write stays, and is reported', async () => {
     const member = await withDraft();
     const { owner, laptop, desktop } = member;
@@ -92,6 +128,7 @@ describe("a member's files on two devices", function () {
     const result = await transferFiles(files, (file, options) => upload.store(file, options), QUIET);
     upload.noteRaces(await list(member), result);
     expect([result.replaced.length, result.failed.length]).to.deep.equal([0, 1]);
+    expect(result.failed[0]!.error.message).to.include('concurrent versions').and.not.include('was uploaded');
     expect((await laptop.upload('--replace')).code).to.equal(1);
     expect((await laptop.download()).said).to.include('2 concurrent versions');
     expect(await readStored(owner, 'thesis')).to.have.members(['desktop', 'laptop']);
@@ -189,5 +226,27 @@ describe("a member's files on two devices", function () {
     expect(usedBytes)
       .to.equal(pods.length * 400_000)
       .and.be.above(0);
+    const status = await cli('node', 'status', cluster.podHosts[0]!.folder);
+    expect(status.said)
+      .to.match(/Pod storage: [\d.]+ MB of 5 MB/)
+      .and.include('podStorage.size');
+    await laptop.pod('delete-folder', 'Docs', '--yes');
+  });
+
+  it('after a host has left, a deletion and its repeat agree, and name the host', async () => {
+    const { laptop } = await withDraft();
+    const lyon = cluster.podHosts[1]!;
+    await must('node', 'leave', lyon.folder);
+    await lyon.stop();
+    await eventually('a whole listing', () => must('pod', 'list', ...laptop.options));
+    for (const count of ['1 file', '0 files']) {
+      const { code, said } = await laptop.pod('delete-folder', 'Docs', '--yes');
+      expect(said).to.include(`${count} deleted; none is left on any current host`).and.include('town/lyon');
+      expect(code).to.equal(0);
+    }
+    const { code, out } = await laptop.pod('delete-all', '--yes', '--json');
+    const name = `town/lyon-${lyon.id.slice(0, 8)}`;
+    expect(JSON.parse(out)).to.deep.include({ isComplete: false, formerHosts: [name] });
+    expect([code, JSON.parse(out).missing[0].part]).to.deep.equal([1, name]);
   });
 });

@@ -33,11 +33,13 @@ import {
   removeFolder,
   until,
 } from '../../../live/support/pilot.ts';
+import { filesBelow } from './support/file-cluster.ts';
 
 const CLI = fileURLToPath(new URL('../../../../cli/watershed.js', import.meta.url));
 const DATE = new Date('2024-05-06T07:08:09Z');
 const POLICY = policyOf('eu/fr', { encrypt: true });
 const PLAN = { cluster: 'france', home: 'eu/fr', policy: POLICY, shouldReplace: false };
+const MAX_PODS = 40;
 const PHOTOS = {
   'a.jpg': 'lower',
   'A.jpg': 'upper',
@@ -101,7 +103,9 @@ describe('watershed pod with folders', function () {
       ...pilotNode(name, 'eu/fr', ['gateway', 'pod-host', 'index']),
       podStorage,
     }));
-    federation = await startFederation(pilotOf(nodes), { folder: at('federation') });
+    const pilot = pilotOf(nodes);
+    const parameters = { ...pilot.parameters, maxPods: MAX_PODS };
+    federation = await startFederation({ ...pilot, parameters }, { folder: at('federation') });
     await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 2);
     owner = new PodOwner(openIdentity(at('owner')), [federation.nodes[0]!.url]);
     cpSync(at('owner'), at('laptop'), { recursive: true });
@@ -268,6 +272,27 @@ describe('watershed pod with folders', function () {
   it("the listing's fast signature check accepts only the signed hash", async () => {
     const check = (hash: string) => confirmOwnSignature(owner.identity, hash, signHash(owner.identity, 'a'));
     expect([await check('a'), await check('b')]).to.deep.equal([true, false]);
+  });
+
+  it('a download that discovers damage on every host advises a new upload', async () => {
+    const listChunks = (): string[] =>
+      federation.nodes.flatMap(({ folder }) => filesBelow(join(folder, 'contents')));
+    const others = new Set(listChunks());
+    write('deeds', { small: 's'.repeat(777), large: 'l'.repeat(3e6) });
+    await upload('deeds');
+    for (const path of listChunks()) if (!others.has(path)) writeFileSync(path, readFileSync(path).fill(0));
+    const { status, err } = await download('deeds', 'deeds-copy');
+    expect(err.split('upload it again'), err).to.have.length(3);
+    expect(err).not.to.include('later');
+    expect([status, read('deeds-copy')]).to.deep.equal([1, {}]);
+  });
+
+  it('the limit on files stops an upload', async () => {
+    for (let i = 0; i < MAX_PODS; i++) write('many', { [i]: 'x' });
+    const { status, out, err } = await upload('many');
+    expect(err).to.include('the limit on files is reached').and.not.include('later');
+    expect(out).to.match(/^many: \d+ uploaded, \d+ remaining$/);
+    expect(status).to.equal(1);
   });
 
   it('a stale read does not replace a local file', async () => {

@@ -50,6 +50,9 @@ describe("a member's own data on the command line", function () {
     mkdirSync(at('Photos'));
     for (let i = 0; i < COUNT; i++) writeFileSync(at(`Photos/${i}.jpg`), 'x'.repeat(i));
     await must('pod', 'upload-folder', at('Photos'), '--home', 'eu', ...asAnn);
+    mkdirSync(at('Old'));
+    writeFileSync(at('Old/letter'), 'old');
+    await must('pod', 'upload-folder', at('Old'), '--home', 'eu', ...asAnn);
     const grant = await must(
       'pod',
       'grant',
@@ -78,7 +81,12 @@ describe("a member's own data on the command line", function () {
     await store.start().until(true);
     await eventually('a complete takeout', () => must('takeout', at(`try-${Date.now()}`), ...asAnn));
     const { ino } = statSync(at('copy/files/Photos/2.jpg'));
-    const { out } = await must('takeout', at('copy'), '--json', ...asAnn);
+    await eventually('a deletion', () => must('pod', 'delete', 'Old/letter', ...asAnn));
+    const { out, said } = await must('takeout', at('copy'), '--json', ...asAnn);
+    expect(said).to.contain('left over: files/Old/letter');
+    expect(JSON.parse(out).leftOver).to.deep.equal(['files/Old/letter']);
+    expect(read('copy/README.txt')).to.contain('files/Old/letter');
+    expect(read('copy/files/Old/letter')).to.equal('old');
     expect(JSON.parse(out)).to.include({ isComplete: true, files: COUNT + 2, emptyPods: 1 });
     expect(statSync(at('copy/files/Photos/2.jpg')).ino).to.equal(ino);
     expect(read('copy/files/Photos/1.jpg')).to.equal('x');
