@@ -13,6 +13,7 @@ const DATE = new Date('2024-05-06T07:08:09Z');
 
 describe("the member page's file list @browser", function () {
   this.timeout(240_000);
+  let barn: Host;
   let chromium: TestBrowser, hosts: Hosts, gate: Host, cluster: Cluster, page: Page, asMember: string[];
   const names = () => page.locator('.name').allTextContents();
 
@@ -174,7 +175,7 @@ describe("the member page's file list @browser", function () {
   );
 
   it('calls neither a download nor a deletion complete until a silent host is back', async () => {
-    const barn = await hosts.init('barn', 'pod-host');
+    barn = await hosts.init('barn', 'pod-host');
     await admit(cluster, barn.start());
     await eventually('a second replica', async () => {
       const { out } = await must('pod', 'where', 'Docs 2/c.txt', ...asMember);
@@ -195,5 +196,18 @@ describe("the member page's file list @browser", function () {
       await page.getByLabel('Dismiss').waitFor();
       return page.getByText('has confirmed the deletion').isVisible();
     });
+  });
+
+  it('calls a deletion complete after a host has left, and names that host', async () => {
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await must('node', 'leave', barn.folder);
+    await barn.stop();
+    await eventually('a whole listing', () => must('pod', 'list', ...asMember));
+    await storeElsewhere({ 'New/a.txt': 'a', 'New/b.txt': 'b' });
+    await press(page, 'Refresh');
+    await answer('Delete folder New');
+    await see(page, 'Deleted 2 files. The deletion is complete on every current computer.');
+    await see(page, /may still have a copy: \S*barn/);
+    expect(await page.getByText('Check again').count()).to.equal(0);
   });
 });
