@@ -1,5 +1,6 @@
 /** Joins the signed admissions and peerings with the live members' service reports. The checks read only this view. */
 import { relationsOf } from '../../core/board/relations.ts';
+import type { Card } from '../../core/board/shapes.ts';
 import type { Now } from '../../core/kernel/time.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { sideOf } from '../../core/peering/peering.ts';
@@ -38,6 +39,8 @@ export interface ClusterView {
   readonly now: Now;
   /** This node comes first. */
   readonly members: readonly MemberView[];
+  /** The nodes that have applied, and await the operators' signatures. */
+  readonly applicants: readonly Pick<Card, 'name' | 'roles'>[];
   /** The peerings that both sides have signed, and neither has ended. */
   readonly peerings: readonly PeeringView[];
   /** The pairs of running members that cannot reach each other. */
@@ -60,6 +63,7 @@ export async function viewCluster(live: LiveNode, own: ServiceReport): Promise<C
     node,
     now: live.driver.readClocks(),
     members,
+    applicants: live.board?.applications ?? [],
     peerings: viewPeerings(live, members),
     missingPaths: findMissingPaths(members, ({ report }) => report?.unreached),
   };
@@ -107,7 +111,9 @@ export function adviseStart(down: readonly MemberView[]): string {
     : `Start ${listNames(down)}, or restore the connection.`;
 }
 
-export function adviseInvitation(folder: string): string {
+export function adviseInvitation(folder: string, applicants: ClusterView['applicants'] = []): string {
+  if (applicants.length > 0)
+    return `The admission of ${listNames(applicants)} awaits signatures. Operators compare the fingerprint and sign, each with their --key: watershed cluster sign --folder ${shellWord(folder)}`;
   return `Start the new node with this invitation, and sign its admission: watershed cluster invite ${shellWord(folder)}`;
 }
 

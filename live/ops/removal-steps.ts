@@ -36,13 +36,14 @@ export function findRemovalSteps(view: ClusterView, log: LogView | null, folder:
 function findGatewayStep(view: ClusterView, folder: string): RecoveryStep | null {
   const gateways = withRole(view, 'gateway');
   if (gateways.some(isUp)) return null;
+  const applicants = view.applicants.filter(({ roles }) => roles.includes('gateway'));
   return {
     lost: idsOf(gateways),
-    advice: `Operators vote through a gateway, so add a node with that role. Until then, \`watershed cluster sign\` needs --folder on this machine. ${adviseInvitation(folder)}`,
+    advice: `Operators vote through a gateway, so add a node with that role. Until then, \`watershed cluster sign\` needs --folder on this machine. ${adviseInvitation(folder, applicants)}`,
   };
 }
 
-function findCharterStep({ node, members }: ClusterView, folder: string): RecoveryStep {
+function findCharterStep({ node, members, applicants }: ClusterView, folder: string): RecoveryStep {
   const { length } = node.config.genesis.operators;
   const validators = sortByName(members.filter(isUp)).slice(0, length);
   const options = validators.map((one) => `--validator ${shellWord(one.name)}`).join(' ');
@@ -51,7 +52,7 @@ function findCharterStep({ node, members }: ClusterView, folder: string): Recove
     lost: [],
     advice:
       validators.length < length
-        ? `${reason} with a running node for each of the ${length} operators, so add a node. ${adviseInvitation(folder)}`
+        ? `${reason} with a running node for each of the ${length} operators, so add a node. ${adviseInvitation(folder, applicants)}`
         : `${reason}. Every operator runs: watershed cluster sign --approve charter ${options}`,
   };
 }
