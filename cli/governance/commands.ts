@@ -195,6 +195,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     'If the decision log has forked, each operator chooses the decision to keep.',
   )
     .argument('<decision>', 'id prefix of the decision to keep, as `decisions` shows it')
+    .option('--change', 'sign this decision although you have already chosen another')
     .option('--yes', 'do not ask for confirmation')
     .addOption(scopeOption())
     .examples('settle "$DECISION_ID"')

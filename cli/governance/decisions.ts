@@ -29,6 +29,8 @@ import { printJson, type JsonOption } from '../terminal/json.ts';
 import { decisionToJson, logToJson, openProposalToJson } from './log-json.ts';
 import { isContinuation, waitingContinuationsOf } from '../../core/governance/log/continuation.ts';
 import { describeContinuation, describeUnsigned } from './continuation-text.ts';
+import { describeNextStep } from './settle.ts';
+import { warnOfLogDate } from './timing.ts';
 
 export interface DecisionsOptions extends ClusterOptions, JsonOption {
   readonly export?: string;
@@ -51,6 +53,7 @@ export async function showDecisions(which: string | undefined, options: Decision
     );
     return 0;
   }
+  warnOfLogDate(log);
   if (which !== undefined) return showOne(log, which, options);
   if (options.json) {
     printJson(logToJson(log));
@@ -95,10 +98,9 @@ function printFork(log: DecisionLog): void {
   const cause = log.rivals.some(([, { entry }]) => isContinuation(entry))
     ? 'operators continued the log without one of them. Neither is in force, nor is any later decision'
     : 'a validator signed both';
-  printLine(
-    `\nThese decisions conflict, because ${cause}. To choose one: watershed settle ID${log.isCouncil ? ' --scope council' : ''}`,
-  );
+  printLine(`\nThese decisions conflict, because ${cause}.`);
   for (const line of describeConflicts(log)) printLine(`  ${line}`);
+  printLine(describeNextStep(log));
 }
 
 /** Omits the node's own settings from an export. */

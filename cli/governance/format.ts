@@ -30,6 +30,8 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { isContinuation } from '../../core/governance/log/continuation.ts';
 import { dateOf } from '../../core/governance/log/decisions.ts';
 import { describeRemovals } from './removal-text.ts';
+import { describeTiming } from './timing.ts';
+import { findMissedEffect } from '../../live/client/expiry.ts';
 
 export { formatTime };
 
@@ -203,7 +205,8 @@ export function describeDecision(log: DecisionLog, { height, decision, before }:
       : trackOf(before, entry.proposal)?.ballotUs === 0
         ? describeDeclaration(log, entry)
         : describeOutcome(entry);
-  return `${height}  ${formatTime(dateOf(entry), log.wallUs)}  ${outcome}`;
+  const notes = describeTiming(log, log.archive!.chain.names[height]).map(escapeControls);
+  return `${height}  ${formatTime(dateOf(entry), log.wallUs)}  ${[outcome, ...notes].join('; ')}`;
 }
 
 function formatAppointments(log: DecisionLog, entry: Entry): string {
@@ -263,6 +266,8 @@ function describeEffect(log: DecisionLog, height: number): string[] {
   if (first === undefined && changes.some(({ what }) => CHANGES[what] === 'protocol'))
     return ['signed off, but not adopted'];
   if (first === undefined) return ['no effect, because it conflicts with an earlier decision'];
+  if (effects.every((one) => findMissedEffect(log.archive!.chain, one) !== undefined))
+    return ['no effect, because a confirmation does not revive an expired decision'];
   const { fromWallUs, untilWallUs } = first;
   const until = untilWallUs === NEVER_US ? '' : ` until ${formatTime(untilWallUs, log.wallUs)}`;
   if (CHANGES[first.change.what] === 'release')

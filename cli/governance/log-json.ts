@@ -18,6 +18,7 @@ import { type DecisionLog } from '../../live/client/decision-log.ts';
 import { isoTime } from '../terminal/json.ts';
 import { isContinuation } from '../../core/governance/log/continuation.ts';
 import { dateOf } from '../../core/governance/log/decisions.ts';
+import { describeTiming } from './timing.ts';
 
 export function logToJson(log: DecisionLog): object {
   return {
@@ -58,6 +59,7 @@ export function decisionToJson(log: DecisionLog, { entry }: Decision): object {
     time: isoTime(dateOf(entry)),
     isContinuation: isContinuation(entry),
     outcome: count && OUTCOMES[count.outcome],
+    notes: describeTiming(log, nameOf(log.ids, 'entry', entry)),
     count: count && {
       yes: count.yes,
       no: count.no,

@@ -27,7 +27,7 @@ import { gatewaysIn } from '../connection/targets.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { describeConsequences, findContradiction } from './consequences.ts';
 import { warnOfMissingPeerings } from './council-text.ts';
-import { describeChanges, describeConflicts, formatTime, describeReviewers } from './format.ts';
+import { describeChanges, formatTime, describeReviewers } from './format.ts';
 import { isReplacementKey, withKeyReplacements } from './key-replacement.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, escapeControls, printLine } from '../terminal/lines.ts';
@@ -35,12 +35,12 @@ import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { checkNewName, checkOperatorChanges, assignedValidators } from './operator-changes.ts';
 import { findUnknownLogs, findUnknownNames } from './unknown-names.ts';
 import type { YesOption } from '../terminal/confirm.ts';
-import { CommandFailed, UsageError } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
 import { checkAuditChanges } from '../trust/audits.ts';
 import { warnOfDemotions } from '../trust/show.ts';
 import { warnOfStoppedModels } from './model-approval.ts';
-import { findNodeIds } from '../trust/session.ts';
+import { findNodesToRemove } from './removed-nodes.ts';
 import {
   checkScope,
   findCouncilWarnings,
@@ -54,7 +54,8 @@ import { checkAppointee, checkStoppedAppointee, findAppointee } from './appointe
 import { continueLog, type RecoverOptions } from './continuation.ts';
 import { warnIfStalled } from './running-validators.ts';
 import { checkRemovals, confirmRemovals } from './removals.ts';
-import { confirm } from '../terminal/confirm.ts';
+import { settleFork, type SettleOptions } from './settle.ts';
+import { findLateConfirmations, warnOfLogDate } from './timing.ts';
 
 interface ProposeOptions extends ClusterOptions, CouncilOptions, YesOption, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
@@ -99,7 +100,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     const model = (
       await Promise.all((options.model ?? []).map((one) => withHashes(one, url, at.reader)))
     ).flat();
-    const removeNode = await findNodeIds({ at, url, log, identity }, options.removeNode ?? []);
+    const removeNode = await findNodesToRemove({ at, url, log, identity }, options.removeNode ?? []);
     const given = readChanges({ ...options, model, removeNode, admit: admit ?? [] }, log);
     const release = options.release?.replace(/^[^=]*$/, `$&=${log.genesis.region.split('/')[0]}`);
     const releases = release === undefined ? [] : await withHashes(release, url, at.reader, '--release');
@@ -107,6 +108,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     const changes = withCouncilChanges(replaced, options, releases, log, identity).map((change) =>
       markRepeatedRemoval(change, chain.rules),
     );
+    if (changes.length === 0 && options.removeNode !== undefined) return printLine('No proposal was made.');
     if (changes.length === 0)
       throw new UsageError(
         'the proposal changes nothing; watershed propose --help lists the possible changes',
@@ -114,8 +116,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     const contradiction = findContradiction(log, changes);
     if (contradiction !== null)
       throw new UsageError(escapeControls(`the proposal contradicts itself: ${contradiction}`));
-    const isUrgent =
-      options.removeNode !== undefined && chain.rules.tracks.some((one) => one.name === EMERGENCY_TRACK);
+    const isUrgent = removeNode.length > 0 && chain.rules.tracks.some((one) => one.name === EMERGENCY_TRACK);
     const wanted = options.track ?? (isUrgent ? EMERGENCY_TRACK : undefined);
     const known = log.proposals.find(
       ([, one]) =>
@@ -145,7 +146,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
       printLine(
         `After the vote, the new key's owner must run \`watershed appoint NODE\`.${probationUs === 0 ? '' : ` The key votes after a probation of ${describeDuration(probationUs)}.`}`,
       );
-    if (options.removeNode !== undefined && lastsUs !== NEVER_US)
+    if (removeNode.length > 0 && lastsUs !== NEVER_US)
       printLine(
         `The removal lapses after ${describeDuration(lastsUs)}, unless \`watershed propose --confirm\` makes it permanent.`,
       );
@@ -160,11 +161,13 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     else printLine(`Voting is open ${voting}`);
     const warnings = [
       ...describeConsequences(log, changes, probationUs),
+      ...findLateConfirmations(log, name, proposal),
       ...findUnknownLogs(changes, chain),
       ...findCouncilWarnings(changes),
       ...(await findUnknownNames(changes, at, log.genesis.cluster)),
     ];
     for (const warning of warnings) printError(escapeControls(warning));
+    warnOfLogDate(log);
     if (!log.isCouncil) await warnOfDemotions({ at, url, log, identity }, changes);
     warnOfMissingPeerings(log, changes);
     await warnOfStoppedModels(at, log, changes);
@@ -256,6 +259,8 @@ export function vote(word: string, typed: string, where: ClusterOptions & YesOpt
       printLine(
         `Voting ended at ${formatTime(closesWallUs, log.wallUs)}. Your vote counts only if counting has not started.`,
       );
+    for (const warning of findLateConfirmations(log, name, proposal)) printError(escapeControls(warning));
+    warnOfLogDate(log);
     await warnIfStalled({ at, url, log, identity }, 'your vote cannot be counted');
   });
 }
@@ -305,24 +310,8 @@ export function delegate(word: string, where: ClusterOptions): Promise<number> {
   });
 }
 
-export function settle(word: string, where: ClusterOptions & { yes?: boolean }): Promise<number> {
-  return withOperator(where, async ({ log, operator }) => {
-    const found = log.rivals.filter(([name]) => name.startsWith(word));
-    if (log.rivals.length === 0) throw new UsageError('there are no conflicting decisions');
-    if (found.length !== 1)
-      throw new UsageError(
-        `${word} does not identify a conflicting decision; watershed decisions lists them`,
-      );
-    const description = [
-      ...describeConflicts(log),
-      `Keep ${found[0]![0].slice(0, 8)}, and discard the other with every decision after it. Your choice is final and must match every other operator's, so agree on it first.`,
-    ];
-    if (!(await confirm({ description, yes: where.yes }))) throw new CommandFailed('Nothing was signed.');
-    if (!(await operator.settle(found[0]![0]))) printLine('You had already chosen this decision.');
-    printLine(
-      'The choice takes effect once all operators have made the same choice. Operators proven to have signed both decisions are not counted.',
-    );
-  });
+export function settle(word: string, options: ClusterOptions & SettleOptions): Promise<number> {
+  return withOperator(options, (session) => settleFork(session, session.operator, word, options));
 }
 
 export function appoint(node: string, options: ClusterOptions & RecoverOptions): Promise<number> {

@@ -2,11 +2,13 @@
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import { CallFailed } from '../../live/client/caller.ts';
+import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { readTrustReport } from '../../live/client/trust-view.ts';
 import { warn } from '../trust/rulings.ts';
 import type { TrustContext } from '../trust/session.ts';
 import { listMembers } from '../../live/client/members.ts';
 import { requireConfirmation, type YesOption } from '../terminal/confirm.ts';
+import { UsageError } from '../terminal/usage.ts';
 import { describeChanges } from './format.ts';
 import { describeRemovals, removalsIn } from './removal-text.ts';
 
@@ -14,11 +16,35 @@ export async function checkRemovals(context: TrustContext, changes: readonly Cha
   if (context.log.isCouncil) return;
   if (changes.some(({ what, value }) => CHANGES[what] === 'remove-operator' && value !== null))
     await checkRepeatedRemoval(context);
-  await warnOfLastBridge(context, changes).catch((error: unknown) => {
+  try {
+    await checkRemainingNodes(context, changes);
+    await warnOfLastBridge(context, changes);
+  } catch (error) {
     // A failed check must not delay an emergency vote.
     if (!(error instanceof CallFailed)) throw error;
-    warn(`could not check whether this removes the last bridge: ${error.message}`);
-  });
+    warn(`could not check whether this removes the last bridge or running node: ${error.message}`);
+  }
+}
+
+async function checkRemainingNodes(
+  { url, identity, log }: TrustContext,
+  changes: readonly Change[],
+): Promise<void> {
+  const removed = removedIdsIn(log, changes);
+  if (removed.length === 0) return;
+  const running = (await listMembers([url], identity)).filter(
+    ({ id, isAlive }) => isAlive && !isRemoved(log.authority, log.ids.peerOf(id)),
+  );
+  if (running.length > 0 && running.every(({ id }) => removed.includes(id)))
+    throw new UsageError(
+      `this would remove every running node (${running.map(({ name }) => name).join(', ')}), so none could serve requests or count votes; check the names, or first start a node that stays`,
+    );
+}
+
+function removedIdsIn({ ids }: DecisionLog, changes: readonly Change[]): string[] {
+  return changes.flatMap(({ what, subject, value }) =>
+    CHANGES[what] === 'node' && value === 0 ? ids.idOf(subject!) : [],
+  );
 }
 
 /** Does nothing unless the changes remove something. */
@@ -47,9 +73,7 @@ async function describeNodeStates(
   { url, identity, log }: TrustContext,
   removals: readonly Change[],
 ): Promise<string[]> {
-  const removed = removals.flatMap(({ what, subject }) =>
-    CHANGES[what] === 'node' ? log.ids.idOf(subject!) : [],
-  );
+  const removed = removedIdsIn(log, removals);
   if (removed.length === 0) return [];
   try {
     return (await listMembers([url], identity))
@@ -82,9 +106,7 @@ async function warnOfLastBridge(
   { url, identity, log }: TrustContext,
   changes: readonly Change[],
 ): Promise<void> {
-  const removed = changes.flatMap(({ what, subject, value }) =>
-    CHANGES[what] === 'node' && value === 0 ? log.ids.idOf(subject!) : [],
-  );
+  const removed = removedIdsIn(log, changes);
   if (removed.length === 0) return;
   const { nodes } = await readTrustReport(url, identity);
   const bridges = nodes.filter(

@@ -6,8 +6,6 @@ import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { readTrustReport, TrustView } from '../../live/client/trust-view.ts';
 import type { NodeTrustReport, TrustReport } from '../../live/http/cluster/trust-http.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
-import { findNode } from '../../live/base/node-names.ts';
-import { UsageError } from '../terminal/usage.ts';
 
 export const KEY_ID_PATTERN = /^[0-9a-f]{64}$/;
 
@@ -53,17 +51,4 @@ export function readReportOf(
 
 export function nameOfKey(log: DecisionLog, key: Peer): string {
   return log.operators.includes(key) ? log.callOperator(key) : log.ids.idOf(key).slice(0, 8);
-}
-
-/** Resolves node names to ids. A full id is accepted even if its node is unknown. */
-export async function findNodeIds(
-  { url, identity }: TrustContext,
-  words: readonly string[],
-): Promise<string[]> {
-  const nodes = words.length === 0 ? [] : (await readTrustReport(url, identity)).nodes;
-  return words.map((word) => {
-    const node = KEY_ID_PATTERN.test(word) ? { id: word } : findNode(nodes, word);
-    if (typeof node === 'string') throw new UsageError(node);
-    return node.id;
-  });
 }

@@ -3,7 +3,7 @@ import { CHANGES, numberOfChange } from '../../core/governance/documents/changes
 import { mayDecide } from '../../core/governance/documents/tracks.ts';
 import type { Proposal } from '../../core/governance/documents/documents.ts';
 import { openDocumentsOf, type Archive } from '../../core/governance/log/archive.ts';
-import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
+import { scheduleOf, trackOf, type Chain } from '../../core/governance/log/chain.ts';
 import { isCertainToPass } from '../../core/governance/voting/tally.ts';
 import { keyOf, type Effect } from '../../core/governance/rules/rules.ts';
 import { effectsAt } from '../../core/governance/rules/effects.ts';
@@ -61,7 +61,7 @@ function sentenceOf(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }
 
-/** Lists the decisions that end unless they are confirmed, and the removals that recently ended for that reason. */
+/** Lists the decisions that end unless they are confirmed, and recently lapsed ones that were removals or confirmed too late. */
 export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry[] {
   if (archive === null) return [];
   const { chain, charter, decisions } = archive;
@@ -71,24 +71,29 @@ export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry
     ({ change, untilWallUs }) =>
       untilWallUs !== NEVER_US && !['release', 'seat'].includes(CHANGES[change.what]!),
   );
+  const missed = new Set(chain.effects.flatMap((one) => findMissedEffect(chain, one)?.height ?? []));
   const lapsed = [...new Map(chain.effects.map((one) => [keyOf(one.change), one])).values()]
-    .filter((one) => isRemoval(one) && one.untilWallUs <= wallUs && wallUs < one.untilWallUs + LAPSED_US)
+    .filter((one) => isRemoval(one) || missed.has(one.height))
+    .filter((one) => one.untilWallUs <= wallUs && wallUs < one.untilWallUs + LAPSED_US)
     .filter(({ change }) => !inForce.some((one) => isRemoval(one) && keyOf(one.change) === keyOf(change)));
   const track = chain.rules.tracks.find((one) => mayDecide(one, numberOfChange('confirm')));
   const voteUs = track === undefined ? Infinity : track.discussionUs + track.ballotUs + track.timelockUs;
   const [body, scope] = charter.council === null ? ['', ''] : [` of ${charter.scope}`, ' --scope council'];
   const byHeight = new Map([...temporary, ...lapsed].map((one) => [one.height, one]));
   return [...byHeight.values()].map(({ decision, height, fromWallUs, untilWallUs }) => {
-    const { title, track: decidedOn } = decisions[height - 1]!.entry.proposal!;
+    const { title } = decisions[height - 1]!.entry.proposal!;
     const vote = [...archive.open].find(
       ([, { proposal }]) =>
         proposal?.changes.some(({ what, name }) => CHANGES[what] === 'confirm' && name === decision) &&
-        Math.max(wallUs, proposal.wallUs + voteUs) < untilWallUs,
+        Math.max(wallUs, chain.wallUs, proposal.wallUs + voteUs) < untilWallUs,
     );
+    const lateness = missed.has(height)
+      ? 'its confirmation came too late and has no effect'
+      : 'a new vote to confirm it would end too late';
     const remedy =
-      wallUs + voteUs < untilWallUs
+      Math.max(wallUs + voteUs, chain.wallUs) < untilWallUs
         ? `to make it permanent, start a vote before ${dayOf((untilWallUs - voteUs) / 1_000)} with \`watershed propose "Confirm ${height}" --confirm ${height}${scope}\``
-        : `a new vote to confirm it would end too late. If it is still needed, repeat it with \`watershed propose --track ${decidedOn}${scope}\`, and confirm the new decision`;
+        : `${lateness}. ${adviseRepeating(archive, height)}`;
     const confirmedWallUs = vote === undefined ? null : predictPassing(archive, vote[0], vote[1].proposal!);
     const expiry: Expiry = {
       what: `the unconfirmed decision ${height}${body} (${title})`,
@@ -110,6 +115,24 @@ export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry
   });
 }
 
+/** Returns an effect of this decision that has expired by the given time. The end of a model's trial is no expiry. */
+export function findExpiredBy({ effects }: Chain, decision: string, wallUs: number): Effect | undefined {
+  return effects.find(
+    (one) => one.decision === decision && one.untilWallUs <= wallUs && CHANGES[one.change.what] !== 'release',
+  );
+}
+
+/** For a confirmation that came too late, returns an effect that it should have made permanent. */
+export function findMissedEffect(chain: Chain, { change, fromWallUs }: Effect): Effect | undefined {
+  return CHANGES[change.what] === 'confirm' ? findExpiredBy(chain, change.name, fromWallUs) : undefined;
+}
+
+export function adviseRepeating({ charter, decisions }: Archive, height: number): string {
+  const { track } = decisions[height - 1].entry.proposal!;
+  const scope = charter.council === null ? '' : ' --scope council';
+  return `If it is still needed, repeat it with \`watershed propose --track ${track}${scope}\`, and confirm the new decision`;
+}
+
 /** Returns the time at which a proposal takes effect, or null if the outstanding votes could still defeat it. */
 function predictPassing(archive: Archive, id: string, proposal: Proposal): number | null {
   const { chain } = archive;
@@ -118,7 +141,7 @@ function predictPassing(archive: Archive, id: string, proposal: Proposal): numbe
   const voters = chain.electorate.map(({ operator }) => operator);
   const ballots = openDocumentsOf(archive, 'ballot').filter((ballot) => ballot.proposal === id);
   if (!isCertainToPass({ ...track, endsEarly: true }, voters, ballots)) return null;
-  return scheduleOf(chain, id, proposal, track).closesWallUs + track.timelockUs;
+  return Math.max(chain.wallUs, scheduleOf(chain, id, proposal, track).closesWallUs) + track.timelockUs;
 }
 
 function isRemoval({ change: { what, value } }: Effect): boolean {

@@ -1,4 +1,4 @@
-/** Finds the states of a cluster in which a minority can take control, or in which one lost key is final. */
+/** Finds the states of a cluster in which a minority can take control, one lost key is final, or decisions apply late. */
 import { quorumOf } from '../../core/governance/consensus/quorum.ts';
 import { numberOfChange } from '../../core/governance/documents/changes.ts';
 import { PASSED, YES } from '../../core/governance/documents/documents.ts';
@@ -6,6 +6,9 @@ import { mayDecide, MEMBERSHIP_TRACK } from '../../core/governance/documents/tra
 import { electorateOf, type Rules, type Seat } from '../../core/governance/rules/rules.ts';
 import { lacksMajorityRule } from '../../core/governance/rules/safeguards.ts';
 import { countVotes } from '../../core/governance/voting/tally.ts';
+import type { Archive } from '../../core/governance/log/archive.ts';
+import { MINUTE_US } from '../../core/kernel/time.ts';
+import { formatTime } from './times.ts';
 
 export interface GovernanceWarning {
   readonly code:
@@ -16,6 +19,8 @@ export interface GovernanceWarning {
     | 'validator-recovering'
     | 'peering-missing'
     | 'seat-missing'
+    | 'log-ahead'
+    | 'log-conflict'
     | 'log-missing';
   readonly message: string;
   readonly remedy: string;
@@ -39,6 +44,26 @@ export function warningWithoutCharter(operators: number, threshold: number): Gov
 
 function describeLockout(operators: number, threshold: number): string {
   return threshold < operators ? '' : ', and no node can be admitted or renewed without it';
+}
+
+/** Returns true if a date is further ahead of the clock than ordinary skew explains. */
+export function isAhead(dateWallUs: number, wallUs: number): boolean {
+  return dateWallUs > wallUs + MINUTE_US;
+}
+
+/** Warns if a log's date is in the future. No entry is dated before its predecessor, so new decisions wait for that date. */
+export function findDateWarnings(archive: Archive | null, wallUs: number): GovernanceWarning[] {
+  if (archive === null || !isAhead(archive.chain.wallUs, wallUs)) return [];
+  const { charter, chain } = archive;
+  const log = charter.council === null ? 'the decision log' : `the log of ${charter.scope}`;
+  return [
+    {
+      code: 'log-ahead',
+      message: `The date of ${log} is ahead of the node's clock. New decisions, even emergency ones, take effect no earlier than ${formatTime(chain.wallUs, wallUs)}.`,
+      remedy:
+        "If the clock is behind, correct it. Otherwise wait, because the log's date cannot be set back. Until then, an operator whom such a decision removes can still sign, and a node that it removes stays a member.",
+    },
+  ];
 }
 
 /** Returns the warnings for a charter's rules. `wallUs` determines which operators are still on probation. */

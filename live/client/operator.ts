@@ -34,6 +34,14 @@ export class Operator {
       throw new CallFailed(`${genesis.cluster} has no charter yet: watershed charter FILE drafts one`);
     // A removal with a timelock appears in the log's own rules only after the next entry, so check both.
     const isSeated = archive.chain.rules.seats.some(({ operator }) => operator === this.peer);
+    if (
+      !isSeated &&
+      this.log.authority.operators.includes(this.peer) &&
+      archive.chain.wallUs > this.log.wallUs
+    )
+      throw new CallFailed(
+        "this key can no longer propose or vote: it is out of office at the log's date, which is ahead of the clock; see watershed decisions",
+      );
     if (!isSeated || !this.log.authority.operators.includes(this.peer))
       throw new CallFailed(
         this.log.isCouncil

@@ -10,6 +10,7 @@ import { countBallots } from '../../core/governance/voting/tally.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { operatorLabel } from '../client/decision-log.ts';
 import {
+  findDateWarnings,
   findMissingPeerings,
   findRuleWarnings,
   hasValidator,
@@ -97,6 +98,8 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
   const rules = rulesAt(chain, chain.effects, Math.max(chain.wallUs, Date.now() * 1_000));
   const warnings = findRuleWarnings(rules, chain.wallUs);
   warnings.push(...checkAppointments(live, chain, rules));
+  for (const archive of [archiveOf(live), councilArchiveOf(live)])
+    warnings.push(...findDateWarnings(archive, Date.now() * 1_000));
   const state = live.driver.node.features['governance'] as Scopes;
   const followed = findFollowedLogs(state).filter(
     (one) => !isOfCouncil(one) || one.charter === findJoinedCouncil(state)?.charter,
@@ -108,7 +111,13 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
       remedy:
         'Check the peerings, the signatures in `watershed cluster sign`, and the charter hash in `watershed settings`.',
     });
-  return [...warnings, ...checkSoleValidator(live, state), ...checkSeat(live), ...checkRedundancy(live)];
+  return [
+    ...warnings,
+    ...checkSoleValidator(live, state),
+    ...checkSeat(live),
+    ...checkRedundancy(live),
+    ...checkCouncilChoices(live, state),
+  ];
 }
 
 function* checkAppointments(live: LiveNode, chain: Chain, rules: Rules): Generator<GovernanceWarning> {
@@ -162,6 +171,24 @@ function* checkRedundancy(live: LiveNode): Generator<GovernanceWarning> {
       message:
         'This council validator is new or restored, and counts votes only while both other clusters are up.',
       remedy: `While they are, the seat holder repeats this until the warning ends, usually twice: watershed appoint ${live.config.name} --scope council`,
+    };
+}
+
+/** Reports a council's fork that nodes may have settled differently. For the cluster's own log, see validator-checks.ts. */
+function* checkCouncilChoices(live: LiveNode, { scopes }: Scopes): Generator<GovernanceWarning> {
+  const archive = councilArchiveOf(live);
+  if (archive === null || scopes.get(archive.chain.id)!.conflicts.size === 0) return;
+  const { names, height: last } = archive.chain;
+  if (
+    openDocumentsOf(archive, 'resolution').some(
+      ({ height, entry }) => height <= last && names[height] !== entry,
+    )
+  )
+    yield {
+      code: 'log-conflict',
+      message: `Another node has not settled the fork in ${archive.charter.scope} as this node has.`,
+      remedy:
+        'Compare `watershed decisions --scope council` in all clusters. Upgrade any node that still shows the fork. If the clusters kept different decisions, found a new council.',
     };
 }
 

@@ -5,6 +5,7 @@ import { findOtherSeat } from '../../core/governance/log/appointments.ts';
 import type { Archive } from '../../core/governance/log/archive.ts';
 import { quorumOfChain, type Chain } from '../../core/governance/log/chain.ts';
 import { NOBODY, type Peer } from '../../core/kernel/peers.ts';
+import { adviseSettling } from '../client/fork-choices.ts';
 import type { RosterEntry } from '../node/roster.ts';
 import {
   adviseInvitation,
@@ -22,16 +23,13 @@ export interface LogView extends ClusterView {
   readonly labelOf: (operator: Peer) => string;
 }
 
-const SETTLE =
-  'Compare the decisions and agree on one. Every operator then runs `watershed settle ID` with its id from this list: watershed decisions';
-
 export function* checkLog(view: LogView, folder: string): Generator<Problem> {
   const { fork, conflicts } = logHealthOf(view.node)!;
   if (fork !== null)
     return yield error(
       'governance',
       `The decision log has a fork: ${fork.entries.length} decisions have the number ${fork.height}. Neither they nor later ones apply, and no votes are counted.`,
-      SETTLE,
+      adviseSettling(view.node.pure, view.archive, view.labelOf),
     );
   const others = view.members.filter(({ peer }) => conflicts.includes(peer));
   if (others.length > 0)

@@ -157,14 +157,10 @@ export function appendKnownDecisions(keeper: ArchiveContext): void {
 }
 
 /**
- * Returns the forked entry that all operators have chosen, ignoring proven equivocators. If every operator equivocated,
- * e.g. a sole operator that restored a backup, none is ignored.
+ * Returns the operators who must choose in a fork: all but proven equivocators. If every operator equivocated, e.g. a
+ * sole operator that restored a backup, none is ignored.
  */
-function findChosen(
-  { archive, pure }: ArchiveContext,
-  before: Chain,
-  rivals: readonly Decision[],
-): Decision | undefined {
+export function resolversOf(before: Chain, rivals: readonly Decision[]): Peer[] {
   // An operator whose continuation contradicts its lost validator has not signed twice, and keeps its say.
   const byOperators = rivals.filter(({ entry }) => isContinuation(entry)).flatMap(({ votes }) => votes);
   const byValidators = rivals.filter(({ entry }) => !isContinuation(entry)).flatMap(({ votes }) => votes);
@@ -172,7 +168,24 @@ function findChosen(
     [byOperators, byValidators].flatMap(findEquivocations).map(([{ operator }]) => operator),
   );
   const others = before.electorate.filter(({ operator }) => !equivocators.has(operator));
-  const resolvers = others.length > 0 ? others : before.electorate;
+  return (others.length > 0 ? others : before.electorate).map(({ operator }) => operator);
+}
+
+/**
+ * Returns the first of the forked entries that all resolvers have signed.
+ *
+ * Safety: an operator changes its choice by signing a second entry, which withdraws nothing. A chosen entry therefore
+ * stays chosen, in whatever order the signatures arrive. Two entries are chosen only if every resolver signs both, so
+ * one operator who keeps its choice ensures agreement. Otherwise each node keeps the entry that it has appended, and
+ * anti-entropy reports the conflict on both sides (../log-health.ts). A node up to 0.5.0 stores one signature per
+ * operator. It applies the same rule to that subset, so it picks a chosen entry or keeps reporting the fork.
+ */
+function findChosen(
+  { archive, pure }: ArchiveContext,
+  before: Chain,
+  rivals: readonly Decision[],
+): Decision | undefined {
+  const resolvers = resolversOf(before, rivals);
   const resolutions = openDocumentsOf(archive, 'resolution').filter(
     ({ height }) => height === before.height + 1,
   );
@@ -180,6 +193,6 @@ function findChosen(
     const name = nameOf(pure, 'entry', entry);
     const isChosenBy = (operator: Peer): boolean =>
       resolutions.some((one) => one.operator === operator && one.entry === name);
-    return resolvers.every(({ operator }) => isChosenBy(operator));
+    return resolvers.every(isChosenBy);
   });
 }

@@ -283,10 +283,18 @@ describe('governance in a live cluster', function () {
       }
       expect(await type('decisions'), said).to.equal(0);
       expect(said).to.contain('These decisions conflict');
-      const [chosen] = /[0-9a-f]{8}(?= {2}france.one is the validator)/.exec(said)!;
-      for (const key of ['3', '~/lena']) {
+      const [chosen, other] = said.match(/[0-9a-f]{8}(?= {2}france.one is the validator)/g)!;
+      const steps: [line: string, code: number, answer: RegExp][] = [
+        [`${other} --key 3`, 0, /not settled yet.*lena must run/],
+        [`${chosen} --key ~/lena --yes`, 1, /Nothing was signed, because operator 3 chose/],
+        [`${chosen} --key 3`, 1, /you chose.*--change/],
+        [`${chosen} --key 3 --change`, 0, /not settled yet/],
+        [`${chosen} --key ~/lena`, 0, /The fork is settled/],
+      ];
+      for (const [line, code, answer] of steps) {
         expect(await type('decisions 7'), 'the decision is not in force yet').to.equal(64);
-        expect(await type(`settle ${chosen} --key ${key}`), said).to.equal(0);
+        expect(await type(`settle ${line}`), said).to.equal(code);
+        expect(said).to.match(answer);
       }
       await decide(7);
     } finally {
@@ -330,5 +338,20 @@ describe('governance in a live cluster', function () {
       expect(await type(line), line).to.equal(64);
       expect(said).to.match(why);
     }
+  });
+
+  it('`propose` refuses to remove every running node', async () => {
+    const all = ['one', 'two', 'three', 'four'].map((name) => `--remove-node france/${name}`).join(' ');
+    expect(await type(`propose All ${all} --yes --key ~/lena`), said).to.equal(64);
+    expect(said).to.contain('every running node');
+  });
+
+  it('`propose` reports a completed removal', async () => {
+    const line = 'propose Expel --remove-node france/two --track membership --key ~/lena';
+    expect(await type(line), said).to.equal(0);
+    for (const key of ['3', '~/lena']) expect(await type(`vote Expel yes --key ${key}`), said).to.equal(0);
+    await decide(8);
+    expect(await type(line), said).to.equal(0);
+    expect(said).to.contain('Decision 8 (Expel) has already removed france/two');
   });
 });

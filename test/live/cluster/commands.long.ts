@@ -220,6 +220,9 @@ describe('a cluster of separately configured nodes', function () {
     await eventually('no answer', async () => (await ask(LOCAL)).code !== 0);
     const again = await cli('node', 'join', lyon.folder, (await must('cluster', 'invite', paris.folder)).out);
     expect(again.said).to.contain('have removed this node');
+    expect((await must('propose', 'Again', '--remove-node', 'lyon', ...as(bo))).said).to.match(
+      /already removed france\/lyon.*--confirm 2/s,
+    );
   });
 
   it('ends the peering from one side', async () => {

@@ -25,6 +25,14 @@ function withReturningValidator(afterDays: number): LosingAssembly {
   return cluster;
 }
 
+function withFork(): LosingAssembly {
+  const cluster = new LosingAssembly(3);
+  cluster.lose(['n1', 'n2', 'n3'], () => cluster.setRetries('n1', 4));
+  cluster.continueWith({ 1: 's1', 2: 's2' });
+  cluster.bringBack(['n3']);
+  return cluster;
+}
+
 describe('the status of the decision log', () => {
   it('names each signer of a recovery in turn after all validators are lost', () => {
     const cluster = new LosingAssembly(3);
@@ -45,6 +53,31 @@ describe('the status of the decision log', () => {
     cluster.settle(1, 1, cluster.healthOf('s1').fork!.entries[0]);
     cluster.advance(60);
     for (const at of ['n1', 's1']) expect(problemsAt(cluster, at)).to.equal('');
+  });
+
+  for (const kept of [0, 1])
+    for (const dissenter of [1, 2, 3])
+      it(`leads to entry ${kept} after operator ${dissenter} has chosen the other`, () => {
+        const cluster = withFork();
+        const { entries } = cluster.healthOf('s1').fork!;
+        for (const one of [1, 2, 3]) cluster.settle(one, 1, entries[one === dissenter ? 1 - kept : kept]);
+        const problems = problemsAt(cluster, 's1');
+        cluster.settle(dissenter, 1, entries[kept]);
+        cluster.advance(30);
+        for (const at of cluster.running) expect(cluster.chainOf(at).names[1]).to.equal(entries[kept]);
+        expect(problems).to.match(/disagree.*settle ID --change$/);
+      });
+
+  it('reports the conflict if all operators sign both entries, on different sides of a partition', () => {
+    const cluster = withFork();
+    const { entries } = cluster.healthOf('s1').fork!;
+    cluster.lose(['n3'], () => {
+      for (const one of [1, 2, 3]) cluster.settle(one, 1, entries[0], 'n3');
+      for (const one of [1, 2, 3]) cluster.settle(one, 1, entries[1]);
+      cluster.advance(5);
+    });
+    cluster.bringBack(['n3']);
+    for (const at of cluster.running) expect(problemsAt(cluster, at)).to.include('contradicts');
   });
 
   it('names the other side of a conflict that is too old to be a fork', () => {

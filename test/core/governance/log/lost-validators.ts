@@ -92,10 +92,10 @@ export class LosingAssembly extends Assembly {
     return entry;
   }
 
-  settle(number: number, height: number, entry: string): void {
+  settle(number: number, height: number, entry: string, node = 's1'): void {
     const terms = { chain: this.chainOf('s1').id, height, entry, operator: this.operator(number) };
     const signature = this.sign(terms.operator, nameOf(this.rig.cast, 'resolution', terms));
-    this.bring({ resolution: { ...terms, signature } }, 's1');
+    this.bring({ resolution: { ...terms, signature } }, node);
   }
 
   /** Returns a function that puts the node's present data back on its disk. */
