@@ -1,6 +1,8 @@
 /** Rejects proposals to admit or remove operators that would pass without having the intended effect. */
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
+import { keyOf } from '../../core/governance/rules/rules.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
+import { CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -43,4 +45,15 @@ export function checkOperatorChanges(log: DecisionLog, changes: readonly Change[
     changes.some(({ what, subject }) => CHANGES[what] === 'remove-operator' && subject === operator);
   if (admitted.length === 0 && log.authority.operators.every(isRemoved))
     throw new UsageError('at least one operator must remain');
+  // A removal with a value renews a temporary one.
+  for (const change of changes.filter(
+    ({ what, value }) => CHANGES[what] === 'remove-operator' && value === null,
+  )) {
+    const { effects, seats } = log.archive!.chain.rules;
+    const earlier = effects.get(keyOf(change));
+    if (earlier?.change.what === change.what && seats.every(({ operator }) => operator !== change.subject))
+      throw new CallFailed(
+        `the removal of ${log.callOperator(change.subject!)} has already passed; see watershed decisions ${earlier.height}`,
+      );
+  }
 }

@@ -130,7 +130,7 @@ function* checkAppointments(live: LiveNode, chain: Chain, rules: Rules): Generat
       message: `No validator counts votes for ${operator}.`,
       remedy:
         node === undefined
-          ? `No running node is free for \`watershed appoint NODE\`, so add one. ${adviseInvitation(resolve(live.folder))}`
+          ? `No running node is free for \`watershed appoint NODE\`, so add one. ${adviseInvitation(resolve(live.folder), live.board?.applications)}`
           : `Ask ${operator} to run: watershed appoint ${shellWord(node.name)}`,
     };
   }

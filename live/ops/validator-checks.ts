@@ -99,7 +99,7 @@ function adviseDraft(view: LogView, folder: string): string {
     .slice(0, Math.max(0, quorum - kept.length));
   const free = listFreeNodes(view.members, chain);
   if (free.length < moved.length)
-    return `Too few nodes are running for ${quorum} operators to have a validator each, so add a node. ${adviseInvitation(folder)}`;
+    return `Too few nodes are running for ${quorum} operators to have a validator each, so add a node. ${adviseInvitation(folder, view.applicants)}`;
   // The command itself adds the operators whose validators are running.
   const request =
     moved.length === 0

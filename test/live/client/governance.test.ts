@@ -353,5 +353,7 @@ describe('governance in a live cluster', function () {
     await decide(8);
     expect(await type(line), said).to.equal(0);
     expect(said).to.contain('Decision 8 (Expel) has already removed france/two');
+    expect(await type('propose Twice --remove 2'), said).to.equal(1);
+    expect(said).to.contain('already passed; see watershed decisions 6');
   });
 });
