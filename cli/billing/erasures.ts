@@ -165,7 +165,7 @@ function chooseHost(
   if (leftUs(median) === 0) return sorted[0].url;
   const isOverdue = ledger.wallUs > notice.signed.wallUs + NOTICE_US;
   const hint = isOverdue
-    ? '. A host counts from when it stored the notice, and counts downtime only once its clock is confirmed; see watershed node status'
+    ? '. A host counts from when it stored the notice, and counts downtime only once its clock is confirmed; see watershed pod hosts'
     : '';
   throw new CallFailed(
     `the notice period ends ${formatTime(ledger.wallUs + leftUs(median), 0)}, so ${outcome}${hint}`,
@@ -215,7 +215,7 @@ async function obtainOrder(
 
 /** Erases the pods one by one, and prints each certificate. Returns the exit code. */
 async function carryOut(
-  { caller, ids }: Session,
+  { caller, ids, nodeNames }: Session,
   url: string,
   { hosts, missing: silent }: Inventory,
   targets: readonly Target[],
@@ -223,7 +223,9 @@ async function carryOut(
   const host = await Caller.open(url, caller.identity, ids);
   const nameHost = (peer: Peer): string =>
     escapeControls(
-      [...hosts, ...silent].find(({ id }) => id === ids.idOf(peer))?.name ?? labelOf({ ids }, peer),
+      [...hosts, ...silent].find(({ id }) => id === ids.idOf(peer))?.name ??
+        nodeNames[ids.idOf(peer)] ??
+        labelOf({ ids }, peer),
     );
   let code = 0;
   for (const target of targets) {

@@ -35,6 +35,8 @@ import { signerOf } from '../../live/cluster/live-board.ts';
 import { readMeasure } from '../../core/economy/ledger/measures.ts';
 import { draftFileOf, findWaitingDraft } from './waiting-drafts.ts';
 
+const CHECK_GATEWAY =
+  'Try again in a minute. If this persists, run `watershed node status` on that gateway: if running members refuse it, entries made through it may never reach the cluster.';
 const POST_MS = 15_000;
 /** For `withLedger`: includes every charge so far, which balances need. */
 export const ALL_CHARGES = Number.MAX_SAFE_INTEGER;
@@ -46,6 +48,8 @@ export interface Session extends NamedAccounts {
   readonly ledger: LedgerReport;
   readonly parameters: Parameters;
   readonly treasurer: Treasurer;
+  /** The names of present and removed nodes, by id. */
+  readonly nodeNames: Readonly<Record<string, string | undefined>>;
   /** The cluster's gateways, starting with the chosen node if it is one. */
   readonly gatewayUrls: readonly string[];
 }
@@ -62,7 +66,7 @@ export async function withLedger(
   const identity = readIdentity(keyFolder(where, log.genesis.cluster));
   const gatewayUrls = at.nodesOf('gateway');
   const ledger = await readLedger(gatewayUrls, identity, ids, asOfUs);
-  warnIfIncomplete(ledger, 'The ledger');
+  warnIfIncomplete(ledger, 'The ledger', CHECK_GATEWAY);
   const caller = await Caller.open(url, identity, ids);
   const treasurer = new Treasurer(caller, log, ledger.genesis);
   try {
@@ -70,7 +74,10 @@ export async function withLedger(
     void treasurer.operator;
     const names = namesOf(ledger, ids);
     const parameters = told['inForce'] as Parameters;
-    return (await act({ log, ids, names, caller, ledger, treasurer, gatewayUrls, parameters })) ?? 0;
+    const nodeNames = (told['names'] ?? {}) as Session['nodeNames'];
+    return (
+      (await act({ log, ids, names, nodeNames, caller, ledger, treasurer, gatewayUrls, parameters })) ?? 0
+    );
   } finally {
     caller.close();
   }

@@ -18,6 +18,8 @@ import { draftMeasure, requireUpgrade } from './measure-delivery.ts';
 import { TEMPORARY_REFUSAL } from '../../live/base/call-outcome.ts';
 import type { YesOption } from '../terminal/confirm.ts';
 
+const NOTHING_MOVED = 1;
+
 interface RefundOptions extends ClusterOptions, OutOptions, YesOption {
   readonly reference?: string;
 }
@@ -25,11 +27,11 @@ interface RefundOptions extends ClusterOptions, OutOptions, YesOption {
 /** Like `withLedger`, with every account's charges. Throws unless all gateways count refunds. */
 export function withBalances(
   where: ClusterOptions,
-  act: (session: Session) => Promise<void>,
+  act: (session: Session) => Promise<number | void>,
 ): Promise<number> {
-  const checked = async (session: Session): Promise<void> => {
+  const checked = async (session: Session): Promise<number | void> => {
     await requireUpgrade(session, ['gateway'], 'moving credit');
-    await act(session);
+    return act(session);
   };
   return withLedger(where, checked, ALL_CHARGES);
 }
@@ -99,11 +101,15 @@ export function transferCredit(
       );
     // Without an amount, a repeated command finds that its first run has used up the credit.
     const last = earlier?.at(-1);
-    if (micros <= 0 && last !== undefined) printKnownEntry(session, last.name);
+    if (micros <= 0 && last !== undefined) {
+      printKnownEntry(session, last.name);
+      return NOTHING_MOVED;
+    }
     if (micros <= 0 || micros > balance)
       throw new CallFailed(
         `${labelOf(session, from)} has too little credit: its balance is ${formatAmount(balance, currency)}`,
       );
     await signAct(session, draftRefund(session, from, to, micros, reference), options);
+    return 0;
   });
 }

@@ -7,7 +7,7 @@ export function acknowledgeRestore(folder: string): void {
   readIdentity(folder);
   printLine(
     clearRestoreNote(folder)
-      ? 'The status no longer mentions the restore.'
-      : 'Nothing changed, because this node has no restore to acknowledge.',
+      ? 'The status no longer mentions the restore or reset.'
+      : 'Nothing changed, because this node has no restore or reset to acknowledge.',
   );
 }

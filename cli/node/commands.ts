@@ -196,8 +196,8 @@ export function addNodeCommands(program: CliCommand): void {
   node
     .add(
       'acknowledge-restore',
-      "Remove the status's note about a restore",
-      'Run it once you have entered the locks, blocks, closures, refunds and payments that the restore undid.',
+      "Remove the status's note on a restore or reset",
+      'Run it once you have entered the locks, blocks, closures, refunds and payments that were lost before a restore or `node reset-majority`.',
     )
     .argument('<dir>', "the node's folder")
     .examples('node acknowledge-restore ./paris')

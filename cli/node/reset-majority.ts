@@ -4,6 +4,7 @@ import { RESET_MAJORITY, MAJORITY_RESET } from '../../core/schema/kinds.ts';
 import { OwnNode } from '../../live/client/own-node.ts';
 import { callAdmin } from '../../live/folder/admin-socket.ts';
 import type { NodeReport } from '../../live/host/node-report.ts';
+import { LOST_ENTRIES } from '../../live/host/restore-note.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { counted, printLine } from '../terminal/lines.ts';
 
@@ -12,7 +13,8 @@ const NOT_NEEDED =
   'Nothing changed, because this node lacks no majority. For pods, run the command on a pod host.';
 const DONE =
   'The majority was reset, and the node has logged the order. Only the hosts that it reaches count now. ' +
-  'A host that returns counts again once it has caught up. Tell members to check their grants, policies and API keys.';
+  'A host that returns counts again once it has caught up. Tell members to check their grants, policies and API keys. ' +
+  'Check `watershed ledger accounts`, and enter missing locks, blocks, closures, refunds and payments again.';
 
 export async function resetMajority(folder: string, isConfirmed: boolean): Promise<number> {
   const node = new OwnNode(folder);
@@ -52,4 +54,5 @@ function* describeReset(
     );
   if (keyHosts !== null)
     yield `Warning: a reset gives up the earlier records of ${counted(keyHosts, 'key host')}. API keys that were revoked only there work again.`;
+  yield `Warning: ${LOST_ENTRIES}`;
 }

@@ -6,6 +6,7 @@ import { checkHandovers } from './handover-checks.ts';
 import { labelOf } from './node-report.ts';
 import { explainOutages } from './outages.ts';
 import { checkReachability, listDown, listOutages, type Probes } from './reachability.ts';
+import { explainRefusal } from './refusal.ts';
 import { stopVerdictOf } from './stop-verdict.ts';
 import { formatEndpoint, type Endpoint } from '../folder/settings-schema.ts';
 import type { NodeSettings } from '../folder/settings.ts';
@@ -55,7 +56,8 @@ export function diagnose(facts: Facts): Problem[] {
     ...(facts.report?.service?.problems ?? []),
   ];
   problems.sort((left, right) => +(left.severity === 'warning') - +(right.severity === 'warning'));
-  return facts.report === null ? problems : explainOutages(problems, listOutages(facts), facts.report);
+  if (facts.report === null) return problems;
+  return explainRefusal(problems, facts) ?? explainOutages(problems, listOutages(facts), facts.report);
 }
 
 /** Reports the effects of a copied folder: two processes with one key, and API keys that may have been revoked. */
@@ -94,7 +96,7 @@ function* checkMembership(facts: Facts): Generator<Problem> {
     yield error(
       'membership',
       'The operators have removed this node.',
-      'Create a node with a new key, and apply again.',
+      'Stop it and erase its folder. Create a node with a new key, and apply again.',
     );
   else if (standing === 'leaving')
     yield warning(
@@ -115,7 +117,7 @@ function* checkMembership(facts: Facts): Generator<Problem> {
     yield error(
       'membership',
       'The other members refuse this node. The operators have probably removed it.',
-      'Ask them to check `watershed decisions`. A removed node must apply again with a new key.',
+      'Ask them to check `watershed decisions`. Stop a removed node and erase its folder. It must apply again with a new key.',
     );
   else if (readiness?.phase === 'isolated')
     yield describeIsolation(facts, `The node is alone: ${readiness.reason}.`);

@@ -1,5 +1,5 @@
 /** What a node knows about itself and its cluster: from the running core, or from its folder while it is down. */
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { countKeysBeforeDisk } from '../../core/economy/api-keys/key-status.ts';
 import { billingStatusOf } from '../../core/economy/usage/completeness.ts';
 import { bitOfType, type MEMBER_STATES } from '../../core/membership/member.ts';
@@ -19,7 +19,7 @@ import type { KeyConflict } from '../net/instances.ts';
 import { podHealthOf, type PodHealth } from '../node/pod-health.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
 import { governanceWarningsOf, openVotesOf, type GovernanceReport } from '../ops/governance-report.ts';
-import { listEndedNotices } from '../ops/notice-notes.ts';
+import { listClockNotes, listEndedNotices } from '../ops/notice-notes.ts';
 import type { Note } from '../ops/problem.ts';
 import { rosterOf } from '../node/roster.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
@@ -193,7 +193,10 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     pods: pods && { ...pods, damageFound: live.damageFound },
     ...(billing && { billing: { gap: describeGap(live), isReplicated: billing.isReplicated } }),
     diskFaults: [...(live.disk.scrub?.faults.values() ?? [])],
-    notes: listEndedNotices(node, live.driver.readClocks()),
+    notes: [
+      ...listEndedNotices(node, live.driver.readClocks()),
+      ...listClockNotes(node, live.driver.readClocks(), resolve(folder)),
+    ],
     isDiskFull: live.room.isFull,
     ...own,
   };

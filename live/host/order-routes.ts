@@ -3,7 +3,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express } from 'express';
 import { payloadOf, type Kind } from '../../core/kernel/payload.ts';
 import { KINDS } from '../../core/node/protocol.ts';
-import { JOIN, LEAVE, LEFT, MODEL, POD_OVERRIDE, REFUSED, RESET_MAJORITY } from '../../core/schema/kinds.ts';
+import {
+  JOIN,
+  LEAVE,
+  LEFT,
+  MAJORITY_RESET,
+  MODEL,
+  POD_OVERRIDE,
+  REFUSED,
+  RESET_MAJORITY,
+} from '../../core/schema/kinds.ts';
 import { NOT_READY } from '../../core/schema/outcomes.ts';
 import { NodeDiscovery, OrderRefused } from '../node/cluster-discovery.ts';
 import type { NodeConsole } from '../../core/node/console.ts';
@@ -13,6 +22,8 @@ import { clusterOf, type BoardReplica } from '../cluster/board-replica.ts';
 import { listingFor } from '../http/models/models-http.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { AdminError } from '../folder/admin-socket.ts';
+import type { MajorityReset } from '../../core/schema/host-sets.ts';
+import { noteReset } from './restore-note.ts';
 
 const ORDERS: readonly unknown[] = [MODEL, POD_OVERRIDE, RESET_MAJORITY];
 const REJOIN_MS = 60_000;
@@ -43,6 +54,8 @@ export function routeOrders(app: Express, host: AdminHost): void {
     const order = fromJson(message.body, body, live.ids, 'body');
     await booted;
     console.ask(message.kind, order, ({ kind: replyKind, body: reply }) => {
+      if (replyKind === MAJORITY_RESET && fieldsOf(order, 'body')['isPreview'] !== true)
+        rememberReset(host, reply);
       const json = toJson(KINDS[replyKind]!.body, reply, (peer) => live.ids.idOf(peer));
       if (!response.headersSent) response.json({ kind: replyKind, body: json });
       return true;
@@ -64,6 +77,16 @@ export function routeOrders(app: Express, host: AdminHost): void {
         response.json({ refusal: [code, message.slice(code.length + 2), canBeTriedAgain], reason });
       }
     });
+}
+
+/** Never throws, because the reset has already taken effect. */
+function rememberReset({ folder, log }: AdminHost, { podHosts, keyHosts }: MajorityReset): void {
+  if (podHosts === null && keyHosts === null) return;
+  try {
+    noteReset(folder);
+  } catch (error) {
+    log.error({ reason: (error as Error).message }, 'cannot store the note about the majority reset');
+  }
 }
 
 /**

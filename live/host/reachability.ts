@@ -1,7 +1,7 @@
 /** Interprets the probes of this node and the other members. It performs no I/O. */
 import type { NodeType } from '../../core/schema/manifest.ts';
 import { RENEW_COMMAND } from '../cluster/deadlines.ts';
-import { dueTo, error, idsOf, warning, type Problem } from '../ops/problem.ts';
+import { dueTo, idsOf, warning, type Problem } from '../ops/problem.ts';
 import { labelOf, type MemberReport, type NodeReport } from './node-report.ts';
 import type { Outage } from './outages.ts';
 import type { Probe } from './probes.ts';
@@ -43,14 +43,6 @@ export function* checkReachability({ members, ownProbe, report }: Probes): Gener
       'reachability',
       `This node's own address ${FAILURES[ownProbe.failure][0]} from this machine (${ownProbe.detail}).`,
       'Check `address` and `listen` in node.yaml, and the port forwarding. Some routers fail this test although other machines get through.',
-    );
-  // Removed validators that return together take the members for dead, and could count votes among themselves (R8.2-12).
-  const refusing = members.filter(({ isRefusing }) => isRefusing);
-  if (refusing.length > 0)
-    yield error(
-      'membership',
-      `This node is refused by running members: ${refusing.map(labelOf).join(', ')}. The operators may have removed it, and made decisions that it lacks.`,
-      'Do not vote through this node. Check `watershed decisions` at one of those members, and stop this node if it was removed.',
     );
   for (const member of members) yield* checkMember(member, report);
 }

@@ -89,7 +89,7 @@ function listShortfalls({ node, now }: ClusterView): Shortfall[] {
 }
 
 function adviseReset(folder: string): string {
-  return `Reset the majority, which may undo revocations, policies and deletions that only the lost disks stored: watershed node reset-majority ${shellWord(folder)}`;
+  return `Reset the majority, which may undo revocations, policies, deletions and ledger entries that only the lost disks stored: watershed node reset-majority ${shellWord(folder)}`;
 }
 
 /** Warns if hosts are absent, and the majority would not survive the absence of one more. */

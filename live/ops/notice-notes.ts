@@ -6,16 +6,15 @@ import { noticesOf } from '../../core/economy/ledger/notices.ts';
 import type { Now } from '../../core/kernel/time.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import type { PodHost } from '../../core/pods/base/state.ts';
+import { hasUnconfirmedClock } from '../../core/pods/metadata/absence.ts';
 import { dayOf } from '../client/expiry.ts';
-import { podsText, type Note } from './problem.ts';
+import { podsText, shellWord, type Note } from './problem.ts';
 
 /** Only pod hosts time notices. */
 export function listEndedNotices(node: Node, now: Now): Note[] {
   const { pods, pure } = node;
   if (pods === null) return [];
-  const records = recordsOf(node);
-  return [...(records.measures?.keys() ?? [])]
-    .flatMap((account) => noticesOf(pure, records, account, now.wallUs))
+  return listNotices(node, now)
     .filter((notice) => noticeLeftUs(node, now, notice) === 0)
     .flatMap((notice): Note | [] => {
       const count = countRemaining(pods, notice);
@@ -28,6 +27,28 @@ export function listEndedNotices(node: Node, now: Now): Note[] {
         remedy: `Withdraw it with \`watershed ledger reverse\`, or order the erasure: watershed ledger erase ${id}${pod === null ? '' : ` ${pod}`}`,
       };
     });
+}
+
+/** Returns a note if an unconfirmed gap in this host's clock holds up a notice. */
+export function listClockNotes(node: Node, now: Now, folder: string): Note[] {
+  const { pods } = node;
+  if (pods === null || !hasUnconfirmedClock(pods)) return [];
+  const isRunning = (notice: Measure<'notice'>): boolean =>
+    noticeLeftUs(node, now, notice) > 0 && countRemaining(pods, notice) > 0;
+  if (!listNotices(node, now).some(isRunning)) return [];
+  return [
+    {
+      code: 'clock-unconfirmed',
+      message: `This host's clock is unconfirmed after a jump or downtime, so that gap does not count towards notices of erasure. It shows ${new Date(now.wallUs / 1_000).toISOString()}.`,
+      remedy: `If that time is wrong, correct the clock. Otherwise, confirm it: watershed pod confirm-clock ${shellWord(folder)}`,
+    },
+  ];
+}
+
+function listNotices(node: Node, now: Now): Measure<'notice'>[] {
+  const records = recordsOf(node);
+  const accounts = [...(records.measures?.keys() ?? [])];
+  return accounts.flatMap((account) => noticesOf(node.pure, records, account, now.wallUs));
 }
 
 function countRemaining({ entries }: PodHost, { account, pod }: Measure<'notice'>): number {

@@ -72,9 +72,14 @@ function printHosts(hosts: readonly Host[], states: readonly (PodAbsence | null)
 function advise(text: string, verb: string, hosts: readonly Host[]): void {
   console.log('');
   printLine(text);
-  console.log(`  watershed pod ${verb} ${hosts.map(({ name }) => name).join(' ')}`);
-  if (hosts.some(({ url }) => url.startsWith('https:')))
-    printLine("That needs the key of one of the host's admins, or the host's folder in place of its name.");
+  const names = hosts.map(({ name }) => name);
+  // Under `watershed live`, the operators are every host's admins.
+  if (!hosts.some(({ url }) => url.startsWith('https:')))
+    return console.log(`  watershed pod ${verb} ${names.join(' ')}`);
+  console.log(`  watershed pod ${verb} DIR`);
+  printLine(
+    `Run it on the machine of ${names.join(', ')}, with the node's folder as DIR. A host's name works in place of DIR only with a key that its node.yaml lists under \`admins\`.`,
+  );
 }
 
 /** Returns a summary, followed by details. */
@@ -126,7 +131,7 @@ export async function overrideHosts(
   const listed = hosts.map(({ name }) => name).join(', ');
   const description = order.release
     ? `You are about to end the quarantine of ${listed}, so ${explain(because('pods-may-reappear'))}.`
-    : `You are about to confirm the clock of ${listed}. If it is ahead, pods expire and notices end too early.`;
+    : `You are about to confirm the clock of ${listed}. Other hosts that show the same time follow a confirmed one. If the time is ahead, pods expire and notices end too early on all of them.`;
   await requireConfirmation({ description: [description], yes });
   for (const { name, url } of hosts) {
     const done =

@@ -1,4 +1,6 @@
 import { expect } from 'chai';
+import { groupByCause } from '../../../formats/problem-groups.ts';
+import { error } from '../../../live/ops/problem.ts';
 import { diagnose, type Facts } from '../../../live/host/diagnosis.ts';
 import { DAY_MS } from '../../../live/host/expiry.ts';
 import type { NodeReport } from '../../../live/host/node-report.ts';
@@ -70,5 +72,15 @@ describe('the diagnosis of node status', () => {
     const withFree = (freeBytes: number) => found({ disk: { ...HEALTHY.disk, freeBytes } }).join();
     expect(withFree(5e8)).to.match(/^warning: The disk has only 500 MB/);
     expect(withFree(0)).to.match(/^error: The disk is full/);
+  });
+
+  it('advises a refused node to stop, instead of leading it to a reset', () => {
+    const members: ProbedMember[] = [{ ...withClocks(0).members![0], state: 'dead', isRefusing: true }];
+    const problems = [error('replicas', 'No majority.', 'Run reset-majority.')];
+    const report = { readiness: null, staleSettings: [], service: { problems } } as unknown as NodeReport;
+    const [first, ...others] = groupByCause(diagnose({ ...HEALTHY, members, report, isKeyExposed: true }));
+    expect(first.effects).to.include('No majority.');
+    expect(first.remedy).to.match(/Next step: .*stop it and erase its folder/);
+    expect(others.map(({ area }) => area)).to.deep.equal(['settings']);
   });
 });

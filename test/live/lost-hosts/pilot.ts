@@ -7,7 +7,7 @@ import { LiveIds, readIdentity } from '../../../live/base/identity.ts';
 import { readLog } from '../../../live/cluster/stored-authority.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { Snapshot } from '../damage/snapshot.ts';
-import { approve, eventually, Hosts, must, type Cluster, type Host, type Ran } from '../hosts.ts';
+import { approve, cli, eventually, Hosts, must, type Cluster, type Host, type Ran } from '../hosts.ts';
 import { GATEWAY, type Layout } from './table.ts';
 
 export const DIARY = 'by the river';
@@ -100,6 +100,9 @@ export class Pilot {
     this.roles.set(name, roles);
     const host = await this.hosts.init(name, roles, ...STORAGE);
     await must('node', 'join', host.folder, invitation);
+    await eventually('the advice to sign', async () =>
+      (await cli('node', 'status', this.front.folder)).said.includes(`${name} awaits signatures`),
+    );
     await approve(this.cluster, host.fingerprint, '--trust', 'verified');
     this.cluster.hosts.push(host.start());
     await host.until(true);

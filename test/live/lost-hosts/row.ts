@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { statusOf } from '../../../live/host/status.ts';
-import { eventually } from '../hosts.ts';
+import { cli, eventually } from '../hosts.ts';
 import { Operators, readStatus } from './operators.ts';
 import { DIARY, type Pilot } from './pilot.ts';
 import type { Loss } from './table.ts';
@@ -19,6 +19,7 @@ export async function runRow(pilot: Pilot, { gone, restored }: Loss): Promise<vo
     });
     if (restored.length === 0) await checkOneProblem(pilot, gone);
     await operators.recover();
+    checkResetNote(operators.transcript.join('\n'));
     await checkFiles(pilot, gone);
     await checkBooks(pilot);
     await pilot.asMember('uma', 'key', 'create', 'phone', '--region', 'eu');
@@ -44,6 +45,11 @@ async function checkOneProblem(pilot: Pilot, gone: readonly string[]): Promise<v
   });
 }
 
+function checkResetNote(transcript: string): void {
+  if (!transcript.includes('The majority was reset, and')) return;
+  expect(transcript).to.match(/note: The (majority was reset|node was restored).*locks, blocks/);
+}
+
 async function checkFiles(pilot: Pilot, gone: readonly string[]): Promise<void> {
   const { out: grant } = await pilot.asMember('uma', 'pod', 'grant', 'diary', pilot.idOf('vic'));
   const file = join(pilot.hosts.root, 'shared.txt');
@@ -66,6 +72,10 @@ async function checkBooks(pilot: Pilot): Promise<void> {
   await pilot.enter('refund', uma, '5EUR');
   await eventually('the refund', async () => expect(await readBalance()).to.equal(before - 5e6));
   expect((await pilot.asMember('uma', 'bill')).said).not.to.include('incomplete');
+  await pilot.enter('refund', uma);
+  const again = await cli('ledger', 'refund', uma, '--key', pilot.cluster.keys[0], ...pilot.front.gateway);
+  expect(again.code).to.equal(1);
+  expect(again.said).to.include('Already entered').and.not.include('too little credit');
 }
 
 /** Only the emergency track ends early. */

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { listEndedNotices } from '../../../live/ops/notice-notes.ts';
-import { MeasuredCluster } from '../../core/economy/measured-cluster.ts';
+import { listClockNotes, listEndedNotices } from '../../../live/ops/notice-notes.ts';
+import { DAY_US, MeasuredCluster } from '../../core/economy/measured-cluster.ts';
 import { signPolicy } from '../../support/pods.ts';
 import { SECOND_US } from '../../support/rig.ts';
 
@@ -18,6 +18,20 @@ describe('the note about a notice', () => {
     expect(list()[0].message).to.include('with 1 pod left');
     expect(list()[0].remedy).to.include(`: watershed ledger erase ${rig.cast.idOf(rig.ann.peer)} 1`);
     expect(rig.erase(rig.take(terms))).to.equal('certified');
+    expect(list()).to.deep.equal([]);
+  });
+
+  it('names an unconfirmed clock only while it holds up a notice', () => {
+    const rig = new MeasuredCluster();
+    const list = () => listClockNotes(rig.node('host-1'), rig.nowOf(rig.station('host-1')), '/paris');
+    const block = rig.take({ kind: 'block', pod: 1 });
+    rig.giveNotice(block);
+    expect(list()).to.deep.equal([]);
+    rig.errorsUs.set('host-1', 2 * DAY_US);
+    rig.advance(6 * SECOND_US);
+    expect(list()[0].remedy).to.include(': watershed pod confirm-clock /paris');
+    rig.lift(block);
+    rig.advance(30 * SECOND_US);
     expect(list()).to.deep.equal([]);
   });
 });

@@ -1,0 +1,38 @@
+/** Gives the effects of a node's probable removal one cause and one next step. It performs no I/O. */
+import { error, NEXT_STEP, type Problem } from '../ops/problem.ts';
+import { labelOf } from './node-report.ts';
+import type { Probes } from './reachability.ts';
+
+/** Problems in these areas do not depend on the node's view of the cluster, so they keep their remedies. */
+const LOCAL_AREAS: readonly Problem['area'][] = [
+  'settings',
+  'port',
+  'clock',
+  'disk',
+  'model',
+  'expiry',
+  'release',
+];
+
+const REMEDY =
+  'Do not vote, enter ledger entries or reset a majority through this node. ' +
+  `${NEXT_STEP} check \`watershed decisions\` at a member that refuses it. If this node was removed, stop it and erase its folder, ` +
+  'even if the status calls stopping unsafe. Otherwise, follow `watershed node status` on that member.';
+
+/**
+ * Returns null unless a running member refuses this node. Removed nodes that return together take the members for dead,
+ * so the usual remedies would lead them to continue as a second cluster (R8.2-12).
+ */
+export function explainRefusal(problems: readonly Problem[], { members }: Probes): Problem[] | null {
+  const refusing = members.filter(({ isRefusing }) => isRefusing);
+  if (refusing.length === 0) return null;
+  const cause = 'The operators may have removed this node.';
+  const refusal = error(
+    'membership',
+    `This node is refused by running members: ${refusing.map(labelOf).join(', ')}. It may lack their decisions and serve deleted files, and its new ledger entries may never reach them.`,
+    REMEDY,
+  );
+  return [refusal, ...problems].map((problem) =>
+    LOCAL_AREAS.includes(problem.area) ? problem : { ...problem, cause, remedy: REMEDY },
+  );
+}
