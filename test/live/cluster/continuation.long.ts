@@ -88,9 +88,9 @@ describe('R8.2-12: `appoint --recover`', function () {
     await untilListed(a, /passed +Removal/);
     for (const node of [b, c]) await node.start().until(true);
     await eventually('the report', async () => {
-      expect((await cli('node', 'status', b.folder)).said).to.match(
-        /refused by running members: [^.]*town\/a/,
-      );
+      const { said } = await cli('node', 'status', b.folder);
+      expect(said).to.match(/refused by running members: [^.]*town\/a/);
+      expect(said).to.include('stop it and erase its folder').and.not.include('reset-majority');
     });
   });
 
