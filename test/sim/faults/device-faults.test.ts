@@ -214,7 +214,7 @@ describe('clock faults', () => {
     }
   });
 
-  it('clock faults can move wallUs backwards, but never monoUs', () => {
+  it('clock faults move wallUs both ways, and monoUs only forwards', () => {
     const faults: ResolvedFault[] = [
       { kind: 'clock', driftPpm: 150, offsetUs: 2e6, stepUs: 0, ...at(10, 30, ['france/front']) },
       { kind: 'clock', driftPpm: -200, offsetUs: 0, stepUs: -30e6, ...at(20, 25, ['france/front']) },
@@ -228,7 +228,8 @@ describe('clock faults', () => {
     }
     for (let i = 1; i < seen.length; i++) {
       const perSecondUs = seen[i].monoUs - seen[i - 1].monoUs;
-      expect(perSecondUs).to.be.within(999_799, 1_000_201);
+      const jumpUs = i === 10 ? 2e6 : 0;
+      expect(perSecondUs - jumpUs).to.be.within(999_799, 1_000_201);
     }
     const offUs = (s: number): number => seen[s].wallUs - 2 ** 40 - s * SECOND_US;
     expect([5, 15, 22, 27, 35].map(offUs)).to.deep.equal([0, 2e6, -28e6, -28e6, -30e6]);
