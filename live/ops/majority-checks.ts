@@ -2,6 +2,7 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import { formsMajority, isGoneHost, type Shortfall } from '../../core/majority/counting.ts';
 import { hostsIn } from '../../core/majority/host-set.ts';
+import { isStarted } from '../../core/membership/members.ts';
 import { majoritiesOf, type Majorities } from '../../core/node/majorities.ts';
 import { adviseStart, isUp, withRole, type ClusterView } from './cluster-view.ts';
 import {
@@ -12,6 +13,7 @@ import {
   NEXT_STEP,
   shellWord,
   warning,
+  type Note,
   type Problem,
   type RecoveryStep,
 } from './problem.ts';
@@ -57,6 +59,18 @@ export function* checkMajorities(view: ClusterView, names: Names, folder: string
   if (podHosts)
     yield* checkMargin(view, podHosts, 'pod hosts', 'sharing, policy changes and deletions will wait');
   if (keyHosts) yield* checkMargin(view, keyHosts, 'key hosts', 'API keys will be refused');
+}
+
+/** A pod host cannot report a lost majority just after its start, so a clean status proves nothing yet. */
+export function listMajorityNotes(node: ClusterView['node'], now: ClusterView['now']): Note[] {
+  if (node.pods === null || !isStarted(node) || majoritiesOf(node, now) !== null) return [];
+  return [
+    {
+      code: 'majority-unchecked',
+      message: 'This host has just started, and has not checked its majorities yet.',
+      remedy: 'Repeat the status in ten seconds.',
+    },
+  ];
 }
 
 /** Returns false while a majority may still depend on a dead host's last reply. A reset would then have to be repeated. */

@@ -29,7 +29,7 @@ export interface Problem extends Finding {
 
 /** A reminder, which affects neither the exit code nor the metrics. */
 export interface Note extends Pick<Finding, 'message' | 'remedy'> {
-  readonly code: 'restored' | 'majority-reset' | 'notice-ended' | 'clock-unconfirmed';
+  readonly code: 'restored' | 'majority-reset' | 'majority-unchecked' | 'notice-ended' | 'clock-unconfirmed';
 }
 
 /** Starts the second part of a remedy, which `node status` prints on a new line. */
