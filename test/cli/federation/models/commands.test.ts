@@ -87,7 +87,7 @@ describe('watershed model', function () {
     // Update first: the node would not remove the region's only required replica of version 1.
     expect(await type('update', 'two', OPERATOR, MODEL)).to.equal(0);
     expect(await type('remove', 'two', OPERATOR, MODEL)).to.equal(0);
-    expect(said.join(' ')).to.match(/^france\/two runs no version/);
+    expect(said.join(' ')).to.match(/about to remove .* france\/two runs no version/);
   });
 
   it("R7.2-2: revoke withdraws a version, and fails without the publisher's key", async () => {
