@@ -96,6 +96,8 @@ export interface OutOptions {
 interface SignOptions extends OutOptions {
   /** Runs after the checks, unless the command would change nothing. It throws to stop the command. */
   readonly confirm?: (document: LedgerDocument) => Promise<void>;
+  /** Introduces the command that reverses the entry, if that undoes only part of the act. */
+  readonly undoText?: string;
 }
 
 /**
@@ -106,7 +108,7 @@ interface SignOptions extends OutOptions {
 export async function signAndSubmit(
   session: Session,
   wanted: LedgerDocument,
-  { out, force, confirm }: SignOptions = {},
+  { out, force, confirm, undoText = 'To undo it' }: SignOptions = {},
   basis = session.ledger.tariffs.at(-1)?.name ?? '',
 ): Promise<LedgerDocument | null> {
   const { treasurer, caller, log, ledger } = session;
@@ -136,7 +138,7 @@ export async function signAndSubmit(
     else if (entryKindOf(document) < 0) printLine(`Entered in ${escapeControls(ledger.cluster)}.`);
     else
       printLine(
-        `Entered in ${escapeControls(ledger.cluster)}. To undo it: watershed ledger reverse ${entryId(name)}`,
+        `Entered in ${escapeControls(ledger.cluster)}. ${undoText}: watershed ledger reverse ${entryId(name)}`,
       );
     return document;
   }

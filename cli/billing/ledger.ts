@@ -54,7 +54,7 @@ import { findEnding, measuresInForce } from '../../core/economy/ledger/standing.
 import { confirmEverywhere } from './measure-delivery.ts';
 import { readMeasure } from '../../core/economy/ledger/measures.ts';
 import type { YesOption } from '../terminal/confirm.ts';
-import { confirmAct, signAct } from './acts.ts';
+import { confirmAct, requireBalance, signAct } from './acts.ts';
 import { noteFormerAccount } from './former-accounts.ts';
 
 export type TariffOptions = ClusterOptions & TariffInput & OutOptions;
@@ -316,7 +316,9 @@ export function signDocument(file: string, options: ClusterOptions & YesOption):
     if (read.spending !== null && !ledger.documents.has(nameOf(ids, 'spending', read.spending)))
       checkIsNew(ledger.records!.spendings, read.spending, true, (one) => nameOf(ids, 'spending', one));
     const confirm = async (signed: LedgerDocument): Promise<void> => {
-      if (readMeasure(signed.reversal) !== null) await confirmAct(session, signed, options);
+      const action = readMeasure(signed.reversal);
+      if (action?.kind === 'refund') requireBalance(session, signed.reversal!.subscriber!);
+      if (action !== null) await confirmAct(session, signed, options);
     };
     await signAndSubmit(
       session,

@@ -10,12 +10,11 @@ import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
 import { checkLength } from './bank-reference.ts';
-import { findBalance, signAct } from './acts.ts';
+import { requireBalance, signAct } from './acts.ts';
 import { ALL_CHARGES, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
 import { readPositive } from './ledger.ts';
 import { draftMeasure, requireUpgrade } from './measure-delivery.ts';
-import { TEMPORARY_REFUSAL } from '../../live/base/call-outcome.ts';
 import type { YesOption } from '../terminal/confirm.ts';
 
 const NOTHING_MOVED = 1;
@@ -34,18 +33,6 @@ export function withBalances(
     return act(session);
   };
   return withLedger(where, checked, ALL_CHARGES);
-}
-
-/** Returns an account's balance. Throws if a gateway may know of further charges or refunds. */
-export function requireBalance(session: Session, account: Peer): number {
-  const { ledger } = session;
-  const balanceMicros = findBalance(session, account);
-  if (balanceMicros !== null) return balanceMicros;
-  const gap = ledger.silent.length > 0 ? `${ledger.silent.join(', ')} did not answer` : ledger.incomplete;
-  throw new CallFailed(
-    `the balance may be incomplete, so no credit was moved: ${gap ?? 'no gateway reported its charges'}; retry when all gateways run`,
-    TEMPORARY_REFUSAL,
-  );
 }
 
 export function draftRefund(

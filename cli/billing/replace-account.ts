@@ -10,15 +10,18 @@ import { currencyOf } from '../../live/client/ledger-client.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { printLine } from '../terminal/lines.ts';
 import { CommandFailed, UsageError } from '../terminal/usage.ts';
-import { filterByName, findSubscriber, isIdOf, labelOf, spellingsOf } from './account-names.ts';
+import { filterByName, findSubscriber, isIdOf, labelOf } from './account-names.ts';
 import { setName } from './ledger-accounts.ts';
 import { signAndSubmit, type Session } from './ledger-entry.ts';
 import { endSubscription } from './ledger.ts';
-import { draftRefund, requireBalance, withBalances } from './refunds.ts';
+import { draftRefund, withBalances } from './refunds.ts';
 import { requireConfirmation, type YesOption } from '../terminal/confirm.ts';
 import { describeTotals, NEW_KEY } from './act-text.ts';
-import { findBalance, readPodTotals } from './acts.ts';
+import { findBalance, readPodTotals, requireBalance } from './acts.ts';
 import { findFormerAccount } from './former-accounts.ts';
+
+const REOPENING =
+  'Reopening the account does not move the name or any credit back; `ledger name` and `ledger transfer` do. To reopen it';
 
 export async function replaceAccount(
   oldWord: string,
@@ -70,8 +73,8 @@ export async function replaceAccount(
 }
 
 /**
- * Refuses a new account that has another member's name. A fresh invitation may have a shorter or longer form of the old
- * name, such as "Uma (new)". An account with payments or pods must have the same name.
+ * Refuses a new account that has another member's name. A fresh invitation may differ by a remark in parentheses,
+ * as in "Uma (new)". An account with payments or pods must have the same name.
  */
 async function checkSameMember(session: Session, old: Peer, next: Peer): Promise<void> {
   const { names, ledger } = session;
@@ -87,15 +90,14 @@ async function checkSameMember(session: Session, old: Peer, next: Peer): Promise
     return;
   const pods = await readPodTotals(session, next, 'all');
   const isUsed = payments.some(({ subscriber }) => subscriber === next) || (pods?.count ?? 0) > 0;
-  if (!isUsed && (isPartOf(oldName, newName) || isPartOf(newName, oldName))) return;
+  if (!isUsed && (addsRemark(oldName, newName) || addsRemark(newName, oldName))) return;
   throw new CommandFailed(
     `${labelOf(session, old)} and ${labelOf(session, next)} seem to be different members, so nothing was changed. If they are one person, give both accounts the same name with watershed ledger name, and repeat this command with their ids.`,
   );
 }
 
-function isPartOf(part: string, name: string): boolean {
-  const words = spellingsOf(name).flat();
-  return spellingsOf(part).some((spelling) => spelling.every((word) => words.includes(word)));
+function addsRemark(longer: string, name: string): boolean {
+  return filterByName([longer.replace(/\s*\([^()]*\)\s*$/, '')], name, String).length > 0;
 }
 
 async function describeReplacement(session: Session, old: Peer, next: Peer): Promise<string[]> {
@@ -128,7 +130,10 @@ async function describeReplacement(session: Session, old: Peer, next: Peer): Pro
 async function switchAccounts(session: Session, old: Peer, subscriber: Peer): Promise<void> {
   const { ledger, log, treasurer, ids } = session;
   const records = ledger.records!;
-  if (findEnding(records, old, log.wallUs) === null) await endSubscription(session, ids.idOf(old), undefined);
+  if (findEnding(records, old, log.wallUs) === null)
+    await endSubscription(session, ids.idOf(old), undefined, (closure) =>
+      signAndSubmit(session, closure, { undoText: REOPENING }),
+    );
   if (!records.subscriptions.has(subscriber)) {
     const { prepaidTokens } = records.subscriptions.get(old)!.at(-1)!;
     const terms = { subscriber, fromWallUs: log.wallUs, untilWallUs: NEVER_US, prepaidTokens };

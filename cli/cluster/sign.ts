@@ -22,6 +22,7 @@ import { ask, confirmSelection, readApprovals, select, type Choices } from './se
 import { printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
 import { pendingToJson } from './board-json.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { checkBalance, warnOfUncheckedBalance } from './balance-check.ts';
 import { completeFacts } from './draft-facts.ts';
 
 export interface SignOptions extends AccessOptions, Choices, JsonOption, YesOption {
@@ -68,6 +69,7 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   const { items, drafts } = await (isApproving
     ? select(view!, self!, options, call)
     : ask(view!, self, options, call));
+  for (const draft of drafts) checkBalance(view!, draft, options);
   if (isApproving) await confirmSelection(view!, { items, drafts }, options);
   if (items.length > 0) view = await signItems(view!, items, key!, call);
   for (const draft of chartersLast(drafts)) view = await signDraft(view!, draft, key!, call);
@@ -98,6 +100,9 @@ async function deliver(call: Call, { board, drafts }: BoardView): Promise<BoardV
   const waiting = chartersLast(drafts).flatMap(({ hash, fault }) =>
     fault === '' ? [board.drafts.get(hash)!] : [],
   );
+  for (const draft of drafts)
+    if (draft.fault === '' && draft.signers.length >= countNeeded(draft.terms, board.authority))
+      warnOfUncheckedBalance(draft);
   const { view, faults } = await submitSigned(
     call,
     fresh.filter((_, i) => conflicts[i] === null),

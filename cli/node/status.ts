@@ -20,6 +20,9 @@ const WARNINGS = 1;
 const ERRORS = 2;
 const DOWN = 3;
 
+const SAFE_TO_STOP =
+  'No stored pod or billing record becomes unavailable. Services may still stop: API keys, sharing and votes need more than half of their hosts (both, if there are two), and refunds need every gateway.';
+
 /** `watershed node status`. Returns the exit code. */
 export async function status(folder: string, isJson: boolean): Promise<number> {
   let found: NodeStatus;
@@ -113,6 +116,7 @@ function print(found: NodeStatus): void {
   if (found.governance !== null) printGovernance(found.governance);
   if (found.stop !== null) {
     console.log(`\nSafe to stop: ${found.stop.isSafe ? 'yes' : 'no'}.`);
+    if (found.stop.isSafe) for (const line of wrap(SAFE_TO_STOP, 78)) console.log(`  ${line}`);
     for (const { message } of found.stop.reasons) printLine(`  ${escapeControls(message)}`);
   } else if (pid !== null && cluster !== null)
     printLine('\nSafe to stop: unknown. The node is starting, or runs an earlier release.');
