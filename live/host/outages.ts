@@ -56,7 +56,7 @@ function isEffectOf(group: readonly Outage[], { absent = [] }: Problem): boolean
 
 /** Returns the first step towards a removal that is still to be done. */
 function adviseRemoval(lost: readonly MemberReport[], { service }: NodeReport): string {
-  const { reset = null, beforeVote = null, proposals = [] } = service?.removal ?? {};
+  const { reset = null, beforeVote = null, removed = [], proposals = [] } = service?.removal ?? {};
   const ids = idsOf(lost);
   // A step must not give up other nodes, which may only be switched off.
   const applies = (step: RecoveryStep): boolean => step.lost.every((id) => ids.includes(id));
@@ -68,6 +68,9 @@ function adviseRemoval(lost: readonly MemberReport[], { service }: NodeReport): 
   const proposal = proposals.find(({ nodes }) => nodes.every((id) => ids.includes(id)));
   if (proposal !== undefined)
     return `The operators vote for the removal: watershed vote ${proposal.id.slice(0, 8)} yes`;
-  const options = lost.map(({ name, id }) => `--remove-node ${shellWord(name ?? id)}`).join(' ');
+  // `propose` renews a removal only if it is given the full id.
+  const options = lost
+    .map(({ name, id }) => `--remove-node ${removed.includes(id) ? id : shellWord(name ?? id)}`)
+    .join(' ');
   return `An operator proposes the removal: watershed propose Remove ${options}`;
 }

@@ -13,7 +13,7 @@ const RESET = 'reset ';
 const UNKNOWN_DATE = 'an unknown date';
 
 export const UNDONE_ENTRIES =
-  'including locks, blocks, closures, refunds and payments. A stolen key that was locked since then works again, and refunded money is credit again.';
+  'including locks, blocks, closures, refunds and payments. A stolen key that was locked since then works again, and refunded money is credit again. Cancelled erasure notices return, so cancel them again.';
 export const LOST_ENTRIES = `Ledger entries that only the lost hosts stored, such as those made since an outage of this node began, are undone, ${UNDONE_ENTRIES}`;
 
 /** @param createdMs undefined if a salvage has lost the archive's date */
@@ -38,7 +38,7 @@ export function listRestoreNotes(folder: string): Note[] {
   if (restores.length > 0)
     notes.push({
       code: 'restored',
-      message: `The node was restored from a backup of ${restores.join(', and then from one of ')}. Unless another node kept them, all ledger entries between backup and restore are undone, ${UNDONE_ENTRIES}`,
+      message: `The node was restored from a backup of ${restores.join(', and then from one of ')}. Unless another node kept them, all ledger entries between backup and restore are undone, ${UNDONE_ENTRIES} Later deletions are undone too, unless another node or a newer key file recorded them.`,
       remedy,
     });
   if (resets.length > 0)

@@ -1,6 +1,7 @@
 /** Finds the steps that must precede the removal of a lost node. It performs no I/O. */
 import { CHANGES } from '../../core/governance/documents/changes.ts';
 import { sortedOpenDocuments } from '../../core/governance/log/archive.ts';
+import { findActiveEffects } from '../../core/governance/rules/effects.ts';
 import { adviseInvitation, isUp, sortByName, withRole, type ClusterView } from './cluster-view.ts';
 import { findReset, knowsMajorities } from './majority-checks.ts';
 import { idsOf, shellWord, type RecoveryStep } from './problem.ts';
@@ -13,18 +14,25 @@ export interface RemovalSteps {
   readonly reset: RecoveryStep | null;
   /** Null if the cluster can count a vote now. */
   readonly beforeVote: RecoveryStep | null;
+  /**
+   * The ids of the nodes whose removal is in force by the log. If it lapsed while the clock was ahead, this node treats
+   * them as members until the next decision.
+   */
+  readonly removed: readonly string[];
   /** The open proposals that do nothing but remove nodes. */
   readonly proposals: readonly { readonly id: string; readonly nodes: readonly string[] }[];
 }
 
 export function findRemovalSteps(view: ClusterView, log: LogView | null, folder: string): RemovalSteps {
   const open = log === null ? [] : sortedOpenDocuments(log.archive, 'proposal');
+  const removed = log === null ? [] : findActiveEffects(log.archive.chain, view.now.wallUs).removedNodes;
   return {
     isEarly: !knowsMajorities(view),
     reset: findReset(view, folder),
     beforeVote:
       findGatewayStep(view, folder) ??
       (log === null ? findCharterStep(view, folder) : findQuorumStep(log, folder)),
+    removed: removed.map((peer) => view.node.pure.idOf(peer)),
     proposals: open.flatMap(([id, { proposal }]) => {
       const { changes } = proposal!;
       if (!changes.every(({ what, value }) => CHANGES[what] === 'node' && value === 0)) return [];

@@ -28,6 +28,14 @@ describe('the problems of unreachable nodes', () => {
     expect(others).to.deep.equal([]);
   });
 
+  it('give the id of a node whose removal must be renewed, because `propose` skips its name', () => {
+    const outage = { member: { id: 'a017', name: 'paris' } as MemberReport, remedy: 'Start it.' };
+    const symptom = dueTo(['a017'], warning('reachability', 'paris is silent.', 'Start it.'));
+    const removal: Partial<RemovalSteps> = { removed: ['a017'] };
+    const [{ remedy }] = explainOutages([symptom], [outage], { service: { removal } } as NodeReport);
+    expect(remedy).to.match(/: watershed propose Remove --remove-node a017$/);
+  });
+
   it('recommend no vote on a proposal that also removes a running node', () => {
     const remedyWith = (nodes: string[]) =>
       explain(['lyon'], [], { proposals: [{ id: 'abcd', nodes }] })[0].remedy;

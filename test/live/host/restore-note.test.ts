@@ -5,6 +5,7 @@ import { statusOf } from '../../../live/host/status.ts';
 import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
 
 const ENTRIES = 'locks, blocks, closures, refunds and payments';
+const NOTICES = 'Cancelled erasure notices return';
 
 describe('the note about a restore', () => {
   const hosts = new Hosts();
@@ -20,7 +21,7 @@ describe('the note about a restore', () => {
     rmSync(host.folder, { recursive: true });
     const { said } = await must('node', 'restore', archive, host.folder, '--passphrase-file', secret);
     const date = /as it was at (\S+)\./.exec(said)![1];
-    expect(said).to.include(`the backup is from ${date}`).and.include(ENTRIES);
+    expect(said).to.include(`the backup is from ${date}`).and.include(ENTRIES).and.include(NOTICES);
     return date;
   }
 
@@ -32,6 +33,7 @@ describe('the note about a restore', () => {
     host.start();
     const { said } = await eventually('exit code 0', () => must('node', 'status', host.folder));
     expect(said).to.include(ENTRIES).and.include(first).and.include(second);
+    expect(said).to.include(NOTICES).and.include('deletions are undone');
     await must('node', 'acknowledge-restore', host.folder);
     expect((await statusOf(host.folder)).notes).to.deep.equal([]);
     expect((await must('node', 'acknowledge-restore', host.folder)).said).to.include('Nothing changed');
