@@ -19,6 +19,7 @@ import type { Track } from '../../core/governance/documents/tracks.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { describeChange, describeDuration, formatNumber } from '../../live/client/change-text.ts';
 import type { DecidedStep, DecisionLog } from '../../live/client/decision-log.ts';
+import { descendantsOf } from '../../live/client/fork-branches.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { SHARE_NAMES } from '../../viz/words/shares.ts';
 import { escapeControls } from '../terminal/lines.ts';
@@ -231,14 +232,23 @@ function describeOutcome({ proposal, count }: Entry): string {
   return `${OUTCOMES[outcome]}  ${escapeControls(proposal!.title)}  (${yes} yes, ${no} no${abstentions}, of ${electorate})`;
 }
 
-/** Describes conflicting entries at a fork in the log, and which operators have chosen each. */
+/** Describes conflicting entries at a fork in the log, which operators have chosen each, and the decisions after each. */
 export function describeConflicts(log: DecisionLog): string[] {
   const chosen = [...log.archive!.open.values()].flatMap(({ resolution }) => resolution ?? []);
-  return log.rivals.map(([name, { entry }]) => {
+  const describe = (entry: Entry): string =>
+    entry.proposal === null ? formatAppointments(log, entry) : describeOutcome(entry);
+  const branches = log.rivals.flatMap(([name, rival]) => {
     const by = chosen.filter((one) => one.entry === name).map(({ operator }) => log.callOperator(operator));
-    const outcome = entry.proposal === null ? formatAppointments(log, entry) : describeOutcome(entry);
-    return `${name.slice(0, 8)}  ${outcome}${by.length === 0 ? '' : `; chosen by ${escapeControls(by.join(', '))}`}`;
+    const later = descendantsOf(log.ids, log.archive!.chain, rival, log.suspended);
+    return [
+      `${name.slice(0, 8)}  ${describe(rival.entry)}${by.length === 0 ? '' : `; chosen by ${escapeControls(by.join(', '))}`}`,
+      ...later.map(({ entry }) => `  then ${entry.height}  ${describe(entry)}`),
+    ];
   });
+  return [
+    ...branches,
+    'A node stores later decisions only for the branch that it followed, so also ask a node of the other branch.',
+  ];
 }
 
 export function describeEntry(log: DecisionLog, { decision, before }: DecidedStep): string[] {

@@ -44,12 +44,25 @@ export class DecisionLog {
   readonly tariffs = new Map<string, { readonly tariff: Tariff; readonly fromWallUs: number | null }>();
   /** For a council's log, the partners of the supplying node's cluster. Null if the node did not list them. */
   readonly peered: readonly string[] | null;
+  /** The decisions beyond a fork that the node stores. They are unverified; see `descendantsOf`. */
+  readonly suspended: readonly Decision[];
   private readonly names: Readonly<Record<string, unknown>>;
 
   /** Throws JsonError if the JSON is not a decision log. */
   constructor(json: unknown, ids: LiveIds, what: string) {
-    const { format, node, wallMs, genesis, names, documents, endorsements, tariffs, scope, peered } =
-      fieldsOf(json, what);
+    const {
+      format,
+      node,
+      wallMs,
+      genesis,
+      names,
+      documents,
+      endorsements,
+      suspended,
+      tariffs,
+      scope,
+      peered,
+    } = fieldsOf(json, what);
     if (format !== 1 || !Array.isArray(documents) || typeof wallMs !== 'number')
       throw new JsonError(`${what}: expected a file from watershed decisions --export`);
     this.ids = ids;
@@ -67,6 +80,9 @@ export class DecisionLog {
         fromWallUs: typeof fromWallUs === 'number' ? fromWallUs : null,
       });
     }
+    this.suspended = (Array.isArray(suspended) ? suspended : []).flatMap(
+      (one, i) => readDocument(one, ids, `${what}: suspended[${i}]`).decision ?? [],
+    );
     const read = documents.map((one, i) => readDocument(one, ids, `${what}: documents[${i}]`));
     if (Array.isArray(endorsements))
       read.push(...endorsements.map((one, i) => readDocument(one, ids, `${what}: endorsements[${i}]`)));
@@ -153,8 +169,8 @@ export class DecisionLog {
 
 /** Replaces the cluster's log in a node's answer with the one in its field `council`. */
 export function asCouncilLog(answer: Record<string, unknown>, council: unknown): Record<string, unknown> {
-  const { documents, names, peered } = fieldsOf(council, 'council');
-  return { ...answer, scope: 'council', documents, names, peered, endorsements: [], tariffs: [] };
+  const { documents, suspended, names, peered } = fieldsOf(council, 'council');
+  return { ...answer, scope: 'council', documents, suspended, names, peered, endorsements: [], tariffs: [] };
 }
 
 /** Returns all current and former operators, in order of admission. */

@@ -13,6 +13,8 @@ import type { LiveNode } from '../../node/live-node.ts';
 import { documentJson, verifiableDocumentsIn } from '../../../core/governance/log/exported-log.ts';
 import { findJoinedCouncil } from '../../../core/governance/councils/following.ts';
 import { peeredClustersOf } from '../../node/peered-clusters.ts';
+import { documentOf, openDocumentsOf, type Archive } from '../../../core/governance/log/archive.ts';
+import { rivalsOf } from '../../../core/governance/log/decisions.ts';
 import { logHealthOf } from '../../../core/governance/log-health.ts';
 
 /** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
@@ -28,6 +30,8 @@ interface DecisionsResponse {
   readonly documents: readonly unknown[];
   /** The signatures of waiting continuations. They are separate, because clients up to 0.5.0 fail on such a document. */
   readonly endorsements: readonly unknown[];
+  /** During a fork, the stored decisions beyond the conflicting ones. */
+  readonly suspended?: readonly unknown[];
   /** All tariffs, since proposals name them only by hash. `fromWallUs` is null unless the tariff has been adopted. */
   readonly tariffs: readonly { readonly tariff: unknown; readonly fromWallUs: number | null }[];
 }
@@ -42,7 +46,7 @@ interface SettingsResponse {
   readonly isRecovering: boolean;
 }
 
-interface CouncilResponse extends Pick<DecisionsResponse, 'documents' | 'names'> {
+interface CouncilResponse extends Pick<DecisionsResponse, 'documents' | 'names' | 'suspended'> {
   /** The clusters with which this cluster has a peering. */
   readonly peered?: readonly string[];
 }
@@ -75,6 +79,7 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
     ]),
     documents: documents.filter((one) => one.endorsement === null).map((one) => documentJson(one, ids)),
     endorsements: documents.filter((one) => one.endorsement !== null).map((one) => documentJson(one, ids)),
+    ...describeSuspended(live, held?.archive),
     tariffs: listTariffs(live),
     configured: node.given.parameters,
     inForce: node.config.parameters,
@@ -95,8 +100,20 @@ function describeCouncil(live: LiveNode): CouncilResponse | null {
   return {
     documents: verifiableDocumentsIn(archive).map((document) => documentJson(document, ids)),
     names: Object.fromEntries([...names].filter(([id]) => validators.has(id))),
+    ...describeSuspended(live, archive),
     peered: peeredClustersOf(live),
   };
+}
+
+function describeSuspended(
+  { ids }: LiveNode,
+  archive: Archive | undefined,
+): Pick<DecisionsResponse, 'suspended'> {
+  if (archive === undefined || rivalsOf(archive).length < 2) return {};
+  const later = openDocumentsOf(archive, 'decision').filter(
+    ({ entry }) => entry.height > archive.chain.height + 1,
+  );
+  return { suspended: later.map((decision) => documentJson(documentOf({ decision }), ids)) };
 }
 
 function listTariffs({ ids, driver: { node } }: LiveNode): DecisionsResponse['tariffs'] {

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { openDocumentsOf } from '../../../core/governance/log/archive.ts';
+import { extendChain } from '../../../core/governance/log/chain.ts';
 import { NO, YES, type Proposal, type Vote } from '../../../core/governance/documents/documents.ts';
 import { makeRoster } from '../../../core/governance/log/entries.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
@@ -248,16 +249,18 @@ describe('governance in a live cluster', function () {
     const { ids } = caller;
     try {
       const { archive } = new DecisionLog(await readFrom(one!.url, '/v1/decisions'), ids, 'answer');
-      const { chain } = archive!;
+      let branch = archive!.chain;
       const keys = ['one', 'three', 'four'].map((name) =>
         readIdentity(join(folder, 'nodes', `france.${name}`)),
       );
       const first = readIdentity(join(folder, 'operators', 'france', '1'));
       // Operator 1's validator signs both decisions, each with a different second validator.
-      for (const [version, signers] of [
-        [1, [0, 1]],
-        [2, [0, 2]],
+      for (const [version, signers, isLater] of [
+        [1, [0, 1], false],
+        [3, [0, 1], true],
+        [2, [0, 2], false],
       ] as const) {
+        const chain = isLater ? branch : archive!.chain;
         const terms = {
           chain: chain.id,
           operator: ids.peerOf(first.id),
@@ -280,12 +283,17 @@ describe('governance in a live cluster', function () {
           return { ...vote, signature: signHash(keys[i]!, nameOf(ids, 'vote', vote)) };
         });
         await submitDocument(caller, { decision: { entry, votes } });
+        branch = extendChain(ids, chain, { entry, votes });
       }
       expect(await type('decisions'), said).to.equal(0);
       expect(said).to.contain('These decisions conflict');
-      const [chosen, other] = said.match(/[0-9a-f]{8}(?= {2}france.one is the validator)/g)!;
+      const chosen = branch.head.slice(0, 8);
+      const other = said
+        .match(/[0-9a-f]{8}(?= {2}france.one is the validator)/g)!
+        .find((id) => id !== chosen);
+      expect(said).to.match(new RegExp(`${other} +france.one is the validator for operator 1\\s+then 8 `));
       const steps: [line: string, code: number, answer: RegExp][] = [
-        [`${other} --key 3`, 0, /not settled yet.*lena must run/],
+        [`${other} --key 3`, 0, /then 8 .*not settled yet.*lena must run/],
         [`${chosen} --key ~/lena --yes`, 1, /Nothing was signed, because operator 3 chose/],
         [`${chosen} --key 3`, 1, /you chose.*--change/],
         [`${chosen} --key 3 --change`, 0, /not settled yet/],

@@ -111,7 +111,9 @@ describe('R8.2-12: `appoint --recover`', function () {
     for (const node of [a, b]) await node.start().until(true);
     await untilListed(a, /These decisions conflict/);
     const [, id] = /(\w{8}) +continued by/.exec(await untilListed(c, /These decisions conflict/))!;
-    for (const number of [1, 2]) await must('settle', id!, ...as(number, c));
+    const branch = /continued by .* then \d+ +passed +Later/s;
+    expect((await must('decisions', ...as(1, c))).said).to.match(branch);
+    for (const number of [1, 2]) expect((await must('settle', id!, ...as(number, c))).said).to.match(branch);
     expect(await untilListed(a, /passed +Later/)).to.not.contain('Hidden');
   });
 });
