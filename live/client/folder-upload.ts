@@ -66,7 +66,7 @@ export class FolderUpload {
   readonly replacedByDate: Conflict[] = [];
   /** The paths that `keepBoth` has chosen, by original path. */
   readonly keptAs = new Map<string, string>();
-  /** The number of written files that only one host has. */
+  /** The number of written or identical files that only one host has. */
   fragileCount = 0;
   /** The number of files that were already stored, and keep a policy other than the plan's. */
   otherPolicyCount = 0;
@@ -174,6 +174,7 @@ export class FolderUpload {
     if (same.state !== 'stored') return 'unconfirmed';
     this.plan.seen?.set(local.path, sha256);
     this.vectors.set(same.number, same.vector);
+    if (same.isFragile) this.fragileCount++;
     return 'identical';
   }
 

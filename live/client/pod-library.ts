@@ -10,7 +10,7 @@ import {
 import { foldersOf, pathKeyOf, pathOf } from './file-paths.ts';
 import { hasExpired, type ListedPod } from './pod-listing.ts';
 import { GatewayRefused, type PodDeletionState, type PodOwner } from './pod-owner.ts';
-import type { PodRecords } from './pod-records.ts';
+import type { PodRecords, RecordedPod } from './pod-records.ts';
 import type { ListingOptions } from './pod-replicas.ts';
 import type { StoredFile } from './pod-responses.ts';
 
@@ -91,10 +91,34 @@ export async function listLibrary(
   for (const { number, policy, isBegun, goneWallUs } of records.pods) {
     if (options.only !== undefined && number !== options.only) continue;
     if (listed.has(number) || !isBegun || goneWallUs > 0 || hasExpired(policy, owner.nowMs())) continue;
-    const detail = 'no host here lists it; if it is in another cluster, use a gateway of that cluster';
-    gaps.push({ number, path: names.get(number)!, error: new Error(detail) });
+    gaps.push({ number, ...unlistedGap(names.get(number)!, [...silent]) });
   }
   return { pods, gaps, silentHosts: [...silent], erased, usedBytes: usedBytesOf(pods) };
+}
+
+function unlistedGap(path: string, silentHosts: readonly string[]): Gap {
+  if (silentHosts.length > 0)
+    return temporaryGap(path, `no answering host lists it; it may be on ${silentHosts.join(' or ')}`);
+  const detail = 'no host here lists it; if it is in another cluster, use a gateway of that cluster';
+  return { path, error: new Error(detail) };
+}
+
+/**
+ * Returns the gaps of a download: those of the listing, and each empty pod that this device has known with contents.
+ * The latter are not in `Library.gaps`, because they do not make a list or a deletion incomplete.
+ */
+export function findDownloadGaps({ pods, gaps }: Library, records: PodRecords): Library['gaps'] {
+  const written = new Set(records.pods.filter(hadContents).map(({ number }) => number));
+  const detail = 'no host has its contents; upload it again, or delete it';
+  const lost = pods
+    .filter(({ number, state }) => state === 'empty' && written.has(number))
+    .map(({ number, path }) => ({ number, path, error: new Error(detail) }));
+  return [...gaps, ...lost];
+}
+
+/** A path comes only from a stored version. A record loses its path once the file is stored in another pod. */
+function hadContents({ name, number, vector }: RecordedPod): boolean {
+  return name.includes('/') || (vector.length > 0 && name !== `pod-${number}`);
 }
 
 export function usedBytesOf(pods: readonly ListedPod[]): number {

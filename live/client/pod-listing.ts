@@ -47,6 +47,8 @@ export interface ListedPod extends KnownPod {
   readonly versions: readonly ListedVersion[];
   /** The context for a write that replaces these versions, and no others. */
   readonly vector: Vector;
+  /** Present if only one answering host has a current version that is not known to be damaged or unreadable. */
+  readonly isFragile?: true;
 }
 
 /** What the hosts report about one version. The flags are true if they hold on any host. */
@@ -56,6 +58,8 @@ interface VersionReport {
   readonly details: string | null;
   /** Null if only hosts of release 0.5.0 or earlier report the version. */
   write: { dot: Dot; context: Dot[] } | null;
+  /** The pages that list the version without a defect. Each host lists a pod on one page, so they count replicas. */
+  readonly pages: number[];
   isOnOldHost: boolean;
   isIntact: boolean;
   isReadable: boolean;
@@ -82,6 +86,7 @@ export class PodListing {
   private readonly reports = new Map<number, VersionReport[]>();
   /** The pods whose versions a host of release 0.3.0 or earlier has omitted. */
   private readonly unlisted = new Set<number>();
+  private pageCount = 0;
 
   /** @param checks a cache of signature checks, because every host lists the same documents */
   constructor(calls: PodCalls, checks: Map<string, Promise<boolean>>) {
@@ -94,10 +99,11 @@ export class PodListing {
   }
 
   async add({ pods, isQuarantined }: PodPage): Promise<void> {
+    const page = this.pageCount++;
     for (const entry of pods) {
       if (entry.deletion === '') this.erased.add(entry.number);
       if (entry.versions === undefined) this.unlisted.add(entry.number);
-      this.addVersions(entry, isQuarantined === true);
+      this.addVersions(entry, page, isQuarantined === true);
     }
     for (const pod of await Promise.all(pods.map((entry) => this.verify(entry)))) {
       if (pod === null) continue;
@@ -118,7 +124,7 @@ export class PodListing {
     return pods;
   }
 
-  private addVersions({ number, versions = [] }: PodListEntry, isQuarantined: boolean): void {
+  private addVersions({ number, versions = [] }: PodListEntry, page: number, isQuarantined: boolean): void {
     const { ids } = this.calls;
     const reports = this.reports.get(number) ?? [];
     this.reports.set(number, reports);
@@ -142,6 +148,7 @@ export class PodListing {
           sizeBytes,
           details,
           write,
+          pages: [],
           isOnOldHost: false,
           isIntact: false,
           isReadable: false,
@@ -151,6 +158,7 @@ export class PodListing {
       }
       report.write ??= write;
       report.isOnOldHost ||= write === null;
+      if (!isDamaged && !lacksKey) report.pages.push(page);
       if (write === null || isDamaged) continue;
       report.isIntact = true;
       report.isReadable ||= !lacksKey;
@@ -177,11 +185,13 @@ export class PodListing {
     if (isEmpty) state = silent.length === 0 ? 'empty' : 'unavailable';
     if (hasExpired(policy, gateways.nowMs())) state = 'expired';
     const file = versions.findLast((version) => version.file !== null)?.file;
+    const isFragile = !this.unlisted.has(number) && new Set(current.flatMap(({ pages }) => pages)).size === 1;
     return {
       number,
       policy,
       ...(file && { file }),
       ...(isEmpty && { contents: silent.length === 0 ? 'none' : 'unknown' }),
+      ...(isFragile && { isFragile }),
       state,
       versions,
       vector: contextAfterRead(ids, writes, mayBeStale),

@@ -214,10 +214,12 @@ export class PodOwner {
   /** Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no pod host responds. */
   async pods(options: ListingOptions = {}): Promise<KnownPod[]> {
     const listed = await this.list(options);
-    return listed.map(({ state: _state, versions: _versions, vector: _vector, ...pod }) => pod);
+    return listed.map(
+      ({ state: _state, versions: _versions, vector: _vector, isFragile: _isFragile, ...pod }) => pod,
+    );
   }
 
-  /** Like `pods`, but adds each pod's `state`, its current `versions`, and the `vector` that replaces them. */
+  /** Like `pods`, but adds each pod's `state` and `isFragile`, its current `versions`, and the `vector` that replaces them. */
   list(options: ListingOptions = {}): Promise<ListedPod[]> {
     return this.places.list(options);
   }

@@ -3,7 +3,7 @@ import { piecesOf, sourceOf } from '../base/byte-source.ts';
 import type { AccountClient } from '../client/account-client.ts';
 import type { BatchOptions } from '../client/file-batch.ts';
 import { GatewayRefused } from '../client/gateway-calls.ts';
-import { listLibrary, temporaryGap, type Gap } from '../client/pod-library.ts';
+import { findDownloadGaps, listLibrary, temporaryGap, type Gap } from '../client/pod-library.ts';
 import { PodLog } from '../client/pod-log.ts';
 import type { PodOwner } from '../client/pod-owner.ts';
 import { PodRecords } from '../client/pod-records.ts';
@@ -152,8 +152,10 @@ export class Takeout {
 
   private async savePods(): Promise<void> {
     const { owner, folder } = this.source;
-    const { pods, gaps } = await listLibrary(owner, new PodRecords(folder, owner));
-    this.gaps = this.gaps.concat(gaps, await this.pods.saveAll(pods, this.options));
+    const records = new PodRecords(folder, owner);
+    const library = await listLibrary(owner, records);
+    const gaps = findDownloadGaps(library, records);
+    this.gaps = this.gaps.concat(gaps, await this.pods.saveAll(library.pods, this.options));
     await this.saveJson('pods.json', this.pods.entries);
   }
 

@@ -4,6 +4,7 @@ import { openRegularFile } from '../../../live/base/file-source.ts';
 import { hasSameContents, type BatchFile, type FileOutcome } from '../../../live/client/file-batch.ts';
 import { checkFile, requireReadable, watchForDamage } from '../../../live/client/file-check.ts';
 import {
+  findDownloadGaps,
   groupByPath,
   selectFrom,
   type FilePod,
@@ -151,15 +152,9 @@ function listFiles({ pods: selected }: Library, folder: string): RemoteFile[] {
 }
 
 /** Returns the silent hosts, and the files that this device knows by path, but whose contents no host has. */
-function findGaps({ pods, gaps }: Library, records: PodRecords): Gap[] {
+function findGaps(library: Library, records: PodRecords): Gap[] {
   const files = new Set(records.pods.filter(({ name }) => name.includes('/')).map(({ number }) => number));
-  const lost = pods
-    .filter(({ number, state }) => state === 'empty' && files.has(number))
-    .map(({ path }) => ({
-      path,
-      error: new Error('no host has its contents; upload it again, or delete it'),
-    }));
-  return [...gaps.filter(({ number }) => number === undefined || files.has(number)), ...lost];
+  return findDownloadGaps(library, records).filter(({ number }) => number === undefined || files.has(number));
 }
 
 function noteOtherPods({ pods }: Library, folder: string): void {

@@ -1,6 +1,6 @@
 /** The local side of folder transfers. No symbolic link below the folder that the user names is followed. */
 import { lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { openRegularFile } from '../../../live/base/file-source.ts';
 import type { BatchResult } from '../../../live/client/file-batch.ts';
 import { cleanPath, cleanPathsFirst, pathKeyOf } from '../../../live/client/file-paths.ts';
@@ -8,6 +8,7 @@ import type { LocalFile } from '../../../live/client/folder-upload.ts';
 import { mediaTypeOf } from '../../../live/portability/media-types.ts';
 import { portablePaths } from '../../../live/portability/portable-paths.ts';
 import { diskAt } from './local-disk.ts';
+import { isPartialName } from './transfers.ts';
 
 interface FolderScan {
   readonly files: LocalFile[];
@@ -25,6 +26,7 @@ export function scanFolder(root: string, prefix: string, keyFolder: string): Fol
     try {
       const stats = local === root ? statSync(local) : lstatSync(local);
       if (stats.isFile()) {
+        if (isPartialName(basename(local))) return skip('unfinished download');
         const type = mediaTypeOf(path) ?? '';
         scan.files.push({
           path,

@@ -69,6 +69,11 @@ interface SaveOptions {
   readonly modifiedMs?: number | undefined;
 }
 
+/** Returns true for the name of a temporary file of `saveStream`, which SIGKILL or a power cut can leave behind. */
+export function isPartialName(name: string): boolean {
+  return /^watershed-[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}\.partial$/.test(name);
+}
+
 /** Saves a stream, and returns its size. The file gets its name only when it is complete, and an interruption removes it. */
 export async function saveStream(
   file: string,
