@@ -74,8 +74,7 @@ export function openIdentity(folder: string): Identity {
   if (!existsSync(path)) {
     makeFolderDurably(folder, 0o700);
     // If another process creates the key first, its key is used.
-    const pem = makePrivateKey().export({ type: 'pkcs8', format: 'pem' });
-    writeOnceDurably(path, pem, 0o600);
+    writeOnceDurably(path, generatePem(), 0o600);
   }
   return readIdentity(folder);
 }
@@ -93,11 +92,12 @@ export function hasIdentity(folder: string): boolean {
 
 /** Creates a temporary identity that is never stored. */
 export function ephemeralIdentity(): Identity {
-  return identityOf(makePrivateKey());
+  return identityOf(createPrivateKey(generatePem()));
 }
 
-function makePrivateKey(): KeyObject {
-  return generateKeyPairSync('ed25519').privateKey;
+/** The generated key object is not returned, because exporting it as JWK can deadlock Node 20. */
+function generatePem(): string {
+  return String(generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }));
 }
 
 export function identityOf(privateKey: KeyObject): Identity {

@@ -40,8 +40,9 @@ export interface Agreement {
 }
 
 export function createAgreement(): Agreement {
-  const { privateKey, publicKey } = generateKeyPairSync('x25519');
-  return { privateKey, publicKey: publicKey.export({ format: 'jwk' }).x! };
+  // A later export as JWK deadlocks Node 20 if a garbage collection frees the generating job meanwhile.
+  const { privateKey, publicKey } = generateKeyPairSync('x25519', { publicKeyEncoding: { format: 'jwk' } });
+  return { privateKey, publicKey: (publicKey as unknown as { x: string }).x };
 }
 
 /** Derives the permanent X25519 key pair for agents' results from a root key, so there is no second key to back up. */
