@@ -77,10 +77,17 @@ function* checkSpace(name: string, space: SpaceUsage): Generator<Problem> {
   } else if (used >= WARNING_SHARE * most) yield warn('It refuses files that do not fit.');
 }
 
-function adviseRaise({ counts, most }: LimitUsage, { awaitingUpgrade }: PodUsage): string {
+/** Raises the limit by half until no warning remains. One step may not do, because a vote can set it below the usage. */
+function sufficientLimit(limit: LimitUsage): number {
+  const raised = { ...limit, most: Math.max(1, Math.ceil(1.5 * limit.most)) };
+  return [...checkLimit(raised, '')].length === 0 ? raised.most : sufficientLimit(raised);
+}
+
+function adviseRaise(limit: LimitUsage, { awaitingUpgrade }: PodUsage): string {
+  const { counts } = limit;
   if (counts === 'both')
     return `This is the limit of release 0.5.0. To end it, run 0.6.0 or later on ${listNames(awaitingUpgrade.map((name) => ({ name })))}.`;
   const name = counts === 'living' ? 'maxPods' : 'maxTombstones';
-  const value = Math.min(PARAMETERS[name].most, Math.max(1, Math.ceil(1.5 * most)));
+  const value = Math.min(PARAMETERS[name].most, sufficientLimit(limit));
   return `Check that every pod host has the memory (see docs/reference/storage.md), then raise the limit by vote: watershed propose Room --set ${name}=${value}`;
 }

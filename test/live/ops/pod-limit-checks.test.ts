@@ -36,6 +36,13 @@ describe('the status of the pod limits', () => {
     expect(check('living', 800, 800)).to.include('has used up their share');
   });
 
+  it('proposes a limit that ends the warning, even if a vote has set the current one below the usage', () => {
+    const most = Number(/maxPods=(\d+)/.exec(check('living', 5_000, 4_900))![1]);
+    expect(problemsOf({ limits: [{ counts: 'living', most, used: 5_000, mostOfOneOwner: 4_900 }] })).to.equal(
+      '',
+    );
+  });
+
   it('warns of a host whose memory is too small for its files', () => {
     expect(check('living', 1, 1, 85)).to.include('85 % of the memory that Node allows b');
   });
