@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { parse, stringify } from 'yaml';
 import { issueCertificate } from '../real/pilot/certificate.ts';
 import { Guide, RUNBOOKS } from '../real/pilot/guide.ts';
 import { ROOT, type Job } from '../real/pilot/machines.ts';
@@ -216,6 +217,41 @@ describe("a cooperative's first 400 days @browser", function () {
     expect(await year.expectProblem('lyon', /disk is full/)).to.contain('Free some space');
     execFileSync('prlimit', ['--pid', pid, '--fsize=unlimited:']);
     await soon('a write', () => year.run('Uma', 'echo More by the river. | watershed pod write diary'));
+    await year.expectHealthy();
+  });
+
+  it('full pod storage is reported until the host is given more space', async () => {
+    const file = year.machines.path('Host B', 'lyon', 'node.yaml');
+    const original = readFileSync(file, 'utf8');
+    const restartWith = async (text: string) => {
+      await year.stop('lyon', 'SIGTERM');
+      writeFileSync(file, text);
+      await year.run('Host B', 'watershed node start ./lyon');
+    };
+    await year.run('Uma', 'watershed pod create large --home eu/fr');
+    await year.run('Uma', 'head -c 900000 /dev/zero | watershed pod write large');
+    await year.expectHealthy();
+    const settings = parse(original);
+    await restartWith(
+      stringify({ ...settings, podStorage: { ...settings.podStorage, size: '1MB', maxPod: '1MB' } }),
+    );
+    year.open('Full pod storage');
+    expect(await year.expectProblem('paris', /pod storage of.*lyon/)).to.contain('podStorage.size');
+    await restartWith(original);
+    await year.expectHealthy();
+    await year.run('Uma', 'watershed pod delete large');
+  });
+
+  it('a cluster with too many files is reported until a vote raises the limit', async () => {
+    await propose('Few files', '--set maxPods=2');
+    await year.skip(8);
+    await passed('Few files');
+    year.open('Too many files');
+    const remedy = await year.expectProblem('paris', /of at most/);
+    await year.expectServed();
+    await propose('Room', /--set maxPods=\d+/.exec(remedy)![0]);
+    await year.skip(8);
+    await passed('Room');
     await year.expectHealthy();
   });
 

@@ -294,7 +294,7 @@ describe("agents that read their owner's pods, over HTTP", function () {
       return path;
     };
     expect((await type('create', 'notes', { home: 'eu/fr' }))[0]).to.equal(0);
-    expect((await type('write', 'notes', file('notes.txt', diary), {}))[0]).to.equal(0);
+    expect((await type('write', 'notes', file('notes.txt', diary), { owner }))[0]).to.equal(0);
     const order = orderOf([]);
     const named = { ...order, steps: [{ ...order['steps'][0], pods: ['notes'] }] };
     const [begun, [first, second]] = await type('agent', file('order.json', named), undefined);
@@ -313,7 +313,10 @@ describe("agents that read their owner's pods, over HTTP", function () {
     expect(await type('stop', agent, true)).to.deep.equal([0, [shown[0]]]);
     const wrong = { ...named, steps: [{ ...named.steps[0], pods: ['letters'] }] };
     const [code, [why]] = await type('agent', file('wrong.json', wrong), undefined);
-    expect([code, why]).to.deep.equal([1, 'UNKNOWN_POD: there is no pod named letters; there are notes']);
+    expect([code, why]).to.deep.equal([
+      1,
+      'UNKNOWN_POD: there is no pod named letters; there are notes, pod-1, pod-2',
+    ]);
     expect((await type('agent', file('text.json', 'Read it.'), undefined))[0]).to.equal(64);
     await expectNothingLeft(1);
   });
