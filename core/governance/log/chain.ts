@@ -6,7 +6,14 @@ import { genesisHash } from '../../trust/genesis.ts';
 import { countSigners } from '../../trust/signatures.ts';
 import { findChangeFault } from './change-validation.ts';
 import { CHANGES } from '../documents/changes.ts';
-import { EXTENDED, PASSED, type Charter, type Decision, type Proposal } from '../documents/documents.ts';
+import {
+  EXTENDED,
+  PASSED,
+  type Charter,
+  type Decision,
+  type Proposal,
+  type Entry,
+} from '../documents/documents.ts';
 import {
   fillSeats,
   isElection,
@@ -258,4 +265,21 @@ export function quorumOfChain({ electorate }: Chain): number {
 
 export function seatOf({ electorate }: Chain, operator: Peer): Seat | undefined {
   return electorate.find((seat) => seat.operator === operator);
+}
+
+/** Returns a next entry that holds only these appointments, and keeps the log's date. */
+export function rosterOf(chain: Chain, appointments: Entry['appointments']): Entry {
+  return {
+    chain: chain.id,
+    height: chain.height + 1,
+    before: chain.head,
+    proposal: null,
+    polls: [],
+    ballots: [],
+    delegations: [],
+    appointments,
+    count: null,
+    wallUs: chain.wallUs,
+    continuedWallUs: null,
+  };
 }

@@ -26,7 +26,7 @@ import { electorateOf, rulesAt } from '../rules/rules.ts';
 import { isOfCluster } from '../rules/scopes.ts';
 import { findOtherSeat } from './appointments.ts';
 import { openDocumentsOf, type Archive } from './archive.ts';
-import { quorumOfChain, type Chain } from './chain.ts';
+import { quorumOfChain, rosterOf, type Chain } from './chain.ts';
 
 export type NewSeat = Pick<Appointment, 'operator' | 'teller' | 'boot'>;
 
@@ -46,19 +46,7 @@ export function makeContinuation(chain: Chain, seats: readonly NewSeat[], wallUs
   const nodes = new Set(appointments.map(({ teller }) => teller));
   if (!isOfCluster(chain.charter) || nodes.size < seats.length || nodes.size < quorumOfChain(chain))
     return null;
-  return {
-    chain: chain.id,
-    height: chain.height + 1,
-    before: chain.head,
-    proposal: null,
-    polls: [],
-    ballots: [],
-    delegations: [],
-    appointments,
-    count: null,
-    wallUs: chain.wallUs,
-    continuedWallUs: wallUs,
-  };
+  return { ...rosterOf(chain, appointments), continuedWallUs: wallUs };
 }
 
 function precommitOf(pure: Pure, entry: Entry, operator: Peer): Omit<Vote, 'signature'> {

@@ -1,6 +1,6 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import { findChangeFault } from './change-validation.ts';
-import { isCounted, quorumOfChain, seatOf, scheduleOf, trackOf, type Chain } from './chain.ts';
+import { isCounted, quorumOfChain, seatOf, scheduleOf, trackOf, rosterOf, type Chain } from './chain.ts';
 import {
   PASSED,
   REJECTED,
@@ -161,20 +161,7 @@ export function makeRoster(chain: Chain, received: readonly Appointment[]): Entr
     const newer = received.filter((one) => one.operator === operator && one.version > known && !isTaken(one));
     return newer.sort((left, right) => right.version - left.version).slice(0, 1);
   });
-  if (appointments.length === 0) return null;
-  return {
-    chain: chain.id,
-    height: chain.height + 1,
-    before: chain.head,
-    proposal: null,
-    polls: [],
-    ballots: [],
-    delegations: [],
-    appointments,
-    count: null,
-    wallUs: chain.wallUs,
-    continuedWallUs: null,
-  };
+  return appointments.length === 0 ? null : rosterOf(chain, appointments);
 }
 
 /** Verifies a candidate next entry by rebuilding it from its own evidence and checking every signature. */
