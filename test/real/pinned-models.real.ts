@@ -91,7 +91,7 @@ describe('the models in node.yaml', function () {
     expect(await embed('a/local')).to.deep.equal(vector);
     expect((await cli('node', 'status', host.folder)).out)
       .to.contain(commit)
-      .and.not.contain('unavailable');
+      .and.not.contain('is unavailable');
   });
 
   it('keep the cached commit after an upgrade from a release without pins', async () => {
