@@ -30,7 +30,7 @@ export interface Conflict extends BatchFile {
   readonly stored: readonly { readonly sizeBytes: number; readonly modifiedMs: number }[];
   /** True if `shouldReplace` alone does not replace them. */
   readonly isUnseen: boolean;
-  /** True if this device has no record of the file, so that only the dates decide `isUnseen`. */
+  /** True if this device has no record of the local file, so that only an older version counts as seen. */
   readonly isByDate: boolean;
   readonly pods: readonly FilePod[];
 }
@@ -38,6 +38,8 @@ export interface Conflict extends BatchFile {
 /** For each file of an upload, the SHA-256 of the last contents that it had in common with its stored file. */
 export interface SeenContents {
   get(path: string): string | undefined;
+  /** The same for any local file of this device, such as one in a folder that has since been moved. */
+  getLatest(path: string): string | undefined;
   set(path: string, sha256: string): void;
 }
 
@@ -183,11 +185,12 @@ export class FolderUpload {
       sizeBytes,
       modifiedMs: file?.modifiedMs ?? wallUs / 1_000,
     }));
-    const seen = this.plan.seen?.get(local.path);
-    const isByDate = seen === undefined;
-    const isUnseen = isByDate
-      ? stored.some(({ modifiedMs }) => modifiedMs >= Math.round(local.modifiedMs))
-      : others.some(({ file }) => file?.sha256 !== seen);
+    const seenHere = this.plan.seen?.get(local.path);
+    const seen = seenHere ?? this.plan.seen?.getLatest(local.path);
+    const isByDate = seenHere === undefined;
+    const isChanged = seen !== undefined && others.some(({ file }) => file?.sha256 !== seen);
+    const isOlder = stored.every(({ modifiedMs }) => modifiedMs < Math.round(local.modifiedMs));
+    const isUnseen = isChanged || (isByDate && !isOlder);
     return { path: local.path, sizeBytes: local.sizeBytes, local, stored, isUnseen, isByDate, pods };
   }
 
@@ -198,7 +201,8 @@ export class FolderUpload {
     try {
       await this.write(local, { policy, vector: [] }, options);
     } catch (error) {
-      if (fullQuotaOf(error) !== null) await this.discardIfEmpty(number);
+      const isTooLarge = error instanceof GatewayRefused && error.reason?.code === 'pod-size-limit';
+      if (isTooLarge || fullQuotaOf(error) !== null) await this.discardIfEmpty(number);
       throw error;
     }
     return 'copied';
@@ -212,7 +216,7 @@ export class FolderUpload {
       this.discarded.add(number);
       await this.owner.remove(number);
     } catch (error) {
-      // The caller reports the quota, and the next upload of this path uses the pod.
+      // The caller reports the refusal, and the next upload of this path uses the pod.
       if (!(error instanceof GatewayRefused)) throw error;
     }
   }

@@ -23,6 +23,8 @@ export interface TakeoutTarget {
   has?(path: string, file: StoredFile): Promise<boolean>;
   /** Returns the paths of all files below a folder, including those of earlier attempts. */
   list?(folder: string): string[];
+  /** Called when `path` has the latest version of the stored file `storedPath`. */
+  onSaved?(path: string, storedPath: string, file: StoredFile): void;
 }
 
 /** An entry of pods.json. */
@@ -107,6 +109,8 @@ export class PodTakeout {
     const isLatest =
       saved !== null ||
       (await (hasOneVersion ? watchForDamage(owner, pod.number, transfer, save) : save(transfer)));
+    const latest = entry.versions.find(({ savedAs }) => savedAs === path)?.file;
+    if (latest) this.target.onSaved?.(path, pod.path, latest);
     if (isLatest) entry.state = 'saved';
     else
       this.stale.push(

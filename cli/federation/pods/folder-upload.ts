@@ -61,6 +61,7 @@ function seenIn(files: SeenFiles, folder: string, name: string): SeenContents {
   const localOf = (path: string): string => join(folder, path.slice(name.length));
   return {
     get: (path) => files.get(localOf(path), path),
+    getLatest: (path) => files.getLatest(path),
     set: (path, sha256) => files.set(localOf(path), path, sha256),
   };
 }
@@ -113,7 +114,9 @@ function printReplacedByDate(replaced: readonly Conflict[]): void {
 }
 
 function printConflicts(conflicts: readonly Conflict[]): void {
-  printComparisons(conflicts, ({ path, isUnseen, isByDate }) => {
+  printComparisons(conflicts, (conflict) => {
+    const { path, isUnseen, isByDate } = conflict;
+    if (isConcurrent(conflict)) return `different: ${path} (concurrent versions)`;
     if (isUnseen) return `different: ${path} (changed elsewhere)`;
     return `different: ${path}${isByDate ? ' (no record on this device)' : ''}`;
   });
@@ -124,8 +127,15 @@ function printConflicts(conflicts: readonly Conflict[]): void {
     printError(
       'Without a record, --replace overwrites the older stored file even if it was changed elsewhere. To compare first, download into another folder.',
     );
-  if (unseen > 0)
-    printError(
-      `--replace keeps the ${counted(unseen, 'stored file')} changed elsewhere. To compare, download into another folder. To keep both, rename the local file. To erase the stored changes, use --replace --force.`,
-    );
+  if (unseen === 0) return;
+  const comparison = conflicts.some(isConcurrent)
+    ? 'list the versions with pod history, and save each with pod read --version'
+    : 'download into another folder';
+  printError(
+    `--replace keeps the ${counted(unseen, 'stored file')} changed elsewhere. To compare, ${comparison}. To keep both, rename the local file. To erase the stored changes, use --replace --force.`,
+  );
+}
+
+function isConcurrent({ pods }: Conflict): boolean {
+  return pods.some(({ state }) => state === 'concurrent');
 }

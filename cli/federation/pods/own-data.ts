@@ -17,6 +17,7 @@ import { UsageError } from '../../terminal/usage.ts';
 import { reportGaps, withBatchProgress } from './batches.ts';
 import { diskAt } from './local-disk.ts';
 import { TargetFolder } from './local-folders.ts';
+import { SeenFiles } from './seen-files.ts';
 import { saveStream } from './transfers.ts';
 
 export interface OwnDataOptions {
@@ -36,8 +37,9 @@ export async function takeOut(
   // Fail once, and before creating the folder, if no gateway accepts this key.
   await client.read('/v1/pod-hosts');
   const source = { client, owner, folder: options.owner, readAgent: (agent: string) => agents.look(agent) };
+  const seen = new SeenFiles(options.owner, await owner.cluster());
   const { report, gaps } = await withBatchProgress(async (progress) => {
-    const takeout = new Takeout(source, openTarget(folder), progress);
+    const takeout = new Takeout(source, openTarget(folder, seen), progress);
     await takeout.saveReport([temporaryGap('takeout', 'it is still running, or was interrupted')]);
     return { report: await takeout.saveAll(), gaps: takeout.gaps };
   });
@@ -69,7 +71,7 @@ function checkFolder(folder: string, account: string): void {
     throw new UsageError(`${folder} already has a complete takeout; name a new folder`);
 }
 
-function openTarget(folder: string): TakeoutTarget {
+function openTarget(folder: string, seen: SeenFiles): TakeoutTarget {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const target = new TargetFolder(folder);
   return {
@@ -77,6 +79,7 @@ function openTarget(folder: string): TakeoutTarget {
     async save(path, pieces, modifiedMs) {
       await saveStream(target.prepare(path).local, pieces, { force: true, mode: 0o600, modifiedMs });
     },
+    onSaved: (path, storedPath, { sha256 }) => seen.set(target.prepare(path).local, storedPath, sha256),
     list(part) {
       if (!existsSync(join(folder, part))) return [];
       return readdirSync(join(folder, part), { recursive: true, withFileTypes: true })

@@ -31,15 +31,25 @@ export class SeenFiles {
     return this.contents.get(this.keyOf(local, stored));
   }
 
+  /** Returns the last contents that a stored file had in common with any local file of this device. */
+  getLatest(stored: string): string | undefined {
+    return this.contents.get(this.keyOf(null, stored));
+  }
+
   set(local: string, stored: string, sha256: string): void {
-    const key = this.keyOf(local, stored);
+    this.append(this.keyOf(local, stored), sha256);
+    this.append(this.keyOf(null, stored), sha256);
+  }
+
+  private append(key: string, sha256: string): void {
     if (this.contents.get(key) === sha256) return;
     this.contents.set(key, sha256);
     appendFileSync(this.path, `${key} ${sha256}\n`, { mode: 0o600 });
   }
 
-  private keyOf(local: string, stored: string): string {
-    return hashBytes(JSON.stringify([this.scope, realpathSync.native(local).normalize(), pathKeyOf(stored)]));
+  private keyOf(local: string | null, stored: string): string {
+    const place = local && realpathSync.native(local).normalize();
+    return hashBytes(JSON.stringify([this.scope, place, pathKeyOf(stored)]));
   }
 
   private load(): void {

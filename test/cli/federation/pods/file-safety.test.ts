@@ -1,4 +1,4 @@
-import { cpSync } from 'node:fs';
+import { cpSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { scanFolder } from '../../../../cli/federation/pods/local-folders.ts';
@@ -70,6 +70,44 @@ describe("a member's files on two devices", function () {
     expect((await laptop.upload('--replace')).out).to.include('1 replaced');
   });
 
+  it('a moved folder replaces older contents only if this device has had them', async () => {
+    const { owner, laptop, desktop } = await withDraft();
+    const moveTo = (from: Device, suffix: string): Device => {
+      renameSync(from.folder, from.folder + suffix);
+      return new Device(cluster.gateway, from.key, from.folder + suffix);
+    };
+    const moved = moveTo(desktop, '-moved');
+    moved.edit('thesis', 'a week of work', 17);
+    expect((await moved.upload('--replace')).code).to.equal(0);
+    const outdated = moveTo(laptop, '-moved');
+    outdated.edit('thesis', 'typo', 20);
+    expect((await outdated.upload('--replace')).said).to.include('changed elsewhere');
+    expect(await readStored(owner, 'thesis')).to.deep.equal(['a week of work']);
+  });
+
+  it('a takeout counts as a download', async () => {
+    const { owner, laptop, desktop } = await cluster.addMember();
+    laptop.edit('thesis', 'draft', 10);
+    await laptop.upload();
+    await must('takeout', `${desktop.folder}-takeout`, ...desktop.options);
+    laptop.edit('thesis', 'a week of work', 17);
+    await laptop.upload('--replace');
+    const restored = new Device(cluster.gateway, desktop.key, `${desktop.folder}-takeout/files/Docs`);
+    restored.edit('thesis', 'typo', 20);
+    expect((await restored.upload('--replace')).said).to.include('changed elsewhere');
+    expect(await readStored(owner, 'thesis')).to.deep.equal(['a week of work']);
+  });
+
+  it('a file above the limit for one pod leaves no pod without a file', async () => {
+    const { laptop } = await cluster.addMember();
+    laptop.edit('video', 'v'.repeat(600_000));
+    const { code, said } = await laptop.upload();
+    expect(said).to.include('500000 bytes');
+    expect(code).to.equal(1);
+    const { pods } = JSON.parse((await laptop.pod('list', '--json')).out);
+    expect(pods.filter(({ fileState }: { fileState: string }) => fileState === 'empty')).to.deep.equal([]);
+  });
+
   it('a copy of a key folder has seen nothing, so it replaces only older files', async () => {
     const { laptop } = await withDraft();
     cpSync(laptop.key, `${laptop.key}-new`, { recursive: true });
@@ -129,7 +167,9 @@ describe("a member's files on two devices", function () {
     upload.noteRaces(await list(member), result);
     expect([result.replaced.length, result.failed.length]).to.deep.equal([0, 1]);
     expect(result.failed[0]!.error.message).to.include('concurrent versions').and.not.include('was uploaded');
-    expect((await laptop.upload('--replace')).code).to.equal(1);
+    const repeated = await laptop.upload('--replace');
+    expect(repeated.code).to.equal(1);
+    expect(repeated.said).to.include('pod read --version').and.not.include('another folder');
     expect((await laptop.download()).said).to.include('2 concurrent versions');
     expect(await readStored(owner, 'thesis')).to.have.members(['desktop', 'laptop']);
   });
