@@ -83,7 +83,7 @@ class Subscriber extends AccountClient {
   async readReceipts(): Promise<Record<string, unknown>> {
     const pages: Record<string, unknown>[] = [];
     for (let from: unknown = 0; typeof from === 'number'; from = pages.at(-1)!['next'])
-      pages.push(await this.read(`/v1/receipts?from=${from}`));
+      pages.push(await this.readAccount(`/v1/receipts?from=${from}`));
     const [receipts, bills] = ['receipts', 'bills'].map((list) => pages.flatMap((page) => page[list]));
     const incomplete = pages.find((page) => 'incomplete' in page)?.['incomplete'];
     return { ...pages.at(-1), receipts, bills, incomplete };
@@ -175,7 +175,7 @@ function recover(file: string, { owner }: AccountOptions): number {
 
 async function showAccount(options: AccountOptions): Promise<number> {
   const subscriber = new Subscriber(options);
-  const told = await subscriber.read('/v1/account').catch(async (error: unknown) => {
+  const told = await subscriber.readAccount('/v1/account').catch(async (error: unknown) => {
     if (isLockRefusal(error)) warnOfMeasures(await askStanding(subscriber.identity, gatewaysAt(options.at)));
     throw error;
   });
@@ -229,7 +229,7 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
   if (file === undefined) {
     const subscriber = new Subscriber(options);
     const month = word === undefined ? '' : `?month=${encodeURIComponent(word)}`;
-    account = readReportedAccount(await subscriber.read(`/v1/bill${month}`), ids, 'answer');
+    account = readReportedAccount(await subscriber.readAccount(`/v1/bill${month}`), ids, 'answer');
     told = account;
     receipts = new Receipts(options.owner, account.genesis, ids).all();
   } else {

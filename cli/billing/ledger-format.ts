@@ -95,7 +95,7 @@ function describeMeasure(
       ];
     case 'order':
       return [
-        `Order to erase ${describePods(action.pod)} of ${whom} permanently, under notice ${escapeControls(entryId(action.notice))}, given ${note}`,
+        `Order to erase ${describePods(action.pod)} of ${whom} permanently, under notice ${escapeControls(entryId(action.notice))}, ordered ${note}`,
         ...(action.overridesHold ? ['It overrides legal holds.'] : []),
         ...(action.overridesLock ? ['It applies although a lock prevented the export.'] : []),
       ];

@@ -73,15 +73,15 @@ export async function replaceAccount(
 }
 
 /**
- * Refuses a new account that has another member's name. A fresh invitation may differ by a remark in parentheses,
- * as in "Uma (new)". An account with payments or pods must have the same name.
+ * Refuses a new account that has another member's name. A fresh invitation may have no name, or differ by a
+ * remark in parentheses, as in "Uma (new)". An account with payments or pods must have the same name.
  */
 async function checkSameMember(session: Session, old: Peer, next: Peer): Promise<void> {
   const { names, ledger } = session;
   const { payments, refunds = [] } = ledger.records!;
   const oldName = names.get(old)!;
   const newName = names.get(next) ?? '';
-  if (newName === '' || filterByName([newName], oldName, String).length > 0) return;
+  if (newName === oldName || filterByName([newName], oldName, String).length > 0) return;
   // Release 0.5.0 recorded a replacement only by its transfer.
   if (
     oldName === '' &&
@@ -90,7 +90,8 @@ async function checkSameMember(session: Session, old: Peer, next: Peer): Promise
     return;
   const pods = await readPodTotals(session, next, 'all');
   const isUsed = payments.some(({ subscriber }) => subscriber === next) || (pods?.count ?? 0) > 0;
-  if (!isUsed && (addsRemark(oldName, newName) || addsRemark(newName, oldName))) return;
+  const isSimilar = newName === '' || addsRemark(oldName, newName) || addsRemark(newName, oldName);
+  if (!isUsed && isSimilar) return;
   throw new CommandFailed(
     `${labelOf(session, old)} and ${labelOf(session, next)} seem to be different members, so nothing was changed. If they are one person, give both accounts the same name with watershed ledger name, and repeat this command with their ids.`,
   );

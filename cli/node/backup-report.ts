@@ -38,7 +38,9 @@ export function reportAssessment(assessment: Assessment, occasion: Occasion): Ve
   const verb = command === 'restore' ? 'restored' : 'can be restored';
   if (total > 0) say(`${formatNumber(whole.length)} of ${counted(total, 'pod')} ${verb}.`);
   if (deleted.length > 0)
-    say(`Not restored, because their owners deleted them: ${counted(deleted.length, 'pod')}.`);
+    say(
+      `Not restored, because their owners deleted them or the operators erased them: ${counted(deleted.length, 'pod')}.`,
+    );
 
   const place = isSalvage ? 'in the backup' : "on the node's disk";
   const prospect =

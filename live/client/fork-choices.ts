@@ -46,7 +46,7 @@ export function adviseSettling(pure: Pure, archive: Archive, labelOf: (operator:
   if (signed.length > 0 && unopposed.length === 0)
     return `The operators disagree: ${describeChoices(choices, labelOf)}. Agree on one decision. Each operator who chose another then runs: watershed settle ID --change${scope}`;
   if (unopposed.length !== 1)
-    return `Compare the decisions and agree on one. Every operator then runs \`watershed settle ID${scope}\` with its id from this list: watershed decisions${scope}`;
+    return `Compare the decisions and agree on one. Every operator then runs \`watershed settle ID${scope}\` with that decision's id. To see the ids, run: watershed decisions${scope}`;
   const awaited = choices
     .filter(({ entries }) => entries.length === 0)
     .map(({ operator }) => labelOf(operator));

@@ -91,10 +91,19 @@ function describe(state: PodAbsence | null): string[] {
   if (unconfirmedMs > 0) {
     const hours = Math.round(unconfirmedMs / HOUR_MS);
     const gap = hours < 48 ? counted(hours, 'hour') : counted(Math.round(hours / 24), 'day');
-    const time = new Date(wallMs).toISOString().slice(0, 16).replace('T', ' ');
-    lines.push(`clock unconfirmed: it shows ${time} UTC after a gap of ${gap}`);
+    lines.push(`clock unconfirmed: it shows ${formatClock(wallMs)} after a gap of ${gap}`);
   }
   return lines;
+}
+
+function formatClock(wallMs: number): string {
+  return `${new Date(wallMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+/** A host without a URL was named by its folder, and so has this machine's clock. */
+async function describeClock(name: string, url: string | null, reader: Identity | null): Promise<string> {
+  const wallMs = url === null ? Date.now() : (await readState({ name, url }, reader))?.wallMs;
+  return `  ${name} ${wallMs ? `shows ${formatClock(wallMs)}` : 'does not report its time'}`;
 }
 
 /** Returns null if the host does not answer. Hosts of earlier releases report no state, and have no quarantine. */
@@ -114,9 +123,9 @@ export async function overrideHosts(
   names: readonly string[],
   { at, key, yes }: HostOptions,
 ): Promise<number> {
-  const known = names.every(isNodeFolder)
-    ? []
-    : await findHosts(at, key === undefined ? null : readIdentity(key));
+  const areFolders = names.every(isNodeFolder);
+  const reader = areFolders || key === undefined ? null : readIdentity(key);
+  const known = areFolders ? [] : await findHosts(at, reader);
   const hosts = names.map((name) => {
     if (isNodeFolder(name)) return { name, url: null };
     const host = known.find((one) =>
@@ -132,7 +141,8 @@ export async function overrideHosts(
   const description = order.release
     ? `You are about to end the quarantine of ${listed}, so ${explain(because('pods-may-reappear'))}.`
     : `You are about to confirm the clock of ${listed}. Other hosts that show the same time follow a confirmed one. If the time is ahead, pods expire and notices end too early on all of them.`;
-  await requireConfirmation({ description: [description], yes });
+  const clocks = order.confirmClock ? hosts.map(({ name, url }) => describeClock(name, url, reader)) : [];
+  await requireConfirmation({ description: [description, ...(await Promise.all(clocks))], yes });
   for (const { name, url } of hosts) {
     const done =
       url === null

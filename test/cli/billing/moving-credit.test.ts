@@ -47,6 +47,16 @@ describe("moving a member's credit", function () {
     }
   });
 
+  it('refuses a replacement by an unnamed account that has received a payment', async () => {
+    await enrol('Ida');
+    const { id } = ephemeralIdentity();
+    await ledger('subscribe', id);
+    await ledger('pay', id, '13EUR');
+    const { code, said } = await cli('ledger', 'replace', 'Ida', id, '--yes', ...as(1));
+    expect(said).to.contain('different members');
+    expect(code).to.equal(1);
+  });
+
   it('says that reopening a replaced account does not move its name back', async () => {
     const old = await enrol('Wen');
     await enrol('Wen (new)');

@@ -144,7 +144,9 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     for (const verb of ['check', 'update'])
       expect((await asBo('model', verb, MODEL, '--node', 'spare')).said).to.include('runs version 1');
     expect((await asBo('pod', 'release', 'store')).said).to.include('it is not in quarantine');
-    expect((await asBo('pod', 'confirm-clock', 'store')).said).to.include('needs no confirmation');
+    expect((await asBo('pod', 'confirm-clock', 'store')).said).to.match(
+      /store shows [\d :-]+ UTC .*needs no confirmation/,
+    );
     expect((await asBo('trust', 'vouch', 'store', 'nat')).said).to.match(/store vouches for \S*nat/);
     expect((await asBo('trust', 'vouch', 'store', 'nat', '--withdraw')).said).to.include('no longer');
   });
