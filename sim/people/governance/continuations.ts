@@ -18,12 +18,17 @@ import { readDocument, writeDocument } from '../../../core/kernel/document-codec
 
 /** Returns the members that an operator reaches through one node. In a network partition, the other side seems lost. */
 export function reachedThrough(world: World, gateway: Machine): Machine[] {
-  return world.machines.filter(
+  return listUsableNodes(world, gateway).filter(
     (one) =>
-      one.cluster === gateway.cluster &&
-      one.isUp &&
-      isLiveState(memberStateOf(gateway.node, ownPeerOf(world, gateway, one.peer)) ?? LEFT),
+      one.isUp && isLiveState(memberStateOf(gateway.node, ownPeerOf(world, gateway, one.peer)) ?? LEFT),
   );
+}
+
+/** A node that the recovery phase does not heal may answer probes and still never vote, so operators give it up. */
+function listUsableNodes({ machines, scenario: { calm }, nowUs }: World, { cluster }: Machine): Machine[] {
+  const nodes = machines.filter((one) => one.cluster === cluster);
+  const healed = nodes.filter(({ spec }) => calm?.settled?.core.includes(spec.name));
+  return healed.length > 0 && nowUs >= calm!.fromUs! ? healed : nodes;
 }
 
 export function hasLostQuorum({ electorate }: Chain, reached: readonly Machine[]): boolean {

@@ -296,6 +296,7 @@ export class Voter {
     // The other side of a conflict may have a fork to settle.
     if (this.voters.readStatus(source)?.conflicts.length) return this.messenger.turnToNext(nowUs);
     const reached = reachedThrough(world, source);
+    if (!reached.includes(source)) return this.messenger.turnToNext(nowUs);
     const isStalled = fork === null && hasLostQuorum(chain, reached);
     this.stalledSinceUs = isStalled ? Math.min(this.stalledSinceUs, nowUs) : Infinity;
     if (nowUs < this.stalledSinceUs + recoverUs) return;

@@ -19,6 +19,24 @@ describe('R8.2-12: lost validators in a simulation', () => {
       expect(node.config.parameters.retries, spec.name).to.equal(4);
   });
 
+  it('operators do not continue the log on a node that the recovery phase leaves faulty', () => {
+    const scenario = load(`
+scenario: deaf-validator
+duration: 2min
+include: [regions.yaml]
+governance: { ballot: 8s, recovers: 5s, proposals: [{ at: 30s, parameters: { retries: 4 } }] }
+clusters:
+  france: { region: eu/fr, operators: { count: 3 }, nodes: { node: { types: [gateway, index], count: 5 } } }
+faults:
+  - { crash: [france/node-2, france/node-3], at: 15s }
+  - { hold: { from: france, to: france/node-1, only: [REPLICATE/governance] }, at: 15s }
+`);
+    const settled = { core: ['france/node-4', 'france/node-5'], probes: [] };
+    const calm = { fromUs: 20 * SECOND_US, withinUs: 60 * SECOND_US, clusters: ['france'], settled };
+    const { world } = simulate({ ...scenario, calm });
+    expect(world.machines[4]!.node.config.parameters.retries).to.equal(4);
+  });
+
   it('an uncounted vote is a failure only if the operators are meant to recover', () => {
     const [without, withRecovery] = ['', 'governance: { recovers: 1h }'].map((line) => {
       const faults = 'faults: [{ crash: france/node-1, at: 15s }]';
