@@ -79,7 +79,9 @@ function findGround(session: Session, account: Peer, pod: number | null): string
   if (pod !== null) {
     const block = measuresInForce(ledger.records!, account, 'block').find((one) => one.pod === pod);
     if (block !== undefined) return block.name;
-    throw new CallFailed(`pod ${pod} is not blocked; first run watershed ledger block`);
+    throw new CallFailed(
+      `${labelOf(session, account)} has no blocked pod ${pod}; check the member with watershed ledger pods, or first run watershed ledger block`,
+    );
   }
   const ending = findEnding(ledger.records!, account, ledger.wallUs);
   if (ending !== null) return nameOf(ids, 'subscription', ending);

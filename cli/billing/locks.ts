@@ -7,7 +7,7 @@ import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
 import { findKey, printKeys } from './keys.ts';
-import { withLedger, type Session } from './ledger-entry.ts';
+import { printKnownEntry, withLedger, type Session } from './ledger-entry.ts';
 import {
   checkReason,
   draftLiftings,
@@ -105,6 +105,7 @@ export function revokeAccountKey(who: string, word: string, options: ReasonOptio
       draftMeasure(session, account, { kind: 'revocation', key: id }, options.reason);
     if (known === undefined)
       await confirmAct(session, revocation, options, `You are about to revoke "${grant.label}":`);
+    else printKnownEntry(session, known.name);
     return enterEverywhere(
       session,
       ['gateway'],

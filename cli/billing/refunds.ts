@@ -1,7 +1,7 @@
 /** `watershed ledger refund` and `transfer`. */
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { measuresOf } from '../../core/economy/ledger/standing.ts';
+import { findEnding, measuresOf } from '../../core/economy/ledger/standing.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import { CallFailed } from '../../live/client/caller.ts';
@@ -10,6 +10,7 @@ import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
 import { checkLength } from './bank-reference.ts';
+import { printError } from '../terminal/lines.ts';
 import { requireBalance, signAct } from './acts.ts';
 import { ALL_CHARGES, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
@@ -73,6 +74,8 @@ export function transferCredit(
     const from = findSubscriber(session, who);
     const to = recipient === null ? null : findSubscriber(session, recipient);
     if (from === to) throw new UsageError('both arguments name the same account; give two different ones');
+    if (to !== null && findEnding(ledger.records!, to, ledger.wallUs) !== null)
+      printError(`Warning: the account of ${labelOf(session, to)} is closed, and cannot use this credit.`);
     const currency = currencyOf(ledger);
     const balance = requireBalance(session, from);
     // A bank cannot pay out a fraction of a cent.

@@ -38,8 +38,8 @@ export interface Conflict extends BatchFile {
 /** For each file of an upload, the SHA-256 of the last contents that it had in common with its stored file. */
 export interface SeenContents {
   get(path: string): string | undefined;
-  /** The same for any local file of this device, such as one in a folder that has since been moved. */
-  getLatest(path: string): string | undefined;
+  /** The same for this device's working copy of the file, whose folder may since have been moved. */
+  getWorkingCopy(path: string): string | undefined;
   set(path: string, sha256: string): void;
 }
 
@@ -147,7 +147,7 @@ export class FolderUpload {
       if (pod.state !== 'deleted' && pod.versions.every(({ file }) => file?.sha256 === sha256)) continue;
       raced.add(path);
       const detail = pod.versions.some(({ file }) => file?.sha256 === sha256)
-        ? 'another device also changed it, so it has concurrent versions; repeat the upload to choose'
+        ? 'another device also changed it, so it has concurrent versions; repeat the upload to compare them'
         : 'another device replaced or deleted it meanwhile; repeat the upload to compare';
       result.failed.push({ path, error: new Error(detail) });
     }
@@ -186,7 +186,7 @@ export class FolderUpload {
       modifiedMs: file?.modifiedMs ?? wallUs / 1_000,
     }));
     const seenHere = this.plan.seen?.get(local.path);
-    const seen = seenHere ?? this.plan.seen?.getLatest(local.path);
+    const seen = seenHere ?? this.plan.seen?.getWorkingCopy(local.path);
     const isByDate = seenHere === undefined;
     const isChanged = seen !== undefined && others.some(({ file }) => file?.sha256 !== seen);
     const isOlder = stored.every(({ modifiedMs }) => modifiedMs < Math.round(local.modifiedMs));

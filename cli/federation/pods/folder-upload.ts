@@ -61,8 +61,8 @@ function seenIn(files: SeenFiles, folder: string, name: string): SeenContents {
   const localOf = (path: string): string => join(folder, path.slice(name.length));
   return {
     get: (path) => files.get(localOf(path), path),
-    getLatest: (path) => files.getLatest(path),
-    set: (path, sha256) => files.set(localOf(path), path, sha256),
+    getWorkingCopy: (path) => files.getWorkingCopy(path),
+    set: (path, sha256) => files.setUploaded(localOf(path), path, sha256),
   };
 }
 
@@ -109,7 +109,7 @@ function printReplacedByDate(replaced: readonly Conflict[]): void {
   if (replaced.length === 0) return;
   printComparisons(replaced, ({ path }) => `replaced by date: ${path}`);
   printError(
-    `This device had no record of ${counted(replaced.length, 'file')}, so only the dates were compared. Any changes made elsewhere were overwritten.`,
+    `This device had no record of ${counted(replaced.length, 'file')} in this folder, so the dates decided. Changes made elsewhere may have been overwritten.`,
   );
 }
 

@@ -31,14 +31,21 @@ export class SeenFiles {
     return this.contents.get(this.keyOf(local, stored));
   }
 
-  /** Returns the last contents that a stored file had in common with any local file of this device. */
-  getLatest(stored: string): string | undefined {
+  /** Returns the record of the working copy: the local file that was last uploaded, or else first downloaded. */
+  getWorkingCopy(stored: string): string | undefined {
     return this.contents.get(this.keyOf(null, stored));
   }
 
   set(local: string, stored: string, sha256: string): void {
+    // A download to another path, such as one for comparison, does not update the working copy.
+    const working = this.getWorkingCopy(stored);
+    if (working === undefined || working === this.get(local, stored))
+      this.append(this.keyOf(null, stored), sha256);
     this.append(this.keyOf(local, stored), sha256);
-    this.append(this.keyOf(null, stored), sha256);
+  }
+
+  setUploaded(local: string, stored: string, sha256: string): void {
+    for (const place of [local, null]) this.append(this.keyOf(place, stored), sha256);
   }
 
   private append(key: string, sha256: string): void {

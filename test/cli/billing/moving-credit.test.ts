@@ -66,6 +66,12 @@ describe("moving a member's credit", function () {
     expect((await ledger('accounts')).said).to.match(new RegExp(`- +${old} +open`));
   });
 
+  it('warns of a transfer to a closed account', async () => {
+    await ledger('pay', await enrol('Jo'), '5EUR');
+    await ledger('subscribe', await enrol('Kai'), '--end');
+    expect((await ledger('transfer', 'Jo', 'Kai', '1EUR')).said).to.contain('(Kai) is closed');
+  });
+
   it('is not promised by the verdict that a gateway is safe to stop', async () => {
     const status = await eventually('the verdict', async () => {
       const { said } = await cli('node', 'status', lyon.folder);

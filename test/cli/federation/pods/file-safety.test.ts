@@ -82,6 +82,8 @@ describe("a member's files on two devices", function () {
     const outdated = moveTo(laptop, '-moved');
     outdated.edit('thesis', 'typo', 20);
     expect((await outdated.upload('--replace')).said).to.include('changed elsewhere');
+    await outdated.pod('download-folder', 'Docs', `${outdated.folder}-compared`);
+    expect((await outdated.upload('--replace')).said).to.include('changed elsewhere');
     expect(await readStored(owner, 'thesis')).to.deep.equal(['a week of work']);
   });
 
