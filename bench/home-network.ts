@@ -143,7 +143,7 @@ async function measureFiles(pilot: HomePilot, fileBytes: number, photos: number)
   const results: BenchmarkResults = {};
   for (const direction of ['upload', 'download']) {
     const tcp = await startTcp('Uma', direction);
-    if ((await tcp.ended) !== 0) throw new Error(tcp.said);
+    if ((await tcp.ended) !== 0) throw new Error(tcp.output);
     const tcpMbit = mbitOf(fileBytes, Number(tcp.out));
     const figures: BenchmarkResults = { tcpMbit: round(tcpMbit) };
     for (const [name, sizes] of Object.entries(folders)) {

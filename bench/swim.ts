@@ -54,13 +54,13 @@ function measureCrash(members: number, seeds: number): BenchmarkResults {
     const atUs = SETTLED_US + ((seed * 7_919_123) % (5 * SECOND_US));
     const victim = 1 + (seed % (members - 1));
     const crash: ResolvedFault = { kind: 'crash', atUs, untilUs: null, nodes: [nameOf(victim)] };
-    const heard = runUntil(lanCluster(members, seed, atUs + 60 * SECOND_US, {}, [crash]), atUs, (all) => {
+    const verdicts = runUntil(lanCluster(members, seed, atUs + 60 * SECOND_US, {}, [crash]), atUs, (all) => {
       const deaths = all.filter(({ about, isDead }) => about === victim && isDead);
       return deaths.length === members - 1;
     }).filter(({ about }) => about === victim);
-    suspected.push(first(heard, false) - atUs);
-    dead.push(first(heard, true) - atUs);
-    const deaths = heard.filter(({ isDead }) => isDead);
+    suspected.push(first(verdicts, false) - atUs);
+    dead.push(first(verdicts, true) - atUs);
+    const deaths = verdicts.filter(({ isDead }) => isDead);
     everywhere.push(deaths.length < members - 1 ? Infinity : deaths[deaths.length - 1].atUs - atUs);
   }
   const seconds = (values: readonly number[]) =>
@@ -72,8 +72,8 @@ function measureCrash(members: number, seeds: number): BenchmarkResults {
   };
 }
 
-function first(heard: readonly Verdict[], isDead: boolean): number {
-  return heard.find((one) => one.isDead === isDead)?.atUs ?? Infinity;
+function first(verdicts: readonly Verdict[], isDead: boolean): number {
+  return verdicts.find((one) => one.isDead === isDead)?.atUs ?? Infinity;
 }
 
 /**
@@ -101,8 +101,8 @@ function measureFreezes(seeds: number, parameters: Partial<Parameters>): Benchma
         to: ['lan'],
         bothWays: true,
       }));
-      const heard = run(lanCluster(members, seed, SETTLED_US + 200 * SECOND_US, parameters, faults));
-      const deaths = heard.filter(({ isDead }) => isDead);
+      const verdicts = run(lanCluster(members, seed, SETTLED_US + 200 * SECOND_US, parameters, faults));
+      const deaths = verdicts.filter(({ isDead }) => isDead);
       wrong += deaths.filter(({ about }) => !nodes.includes(about)).length;
       right += deaths.filter(({ about }) => nodes.includes(about)).length;
       runs++;
@@ -116,10 +116,10 @@ function measureNoise(nodeHours: number): BenchmarkResults {
   const members = 20;
   const durationUs = Math.ceil((nodeHours * 3_600) / members) * SECOND_US;
   const noise = { p95Us: 100_000, fixedPpm: 10_000, lossPpm: 20_000 };
-  const heard = run(lanCluster(members, 1, durationUs, {}, [], noise));
+  const verdicts = run(lanCluster(members, 1, durationUs, {}, [], noise));
   return {
-    deaths: heard.filter(({ isDead }) => isDead).length,
-    suspicions: heard.filter(({ isDead }) => !isDead).length,
+    deaths: verdicts.filter(({ isDead }) => isDead).length,
+    suspicions: verdicts.filter(({ isDead }) => !isDead).length,
   };
 }
 
@@ -132,18 +132,18 @@ function run(scenario: ResolvedScenario): Verdict[] {
 function runUntil(
   scenario: ResolvedScenario,
   fromUs: number,
-  isAll: (heard: readonly Verdict[]) => boolean,
+  isAll: (verdicts: readonly Verdict[]) => boolean,
 ): Verdict[] {
-  const heard: Verdict[] = [];
+  const verdicts: Verdict[] = [];
   const onNoted = (world: World, { body }: { readonly body: unknown }): void => {
     const { note, chosen } = body as Noted;
     if (note === NOTE_SUSPECTED || note === NOTE_DEAD)
-      heard.push({ atUs: world.nowUs, about: chosen, isDead: note === NOTE_DEAD });
+      verdicts.push({ atUs: world.nowUs, about: chosen, isDead: note === NOTE_DEAD });
   };
   const world = new World(scenario, { onNoted });
   world.start();
   for (let untilUs = fromUs; ; untilUs += SECOND_US) {
     world.run(Math.min(untilUs, scenario.durationUs));
-    if (untilUs >= scenario.durationUs || isAll(heard)) return heard;
+    if (untilUs >= scenario.durationUs || isAll(verdicts)) return verdicts;
   }
 }

@@ -74,17 +74,17 @@ export async function measure(args: readonly string[]): Promise<BenchmarkResults
       return atMs * 1_000;
     });
     await federation.stop();
-    const heard = readJournalTimings(federation.nodes);
-    const faultlessTwin = calibratedScenarioOf(faultless, measureDuring(undisturbed, heard));
-    const killedTwin = calibratedScenarioOf(killed, measureDuring(disturbed, heard));
-    const notes = heard.notes.map(({ wallUs, ...note }) => ({ ...note, atUs: wallUs }));
+    const timings = readJournalTimings(federation.nodes);
+    const faultlessTwin = calibratedScenarioOf(faultless, measureDuring(undisturbed, timings));
+    const killedTwin = calibratedScenarioOf(killed, measureDuring(disturbed, timings));
+    const notes = timings.notes.map(({ wallUs, ...note }) => ({ ...note, atUs: wallUs }));
     return {
       cores: availableParallelism(),
       'load before': before,
-      ...describe('undisturbed', undisturbed, heard),
+      ...describe('undisturbed', undisturbed, timings),
       'calibration as scenario settings': writeCalibratedScenario(faultlessTwin),
       ...compare('undisturbed', undisturbed.ended, outcomesOf(simulate(faultlessTwin))),
-      ...describe('a compute node killed', disturbed, heard),
+      ...describe('a compute node killed', disturbed, timings),
       ...compare('a compute node killed', disturbed.ended, outcomesOf(simulate(killedTwin))),
       ...compareNotices(
         detectionTimesIn(notes, VICTIM, disturbed.disturbedUs),
@@ -135,8 +135,8 @@ function measureDuring(
   );
 }
 
-function describe(name: string, played: Played, heard: JournalTimings): BenchmarkResults {
-  const measured = Object.entries(measureDuring(played, heard)).map(([what, us]) => [
+function describe(name: string, played: Played, timings: JournalTimings): BenchmarkResults {
+  const measured = Object.entries(measureDuring(played, timings)).map(([what, us]) => [
     what,
     rounded(us as number),
   ]);

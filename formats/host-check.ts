@@ -28,13 +28,13 @@ export function isDirectlyLocal({ headers, socket }: Arrival): boolean {
   );
 }
 
-/** Like the Host check of `findSiteFault`, but clients on other machines may use any name. */
+/** Like the Host check of `findSiteError`, but clients on other machines may use any name. */
 export function isHostAllowed({ headers: { host }, socket }: Arrival, known: readonly string[]): boolean {
   return !isLoopback(socket.remoteAddress) || isOwnHost(host, known);
 }
 
 /** Returns the reason for refusing a cross-site or DNS-rebinding request from a browser, or null. */
-export function findSiteFault(
+export function findSiteError(
   { headers: { origin, host } }: Pick<Arrival, 'headers'>,
   { names, isProxied = false, origins = [], setting }: Site,
 ): string | null {

@@ -25,10 +25,10 @@ export interface Layout {
 
 /** Formats each problem as `file:line:column: message`, followed by the source line, a caret and a hint. */
 export function formatProblems(problems: readonly Problem[], layout?: Layout): string {
-  const told = problems.slice(0, MAX_REPORTED).map((problem) => formatProblem(problem, layout));
-  const rest = problems.length - told.length;
-  if (rest > 0) told.push(`and ${rest} more`);
-  return told.join('\n\n');
+  const reports = problems.slice(0, MAX_REPORTED).map((problem) => formatProblem(problem, layout));
+  const rest = problems.length - reports.length;
+  if (rest > 0) reports.push(`and ${rest} more`);
+  return reports.join('\n\n');
 }
 
 function formatProblem(problem: Problem, layout?: Layout): string {

@@ -30,8 +30,8 @@ export function readText(path: string): { text: string } | { problem: Problem } 
       return wrong(`this file has ${stat.size} bytes`, 'at most 1 MiB');
     const decoded = decodeText(readFileSync(file));
     if ('text' in decoded) return decoded;
-    const { fault, line } = decoded;
-    return wrong(fault, line === 0 ? `${EXPECTED} in UTF-8` : `UTF-8: ${SAVE_AS_UTF8}`);
+    const { error, line } = decoded;
+    return wrong(error, line === 0 ? `${EXPECTED} in UTF-8` : `UTF-8: ${SAVE_AS_UTF8}`);
   } finally {
     closeSync(file);
   }

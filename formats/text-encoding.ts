@@ -1,28 +1,28 @@
 /** Decodes the bytes of all text files. It rejects doubtful input, because a wrong guess would silently corrupt text. */
 
 /** The reason why bytes cannot be decoded. `line` counts from 1, and is 0 if the reason applies to the whole file. */
-export interface EncodingFault {
-  readonly fault: string;
+export interface EncodingError {
+  readonly error: string;
   readonly line: number;
 }
 
 export const SAVE_AS_UTF8 = 'save it as UTF-8';
 
 /** Accepts UTF-8 with or without a byte-order mark, and UTF-16 with one. */
-export function decodeText(bytes: Uint8Array): { readonly text: string } | EncodingFault {
+export function decodeText(bytes: Uint8Array): { readonly text: string } | EncodingError {
   const marked = encodingByMark(bytes);
-  if (marked === 'utf-32') return { fault: 'this is UTF-32', line: 0 };
+  if (marked === 'utf-32') return { error: 'this is UTF-32', line: 0 };
   try {
     const text = new TextDecoder(marked, { fatal: true }).decode(bytes);
     // RDF, JSON and YAML never contain NUL, so a NUL indicates binary data or UTF-16.
     if (!text.includes('\0')) return { text };
   } catch {
     if (marked !== 'utf-8')
-      return { fault: `this begins as ${marked.toUpperCase()} and is cut short or damaged`, line: 0 };
-    if (!bytes.includes(0)) return faultOfBytes(bytes);
+      return { error: `this begins as ${marked.toUpperCase()} and is cut short or damaged`, line: 0 };
+    if (!bytes.includes(0)) return errorOfBytes(bytes);
   }
   return {
-    fault: isTwoByteText(bytes) ? 'this is UTF-16 without a byte-order mark' : 'this is a binary file',
+    error: isTwoByteText(bytes) ? 'this is UTF-16 without a byte-order mark' : 'this is a binary file',
     line: 0,
   };
 }
@@ -61,7 +61,7 @@ export function decodeWindows1252(bytes: Uint8Array): string | null {
 }
 
 /** Reports the first invalid UTF-8 byte, and the character that it represents in Windows-1252. */
-function faultOfBytes(bytes: Uint8Array): EncodingFault {
+function errorOfBytes(bytes: Uint8Array): EncodingError {
   let whole = 0;
   let broken = bytes.length;
   // Binary search between the longest prefix known to be valid and the shortest known to be invalid.
@@ -77,7 +77,7 @@ function faultOfBytes(bytes: Uint8Array): EncodingFault {
   const letter = bytes[at]! < 0xa0 ? ANSI[bytes[at]! - 0x80]! : String.fromCharCode(bytes[at]!);
   const byte = bytes[at]!.toString(16).toUpperCase();
   const shown = /\p{C}/u.test(letter) ? '' : `, “${letter}” in Windows-1252`;
-  return { fault: `this is not UTF-8: line ${line} has the byte ${byte}${shown}`, line };
+  return { error: `this is not UTF-8: line ${line} has the byte ${byte}${shown}`, line };
 }
 
 function isUtf8SoFar(bytes: Uint8Array): boolean {

@@ -64,7 +64,7 @@ export function findYamlPitfalls(
   const anchors = new Map<string, number>();
   visit(document, {
     Node: (_, node) => {
-      misread = isAlias(node) ? findAliasFault(anchors, node.source, node) : findSplitNumber(node, text);
+      misread = isAlias(node) ? findAliasError(anchors, node.source, node) : findSplitNumber(node, text);
       if (!isAlias(node) && node.anchor !== undefined) anchors.set(node.anchor, 0);
       if (isMap(node)) twice.push(...findDuplicateKeys(node));
       return misread === null ? undefined : visit.BREAK;
@@ -88,7 +88,7 @@ function findDuplicateKeys({ items }: YAMLMap): YamlPitfall[] {
   });
 }
 
-function findAliasFault(anchors: Map<string, number>, name: string, node: Node): YamlPitfall | null {
+function findAliasError(anchors: Map<string, number>, name: string, node: Node): YamlPitfall | null {
   const [start, end] = node.range!;
   const used = anchors.get(name);
   if (used === undefined)

@@ -2,7 +2,16 @@
 export type { Checkpoint } from './world/checkpoint.ts';
 export { compareRuns, type Comparison } from './record/compare.ts';
 export { RunFolder } from './record/files.ts';
-export type { Frame, FrameHeader, FrameNode, NodeState, RequestStory, StoryStep } from './record/frame.ts';
+export type {
+  Frame,
+  FrameHeader,
+  FrameNode,
+  NodeState,
+  RequestStory,
+  RequestTrace,
+  RequestTraceStep,
+  StoryStep,
+} from './record/frame.ts';
 export { Checker, EXIT_CODES, type InvariantCount, type Verdict } from './checks/checker.ts';
 export { runInThreads, type PartedRun } from './run/part-threads.ts';
 export { divideClusters } from './world/divide-clusters.ts';

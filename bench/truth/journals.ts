@@ -29,17 +29,17 @@ interface Run {
 }
 
 export function readJournalTimings(nodes: readonly Pick<RunningNode, 'folder'>[]): JournalTimings {
-  const heard: JournalTimings = { probes: [], works: [], ways: [], notes: [] };
+  const timings: JournalTimings = { probes: [], works: [], ways: [], notes: [] };
   const asked = new Map<string, Run>();
   const served = new Map<string, Run>();
   for (const { folder } of nodes)
     for (const name of listJournals(folder))
-      new JournalReader(join(folder, name), heard, asked, served).read();
+      new JournalReader(join(folder, name), timings, asked, served).read();
   for (const [key, { wallUs, tookUs, bytes }] of asked) {
     const there = served.get(key);
-    if (there !== undefined) heard.ways.push({ wallUs, tookUs: tookUs - there.tookUs, bytes });
+    if (there !== undefined) timings.ways.push({ wallUs, tookUs: tookUs - there.tookUs, bytes });
   }
-  return heard;
+  return timings;
 }
 
 class JournalReader {
@@ -49,18 +49,18 @@ class JournalReader {
   private readonly envelope = new Envelope();
   /** Open intervals, keyed by type and request id. */
   private readonly begun = new Map<string, { readonly atUs: number; readonly bytes: number }>();
-  private readonly heard: JournalTimings;
+  private readonly timings: JournalTimings;
   private readonly asked: Map<string, Run>;
   private readonly served: Map<string, Run>;
 
-  constructor(path: string, heard: JournalTimings, asked: Map<string, Run>, served: Map<string, Run>) {
+  constructor(path: string, timings: JournalTimings, asked: Map<string, Run>, served: Map<string, Run>) {
     this.lines = readFileSync(path, 'utf8').split('\n');
     // The last line may be incomplete if the node was killed.
     this.lines.pop();
     const { roster } = JSON.parse(this.lines[0]) as JournalHeader;
     this.ids = new LiveIds(readRoster(roster));
     this.names = namesOf(roster);
-    this.heard = heard;
+    this.timings = timings;
     this.asked = asked;
     this.served = served;
   }
@@ -81,9 +81,9 @@ class JournalReader {
   private takeInput({ monoUs, wallUs }: JournalEntry): void {
     const { kind, body } = this.envelope;
     if (kind === RUN) this.begin('served', monoUs, body.prompt.sizeBytes);
-    if (kind === ACK) this.end('probe', monoUs, (tookUs) => this.heard.probes.push({ wallUs, tookUs }));
+    if (kind === ACK) this.end('probe', monoUs, (tookUs) => this.timings.probes.push({ wallUs, tookUs }));
     if (kind === INFERRED)
-      this.end('work', monoUs, (tookUs, bytes) => this.heard.works.push({ wallUs, tookUs, bytes }));
+      this.end('work', monoUs, (tookUs, bytes) => this.timings.works.push({ wallUs, tookUs, bytes }));
     if (kind === ANSWER)
       this.end('asked', monoUs, (tookUs, bytes) => {
         const answerBytes = body.answer.sizeBytes;
@@ -102,7 +102,7 @@ class JournalReader {
       );
     if (kind !== NOTED) return;
     const { note, chosen } = body;
-    this.heard.notes.push({ wallUs, note, about: this.names.get(this.ids.idOf(chosen)) ?? '' });
+    this.timings.notes.push({ wallUs, note, about: this.names.get(this.ids.idOf(chosen)) ?? '' });
   }
 
   private begin(what: string, atUs: number, bytes: number): void {

@@ -48,7 +48,7 @@ export async function runAggregate(
   if (options.json === true) console.log(JSON.stringify(summary));
   else if (options.quiet === true) console.log(`${result.verdict} ${result.digest}`);
   else printAggregate(result, scenario, place.path, wallMs);
-  if (before !== null && (before.isLost || options.quiet !== true)) printError(before.told);
+  if (before !== null && (before.isLost || options.quiet !== true)) printError(before.notice);
   return EXIT_CODES[result.verdict];
 }
 

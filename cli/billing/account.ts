@@ -11,7 +11,7 @@ import { isRegionAllowed } from '../../core/schema/regions.ts';
 import { LiveIds, ephemeralIdentity, type Identity } from '../../live/base/identity.ts';
 import { fieldsOf, toJson } from '../../live/base/json-shape.ts';
 import { readMonth, formatMonth } from '../../live/base/months.ts';
-import { AccountClient, type GatewayFault } from '../../live/client/account-client.ts';
+import { AccountClient, type GatewayError } from '../../live/client/account-client.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import {
   checkBill,
@@ -101,17 +101,17 @@ class Subscriber extends AccountClient {
 
   /** Returns the cluster of the gateway that signed a receipt. */
   async issuerOf({ gateway }: UsageRecord): Promise<BillingInfo> {
-    const told = await this.read('/v1/ledger', ({ id }) =>
+    const page = await this.read('/v1/ledger', ({ id }) =>
       id === this.ids.idOf(gateway) ? null : 'a different gateway signed the receipt',
     );
-    return readBillingInfo(told, this.ids, 'answer');
+    return readBillingInfo(page, this.ids, 'answer');
   }
 
   /** A gateway sees the prompt even if it rejects the request, so only gateways that the user allows are contacted. */
   async limitGateways(
     home: BillingInfo | null,
     { at = '', region: regions = [] }: AskOptions,
-  ): Promise<GatewayFault> {
+  ): Promise<GatewayError> {
     if (home !== null)
       return ({ cluster }) => (cluster === home.cluster ? null : `your account is in ${home.cluster}`);
     if (ADDRESS_PATTERN.test(at)) return () => null;
@@ -141,11 +141,13 @@ async function ask(text: string, options: AskOptions): Promise<number> {
   const subscriber = new Subscriber(options, isAnonymous ? ephemeralIdentity() : undefined);
   const { model, region: regions, minTrust, maxTokens, json = false } = options;
   const home = await subscriber.home();
-  const findFault = await subscriber.limitGateways(home, options);
+  const findError = await subscriber.limitGateways(home, options);
   const printer = new AnswerPrinter(json);
   const { answer, receipt, cluster } = await subscriber
-    .ask({ model, text, regions, minTrust, maxTokens, deadlineMs, stream: true }, { findFault }, (piece) =>
-      printer.write(piece),
+    .ask(
+      { model, text, regions, minTrust, maxTokens, deadlineMs, stream: true },
+      { findFault: findError },
+      (piece) => printer.write(piece),
     )
     .finally(() => printer.endLine());
   printer.finish(fieldsOf(answer, 'answer'));
@@ -175,22 +177,22 @@ function recover(file: string, { owner }: AccountOptions): number {
 
 async function showAccount(options: AccountOptions): Promise<number> {
   const subscriber = new Subscriber(options);
-  const told = await subscriber.readAccount('/v1/account').catch(async (error: unknown) => {
+  const answer = await subscriber.readAccount('/v1/account').catch(async (error: unknown) => {
     if (isLockRefusal(error)) warnOfMeasures(await askStanding(subscriber.identity, gatewaysAt(options.at)));
     throw error;
   });
-  const money = readBillingInfo(told, subscriber.ids, 'answer');
+  const money = readBillingInfo(answer, subscriber.ids, 'answer');
   const standing = await askStanding(subscriber.identity, gatewaysAt(options.at));
-  if (options.json) printJson({ ...accountToJson(subscriber.identity.id, told, money), standing });
-  else printAccount(subscriber.identity.id, told, money);
+  if (options.json) printJson({ ...accountToJson(subscriber.identity.id, answer, money), standing });
+  else printAccount(subscriber.identity.id, answer, money);
   warnOfMeasures(standing);
   return warnIfIncomplete(money, 'The balance') ? EXIT_TEMPORARY_FAILURE : 0;
 }
 
-function printAccount(id: string, told: Record<string, unknown>, money: BillingInfo): void {
+function printAccount(id: string, answer: Record<string, unknown>, money: BillingInfo): void {
   const { tariffs, wallUs, cluster } = money;
   const currency = currencyOf(money);
-  const { balanceMicros, isInArrears, lifelinesLeft, nextDayWallUs, subscription } = told;
+  const { balanceMicros, isInArrears, lifelinesLeft, nextDayWallUs, subscription } = answer;
   printLine(`${escapeControls(cluster)} at ${formatTime(wallUs)}, account ${id.slice(0, 8)}`);
   const tariff = findTariff(tariffs, wallUs);
   const balance =
@@ -224,20 +226,20 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
     );
   const ids = new LiveIds([]);
   let account: ReportedAccount;
-  let told: BillingInfo;
+  let terms: BillingInfo;
   let receipts: readonly UsageRecord[];
   if (file === undefined) {
     const subscriber = new Subscriber(options);
     const month = word === undefined ? '' : `?month=${encodeURIComponent(word)}`;
     account = readReportedAccount(await subscriber.readAccount(`/v1/bill${month}`), ids, 'answer');
-    told = account;
+    terms = account;
     receipts = new Receipts(options.owner, account.genesis, ids).all();
   } else {
     account = readReportedAccount(readJsonInput(file), ids, file);
-    told = tariff === undefined ? account : readBillingInfo(readJsonInput(tariff), ids, tariff);
-    if (told.genesis !== account.genesis)
+    terms = tariff === undefined ? account : readBillingInfo(readJsonInput(tariff), ids, tariff);
+    if (terms.genesis !== account.genesis)
       throw new UsageError(
-        `${tariff} belongs to cluster ${told.cluster}, but ${file} belongs to ${account.cluster}`,
+        `${tariff} belongs to cluster ${terms.cluster}, but ${file} belongs to ${account.cluster}`,
       );
     receipts = account.receipts;
   }
@@ -245,7 +247,7 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
   const month = word === undefined ? monthOf(billing, wallUs) : readMonth(billing, word);
   if (month === null)
     throw new UsageError(`${word}: expected a month, e.g. ${formatMonth(billing, monthOf(billing, wallUs))}`);
-  const checked = checkBill(ids, account, told.tariffs, receipts, month);
+  const checked = checkBill(ids, account, terms.tariffs, receipts, month);
   if (checked.own === null) throw new UsageError('the totals are too large to compute exactly');
   const remedy = file === undefined ? undefined : 'Export the receipts again.';
   if (options.json) {
@@ -254,7 +256,7 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
       cluster,
       account: ids.idOf(account.subscriber),
       month: formatMonth(billing, month),
-      currency: currencyOf(told),
+      currency: currencyOf(terms),
       incomplete,
       isVerified: incomplete === null && isMatching(checked),
       ...billToJson(checked.own, checked),
@@ -265,9 +267,9 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
   printLine(
     `${escapeControls(account.cluster)}, ${formatMonth(billing, month)}, account ${ids.idOf(account.subscriber).slice(0, 8)}`,
   );
-  describeBill(checked.own, currencyOf(told), options.lines === true);
-  if (account.incomplete === null) return describeCheck(checked, currencyOf(told));
-  if (checked.differences.length > 0) describeCheck(checked, currencyOf(told));
+  describeBill(checked.own, currencyOf(terms), options.lines === true);
+  if (account.incomplete === null) return describeCheck(checked, currencyOf(terms));
+  if (checked.differences.length > 0) describeCheck(checked, currencyOf(terms));
   warnIfIncomplete(account, 'This bill', remedy);
   return EXIT_TEMPORARY_FAILURE;
 }
@@ -303,24 +305,24 @@ function describeBill({ lines, fixedMicros, micros }: Bill, currency: string, is
 const DIFFERENCE_TEXTS: Readonly<
   Record<Difference['what'], (difference: Difference, currency: string) => string>
 > = {
-  'no receipt': ({ told }, currency) =>
-    `${counted(told!.tokens, 'token')} for ${formatAmount(told!.micros, currency)}: you have no receipt`,
+  'no receipt': ({ reported }, currency) =>
+    `${counted(reported!.tokens, 'token')} for ${formatAmount(reported!.micros, currency)}: you have no receipt`,
   'not billed': ({ own }, currency) =>
     `${counted(own!.tokens, 'token')} for ${formatAmount(own!.micros, currency)}: not billed`,
-  tokens: ({ own, told }) =>
-    `${counted(told!.tokens, 'token')} billed, ${formatNumber(own!.tokens)} on your receipt`,
-  price: ({ own, told }, currency) =>
-    `billed ${formatAmount(told!.micros, currency)}, but the tariff gives ${formatAmount(own!.micros, currency)}`,
+  tokens: ({ own, reported }) =>
+    `${counted(reported!.tokens, 'token')} billed, ${formatNumber(own!.tokens)} on your receipt`,
+  price: ({ own, reported }, currency) =>
+    `billed ${formatAmount(reported!.micros, currency)}, but the tariff gives ${formatAmount(own!.micros, currency)}`,
 };
 
-function isMatching({ own, told, differences }: CheckedBill): boolean {
-  return told === null ? own!.micros === 0 : differences.length === 0 && own!.micros === told.micros;
+function isMatching({ own, reported, differences }: CheckedBill): boolean {
+  return reported === null ? own!.micros === 0 : differences.length === 0 && own!.micros === reported.micros;
 }
 
 /** Returns the exit code, which is 1 if the user's receipts disagree with the cluster's bill. */
 function describeCheck(checked: CheckedBill, currency: string): number {
-  const { own, told, differences } = checked;
-  if (told === null) {
+  const { own, reported, differences } = checked;
+  if (reported === null) {
     printLine('The cluster has no bill for that month.');
     return isMatching(checked) ? 0 : REFUSED;
   }
@@ -328,10 +330,10 @@ function describeCheck(checked: CheckedBill, currency: string): number {
     printLine("The cluster's bill matches, item by item.");
     return 0;
   }
-  printLine(`The cluster billed ${formatAmount(told.micros, currency)}. Differences:`);
-  if (own!.fixedMicros !== told.fixedMicros)
+  printLine(`The cluster billed ${formatAmount(reported.micros, currency)}. Differences:`);
+  if (own!.fixedMicros !== reported.fixedMicros)
     printLine(
-      `  monthly fee: billed ${formatAmount(told.fixedMicros, currency)}, but the tariff gives ${formatAmount(own!.fixedMicros, currency)}`,
+      `  monthly fee: billed ${formatAmount(reported.fixedMicros, currency)}, but the tariff gives ${formatAmount(own!.fixedMicros, currency)}`,
     );
   for (const difference of differences)
     printLine(
@@ -356,10 +358,10 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
   const subscriber = new Subscriber(options);
   const { ids } = subscriber;
   const answer = await subscriber.readReceipts();
-  const told = readReportedAccount(answer, ids, 'answer');
-  const receipts = new Receipts(options.owner, told.genesis, ids);
+  const reported = readReportedAccount(answer, ids, 'answer');
+  const receipts = new Receipts(options.owner, reported.genesis, ids);
   let own = receipts.all();
-  const answers = told.receipts.filter((one) => !isStorageUse(one));
+  const answers = reported.receipts.filter((one) => !isStorageUse(one));
   const ownIds = new Set(own.map(({ id }) => id));
   const missing = answers.filter(({ id }) => !ownIds.has(id));
   if (take === true) {
@@ -369,8 +371,8 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
   const say = options.json ? printError : printLine;
   if (options.json)
     printJson({
-      cluster: told.cluster,
-      incomplete: told.incomplete,
+      cluster: reported.cluster,
+      incomplete: reported.incomplete,
       stored: own.length,
       recorded: answers.length,
       fetched: take ? missing.length : 0,
@@ -378,7 +380,7 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
     });
   else
     printLine(
-      `You have ${counted(own.length, 'receipt')}; ${escapeControls(told.cluster)} has recorded ${counted(answers.length, 'answer')}.`,
+      `You have ${counted(own.length, 'receipt')}; ${escapeControls(reported.cluster)} has recorded ${counted(answers.length, 'answer')}.`,
     );
   if (missing.length > 0)
     say(
@@ -386,12 +388,12 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
         ? `Fetched ${counted(missing.length, 'receipt')}.`
         : `Missing on this device: ${counted(missing.length, 'receipt')}. If you sent those requests from elsewhere, use --fetch.`,
     );
-  const exitCode = warnIfIncomplete(told, "The cluster's list") ? EXIT_TEMPORARY_FAILURE : 0;
+  const exitCode = warnIfIncomplete(reported, "The cluster's list") ? EXIT_TEMPORARY_FAILURE : 0;
   if (file === undefined) return exitCode;
   const idOf = (peer: number): string => ids.idOf(peer);
   const json = {
     ...answer,
-    receipts: [...own, ...told.receipts.filter(isStorageUse)].map((use) => toJson(useShape, use, idOf)),
+    receipts: [...own, ...reported.receipts.filter(isStorageUse)].map((use) => toJson(useShape, use, idOf)),
   };
   writeOutput(file, Buffer.from(`${JSON.stringify(json, null, 1)}\n`), force);
   say(

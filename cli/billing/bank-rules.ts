@@ -137,6 +137,6 @@ function readRulesText(path: string): string {
   if (statSync(path).size > MAX_BYTES)
     throw new UsageError(`${path} is larger than 1 MiB; delete the rules of former members`);
   const decoded = decodeText(readInput(path));
-  if ('fault' in decoded) throw new UsageError(`${path}: ${decoded.fault}; ${SAVE_AS_UTF8}`);
+  if ('error' in decoded) throw new UsageError(`${path}: ${decoded.error}; ${SAVE_AS_UTF8}`);
   return decoded.text.replace(/\r\n?/g, '\n');
 }

@@ -27,11 +27,14 @@ export function tariffsToJson({ tariffs, wallUs }: BillingInfo): object[] {
   });
 }
 
-export function billToJson({ fixedMicros, micros, lines }: Bill, { told, differences }: CheckedBill): object {
+export function billToJson(
+  { fixedMicros, micros, lines }: Bill,
+  { reported, differences }: CheckedBill,
+): object {
   return {
     fixedMicros,
     totalMicros: micros,
-    billedMicros: told?.micros ?? null,
+    billedMicros: reported?.micros ?? null,
     lines: lines.map(({ use, ...charge }) => ({
       id: use.id,
       time: isoTime(use.wallUs),
@@ -43,7 +46,7 @@ export function billToJson({ fixedMicros, micros, lines }: Bill, { told, differe
       time: isoTime(one.wallUs),
       kind: one.what,
       recomputed: one.own,
-      billed: one.told,
+      billed: one.reported,
     })),
   };
 }

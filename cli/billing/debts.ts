@@ -33,9 +33,9 @@ export async function settleDebts(
   const own = log.genesis.cluster;
   const identity = readIdentity(keyFolder(options, own));
   const bridges = at.nodesOf('bridge');
-  const told = await readSettlements(bridges, identity);
-  const wallUs = told.wallMs * 1_000;
-  const settlements = told.settlements.filter((one) => cluster === undefined || one.cluster === cluster);
+  const report = await readSettlements(bridges, identity);
+  const wallUs = report.wallMs * 1_000;
+  const settlements = report.settlements.filter((one) => cluster === undefined || one.cluster === cluster);
   if (cluster !== undefined && settlements.length === 0)
     throw new UsageError(`${own} has no account with ${cluster}; only a peering with a price creates one`);
   if (options.json) {
@@ -72,9 +72,9 @@ export async function settleDebts(
       const terms = { left, right, currency, ...total };
       const signature = signHash(identity, nameOf(ids, 'remittance', terms));
       const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };
-      const { fault } = await caller.ask(REMITTANCE, remittance, REMITTANCE_RESULT);
-      if (fault !== '')
-        throw new CallFailed(`${caller.card.name} rejected the payment: ${explainReceived(fault)}`);
+      const { fault: error } = await caller.ask(REMITTANCE, remittance, REMITTANCE_RESULT);
+      if (error !== '')
+        throw new CallFailed(`${caller.card.name} rejected the payment: ${explainReceived(error)}`);
     }
   } finally {
     caller.close();
@@ -169,8 +169,8 @@ export function allocatePayment(
   });
 }
 
-function describeSettlement(told: SettlementReport, nowUs: number): void {
-  const { cluster, currency, statements, disputed, running, arrears, notice } = told;
+function describeSettlement(report: SettlementReport, nowUs: number): void {
+  const { cluster, currency, statements, disputed, running, arrears, notice } = report;
   const amountOf = (micros: number): string => formatAmount(micros, currency);
   printLine(`\n${escapeControls(cluster)}`);
   const open = statements.filter((one) => outstandingOf(one) !== 0);
@@ -180,7 +180,7 @@ function describeSettlement(told: SettlementReport, nowUs: number): void {
     printLine(`  ${who} ${amountOf(Math.abs(owed))} for the period ending ${formatTime(one.wallUs, nowUs)}`);
   }
   if (open.length === 0) printLine('  no open debts');
-  for (const { micros, wallUs, reference } of transfersOf(told).slice(-1)) {
+  for (const { micros, wallUs, reference } of transfersOf(report).slice(-1)) {
     const note = reference === '' ? '' : ` (${escapeControls(reference)})`;
     printLine(`  ${micros > 0 ? 'paid' : 'was paid'} last at ${formatTime(wallUs, nowUs)}${note}`);
   }

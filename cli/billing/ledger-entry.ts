@@ -2,14 +2,14 @@
 import {
   announcedUntil,
   findChangedBasis,
-  findMeasureFault,
-  findReversalFault,
-  findSpendingFault,
+  findMeasureError,
+  findReversalError,
+  findSpendingError,
 } from '../../core/economy/ledger/validation.ts';
 import { ledgerDocumentShape, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { entryKindOf, nameOfDocument } from '../../core/economy/ledger/records.ts';
-import { findTariffFault } from '../../core/economy/ledger/tariffs.ts';
+import { findTariffError } from '../../core/economy/ledger/tariffs.ts';
 import { numberOfChange } from '../../core/governance/documents/changes.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { LiveIds, readIdentity } from '../../live/base/identity.ts';
@@ -62,7 +62,7 @@ export async function withLedger(
 ): Promise<number> {
   const at = new ClusterClient(where);
   const ids = new LiveIds([]);
-  const { url, log, told } = await at.read(ids);
+  const { url, log, json } = await at.read(ids);
   const identity = readIdentity(keyFolder(where, log.genesis.cluster));
   const gatewayUrls = at.nodesOf('gateway');
   const ledger = await readLedger(gatewayUrls, identity, ids, asOfUs);
@@ -73,8 +73,8 @@ export async function withLedger(
     // Read the getter first, so that "not an operator's key" is reported before any other error.
     void treasurer.operator;
     const names = namesOf(ledger, ids);
-    const parameters = told['inForce'] as Parameters;
-    const nodeNames = (told['names'] ?? {}) as Session['nodeNames'];
+    const parameters = json['inForce'] as Parameters;
+    const nodeNames = (json['names'] ?? {}) as Session['nodeNames'];
     return (
       (await act({ log, ids, names, nodeNames, caller, ledger, treasurer, gatewayUrls, parameters })) ?? 0
     );
@@ -176,10 +176,10 @@ async function postDraft({ caller, ids }: Session, terms: DraftTerms): Promise<s
     { batches: [], drafts },
     POST_MS,
   );
-  const { draftStates, faults, detail } = fieldsOf(await response.json().catch(() => ({})), 'answer');
-  const fault: unknown = Array.isArray(faults) ? faults[0] : detail;
-  if (draftStates !== undefined && fault === undefined) return fingerprintOf(draftHash(terms, ids));
-  const reason = typeof fault === 'string' ? escapeControls(fault) : 'the node runs an earlier release';
+  const { draftStates, faults: errors, detail } = fieldsOf(await response.json().catch(() => ({})), 'answer');
+  const error: unknown = Array.isArray(errors) ? errors[0] : detail;
+  if (draftStates !== undefined && error === undefined) return fingerprintOf(draftHash(terms, ids));
+  const reason = typeof error === 'string' ? escapeControls(error) : 'the node runs an earlier release';
   printError(`warning: \`cluster sign\` will not list this entry, because ${reason}`);
   return null;
 }
@@ -221,24 +221,24 @@ function checkReversal({ ledger, log }: Session, { reversal }: LedgerDocument): 
     !ledger.tariffs.some(({ name }) => name === reversal.entry)
   )
     throw new CallFailed('this tariff has not been adopted; to stop it, vote no on its proposal');
-  const fault = findReversalFault(reversal, ledger.records!, null, log.wallUs);
-  if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${explain(fault)}`);
+  const error = findReversalError(reversal, ledger.records!, null, log.wallUs);
+  if (error !== null) throw new CallFailed(`nodes would reject this entry: ${explain(error)}`);
 }
 
 function checkMeasure({ ids, ledger }: Session, { reversal }: LedgerDocument): void {
   const action = readMeasure(reversal);
-  const fault =
-    action && findMeasureFault(ids, ledger.records!, reversal!.subscriber!, action, ledger.wallUs);
-  if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${explain(fault)}`);
+  const error =
+    action && findMeasureError(ids, ledger.records!, reversal!.subscriber!, action, ledger.wallUs);
+  if (error !== null) throw new CallFailed(`nodes would reject this entry: ${explain(error)}`);
 }
 
 /** Validates a draft, so that other operators are not asked to sign a document that nodes will reject. */
 function checkDraft(session: Session, { tariff, spending }: LedgerDocument): void {
-  const fault =
+  const error =
     tariff === null
-      ? spending && findSpendingFault(spending)
-      : findTariffFault(tariff, session.ledger.tariffs, session.parameters);
-  if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${inAmounts(session, fault)}`);
+      ? spending && findSpendingError(spending)
+      : findTariffError(tariff, session.ledger.tariffs, session.parameters);
+  if (error !== null) throw new CallFailed(`nodes would reject this entry: ${inAmounts(session, error)}`);
 }
 
 /** Explains a reason with its amounts in currency units instead of millionths. */

@@ -127,7 +127,7 @@ function isTariffKnown(session: Session, wanted: TariffInput, fromWallUs: number
 
 function readText(file: string): string {
   const decoded = decodeText(readInput(file));
-  if ('fault' in decoded) throw new UsageError(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
+  if ('error' in decoded) throw new UsageError(`${file}: ${decoded.error}: ${SAVE_AS_UTF8}`);
   return decoded.text;
 }
 

@@ -74,7 +74,7 @@ async function readBoard({ caller, ids, log }: Session): Promise<WaitingDraft[]>
     fromJson(boardShape, answer['board'], ids, 'the node'),
   );
   return fromJson(draftStatesShape, answer['draftStates'], ids, 'the node')
-    .filter(({ fault }) => fault === '')
+    .filter(({ fault: error }) => error === '')
     .flatMap(({ hash }) => board.drafts.get(hash) ?? [])
     .filter(({ terms }) => terms.entry !== null)
     .map((draft) => ({ terms: draft.terms, document: signedDocumentOf(draft).entry! }));

@@ -92,7 +92,7 @@ function callFounder(folder: string, body?: object): Fields | null {
   const { genesis, parameters } = documents;
   const board = liveBoard(ids, () => genesis).adopt(state.board);
   const { batches = [] } = (body ?? {}) as Fields;
-  const faults = fromJson(batchesShape, batches, ids, 'batches')
+  const errors = fromJson(batchesShape, batches, ids, 'batches')
     .flatMap((one) => board.mergeBatch(one) ?? [])
     .map(explain);
   if (body !== undefined) writeState(folder, { ...state, board: board.contents }, ids);
@@ -104,7 +104,7 @@ function callFounder(folder: string, body?: object): Fields | null {
     admissionUs: parameters.admissionUs,
     board: board.toJson(),
     deadlines: [],
-    faults,
+    faults: errors,
   };
 }
 
@@ -207,6 +207,6 @@ export async function submitSigned(
     throw new ClusterError(
       'only a running node of release 0.3.0 or later takes signatures for charters and ledger entries',
     );
-  const faults = Array.isArray(answer['faults']) ? answer['faults'].map(String) : [];
-  return { view: new BoardView(answer, ids, 'the node'), faults };
+  const errors = Array.isArray(answer['faults']) ? answer['faults'].map(String) : [];
+  return { view: new BoardView(answer, ids, 'the node'), faults: errors };
 }

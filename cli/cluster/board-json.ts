@@ -19,7 +19,9 @@ export function pendingToJson(view: BoardView, choices: Choices): object {
       warnings: findBatchWarnings(view.agenda, terms),
       terms: jsonOf(batchTermsShape, terms, ids),
     }));
-  const drafts = view.drafts.filter(({ fault }) => fault === '').map((draft) => draftToJson(view, draft));
+  const drafts = view.drafts
+    .filter(({ fault: error }) => error === '')
+    .map((draft) => draftToJson(view, draft));
   return {
     cluster: authority.cluster,
     fingerprint: fingerprintOf(genesis),

@@ -43,15 +43,17 @@ export async function chooseCharter(
   const { ballot, rule, validator } = choices;
   const tracks = tracksWith(ballot, rule ?? []);
   const validators = chooseValidators(view, candidates, validator);
-  const waiting = view.drafts.filter(({ terms, fault }) => terms.charter?.council === null && fault === '');
+  const waiting = view.drafts.filter(
+    ({ terms, fault: error }) => terms.charter?.council === null && error === '',
+  );
   const same = waiting.find(
     ({ terms: { charter, draftedWallUs } }) =>
       charter!.wallUs === draftedWallUs &&
       isDeepStrictEqual(charter!.tracks, tracks) &&
-      charter!.tellers.every(({ teller }, i) =>
+      charter!.tellers.every(({ teller: validatorNode }, i) =>
         validator === undefined
-          ? validators.some(({ node }) => node === teller)
-          : validators[i]?.node === teller,
+          ? validators.some(({ node }) => node === validatorNode)
+          : validators[i]?.node === validatorNode,
       ),
   );
   if (same !== undefined) return same;

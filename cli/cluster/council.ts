@@ -10,7 +10,7 @@ import {
   APPOINTED_TRACKS,
   DEFAULT_IMPLEMENTATIONS,
   DEFAULT_REVIEWERS,
-  findCouncilFault,
+  findCouncilError,
 } from '../../core/governance/rules/appointed-council.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
@@ -36,7 +36,7 @@ export interface CouncilChoices extends CharterChoices {
 interface FoundingSeat {
   readonly cluster: string;
   readonly operator: Peer;
-  readonly teller: Peer;
+  readonly validator: Peer;
 }
 
 /** Drafts a charter in which `self` holds this cluster's seat. Repeating the command returns the same draft. */
@@ -68,14 +68,18 @@ export async function draftCouncil(
     tracks: tracksWith(ballot, rule, APPOINTED_TRACKS),
     council,
   };
-  const fault = findCouncilFault(rules, new Set(seats.map(({ operator }) => operator)).size);
-  if (fault !== null) throw new UsageError(explain(fault));
+  const error = findCouncilError(rules, new Set(seats.map(({ operator }) => operator)).size);
+  if (error !== null) throw new UsageError(explain(error));
   const boots = await fetchBoots(
     view,
-    seats.map(({ teller }) => teller),
+    seats.map(({ validator }) => validator),
     call,
   );
-  const validators = seats.map(({ operator, teller }, i) => ({ operator, teller, boot: boots[i]! }));
+  const validators = seats.map(({ operator, validator }, i) => ({
+    operator,
+    teller: validator,
+    boot: boots[i]!,
+  }));
   const { wallUs } = view.log;
   const charter = { ...rules, wallUs, tellers: validators, signatures: [] };
   return (
@@ -91,7 +95,7 @@ function ownSeat(view: BoardView, operator: Peer, { validator }: CouncilChoices)
       ? board.record!.bridges.slice(0, 1).map(({ peer }) => peer)
       : chooseValidators(view, memberCardsOf(board), validator).map(({ node }) => node);
   if (nodes.length !== 1) throw new UsageError("give --validator once, for this cluster's seat");
-  return { cluster: board.authority.cluster, operator, teller: nodes[0]! };
+  return { cluster: board.authority.cluster, operator, validator: nodes[0]! };
 }
 
 /** Reads `CLUSTER` or `CLUSTER=KEY`. The default holder is that cluster's first operator. */
@@ -113,7 +117,7 @@ function readSeat(view: BoardView, text: string): FoundingSeat {
     throw new UsageError(
       `--seat ${cluster}: expected the line that \`watershed cluster key\` prints for a current operator of ${cluster}`,
     );
-  return { cluster, operator, teller: bridge.peer };
+  return { cluster, operator, validator: bridge.peer };
 }
 
 /** Returns the verified operators of this cluster or a partner, and none for an unknown cluster. */
@@ -123,7 +127,10 @@ function operatorsOf({ board }: BoardView, cluster: string): readonly Peer[] {
   return (report && authorityOf(report, board)?.operators) ?? [];
 }
 
-export function describeCouncil(view: BoardView, { tellers, tracks, council }: Charter): string[] {
+export function describeCouncil(
+  view: BoardView,
+  { tellers: validators, tracks, council }: Charter,
+): string[] {
   const names = displayNamesOf(view.board);
   const keyOf = (peer: Peer): string => fingerprintOf(view.board.ids.idOf(peer));
   const peered = relationsOf(view.board).flatMap(({ name, isPeered }) => (isPeered ? [name] : []));
@@ -131,9 +138,9 @@ export function describeCouncil(view: BoardView, { tellers, tracks, council }: C
     decides.some((what) => !['seat', 'recall'].includes(CHANGES[what]!)),
   );
   return [
-    ...tellers.flatMap(({ operator, teller }, i) => {
+    ...validators.flatMap(({ operator, teller: validator }, i) => {
       const cluster = council!.clusters[i]!;
-      const line = `${cluster}: key ${keyOf(operator)}, validator ${names.get(teller) ?? keyOf(teller)}`;
+      const line = `${cluster}: key ${keyOf(operator)}, validator ${names.get(validator) ?? keyOf(validator)}`;
       return operatorsOf(view, cluster).includes(operator)
         ? [line]
         : [line, `  warning: this key is not a known operator of ${cluster}; confirm it with that cluster`];
@@ -146,7 +153,7 @@ export function describeCouncil(view: BoardView, { tellers, tracks, council }: C
     ...findMissingPeerings(view.board.authority.cluster, council!.clusters, peered).flatMap(
       ({ message, remedy }) => [`warning: ${message}`, ...splitRemedy(remedy).map((line) => `  ${line}`)],
     ),
-    ...(tellers.length > 2
+    ...(validators.length > 2
       ? ['the other clusters also need peerings with each other; `cluster sign` checks them there']
       : []),
   ];

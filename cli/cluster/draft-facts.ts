@@ -14,7 +14,7 @@ import type { AccessOptions, BoardView } from './board-access.ts';
 export async function completeFacts(view: BoardView, { gateway, folder, key }: AccessOptions): Promise<void> {
   const { ids } = view.board;
   const drafts = view.drafts.filter(
-    ({ fault, terms: { entry } }) => fault === '' && entry !== null && subscriberOf(entry) !== null,
+    ({ fault: error, terms: { entry } }) => error === '' && entry !== null && subscriberOf(entry) !== null,
   );
   if (drafts.length === 0 || gateway === undefined || folder !== undefined) return;
   const complete = async (session: Session): Promise<void> => {

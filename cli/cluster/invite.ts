@@ -1,6 +1,6 @@
 /** `watershed cluster invite` and `watershed cluster certificate`. */
 import { ClusterError } from '../../core/board/shapes.ts';
-import { fetchPinnedCertificate, isCertificateFault } from '../../live/base/http-client.ts';
+import { fetchPinnedCertificate, isCertificateError } from '../../live/base/http-client.ts';
 import { hasAddress, memberCardsOf } from '../../core/board/supply.ts';
 import { LiveIds } from '../../live/base/identity.ts';
 import { findNode } from '../../live/base/node-names.ts';
@@ -66,7 +66,7 @@ export async function printCertificate({ gateway }: AccessOptions): Promise<numb
     const pem = await fetchPinnedCertificate(new URL(url), AbortSignal.timeout(CONNECT_MS)).catch(
       (error: NodeJS.ErrnoException) => {
         throw new CallFailed(`cannot get the certificate of ${url}: ${error.message || error.code}`, {
-          retryable: !isCertificateFault(error),
+          retryable: !isCertificateError(error),
         });
       },
     );

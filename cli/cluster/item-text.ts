@@ -104,9 +104,9 @@ export function printDraft(view: BoardView, draft: DraftItem): void {
 }
 
 function printCouncilDraft(view: BoardView, { code, signers }: DraftItem, charter: Charter): void {
-  const { scope, tellers, council } = charter;
-  const signed = council!.clusters.filter((_, i) => signers.includes(tellers[i]!.operator)).join(', ');
-  const count = `${signers.length} of ${tellers.length} signatures${signed === '' ? '' : ` (${signed})`}`;
+  const { scope, tellers: validators, council } = charter;
+  const signed = council!.clusters.filter((_, i) => signers.includes(validators[i]!.operator)).join(', ');
+  const count = `${signers.length} of ${validators.length} signatures${signed === '' ? '' : ` (${signed})`}`;
   printLine(`${code}  Found the ${escapeControls(scope)}`);
   for (const line of [...describeCouncil(view, charter), count]) printLine(`    ${escapeControls(line)}`);
   printLine("The council binds a cluster only after that cluster's own vote:");
@@ -127,17 +127,17 @@ export function describeEntry({ log, facts }: BoardView, { hash, terms, reverses
 }
 
 function describeCharter({ board: { cards, ids }, log }: BoardView, charter: Charter): string[] {
-  const { tracks, tellers, wallUs } = charter;
+  const { tracks, tellers: validators, wallUs } = charter;
   const warnings = findRuleWarnings(beginChain(ids, log.genesis, charter).rules, wallUs);
   return [
     ...tracks.flatMap((track) => [
       `${track.name}: ${describeTrack(track)}`,
-      `  ${describeVotesNeeded(track, tellers.length)}`,
+      `  ${describeVotesNeeded(track, validators.length)}`,
       ...findShareWarnings(track).map((warning) => `  warning: ${warning}`),
     ]),
-    ...tellers.map(
-      ({ operator, teller }) =>
-        `validator of ${log.callOperator(operator)}: ${cards.get(teller)?.name ?? 'unknown'} (${fingerprintOf(ids.idOf(teller))})`,
+    ...validators.map(
+      ({ operator, teller: validator }) =>
+        `validator of ${log.callOperator(operator)}: ${cards.get(validator)?.name ?? 'unknown'} (${fingerprintOf(ids.idOf(validator))})`,
     ),
     'tariffs that are drafted after the charter need a vote',
     ...warnings.map(({ message }) => `warning: ${message}`),

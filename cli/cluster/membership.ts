@@ -42,12 +42,12 @@ export async function join(
   if (!isRunning) printLine(`Start the node with: watershed node start ${folder}`);
   if (options.wait !== true) return 0;
   printError('Waiting for the admission. Ctrl-C stops waiting, but does not withdraw the application.');
-  for (let fault: string | null = null; ; await sleep(4 * POLL_MS)) {
+  for (let error: string | null = null; ; await sleep(4 * POLL_MS)) {
     const membership = await membershipOf(folder).catch(ignoreAdminError);
     if (membership?.isMember === true) break;
     const latest = membership?.joinFault ?? null;
-    if (latest !== null && latest !== fault) printError(`The node is admitted but cannot join: ${latest}`);
-    fault = latest;
+    if (latest !== null && latest !== error) printError(`The node is admitted but cannot join: ${latest}`);
+    error = latest;
   }
   printLine(`The node is a member of ${escapeControls(cluster)}.`);
   return 0;

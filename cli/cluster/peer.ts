@@ -127,7 +127,7 @@ async function callBridge(
   ...call: Parameters<Call>
 ): ReturnType<Call> {
   if (options.folder !== undefined) return boardAccessOf(options)(...call);
-  let fault: unknown = new ClusterError(
+  let problem: unknown = new ClusterError(
     'the cluster has no bridge; add the bridge role to a node, and then run `watershed cluster sign`',
   );
   for (const bridge of board.record?.bridges ?? []) {
@@ -136,10 +136,10 @@ async function callBridge(
       return await boardAccessOf({ ...options, gateway })(...call);
     } catch (error) {
       if (!(error instanceof CallFailed)) throw error;
-      fault = error;
+      problem = error;
     }
   }
-  throw fault;
+  throw problem;
 }
 
 async function inviteCluster(view: BoardView, options: PeerOptions): Promise<number> {

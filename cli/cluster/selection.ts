@@ -155,7 +155,7 @@ export async function ask(
 ): Promise<Selection> {
   const { board, agenda, log } = view;
   const listed = agenda.list(admissionChoicesOf(choices, PEER));
-  const waiting = view.drafts.filter(({ fault }) => fault === '');
+  const waiting = view.drafts.filter(({ fault: error }) => error === '');
   const { items, drafts }: Selection = { items: [], drafts: [] };
   const [first] = [...listed, ...waiting];
   if (first === undefined) {

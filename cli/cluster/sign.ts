@@ -54,9 +54,9 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
     ...agenda.conflicts.map(({ code, reason }) => ({ code, fault: explain(reason) })),
     ...view!.drafts,
   ];
-  for (const { code, fault } of outdated)
-    if (fault !== '')
-      printError(`warning: earlier signatures for ${code} no longer count, because ${escapeControls(fault)}`);
+  for (const { code, fault: error } of outdated)
+    if (error !== '')
+      printError(`warning: earlier signatures for ${code} no longer count, because ${escapeControls(error)}`);
   if (options.json) {
     printJson(pendingToJson(view!, options));
     return 0;
@@ -97,22 +97,22 @@ async function deliver(call: Call, { board, drafts }: BoardView): Promise<BoardV
     before.board.batches.get(hash)?.isComplete === true ? [] : [batch],
   );
   const conflicts = fresh.map(({ terms }) => before.agenda.findConflict(terms));
-  const waiting = chartersLast(drafts).flatMap(({ hash, fault }) =>
-    fault === '' ? [board.drafts.get(hash)!] : [],
+  const waiting = chartersLast(drafts).flatMap(({ hash, fault: error }) =>
+    error === '' ? [board.drafts.get(hash)!] : [],
   );
   for (const draft of drafts)
     if (draft.fault === '' && draft.signers.length >= countNeeded(draft.terms, board.authority))
       warnOfUncheckedBalance(draft);
-  const { view, faults } = await submitSigned(
+  const { view, faults: errors } = await submitSigned(
     call,
     fresh.filter((_, i) => conflicts[i] === null),
     waiting,
     board.ids,
   );
-  faults.push(...conflicts.flatMap((one) => one ?? []).map(explain));
-  for (const fault of faults) printError(`warning: a batch in the file was skipped, because ${fault}`);
+  errors.push(...conflicts.flatMap((one) => one ?? []).map(explain));
+  for (const error of errors) printError(`warning: a batch in the file was skipped, because ${error}`);
   printLine(
-    `Delivered the signatures of ${counted(fresh.length + waiting.length - faults.length, 'batch', 'batches')}.`,
+    `Delivered the signatures of ${counted(fresh.length + waiting.length - errors.length, 'batch', 'batches')}.`,
   );
   return view;
 }
@@ -133,11 +133,11 @@ export async function signItems(
 ): Promise<BoardView> {
   const { ids } = view.board;
   const batches = items.map(({ terms }) => endorse(terms, signerOf(key, ids)));
-  const { view: after, faults } =
+  const { view: after, faults: errors } =
     call === null
       ? { view, faults: batches.flatMap((batch) => view.board.mergeBatch(batch) ?? []).map(explain) }
       : await submitSigned(call, batches, [], ids);
-  if (faults.length > 0) throw new ClusterError(`a signature was refused, because ${faults[0]}`);
+  if (errors.length > 0) throw new ClusterError(`a signature was refused, because ${errors[0]}`);
   for (const { code, terms } of items) {
     const signed = after.board.batches.get(batchHash(terms, ids))?.endorsements.length ?? 0;
     printSigned(code, after.board.authority.threshold - signed);
@@ -153,11 +153,11 @@ async function signDraft(
 ): Promise<BoardView> {
   const { ids, authority } = view.board;
   const draft = endorseDraft(terms, signerOf(key, ids));
-  const { view: after, faults } =
+  const { view: after, faults: errors } =
     call === null
       ? { view, faults: [view.board.mergeDraft(draft) ?? []].flat().map(explain) }
       : await submitSigned(call, [], [draft], ids);
-  if (faults.length > 0) throw new ClusterError(`${code} cannot take effect, because ${faults[0]}`);
+  if (errors.length > 0) throw new ClusterError(`${code} cannot take effect, because ${errors[0]}`);
   const waiting = after.drafts.find((one) => one.hash === hash);
   const missing = waiting === undefined ? 0 : countNeeded(terms, authority) - waiting.signers.length;
   if (terms.charter?.council)

@@ -37,7 +37,7 @@ export async function simulateProposal(
 ): Promise<number> {
   const url = await findNodeUrl(options);
   const client = new ClusterClient(options);
-  const { log, told } = await client.read(new LiveIds([]));
+  const { log, json } = await client.read(new LiveIds([]));
   const [id, { title, changes }] = findProposal(log, word);
   const now = new Date();
   const out =
@@ -58,7 +58,7 @@ export async function simulateProposal(
   // Two tariffs can still be compared under a load that says little about the month.
   const showsBills = shortSample === null || changes.some(({ what }) => CHANGES[what] === 'tariff');
   const current = { ...survey, ...billing };
-  const configured = { ...DEFAULT_PARAMETERS, ...(told['configured'] as Partial<Parameters>) };
+  const configured = { ...DEFAULT_PARAMETERS, ...(json['configured'] as Partial<Parameters>) };
   let proposed: WhatIf = current;
   const warnings: string[] = [];
   const logs = await readBindingLogs(client, log);

@@ -83,14 +83,14 @@ export class ClusterClient {
   }
 
   /** Reads the decision log from the first node that answers. */
-  async read(ids: LiveIds): Promise<{ url: string; log: DecisionLog; told: Record<string, unknown> }> {
+  async read(ids: LiveIds): Promise<{ url: string; log: DecisionLog; json: Record<string, unknown> }> {
     if (this.gateways !== null) await this.findMembers(this.gateways);
     let last: unknown;
     for (const { name, url } of this.asked) {
       try {
         const answer = await readFrom(url, '/v1/decisions', this.reader);
-        const told = this.isCouncil ? selectCouncil(answer) : answer;
-        return { url, told, log: new DecisionLog(told, ids, name) };
+        const json = this.isCouncil ? selectCouncil(answer) : answer;
+        return { url, json, log: new DecisionLog(json, ids, name) };
       } catch (error) {
         if (!(error instanceof CallFailed)) throw error;
         // A node that is not upgraded yet must not hide the gateway's reason for having no council.

@@ -60,10 +60,10 @@ export function checkPodIsKnown(
   places: readonly ReplicaState[],
   otherwise = '',
 ): void {
-  const heard = places.filter(({ isSilent }) => !isSilent);
-  if (!isBegun || heard.length === 0 || heard.some(isKnownAt)) return;
-  const retryable = heard.length < places.length;
-  const hosts = `no pod host of ${heard[0]!.host.split('/')[0]}${retryable ? ' that answers' : ''}`;
+  const answering = places.filter(({ isSilent }) => !isSilent);
+  if (!isBegun || answering.length === 0 || answering.some(isKnownAt)) return;
+  const retryable = answering.length < places.length;
+  const hosts = `no pod host of ${answering[0]!.host.split('/')[0]}${retryable ? ' that answers' : ''}`;
   const detail = `${hosts} knows ${name}; name a gateway of the pod's cluster with --federation${otherwise}`;
   throw new GatewayRefused({ code: 'UNKNOWN_POD', definite: true, retryable, retryAfterMs: 0, detail });
 }

@@ -1,10 +1,10 @@
 import type { QueueConnection } from '../../sim/queue/submit.ts';
-import { QueueFault } from '../../sim/queue/errors.ts';
+import { QueueError } from '../../sim/queue/errors.ts';
 import { parseRedisUrl } from '../../sim/queue/redis.ts';
 import { printError } from '../terminal/lines.ts';
 import { clearProgressLine } from '../terminal/progress-line.ts';
 
-/** Parses `--redis`. Returns null if it is absent. Throws QueueFault if it is invalid. */
+/** Parses `--redis`. Returns null if it is absent. Throws QueueError if it is invalid. */
 export function parseQueueOption({
   redis,
   jobs,
@@ -15,7 +15,7 @@ export function parseQueueOption({
   if (redis === undefined) return null;
 
   if (jobs !== undefined)
-    throw new QueueFault('--jobs cannot be used with --redis; pass it to each worker instead');
+    throw new QueueError('--jobs cannot be used with --redis; pass it to each worker instead');
   return { place: parseRedisUrl(redis), tell: printNotice };
 }
 

@@ -1,7 +1,7 @@
 /** Prepares the models of `watershed live`: applies `--model`, and downloads the scenario's sources once the user agrees. */
 import { homedir } from 'node:os';
 import type { ModelLocation } from '../../live/models/archive.ts';
-import { ModelFault } from '../../live/models/file-names.ts';
+import { ModelError } from '../../live/models/file-names.ts';
 import type { DownloadPlan } from '../../live/models/hub-model.ts';
 import { locateModel, packModel } from '../../live/models/model-files.ts';
 import { modelsNeedingFiles } from '../../live/pilot/model-locations.ts';
@@ -61,13 +61,13 @@ export async function prepareLiveModels(
           : testLoad(source, location));
       locations[name] = location ?? { path: source };
     } catch (error) {
-      if (!(error instanceof ModelFault)) throw error;
+      if (!(error instanceof ModelError)) throw error;
       // `live` has no --file option. A local ONNX file is selected by its path, and a hub file in the scenario.
       const choice = source.startsWith('hf:')
         ? 'with `source:` and `file:` in the scenario'
         : 'by giving its path';
       const problem = error.message.replace('with --file', choice);
-      throw new ModelFault(
+      throw new ModelError(
         override === undefined
           ? `model ${name}: ${problem}\nTo use other files, add --model ${name}=FOLDER`
           : `--model ${name}: ${problem}`,

@@ -6,8 +6,8 @@ import { startFederation, type Federation, type FederationOptions } from '../../
 import { findOrphanedData } from '../../live/pilot/orphaned-data.ts';
 import type { Provider } from '../../live/devices/accelerator.ts';
 import { JOURNAL_LIMITS } from '../../live/devices/journal-ring.ts';
-import { ModelFault } from '../../live/models/file-names.ts';
-import { HubFault } from '../../live/models/hub-client.ts';
+import { ModelError } from '../../live/models/file-names.ts';
+import { HubError } from '../../live/models/hub-client.ts';
 import { browserOrigin } from '../../live/node/users-config.ts';
 import { readUpstreamsFile, UpstreamConfigError } from '../../live/upstream/config.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
@@ -81,8 +81,8 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
   } catch (error) {
     for (const name of STOP_SIGNALS) process.off(name, stop);
     if (signal.aborted) return 0;
-    const isMisuse = [UsageError, ModelFault, UpstreamConfigError].some((kind) => error instanceof kind);
-    if (!isMisuse && !(error instanceof HubFault)) throw error;
+    const isMisuse = [UsageError, ModelError, UpstreamConfigError].some((kind) => error instanceof kind);
+    if (!isMisuse && !(error instanceof HubError)) throw error;
     printError((error as Error).message);
     return isMisuse ? USAGE : UNAVAILABLE;
   }

@@ -29,8 +29,8 @@ export async function signCharter(files: readonly string[], options: CharterOpti
   const [file = '', ...others] = files;
   const ids = new LiveIds([]);
   const isNew = !existsSync(file);
-  const { ballot, rule, teller } = options;
-  const isDrafting = [ballot, rule, teller].some((one) => one !== undefined);
+  const { ballot, rule, teller: validator } = options;
+  const isDrafting = [ballot, rule, validator].some((one) => one !== undefined);
   // Otherwise a sole operator who mistypes the file name would put the default rules into force permanently.
   if (isNew && !isDrafting && (options.sign === true || others.length > 0))
     throw new UsageError(`${file}: no such file; to draft a charter, run watershed charter ${file}`);
@@ -56,7 +56,7 @@ export async function signCharter(files: readonly string[], options: CharterOpti
 
 async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<CharterDraft> {
   const at = new ClusterClient(options);
-  const { log, told } = await at.read(ids);
+  const { log, json } = await at.read(ids);
   const { cluster, operators } = log.genesis;
   if (log.archive !== null)
     throw new UsageError(
@@ -76,7 +76,7 @@ async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<Char
   );
   if (stranger !== undefined)
     throw new UsageError(`--validator ${stranger.name}: each operator needs a separate node in ${cluster}`);
-  return CharterDraft.draft(told, log, validators, tracks);
+  return CharterDraft.draft(json, log, validators, tracks);
 }
 
 function checkTariffs({ adoptedTariffs, wallUs }: DecisionLog, charterWallUs: number): void {
@@ -93,9 +93,9 @@ function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file
   }
   const { rules } = beginChain(log.ids, log.genesis, charter);
   for (const { message } of findRuleWarnings(rules, charter.wallUs)) printLine(`  warning: ${message}`);
-  for (const { operator, teller } of charter.tellers)
+  for (const { operator, teller: validator } of charter.tellers)
     printLine(
-      `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has not signed'}; validator ${escapeControls(log.callNode(teller))}`,
+      `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has not signed'}; validator ${escapeControls(log.callNode(validator))}`,
     );
   if (!isSigned)
     printLine(`Each operator must sign this file or a copy: watershed charter ${file} --sign --key KEY`);

@@ -1,7 +1,7 @@
 /** Checks a proposal as a whole. Nodes validate each change separately, and let the last of two conflicting ones win. */
 import { isDeepStrictEqual } from 'node:util';
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
-import { findTrackFault } from '../../core/governance/documents/tracks.ts';
+import { findTrackError } from '../../core/governance/documents/tracks.ts';
 import { keyOf, rulesAt, type Rules } from '../../core/governance/rules/rules.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { explain } from '../../core/wording/reason.ts';
@@ -37,8 +37,8 @@ export function findContradiction(log: DecisionLog, changes: readonly Change[]):
       return `it requires ${value} signatures, but leaves only ${seats.length} of the operators`;
     const track =
       CHANGES[what] === 'track' ? tracks.find((one) => name.startsWith(`${one.name}.`)) : undefined;
-    const fault = track === undefined ? null : findTrackFault(track);
-    if (fault !== null) return explain(fault);
+    const error = track === undefined ? null : findTrackError(track);
+    if (error !== null) return explain(error);
   }
   return null;
 }

@@ -8,10 +8,10 @@ import type { DecisionLog } from '../../live/client/decision-log.ts';
 export function describeContinuation(log: DecisionLog, { height, before, appointments }: Entry): string[] {
   const title = log.steps.at(-1)?.decision.entry.proposal?.title;
   const last = height === 1 ? 'its charter' : `decision ${height - 1}${title ? `, “${title}”` : ''}`;
-  const seats = appointments.map(({ operator, teller }) => {
+  const seats = appointments.map(({ operator, teller: validator }) => {
     const previous = seatOf(log.archive!.chain, operator)!.teller;
-    const change = previous === teller ? 'stays the validator' : `replaces ${log.callNode(previous)}`;
-    return `  ${log.callOperator(operator)}: ${log.callNode(teller)} ${change}`;
+    const change = previous === validator ? 'stays the validator' : `replaces ${log.callNode(previous)}`;
+    return `  ${log.callOperator(operator)}: ${log.callNode(validator)} ${change}`;
   });
   return [
     `Continue the decision log of ${log.name} after ${last} (${before.slice(0, 8)}):`,
@@ -24,8 +24,8 @@ export function describeContinuation(log: DecisionLog, { height, before, appoint
 
 /** Returns the command for each operator who has yet to sign. */
 export function describeUnsigned(log: DecisionLog, waiting: Decision): string[] {
-  return findUnsigned(waiting).flatMap(({ operator, teller }) => [
+  return findUnsigned(waiting).flatMap(({ operator, teller: validator }) => [
     `Waiting for ${log.callOperator(operator)} to run:`,
-    `  watershed appoint ${quoteForShell(log.callNode(teller))} --recover`,
+    `  watershed appoint ${quoteForShell(log.callNode(validator))} --recover`,
   ]);
 }

@@ -121,17 +121,17 @@ async function readSeat(survey: Survey, text: string): Promise<NewSeat> {
 async function findSeat(survey: Survey, operator: Peer, word: string): Promise<NewSeat> {
   const card = await findAppointee(survey, word);
   checkAppointee(survey.log, operator, card);
-  const teller = survey.log.ids.peerOf(card.id);
-  if (card.failure !== undefined || findRunning(survey, teller) === undefined)
+  const validator = survey.log.ids.peerOf(card.id);
+  if (card.failure !== undefined || findRunning(survey, validator) === undefined)
     throw new CallFailed(
       `${card.name} is not a running member of the cluster; start it, or name another node`,
     );
-  return { operator, teller, boot: card.bootNumber };
+  return { operator, teller: validator, boot: card.bootNumber };
 }
 
 function hasSeats(all: readonly NewSeat[], wanted: readonly NewSeat[]): boolean {
-  return wanted.every(({ operator, teller }) =>
-    all.some((one) => one.operator === operator && one.teller === teller),
+  return wanted.every(({ operator, teller: validator }) =>
+    all.some((one) => one.operator === operator && one.teller === validator),
   );
 }
 
@@ -151,7 +151,10 @@ function findWaiting(survey: Survey, named: readonly NewSeat[]): Decision | unde
   );
   if (waiting === undefined) return undefined;
   const { appointments } = waiting.entry;
-  if (hasSeats(appointments, named) && appointments.every(({ teller }) => findRunning(survey, teller)))
+  if (
+    hasSeats(appointments, named) &&
+    appointments.every(({ teller: validator }) => findRunning(survey, validator))
+  )
     return waiting;
   printError('The waiting document names other validators, so this drafts a new one.');
   return undefined;
@@ -164,10 +167,10 @@ async function draftContinuation(survey: Survey, named: readonly NewSeat[]): Pro
   const quorum = quorumOfChain(chain);
   const seats = [...named];
   const isUnnamed = ({ operator }: NewSeat): boolean => seats.every((one) => one.operator !== operator);
-  for (const { operator, teller } of chain.electorate.filter(isUnnamed)) {
-    const node = findRunning(survey, teller);
+  for (const { operator, teller: validator } of chain.electorate.filter(isUnnamed)) {
+    const node = findRunning(survey, validator);
     if (node !== undefined && seats.length < quorum)
-      seats.push({ operator, teller, boot: (await readCard(node.url, at.reader)).bootNumber });
+      seats.push({ operator, teller: validator, boot: (await readCard(node.url, at.reader)).bootNumber });
   }
   if (seats.length < quorum) throw new UsageError(describeMissingSigners(survey, seats));
   // Nodes keep only an operator's newest endorsement.
@@ -181,7 +184,9 @@ async function draftContinuation(survey: Survey, named: readonly NewSeat[]): Pro
 function describeMissingSigners({ log, running }: Survey, seats: readonly NewSeat[]): string {
   const { chain } = log.archive!;
   const quorum = quorumOfChain(chain);
-  const taken = new Set([...seats, ...chain.rules.seats].map(({ teller }) => log.ids.idOf(teller)));
+  const taken = new Set(
+    [...seats, ...chain.rules.seats].map(({ teller: validator }) => log.ids.idOf(validator)),
+  );
   const free = running.filter(({ id }) => !taken.has(id));
   const flags = chain.electorate
     .filter(({ operator }) => seats.every((one) => one.operator !== operator))
@@ -211,8 +216,8 @@ async function reportOutcome(context: TrustContext, entry: Entry): Promise<void>
   printLine(`Decision ${entry.height} continues the log with these validators.`);
   const survey = await surveyCluster(context);
   await warnIfStalled(survey, 'votes still cannot be counted');
-  for (const { operator, teller } of survey.log.archive!.chain.rules.seats)
-    if (findRunning(survey, teller) === undefined)
+  for (const { operator, teller: validator } of survey.log.archive!.chain.rules.seats)
+    if (findRunning(survey, validator) === undefined)
       print([
         `The validator of ${log.callOperator(operator)} is still missing. That operator can now choose another with \`watershed appoint NODE\`.`,
       ]);

@@ -36,10 +36,10 @@ export function printCouncil(log: DecisionLog): void {
     printJoinCommand(charter, id);
   }
   printLine('\nSeats');
-  for (const { place, operator, teller } of rules.seats)
+  for (const { place, operator, teller: validator } of rules.seats)
     printLine(
       escapeControls(
-        `  ${place}: key ${fingerprintOf(log.ids.idOf(operator))}, validator ${log.callNode(teller)}`,
+        `  ${place}: key ${fingerprintOf(log.ids.idOf(operator))}, validator ${log.callNode(validator)}`,
       ),
     );
   if (rfcs.size > 0) printLine('\nRFCs');

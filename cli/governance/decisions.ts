@@ -45,9 +45,9 @@ export async function showDecisions(which: string | undefined, options: Decision
   if (options.genesis !== undefined && options.verify === undefined)
     throw new UsageError('--genesis requires --verify');
   if (options.verify !== undefined) return verifyDecisions(options.verify, options);
-  const { log, told } = await new ClusterClient(options).read(new LiveIds([]));
+  const { log, json } = await new ClusterClient(options).read(new LiveIds([]));
   if (options.export !== undefined) {
-    writeOutput(options.export, Buffer.from(`${JSON.stringify(ofCluster(told), null, 1)}\n`), options.force);
+    writeOutput(options.export, Buffer.from(`${JSON.stringify(ofCluster(json), null, 1)}\n`), options.force);
     printLine(
       `${counted(log.steps.length, 'decision')} of ${escapeControls(log.name)} written to ${options.export}`,
     );
@@ -88,7 +88,7 @@ export async function showDecisions(which: string | undefined, options: Decision
   if (proposals.length + log.steps.length + log.rivals.length === 0)
     printLine('Nothing has been proposed yet.');
   warnOfMissingPeerings(log);
-  if (!log.isCouncil && told['council'])
+  if (!log.isCouncil && json['council'])
     printLine("\nFor the council's votes and decisions, add --scope council.");
   return 0;
 }
@@ -104,9 +104,9 @@ function printFork(log: DecisionLog): void {
 }
 
 /** Omits the node's own settings from an export. */
-function ofCluster(told: Record<string, unknown>): unknown {
+function ofCluster(json: Record<string, unknown>): unknown {
   return Object.fromEntries(
-    Object.entries(told).filter(
+    Object.entries(json).filter(
       ([name]) =>
         !['configured', 'inForce', 'divergences', 'isRecovering', 'council', 'peered'].includes(name),
     ),

@@ -61,7 +61,7 @@ export function councilVoterOf({ decides }: Track): string {
 /** Summarises the voting rules of a track. */
 export function describeTrack(track: Track, voters = 'operators'): string {
   const { discussionUs, ballotUs, quorumPpm, yesPpm, passPpm, passUnheardPpm, timelockUs, lastsUs } = track;
-  const said = [
+  const parts = [
     discussionUs > 0 ? `discussion lasts ${describeDuration(discussionUs)}` : '',
     `voting lasts ${describeDuration(ballotUs)}${track.endsEarly ? ', or until the proposal is certain to pass' : ''}`,
     `${sayShare(quorumPpm)} must vote`,
@@ -72,21 +72,21 @@ export function describeTrack(track: Track, voters = 'operators'): string {
     lastsUs === NEVER_US ? '' : `expires after ${describeDuration(lastsUs)} unless confirmed`,
     track.probationUs > 0 ? `new operators vote after ${describeDuration(track.probationUs)}` : '',
   ];
-  return said.filter((one) => one !== '').join('; ');
+  return parts.filter((one) => one !== '').join('; ');
 }
 
-type SaidBallots = readonly Pick<Ballot, 'operator' | 'choice'>[];
-type SaidDelegations = readonly Pick<Delegation, 'operator' | 'to' | 'version'>[];
+type CastBallots = readonly Pick<Ballot, 'operator' | 'choice'>[];
+type GivenDelegations = readonly Pick<Delegation, 'operator' | 'to' | 'version'>[];
 
 /** Returns one line per choice, with the operators who made it, and a line for those who have not voted. */
 function describeVoters(
   voters: readonly Peer[],
-  ballots: SaidBallots,
-  delegations: SaidDelegations,
+  ballots: CastBallots,
+  delegations: GivenDelegations,
   log: DecisionLog,
   isOpen: boolean,
 ): string[] {
-  const heard = new Map<string, string[]>();
+  const received = new Map<string, string[]>();
   for (const operator of voters) {
     const choices = new Set(
       ballots.filter((one) => one.operator === operator).map(({ choice }) => choice.join()),
@@ -95,7 +95,7 @@ function describeVoters(
       .filter((one) => one.operator === operator)
       .reduce(
         (last, one) => (last === null || one.version > last.version ? one : last),
-        null as SaidDelegations[number] | null,
+        null as GivenDelegations[number] | null,
       );
     const word =
       choices.size > 1
@@ -104,17 +104,17 @@ function describeVoters(
           ? isOpen
             ? 'not voted yet'
             : 'did not vote'
-          : (SAID[[...choices][0]!] ?? 'a preference');
+          : (CHOICE_WORDS[[...choices][0]!] ?? 'a preference');
     const isThrough = choices.size === 0 && delegate !== null && delegate.to !== null;
     const who = `${escapeControls(log.callOperator(operator))}${isThrough ? ` (delegated to ${escapeControls(log.callOperator(delegate.to!))})` : ''}`;
-    heard.set(word, [...(heard.get(word) ?? []), who]);
+    received.set(word, [...(received.get(word) ?? []), who]);
   }
-  return [...heard]
+  return [...received]
     .sort(([left], [right]) => placeOf(left) - placeOf(right))
     .map(([word, who]) => `${word}: ${who.join(', ')}`);
 }
 
-const SAID: Readonly<Record<string, string>> = { [YES]: 'yes', [NO]: 'no', '': 'abstains' };
+const CHOICE_WORDS: Readonly<Record<string, string>> = { [YES]: 'yes', [NO]: 'no', '': 'abstains' };
 
 function placeOf(word: string): number {
   const place = ['yes', 'no', 'abstains'].indexOf(word);
@@ -186,16 +186,16 @@ function describeComments(log: DecisionLog, proposal: string): string[] {
 /** After voting has closed, says which validators have not reported their count. */
 function describeCount(log: DecisionLog, name: string): string {
   const { chain, open } = log.archive!;
-  const told = new Set(
+  const listed = new Set(
     [...open.values()].flatMap(({ poll }) =>
       poll?.proposal === name && !poll.isEarly ? [poll.operator] : [],
     ),
   );
   const quorum = quorumOfChain(chain);
-  const silent = chain.electorate.filter(({ operator }) => !told.has(operator));
-  if (told.size >= quorum) return 'the votes are being counted';
-  const names = silent.map(({ teller }) => escapeControls(log.callNode(teller))).join(', ');
-  return `${told.size} of the ${quorum} required validators have counted the votes; waiting for ${names}`;
+  const silent = chain.electorate.filter(({ operator }) => !listed.has(operator));
+  if (listed.size >= quorum) return 'the votes are being counted';
+  const names = silent.map(({ teller: validator }) => escapeControls(log.callNode(validator))).join(', ');
+  return `${listed.size} of the ${quorum} required validators have counted the votes; waiting for ${names}`;
 }
 
 export function describeDecision(log: DecisionLog, { height, decision, before }: DecidedStep): string {
@@ -211,10 +211,11 @@ export function describeDecision(log: DecisionLog, { height, decision, before }:
 }
 
 function formatAppointments(log: DecisionLog, entry: Entry): string {
-  const said = entry.appointments.map(
-    ({ operator, teller }) => `${log.callNode(teller)} is the validator for ${log.callOperator(operator)}`,
+  const parts = entry.appointments.map(
+    ({ operator, teller: validator }) =>
+      `${log.callNode(validator)} is the validator for ${log.callOperator(operator)}`,
   );
-  return escapeControls(`${isContinuation(entry) ? 'continued by the operators: ' : ''}${said.join('; ')}`);
+  return escapeControls(`${isContinuation(entry) ? 'continued by the operators: ' : ''}${parts.join('; ')}`);
 }
 
 /** A validator's declarations have generated titles, so their change is shown instead. */

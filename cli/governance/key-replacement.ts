@@ -59,8 +59,8 @@ function readReplacement(text: string, log: DecisionLog): Change[] {
   ];
 }
 
-export function isReplacementKey({ what, subject, teller }: Change): boolean {
-  return CHANGES[what] === 'admit-operator' && teller === subject;
+export function isReplacementKey({ what, subject, teller: validator }: Change): boolean {
+  return CHANGES[what] === 'admit-operator' && validator === subject;
 }
 
 /** Describes two consecutive changes if they replace a key, and otherwise returns null. */

@@ -67,9 +67,9 @@ export function decisionToJson(log: DecisionLog, { entry }: Decision): object {
       electorate: count.electorate,
     },
     proposal: proposal && proposalToJson(log, proposal, ballots),
-    appointments: appointments.map(({ operator, teller }) => ({
+    appointments: appointments.map(({ operator, teller: validator }) => ({
       operator: log.callOperator(operator),
-      validator: log.callNode(teller),
+      validator: log.callNode(validator),
     })),
   };
 }
@@ -121,10 +121,10 @@ function currentRules({ archive, wallUs }: DecisionLog) {
 export function operatorsToJson(log: DecisionLog): object[] {
   const seats =
     currentRules(log)?.seats ?? log.authority.operators.map((operator) => ({ operator, teller: null }));
-  return seats.map(({ operator, teller }) => ({
+  return seats.map(({ operator, teller: validator }) => ({
     id: log.ids.idOf(operator),
     name: log.callOperator(operator),
-    validator: teller === null ? null : log.callNode(teller),
+    validator: validator === null ? null : log.callNode(validator),
   }));
 }
 

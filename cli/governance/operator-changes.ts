@@ -18,7 +18,7 @@ function openAdmissions(log: DecisionLog): Change[] {
 /** Returns the validators of current and proposed operators. A second admission with the same validator is dropped. */
 export function assignedValidators(log: DecisionLog): Peer[] {
   const seats = log.archive?.chain.rules.seats ?? [];
-  return [...seats, ...openAdmissions(log)].map(({ teller }) => teller!);
+  return [...seats, ...openAdmissions(log)].map(({ teller: validator }) => validator!);
 }
 
 /** Throws UsageError if the name is ambiguous, because `--remove` and `delegate` identify operators by name or number. */
@@ -32,13 +32,13 @@ export function checkOperatorChanges(log: DecisionLog, changes: readonly Change[
   const admitted = admissionsIn(changes);
   for (const { name, subject } of admitted.filter((one) => !isReplacementKey(one)))
     checkNewName(log, name, subject!);
-  for (const { name, subject, teller } of admitted) {
+  for (const { name, subject, teller: validator } of admitted) {
     const rival = [...openAdmissions(log), ...admitted].find(
-      (one) => one.teller === teller && one.subject !== subject,
+      (one) => one.teller === validator && one.subject !== subject,
     );
     if (rival !== undefined)
       throw new UsageError(
-        `${log.callNode(teller!)} is already proposed as the validator for ${rival.name}; ${name} must apply again with another node`,
+        `${log.callNode(validator!)} is already proposed as the validator for ${rival.name}; ${name} must apply again with another node`,
       );
   }
   const isRemoved = (operator: Peer): boolean =>

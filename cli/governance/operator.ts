@@ -198,15 +198,15 @@ async function withHashes(
 }
 
 function readCandidate(file: string, wanted = 'cluster'): Candidate {
-  const { name, operator, teller, boot, scope = 'cluster' } = fieldsOf(readJsonInput(file), file);
+  const { name, operator, teller: validator, boot, scope = 'cluster' } = fieldsOf(readJsonInput(file), file);
   const isId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id);
-  if (typeof name !== 'string' || !isId(operator) || !isId(teller) || !Number.isSafeInteger(boot))
+  if (typeof name !== 'string' || !isId(operator) || !isId(validator) || !Number.isSafeInteger(boot))
     throw new UsageError(`${file}: expected an application written by watershed apply`);
   if (scope !== wanted)
     throw new UsageError(
       `${file} is not an application to a ${wanted}; give apply and propose the same --scope`,
     );
-  return { name, operator, teller, boot: boot as number };
+  return { name, operator, teller: validator, boot: boot as number };
 }
 
 const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abstain: [] };

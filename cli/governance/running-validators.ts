@@ -28,9 +28,9 @@ export async function readLogs({ at }: TrustContext, members: readonly Member[])
 /** Says why the running nodes cannot count votes, or returns null if they can. */
 export function describeLostQuorum(log: DecisionLog, running: readonly RunningNode[]): string | null {
   const { chain } = log.archive!;
-  const validators = chain.electorate.map(({ teller }) => ({
-    name: log.callNode(teller),
-    answer: running.find(({ id }) => id === log.ids.idOf(teller))?.answer,
+  const validators = chain.electorate.map(({ teller: validator }) => ({
+    name: log.callNode(validator),
+    answer: running.find(({ id }) => id === log.ids.idOf(validator))?.answer,
   }));
   const absent = validators.filter(({ answer }) => answer === undefined);
   const recovering = validators.filter(({ answer }) => answer?.['isRecovering'] === true);
@@ -61,7 +61,7 @@ export async function warnIfStalled(context: TrustContext, effect: string): Prom
     throw error;
   });
   if (members === null) return;
-  const ids = new Set(log.archive!.chain.electorate.map(({ teller }) => log.ids.idOf(teller)));
+  const ids = new Set(log.archive!.chain.electorate.map(({ teller: validator }) => log.ids.idOf(validator)));
   const validators = members.filter(({ id, isAlive }) => isAlive && ids.has(id));
   const cause = describeLostQuorum(log, await readLogs(context, validators));
   if (cause !== null)

@@ -27,18 +27,18 @@ export async function showSettings(
   options: ClusterOptions & JsonOption & { readonly all?: boolean },
 ): Promise<number> {
   const where = node === undefined ? options : { ...options, node };
-  const { log, told } = await new ClusterClient(where).read(new LiveIds([]));
-  const configured = told['configured'] as Parameters;
-  const inForce = told['inForce'] as Parameters;
+  const { log, json } = await new ClusterClient(where).read(new LiveIds([]));
+  const configured = json['configured'] as Parameters;
+  const inForce = json['inForce'] as Parameters;
   if (options.json) {
-    const council = readCouncilLog(told, log);
+    const council = readCouncilLog(json, log);
     printJson({
       node: log.node,
       asOf: isoTime(log.wallUs),
       operators: operatorsToJson(log),
       threshold: log.authority.threshold,
       decided: [...effectsToJson(log), ...(council === null ? [] : effectsToJson(council))],
-      divergences: told['divergences'] ?? [],
+      divergences: json['divergences'] ?? [],
       parameters: inForce,
       configured,
     });
@@ -47,7 +47,7 @@ export async function showSettings(
   printLine(`${escapeControls(log.node)} at ${formatTime(log.wallUs)}`);
   const decided = log.archive === null ? [] : describeDecided(log, configured, inForce);
   printUnconfirmed(log);
-  decided.push(...describeCouncil(told, log));
+  decided.push(...describeCouncil(json, log));
   const sayThat = (one: DecidedSetting): string =>
     describeChange({ ...one, subject: null, teller: null }, log);
   const others = (Object.keys(PARAMETERS) as ParameterName[]).filter(
@@ -60,7 +60,7 @@ export async function showSettings(
       : `overridden by the node's operator; configured ${formatParameter(name, configured[name])}`;
     printLine(`  ${keyOfParameter(name)} is ${formatParameter(name, inForce[name])}: ${why}`);
   }
-  for (const { council, own } of (told['divergences'] ?? []) as Divergence[])
+  for (const { council, own } of (json['divergences'] ?? []) as Divergence[])
     printLine(
       `  the council decided: ${sayThat(council)}; this cluster has not accepted that decision, and uses its own: ${sayThat(own)}`,
     );
@@ -69,19 +69,19 @@ export async function showSettings(
   return 0;
 }
 
-function readCouncilLog(told: Record<string, unknown>, { ids, node }: DecisionLog): DecisionLog | null {
-  const council = told['council'] as { documents?: unknown[] } | null | undefined;
-  return council?.documents?.length ? new DecisionLog(selectCouncil(told), ids, node) : null;
+function readCouncilLog(json: Record<string, unknown>, { ids, node }: DecisionLog): DecisionLog | null {
+  const council = json['council'] as { documents?: unknown[] } | null | undefined;
+  return council?.documents?.length ? new DecisionLog(selectCouncil(json), ids, node) : null;
 }
 
 /** Prints the council's decisions that the cluster has not overridden. Returns the names of the parameters that they set. */
-function describeCouncil(told: Record<string, unknown>, own: DecisionLog): string[] {
+function describeCouncil(json: Record<string, unknown>, own: DecisionLog): string[] {
   const { wallUs } = own;
-  const log = readCouncilLog(told, own);
+  const log = readCouncilLog(json, own);
   if (!log?.archive) return [];
   printUnconfirmed(log);
   const { chain } = log.archive;
-  const overridden = (told['divergences'] as Divergence[]).map(({ council }) => council);
+  const overridden = (json['divergences'] as Divergence[]).map(({ council }) => council);
   return [...rulesAt(chain, chain.effects, wallUs).effects.values()].flatMap(
     ({ change, height, decision, fromWallUs }) => {
       const isOverridden = overridden.some(
@@ -92,7 +92,7 @@ function describeCouncil(told: Record<string, unknown>, own: DecisionLog): strin
       const values = isAdopted
         ? (CAPABILITIES[change.name]?.usual ?? {})
         : { [change.name.split('.')[0]!]: change.value };
-      const inForce = told['inForce'] as Record<string, number>;
+      const inForce = json['inForce'] as Record<string, number>;
       const names = Object.entries(values).flatMap(([name, value]) =>
         inForce[name] === value ? [name] : [],
       );
@@ -117,9 +117,9 @@ function describeDecided(log: DecisionLog, configured: Parameters, inForce: Para
   const { chain } = log.archive!;
   const { effects, seats, threshold } = rulesAt(chain, chain.effects, log.wallUs);
   const names: string[] = [];
-  for (const { operator, teller, votesFromWallUs } of seats)
+  for (const { operator, teller: validator, votesFromWallUs } of seats)
     printLine(
-      `  ${escapeControls(log.callOperator(operator))} is an operator; ${describeValidator(escapeControls(log.callNode(teller)), votesFromWallUs, log.wallUs)}`,
+      `  ${escapeControls(log.callOperator(operator))} is an operator; ${describeValidator(escapeControls(log.callNode(validator)), votesFromWallUs, log.wallUs)}`,
     );
   if (![...effects.values()].some(({ change }) => CHANGES[change.what] === 'threshold'))
     printLine(`  ${threshold} of them must sign the admission of a node`);

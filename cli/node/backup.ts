@@ -14,7 +14,7 @@ import { checkKeysOf, readKeyFile, updateKeyFile } from '../../live/host/backup-
 import { Backup, checkRecords } from '../../live/host/backup.ts';
 import { checkRestorable, restore, verify, type Opened, type Source } from '../../live/host/restore.ts';
 import { formatBytes, ProgressBar } from '../federation/models/progress.ts';
-import { checkOutput, describeFileFault } from '../terminal/files.ts';
+import { checkOutput, describeFileError } from '../terminal/files.ts';
 import { counted, formatNumber, printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
 import { UsageError, CommandFailed, Interrupted } from '../terminal/usage.ts';
 import {
@@ -308,6 +308,6 @@ function explainError(error: NodeJS.ErrnoException): Error {
   )
     return error;
   return new CommandFailed(
-    isFull(error) ? 'the disk is full; free some space and retry' : (describeFileFault(error) ?? message),
+    isFull(error) ? 'the disk is full; free some space and retry' : (describeFileError(error) ?? message),
   );
 }

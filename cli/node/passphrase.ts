@@ -22,7 +22,7 @@ export async function readPassphrase(file: string | undefined, isNew: boolean): 
 
 function fromFile(file: string): string {
   const decoded = decodeText(readInput(file));
-  if ('fault' in decoded) throw new UsageError(`${file}: ${decoded.fault}; ${SAVE_AS_UTF8}`);
+  if ('error' in decoded) throw new UsageError(`${file}: ${decoded.error}; ${SAVE_AS_UTF8}`);
   if (/[\r\n]/.test(decoded.text.trim()))
     throw new UsageError(`${file} has several lines; it must hold only the passphrase`);
   return decoded.text;

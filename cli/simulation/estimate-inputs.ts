@@ -6,7 +6,7 @@ import { FileProblems } from '../../formats/problems.ts';
 import { parseSource, SourcePath } from '../../formats/source.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { CachedRepository } from '../../live/models/hub-cache.ts';
-import { HubFault } from '../../live/models/hub-client.ts';
+import { HubError } from '../../live/models/hub-client.ts';
 import {
   isHubSource,
   isRepositoryId,
@@ -42,7 +42,7 @@ async function downloadModel(text: string): ReturnType<typeof readModel> {
   if (cached.offlineReason !== null) printNote(`${cached.offlineReason}; using the cached copy`);
   const file = cached.listing.files.find(({ name, size }) => name === CONFIG && size <= MAX_BYTES);
   if (file === undefined)
-    throw new HubFault(
+    throw new HubError(
       `${source.repository} has no ${CONFIG} of up to 16 MiB; name the original model's repository`,
     );
   await cached.fetch(file, () => {});
@@ -88,6 +88,6 @@ function readSmallText(file: string): string {
   if (existsSync(file) && statSync(file).size > MAX_BYTES)
     throw new UsageError(`${file} is larger than 16 MiB; give a configuration file instead`);
   const decoded = decodeText(readInput(file));
-  if ('fault' in decoded) throw new UsageError(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
+  if ('error' in decoded) throw new UsageError(`${file}: ${decoded.error}: ${SAVE_AS_UTF8}`);
   return decoded.text;
 }

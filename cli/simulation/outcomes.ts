@@ -109,10 +109,10 @@ function printModels(models: FinalState['models'], say: (line?: string) => void)
   say('Model versions at the end, with node counts');
   for (const [model, byCluster] of moving)
     for (const [cluster, versions] of Object.entries(byCluster).slice(0, MAX_LISTED)) {
-      const told = Object.entries(versions).map(([version, count]) =>
+      const parts = Object.entries(versions).map(([version, count]) =>
         version === '-' ? `preinstalled on ${count}` : `version ${version} on ${count}`,
       );
-      printIndented(say, `${model}, ${cluster}: ${told.join(', ')}`);
+      printIndented(say, `${model}, ${cluster}: ${parts.join(', ')}`);
     }
   say();
 }
@@ -122,8 +122,8 @@ function printTrust({ levels, notAsClaimed }: FinalState['trust'], say: (line?: 
   const others = Object.entries(notAsClaimed);
   if (others.length === 0) return;
   say('Trust levels at the end');
-  const told = Object.entries(levels).map(([level, count]) => `${count} ${level}`);
-  printIndented(say, told.join(', '));
+  const parts = Object.entries(levels).map(([level, count]) => `${count} ${level}`);
+  printIndented(say, parts.join(', '));
   for (const [node, why] of others.slice(0, MAX_LISTED)) printIndented(say, `${node} ${why}`);
   if (others.length > MAX_LISTED)
     printIndented(say, `and ${others.length - MAX_LISTED} more, in summary.json`);

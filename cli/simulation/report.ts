@@ -63,8 +63,8 @@ export function printSummary(
   for (const reason of summary.reasons.slice(0, MOST_REASONS)) {
     wrap(reason, 69).forEach((line, i) => say(`       ${i === 0 ? '· ' : '  '}${clip(line, 71)}`));
   }
-  const untold = summary.reasons.length - MOST_REASONS;
-  if (untold > 0) say(`         and ${untold} more, in summary.json`);
+  const omitted = summary.reasons.length - MOST_REASONS;
+  if (omitted > 0) say(`         and ${omitted} more, in summary.json`);
   for (const warning of summary.warnings ?? [])
     wrap(warning, 69).forEach((line, i) => say((i === 0 ? 'warning' : '').padEnd(9) + line));
   for (const text of describePieces(summary))
@@ -250,8 +250,8 @@ function printMembership({ membership }: Summary, say: Say): void {
       [dead['cut-off'], 'partitioned'],
       [dead.falsely, 'falsely'],
     ] as const;
-    const told = truths.flatMap(([count, what]) => (count > 0 ? [`${formatNumber(count)} ${what}`] : []));
-    say(`  declared dead ${formatNumber(givenUp)} times: ${told.join(', ')}`);
+    const parts = truths.flatMap(([count, what]) => (count > 0 ? [`${formatNumber(count)} ${what}`] : []));
+    say(`  declared dead ${formatNumber(givenUp)} times: ${parts.join(', ')}`);
   }
   if (left > 0) say(`  graceful leaves observed: ${formatNumber(left)}`);
   if (crashes > 0) {
@@ -276,8 +276,10 @@ function printDiscovery({ discovery, borders }: Summary, say: Say): void {
   const { joined, removed, quarantined, sessionsUp, sessionsDown, clusters, ejected } = discovery;
   const lines: string[] = [];
   const add = (what: string, counts: readonly (readonly [number, string])[]): void => {
-    const told = counts.filter(([count]) => count > 0).map(([count, how]) => `${formatNumber(count)} ${how}`);
-    if (told.length > 0) lines.push(`  ${what.padEnd(12)}${told.join(', ')}`);
+    const parts = counts
+      .filter(([count]) => count > 0)
+      .map(([count, how]) => `${formatNumber(count)} ${how}`);
+    if (parts.length > 0) lines.push(`  ${what.padEnd(12)}${parts.join(', ')}`);
   };
   add('directories', [
     [joined, 'listed'],

@@ -40,10 +40,10 @@ export async function runOnCores(file: string, jobs: number, options: RunOptions
   const { digest, events, requests } = run;
   const size = { nodes: nodes.length, clusters: clusters.length };
   if (options.json === true) {
-    const told = { scenario: name, seed, version: VERSION, digest, verdict: 'unknown', events, wallMs };
+    const result = { scenario: name, seed, version: VERSION, digest, verdict: 'unknown', events, wallMs };
     console.log(
       JSON.stringify({
-        ...told,
+        ...result,
         ...reportFastMode(scenario),
         ...reportPieces(scenario),
         cores,

@@ -78,7 +78,7 @@ export async function runScenario(file: string, options: RunOptions): Promise<nu
     const summary = await record(scenario, folder, interrupt, options, untilUs);
     const before = place.settle();
     report(summary, scenario, place.path, options);
-    if (before !== null && (before.isLost || options.quiet !== true)) printError(before.told);
+    if (before !== null && (before.isLost || options.quiet !== true)) printError(before.notice);
     return EXIT_CODES[summary.verdict];
   } catch (error) {
     const before = place.giveUp();

@@ -7,11 +7,11 @@ import { CallFailed } from '../../live/client/caller.ts';
 import { GatewayRefused } from '../../live/client/gateway-calls.ts';
 import { PeerUnreachable } from '../../live/cluster/peer-calls.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
-import { ModelFault } from '../../live/models/file-names.ts';
-import { HubFault, HubUnavailable } from '../../live/models/hub-client.ts';
+import { ModelError } from '../../live/models/file-names.ts';
+import { HubError, HubUnavailable } from '../../live/models/hub-client.ts';
 import { ArchiveError } from '../../live/portability/archive-error.ts';
 import { isExtensionError } from '../../sim/extensions/extension-error.ts';
-import { describeFileFault } from './files.ts';
+import { describeFileError } from './files.ts';
 import { escapeControls, printError } from './lines.ts';
 import {
   CommandFailed,
@@ -24,7 +24,7 @@ import {
   USAGE,
   UsageError,
 } from './usage.ts';
-import { QueueFault, QueueUnreachable, RunsDiffer } from '../../sim/queue/errors.ts';
+import { QueueError, QueueUnreachable, RunsDiffer } from '../../sim/queue/errors.ts';
 import { EstimateError } from '../../sim/scenario/estimate/model-config.ts';
 import { clearProgressLine } from './progress-line.ts';
 
@@ -38,14 +38,14 @@ const EXIT_CODES = [
   [KeyError, USAGE],
   [JsonError, USAGE],
   [SettingsError, USAGE],
-  [ModelFault, USAGE],
+  [ModelError, USAGE],
   [EstimateError, USAGE],
   [HubUnavailable, EXIT_TEMPORARY_FAILURE],
   [PeerUnreachable, EXIT_TEMPORARY_FAILURE],
   [QueueUnreachable, EXIT_TEMPORARY_FAILURE],
   [RunsDiffer, NONDETERMINISTIC],
-  [QueueFault, USAGE],
-  [HubFault, REFUSED],
+  [QueueError, USAGE],
+  [HubError, REFUSED],
   [ClusterError, REFUSED],
   [ArchiveError, REFUSED],
   [CommandFailed, REFUSED],
@@ -110,5 +110,5 @@ function classifyCall({ retryable, definite }: CallOutcome, { isIdempotent, hasW
 function messageOf(error: Error): string {
   if (error instanceof GatewayRefused) return escapeControls(`${error.code}: ${error.message}`);
   if (SINGLE_LINE.some((type) => error instanceof type)) return escapeControls(error.message);
-  return describeFileFault(error) ?? error.message;
+  return describeFileError(error) ?? error.message;
 }

@@ -24,7 +24,7 @@ export function readInput(file: string): Buffer {
 /** Reads JSON, in the encoding given by the file's byte order mark. Throws UsageError. */
 export function readJsonInput(file: string): unknown {
   const decoded = decodeText(readInput(file));
-  if ('fault' in decoded) throw new UsageError(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
+  if ('error' in decoded) throw new UsageError(`${file}: ${decoded.error}: ${SAVE_AS_UTF8}`);
   try {
     return JSON.parse(decoded.text);
   } catch (error) {
@@ -54,7 +54,7 @@ export function writeOutput(file: string, bytes: Uint8Array, isForced = false, m
 }
 
 /** Returns a message for a file system error, or null for any other error. */
-export function describeFileFault(error: unknown): string | null {
+export function describeFileError(error: unknown): string | null {
   const { syscall, code = '', path } = error as NodeJS.ErrnoException;
   if (syscall === undefined || path === undefined) return null;
   return `${path}: ${FILE_ERRORS[code] ?? (error as Error).message}`;

@@ -31,13 +31,13 @@ function escaped(character: string): string {
 
 /** Makes the console escape all control characters except line feeds and tabs. JSON output stays valid. */
 export function guardConsole(): void {
-  const guard = (told: unknown): unknown =>
-    typeof told === 'string'
-      ? told.replace(CONTROL_CHARACTERS, (one) => ('\n\t'.includes(one) ? one : escaped(one)))
-      : told;
+  const guard = (value: unknown): unknown =>
+    typeof value === 'string'
+      ? value.replace(CONTROL_CHARACTERS, (one) => ('\n\t'.includes(one) ? one : escaped(one)))
+      : value;
   for (const name of ['log', 'error'] as const) {
     const print = console[name].bind(console);
-    console[name] = (...told: unknown[]) => print(...told.map(guard));
+    console[name] = (...values: unknown[]) => print(...values.map(guard));
   }
 }
 

@@ -42,19 +42,19 @@ export class RunDestination {
   }
 
   /** Call when the new results are complete. Reports the fate of earlier results, unless identical or absent. */
-  settle(): { readonly told: string; readonly isLost: boolean } | null {
+  settle(): { readonly notice: string; readonly isLost: boolean } | null {
     this.release();
     if (this.earlier === null) return null;
     const isSame = isSameRun(this.earlier, this.path);
     if (!isSame && !this.isNamed) {
-      const told = `${this.path} held a different run, which was moved to ${this.earlier}`;
-      return { told, isLost: false };
+      const notice = `${this.path} held a different run, which was moved to ${this.earlier}`;
+      return { notice, isLost: false };
     }
     const what = describeRun(this.earlier);
     for (const name of RUN_FILES) rmSync(join(this.earlier, name), { force: true });
     rmdirSync(this.earlier);
     const stale = existsSync(join(this.path, 'tables')) ? '; tables/ still belongs to the old run' : '';
-    return isSame ? null : { told: `${this.path}: replaced ${what}${stale}`, isLost: true };
+    return isSame ? null : { notice: `${this.path}: replaced ${what}${stale}`, isLost: true };
   }
 
   /** Call when writing has failed. Returns a note on where the earlier results are, or an empty string. */

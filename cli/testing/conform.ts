@@ -157,10 +157,10 @@ function openSimulated(file: string, name: string | undefined): Wire | null {
 function verifyReport(file: string, json = false): number {
   if (!existsSync(file) || !statSync(file).isFile()) return refuse(`${file}: no such file`);
   const decoded = decodeText(readFileSync(file));
-  if ('fault' in decoded) return refuse(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
+  if ('error' in decoded) return refuse(`${file}: ${decoded.error}: ${SAVE_AS_UTF8}`);
   const read = readSignedReport(decoded.text);
-  if (read.fault !== null) {
-    printError(`${file}: ${read.fault}`);
+  if (read.error !== null) {
+    printError(`${file}: ${read.error}`);
     return 1;
   }
   const { report, tester } = read.signed;

@@ -20,7 +20,7 @@ import { GENERATED, createReport, printCoverage, printReport, type FuzzReport } 
 import { describePlan, describeProgress } from './fuzz-progress.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 import { withFastMode } from '../../sim/base/fast-mode.ts';
-import { QueueFault } from '../../sim/queue/errors.ts';
+import { QueueError } from '../../sim/queue/errors.ts';
 
 export interface FuzzOptions {
   /** A range such as `1..1000`. */
@@ -85,7 +85,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
         ? runSeeds(subject, seeds, jobs, add, shouldStop)
         : fuzzOnWorkers(exchange, subject, seeds, add, shouldStop));
     } catch (error) {
-      if (!(error instanceof QueueFault)) throw error;
+      if (!(error instanceof QueueError)) throw error;
       // The seeds that have finished are still reported.
       exit = (await import('../terminal/failure.ts')).reportError(error);
       done = campaign.seeds;

@@ -202,8 +202,8 @@ function shrinkOwnFaults(
   if (found === null) return null;
   let smallest = { scenario, ...found };
   save(scenario);
-  const { faults, malice = [], orders = [] } = scenario;
-  shrinkWhile({ faults, malice, orders }, (schedule) => {
+  const { faults, malice: adversaries = [], orders = [] } = scenario;
+  shrinkWhile({ faults, malice: adversaries, orders }, (schedule) => {
     if (shouldStop()) return false;
     const smaller = {
       ...scenario,
@@ -221,7 +221,7 @@ function shrinkOwnFaults(
 }
 
 function reportYaml({ scenario, failure, runs }: SmallestScenario): void {
-  const { nodes, clusters, faults, malice = [], orders = [] } = scenario;
+  const { nodes, clusters, faults, malice: adversaries = [], orders = [] } = scenario;
   const people = [...scenario.workloads.map(({ users }) => users)]
     .concat([...(scenario.agents ?? []), ...(scenario.pods ?? [])].map(({ people }) => people))
     .reduce((sum, count) => sum + count, 0);
@@ -229,7 +229,7 @@ function reportYaml({ scenario, failure, runs }: SmallestScenario): void {
   printLine(
     `smallest scenario after ${counted(runs, 'run')}: ${counted(clusters.length, 'cluster')}, ${counted(nodes.length, 'node')}, ` +
       `${people === 1 ? '1 user' : `${people} users`}, ${scenario.durationUs / 1_000_000} s, ` +
-      `${counted(faults.length, 'fault')}, ${counted(malice.length, 'adversary', 'adversaries')}, ${counted(orders.length, 'order')}`,
+      `${counted(faults.length, 'fault')}, ${counted(adversaries.length, 'adversary', 'adversaries')}, ${counted(orders.length, 'order')}`,
   );
 }
 
@@ -247,15 +247,15 @@ function hintAtFederation(original: RawScenario, { scenario, failure }: Smallest
 }
 
 function reportResolved({ scenario, failure }: Found): void {
-  const { faults, malice = [], orders = [] } = scenario;
+  const { faults, malice: adversaries = [], orders = [] } = scenario;
   printLine(failure);
   const counts = [
     counted(faults.length, 'fault'),
-    counted(malice.length, 'adversary', 'adversaries'),
+    counted(adversaries.length, 'adversary', 'adversaries'),
     counted(orders.length, 'order'),
   ];
   printLine(`smallest fault schedule found: ${counts.join(', ')}`);
-  for (const fault of [...faults, ...malice, ...orders]) printLine(`  ${JSON.stringify(fault)}`);
+  for (const fault of [...faults, ...adversaries, ...orders]) printLine(`  ${JSON.stringify(fault)}`);
 }
 
 function showProgress({ runs, scenario }: SmallestScenario): void {

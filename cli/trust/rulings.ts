@@ -149,10 +149,10 @@ export async function rule(
         audit,
       };
       const ruling = { ...terms, signature: signHash(identity, hashRuling(ids, terms)) };
-      const { fault } = await caller.ask(RULE, { ruling }, TRUST_RESULT);
-      if (fault !== '')
+      const { fault: error } = await caller.ask(RULE, { ruling }, TRUST_RESULT);
+      if (error !== '')
         throw new CallFailed(
-          `${caller.card.name} reports a problem with the change: ${explainReceived(fault)}`,
+          `${caller.card.name} reports a problem with the change: ${explainReceived(error)}`,
         );
       rulings.push(ruling);
       printLine(escapeControls(`${node.name} is ${describeEffect(ruling)}.`));

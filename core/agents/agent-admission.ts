@@ -6,7 +6,7 @@ import { AGENT_USE } from '../schema/consent-documents.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import * as outcomes from '../schema/outcomes.ts';
 
-export interface PlanFault {
+export interface PlanError {
   readonly code: outcomes.ErrorCode;
   readonly detail: Reason;
   /** The rejection reason, where the error code alone does not identify it. */
@@ -14,16 +14,16 @@ export interface PlanFault {
 }
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { type Plan } from '../schema/agent-plan.ts';
-import { findPlanFault, podsOfStep } from '../consent/agent-proposal.ts';
+import { findPlanError, podsOfStep } from '../consent/agent-proposal.ts';
 import { hostOf } from './agent-state.ts';
-import { findPodsFault } from '../consent/request-validation.ts';
+import { findPodsError } from '../consent/request-validation.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /** Returns the reason to reject an agent, or null. The whole plan is checked before any step runs (R4-6, R5.3-4). */
-export function findAdmissionFault(node: Node, now: Now, asked: Plan, owner: Peer): PlanFault | null {
+export function findAdmissionError(node: Node, now: Now, asked: Plan, owner: Peer): PlanError | null {
   const { manifest, parameters } = node.config;
   const { plan, beginByWallUs } = asked;
-  const refusal = findPlanFault(node.pure, now, asked, owner);
+  const refusal = findPlanError(node.pure, now, asked, owner);
   if (refusal !== null) return { code: outcomes.CONSENT_REQUIRED, detail: refusal };
   if (now.wallUs >= beginByWallUs + WALL_SKEW_BOUND_US)
     return { code: outcomes.DEADLINE_EXCEEDED, detail: because('agent-start-expired') };
@@ -35,7 +35,7 @@ export function findAdmissionFault(node: Node, now: Now, asked: Plan, owner: Pee
     };
   if (plan.steps.length === 0 || plan.steps[0].prompt === null)
     return { code: outcomes.NO_ELIGIBLE_NODE, detail: because('agent-without-prompt') };
-  const denial = findPodConsentFault(node, now, asked, owner);
+  const denial = findPodConsentError(node, now, asked, owner);
   if (denial !== null) return denial;
   const absent = plan.steps.find(({ model }) => findVersion(node, model, now) === null);
   if (absent !== undefined)
@@ -50,7 +50,7 @@ export function findAdmissionFault(node: Node, now: Now, asked: Plan, owner: Pee
 }
 
 /** Checks each step's pod permissions, as far as is possible without contacting the pod hosts (R6.2-4). */
-function findPodConsentFault(node: Node, now: Now, asked: Plan, owner: Peer): PlanFault | null {
+function findPodConsentError(node: Node, now: Now, asked: Plan, owner: Peer): PlanError | null {
   const { region } = node.config.manifest;
   for (const [step, { model }] of asked.plan.steps.entries()) {
     const pods = podsOfStep(node.pure, asked, step);
@@ -61,7 +61,7 @@ function findPodConsentFault(node: Node, now: Now, asked: Plan, owner: Peer): Pl
         detail: because('agent-consent-region'),
         reason: outcomes.REJECTED_REGION,
       };
-    const detail = findPodsFault(node, now, { model, pods }, owner, AGENT_USE);
+    const detail = findPodsError(node, now, { model, pods }, owner, AGENT_USE);
     if (detail !== null) return { code: outcomes.CONSENT_REQUIRED, detail };
   }
   return null;

@@ -35,7 +35,7 @@ import {
   type AgentRecord,
 } from '../schema/agent-plan.ts';
 import { FIRST_ATTEMPT, isStep } from '../schema/agent-plan.ts';
-import { agentKey, findPlanFault, podsOfStep } from '../consent/agent-proposal.ts';
+import { agentKey, findPlanError, podsOfStep } from '../consent/agent-proposal.ts';
 import {
   agentOfRecord,
   createAgent,
@@ -51,9 +51,9 @@ import {
 } from './agent-state.ts';
 import { findJob, type StepTerms } from '../inference/jobs.ts';
 import { discardJob } from '../inference/stopping.ts';
-import { findPlanUpstreamFault } from '../inference/upstreams.ts';
-import { diskFault } from '../pods/base/errors.ts';
-import { findAdmissionFault, type PlanFault } from './agent-admission.ts';
+import { findPlanUpstreamError } from '../inference/upstreams.ts';
+import { diskError } from '../pods/base/errors.ts';
+import { findAdmissionError, type PlanError } from './agent-admission.ts';
 import { codeOf, type Reason } from '../wording/reason.ts';
 
 /** Retry delay after a step or a checkpoint write fails. */
@@ -70,12 +70,12 @@ export function onAgent(step: Step, envelope: Envelope<typeof kinds.AGENT>): voi
     replyWhenStored(step, known, asker, attempt);
     return;
   }
-  const fault = findAdmissionFault(node, now, plan, origin);
-  if (fault !== null) {
-    refuse(step, envelope, fault);
+  const error = findAdmissionError(node, now, plan, origin);
+  if (error !== null) {
+    refuse(step, envelope, error);
     return;
   }
-  const upstream = findPlanUpstreamFault(node.config, plan.plan);
+  const upstream = findPlanUpstreamError(node.config, plan.plan);
   if (upstream !== null) {
     refuse(step, envelope, { code: NO_ELIGIBLE_NODE, detail: upstream, reason: REJECTED_UPSTREAM });
     return;
@@ -101,8 +101,8 @@ export function onStop(step: Step, envelope: Envelope<typeof kinds.AGENT_STOP>):
 /** Lists the caller's agents. This is also the reply when a requested agent or result does not exist. */
 export function onList(step: Step, envelope: Envelope): void {
   const { node, now } = step;
-  const isTold = ({ origin, isOnDisk }: Agent): boolean => isOnDisk && origin === envelope.origin;
-  const own = node.agents?.agents.entries().filter(isTold) ?? [];
+  const isReported = ({ origin, isOnDisk }: Agent): boolean => isOnDisk && origin === envelope.origin;
+  const own = node.agents?.agents.entries().filter(isReported) ?? [];
   const agents = own.slice(0, MAX_LISTED_AGENTS).map((agent) => stateOf(node, agent, now));
   reply(step, envelope, kinds.AGENTS_FOUND, { by: node.self, asked: [], agents });
 }
@@ -232,13 +232,13 @@ function startNextStep(step: Step, agent: Agent): void {
   const { model, prompt, contextTokens, maxTokens } = plan.steps[stepIndex];
   const leftUs = timeLeftOf(agent, now);
 
-  const denial = findPlanFault(node.pure, now, agent.plan, agent.origin);
+  const denial = findPlanError(node.pure, now, agent.plan, agent.origin);
   if (denial !== null) {
     end(step, agent, AGENT_REVOKED, CONSENT_REQUIRED, denial);
     return;
   }
   // The node may have been restarted with different upstream servers since it accepted the agent.
-  const upstream = findPlanUpstreamFault(node.config, plan);
+  const upstream = findPlanUpstreamError(node.config, plan);
   if (upstream !== null) {
     end(step, agent, AGENT_FAILED, NO_ELIGIBLE_NODE, upstream);
     return;
@@ -312,7 +312,7 @@ function onCheckpointFailed({ node, now, out }: Step, agent: Agent, condition: n
     setDue(node, agent, now.monoUs + RETRY_US);
     return;
   }
-  const body = { retryAfterUs: RETRY_US, ...diskFault(condition), struck: [] };
+  const body = { retryAfterUs: RETRY_US, ...diskError(condition), struck: [] };
   for (const { asker, attempt } of agent.waiting)
     out.send(kinds.REFUSED, node.self, asker, agent.origin, agent.originBoot, agent.n, attempt, body);
   node.agents!.agents.delete(agent);
@@ -330,9 +330,9 @@ function publishCheckpoint(step: Step, agent: Agent): void {
   const state = stateOf(node, agent, now);
   for (const { asker, attempt } of agent.waiting)
     out.send(kinds.AGENT_STATE, node.self, asker, origin, originBoot, n, attempt, state);
-  const isTold = agent.waiting.some(({ asker }) => asker === desk);
+  const isReported = agent.waiting.some(({ asker }) => asker === desk);
   agent.waiting = [];
-  if (agent.state !== AGENT_BEGUN && !isTold)
+  if (agent.state !== AGENT_BEGUN && !isReported)
     out.send(kinds.AGENT_STATE, node.self, desk, origin, originBoot, n, 0, state);
 }
 
@@ -381,11 +381,11 @@ function setDue(node: Node, agent: Agent, dueUs: number): void {
   node.agents!.agents.deadlines.set(agent.key, isIdle ? NEVER_US : Math.min(dueUs, endsUs));
 }
 
-function refuse(step: Step, envelope: Envelope, { code, detail, reason }: PlanFault): void {
-  const struck =
+function refuse(step: Step, envelope: Envelope, { code, detail, reason }: PlanError): void {
+  const rejected =
     reason === undefined
       ? []
       : [{ peer: step.node.self, cluster: step.node.config.manifest.cluster, reason }];
   const retryAfterUs = isRetryable(code) ? RETRY_US : 0;
-  reply(step, envelope, kinds.REFUSED, { code, retryAfterUs, detail, struck });
+  reply(step, envelope, kinds.REFUSED, { code, retryAfterUs, detail, struck: rejected });
 }

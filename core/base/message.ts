@@ -41,7 +41,7 @@ export interface Declaration<Step, E extends AnyEnvelope = Envelope> {
   /** CPU time to handle the message on a node of speed 1; see `bench steps`. */
   readonly costUs: number;
   /** Omit this and `on` for messages that only clients or devices receive. */
-  readonly saidBy?: Senders;
+  readonly sentBy?: Senders;
   /** For an operator's command: the reason with which other senders are refused. Without it, they get no reply. */
   readonly denial?: Reason;
   /** True if a live node's peer port accepts the message from an unknown key, e.g. an applicant's. */

@@ -145,12 +145,12 @@ export class Board<Ids extends Pure = Pure> {
     );
     if (missed.length === 0) return;
     const seats = this.context.seats?.() ?? [];
-    if (seats.some(({ teller }) => teller === sender))
+    if (seats.some(({ teller: validator }) => validator === sender))
       witnessed.set(sender, new Set(missed.map(({ terms }) => batchHash(terms, ids))));
     for (const batch of missed) {
       const hash = batchHash(batch.terms, ids);
-      const witnesses = seats.flatMap(({ operator, teller }) =>
-        witnessed.get(teller)?.has(hash) ? operator : [],
+      const witnesses = seats.flatMap(({ operator, teller: validator }) =>
+        witnessed.get(validator)?.has(hash) ? operator : [],
       );
       const verified = verifyMissedBatch(batch, authority, witnesses, ids);
       if (verified === null || this.isObsolete(verified) || this.batches.size >= MAX_BATCHES) continue;

@@ -3,9 +3,9 @@ import { recordsOf, tariffsOf } from '../economy/ledger/accounts.ts';
 import type { Spending } from '../economy/ledger/documents.ts';
 import { nameOf } from '../economy/ledger/names.ts';
 import { needsVote } from '../economy/ledger/records.ts';
-import { findCancelledTariff, findChangedBasis, findTermsFault } from '../economy/ledger/validation.ts';
+import { findCancelledTariff, findChangedBasis, findTermsError } from '../economy/ledger/validation.ts';
 import type { Node } from '../feature/node.ts';
-import { findCharterFault } from '../governance/log/chain.ts';
+import { findCharterError } from '../governance/log/chain.ts';
 import type { Pure } from '../kernel/peers.ts';
 import { peeringHash } from '../peering/peering.ts';
 import type { PeeringTerms } from '../schema/border-documents.ts';
@@ -73,7 +73,7 @@ export function essenceOf(terms: PeeringTerms, ids: Pure): string {
 }
 
 /** Returns the reason why a draft could not take effect now, even with all its signatures, or null. */
-export function findDraftFault(
+export function findDraftError(
   node: Node,
   wallUs: number,
   { charter, entry, basis }: DraftTerms,
@@ -81,8 +81,8 @@ export function findDraftFault(
   const { pure, given, config } = node;
   if (charter !== null) {
     if (config.decided && charter.council === null) return because('other-charter');
-    const fault = findCharterFault(pure, given.genesis, { ...charter, signatures: [] });
-    if (codeOf(fault) !== 'charter-signatures') return fault;
+    const error = findCharterError(pure, given.genesis, { ...charter, signatures: [] });
+    if (codeOf(error) !== 'charter-signatures') return error;
     return charter.council === null ? findCancelledTariff(tariffsOf(node), charter.wallUs, wallUs) : null;
   }
   const { tariff, spending } = entry!;
@@ -90,7 +90,7 @@ export function findDraftFault(
     return because('tariff-needs-vote');
   const duplicate = spending && recordsOf(node).spendings.find((one) => keyOf(one) === keyOf(spending));
   if (duplicate) return because('repeats-entry', nameOf(pure, 'spending', duplicate).slice(0, 8));
-  return (tariff && findChangedBasis(tariffsOf(node), basis)) ?? findTermsFault(node, wallUs, entry!);
+  return (tariff && findChangedBasis(tariffsOf(node), basis)) ?? findTermsError(node, wallUs, entry!);
 }
 
 /** Returns a key that is equal for two records of one expense. */

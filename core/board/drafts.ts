@@ -31,10 +31,10 @@ export function councilCharterOf({ charter, entry }: DraftTerms, cluster: string
 
 /** Returns a cluster's seat in a council's charter. */
 export function foundingSeatOf(
-  { tellers, council }: Charter,
+  { tellers: validators, council }: Charter,
   cluster: string,
 ): Charter['tellers'][number] | undefined {
-  return tellers[council!.clusters.indexOf(cluster)];
+  return validators[council!.clusters.indexOf(cluster)];
 }
 
 /** Returns the keys that may sign a draft. */

@@ -6,7 +6,7 @@ import type { Pure } from '../kernel/peers.ts';
 import { genesisShape, type Genesis, type OperatorSignature } from '../schema/admission-documents.ts';
 import type { PeeringTerms } from '../schema/border-documents.ts';
 import { compareVersions } from '../schema/manifest.ts';
-import { findGenesisFault, genesisHash, isRemoved, presentSinceWallUs } from '../trust/genesis.ts';
+import { findGenesisError, genesisHash, isRemoved, presentSinceWallUs } from '../trust/genesis.ts';
 import { countSigners } from '../trust/signatures.ts';
 import { fieldsOf, JsonError, fromJson } from '../kernel/json-shape.ts';
 import {
@@ -43,8 +43,8 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   const refuse = (reason: Reason): never => {
     throw new ClusterError(`the report of cluster ${record.genesis.cluster} is refused: ${explain(reason)}`);
   };
-  const fault = findAddressingFault(receiver, report, held === undefined);
-  if (fault !== null) refuse(fault);
+  const error = findAddressingError(receiver, report, held === undefined);
+  if (error !== null) refuse(error);
   if (!ids.verify(bridge, hashOf('report', reportTermsShape, report, ids), report.signature))
     refuse(because('invalid-signature'));
   const { authority, archive } = readLog(report, receiver) ?? refuse(because('report-log-invalid'));
@@ -92,7 +92,7 @@ function isNewer(report: Report, held: Report): boolean {
   return (order || report.issuedWallUs - held.issuedWallUs) > 0;
 }
 
-function findAddressingFault(receiver: Receiver, report: Report, isNew: boolean): Reason | null {
+function findAddressingError(receiver: Receiver, report: Report, isNew: boolean): Reason | null {
   const { genesis } = report.record;
   if (report.to !== receiver.genesis) return because('report-other-cluster');
   if (report.issuedWallUs > receiver.wallUs + MAX_AHEAD_US) return because('dated-in-future');
@@ -101,7 +101,7 @@ function findAddressingFault(receiver: Receiver, report: Report, isNew: boolean)
   const others = [...receiver.partners.values()].map((one) => one.report.record.genesis);
   if ([receiver.authority, ...others].some(({ cluster }) => cluster === genesis.cluster))
     return because('cluster-name-taken');
-  return findGenesisFault(genesis);
+  return findGenesisError(genesis);
 }
 
 function isParty({ left, right }: PeeringTerms, hash: string, { cluster }: Genesis): boolean {

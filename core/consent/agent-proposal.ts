@@ -2,7 +2,7 @@ import type { Peer, Pure } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { hashDocument } from '../kernel/document-codec.ts';
 import { MAX_DEADLINE_US, type PodOfRequest, type RequestSpec } from '../schema/request-spec.ts';
-import { authorisationHash, findConsentFault, understandingHash } from './consent.ts';
+import { authorisationHash, findConsentError, understandingHash } from './consent.ts';
 import type { Permission } from '../schema/consent-documents.ts';
 import { proposedHash } from './consent-hashes.ts';
 import { podIdOf } from '../schema/pod-documents.ts';
@@ -33,11 +33,11 @@ export function locksOf(pure: Pure, plan: ProposedPlan, owner: Peer) {
 }
 
 /** Returns why an agent may not run, or null. The plan needs both of the owner's consent signatures, unexpired. */
-export function findPlanFault(pure: Pure, now: Now, asked: Plan, owner: Peer): Reason | null {
+export function findPlanError(pure: Pure, now: Now, asked: Plan, owner: Peer): Reason | null {
   const { plan, consent } = asked;
   const hash = proposalHash(pure, plan);
-  const fault = findConsentFault(pure, now, consent, owner, hash);
-  if (fault !== null) return fault;
+  const error = findConsentError(pure, now, consent, owner, hash);
+  if (error !== null) return error;
   const isMissing = plan.steps.some(({ pods }) =>
     pods.some((pod) => permissionFor(pure, asked, hash, pod) === null),
   );

@@ -98,8 +98,8 @@ export function decideUse(
   if (permission === null) return first(because('consent-missing'));
   const { proposal, pattern } = permission;
   const { terms } = proposal;
-  const fault = findProposalFault(today, use, permission) ?? findSupersession(permission, log);
-  if (fault !== null) return first(fault);
+  const error = findProposalError(today, use, permission) ?? findSupersession(permission, log);
+  if (error !== null) return first(error);
   if (!isProposalSigned(pure, proposal)) return first(because('consent-proposal-unsigned'));
 
   const hash = proposedHash(pure, terms);
@@ -110,8 +110,8 @@ export function decideUse(
   if (withdrawn !== null) return second(withdrawn);
   const denial =
     pattern === null
-      ? findExplicitFault(today, use.owner, decisions)
-      : findPatternFault(pure, today, use, permission, pattern, decisions);
+      ? findExplicitError(today, use.owner, decisions)
+      : findPatternError(pure, today, use, permission, pattern, decisions);
   if (denial !== null) return denial;
   if (isVoid(today, (pattern?.terms ?? decisions.decided!).wallUs)) return second(because('consent-void'));
 
@@ -150,7 +150,7 @@ function countSpent(spent: readonly UseCount[], of: string): number {
 }
 
 /** Returns how the intended use differs from the proposal, or null if it matches. */
-function findProposalFault(
+function findProposalError(
   { wallUs }: ConsentClock,
   { pod, reader, use, plan, region }: PodUse,
   { proposal: { terms } }: Permission,
@@ -216,7 +216,7 @@ interface LockDecisions {
   readonly decided: ConsentReply | null;
 }
 
-function findExplicitFault(
+function findExplicitError(
   today: ConsentClock,
   owner: Peer,
   { understood, decided }: LockDecisions,
@@ -224,7 +224,7 @@ function findExplicitFault(
   if (understood?.by !== owner) return first(because('consent-not-understood'));
   if (understood.said !== UNDERSTOOD) return first(UNCLEAR[understood.said]);
   if (decided?.by !== owner) return second(because('consent-not-authorised'));
-  return findDecisionFault(today, decided, EXPLICIT);
+  return findDecisionError(today, decided, EXPLICIT);
 }
 
 const UNCLEAR = ['', because('consent-questioned'), because('consent-rejected')];
@@ -235,7 +235,7 @@ const UNDECIDED = [
   because('consent-rejected'),
 ];
 
-function findDecisionFault(
+function findDecisionError(
   { wallUs }: ConsentClock,
   decided: ConsentReply,
   authorisation: number,
@@ -251,7 +251,7 @@ function findDecisionFault(
  * Checks a use against a pattern. Delegated and emergency patterns also need the delegate's decision. An objection by
  * the owner to this proposal overrides the pattern.
  */
-function findPatternFault(
+function findPatternError(
   pure: Pure,
   today: ConsentClock,
   use: PodUse,
@@ -284,5 +284,5 @@ function findPatternFault(
     if (!isBrief) return second(because('emergency-too-long'));
     if (decided.wallUs > today.wallUs + WALL_SKEW_BOUND_US) return second(because('emergency-in-future'));
   }
-  return findDecisionFault(today, decided, authorisation);
+  return findDecisionError(today, decided, authorisation);
 }

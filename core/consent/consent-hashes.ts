@@ -42,7 +42,15 @@ export function lockDecisionHash(
   lock: Lock,
   pod: string,
   proposal: string,
-  { by, version, said, authorisation, detail, untilWallUs, wallUs }: Omit<ConsentReply, 'signature'>,
+  {
+    by,
+    version,
+    said: decision,
+    authorisation,
+    detail,
+    untilWallUs,
+    wallUs,
+  }: Omit<ConsentReply, 'signature'>,
 ): string {
   const signedFields = {
     what: LOCKS[lock],
@@ -50,7 +58,7 @@ export function lockDecisionHash(
     proposal,
     by,
     version,
-    said,
+    said: decision,
     authorisation,
     detail,
     untilWallUs,

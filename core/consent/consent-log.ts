@@ -136,8 +136,8 @@ export function pruneLog(log: ConsentLog, wallUs: number): ConsentLog {
   const patterns = log.patterns.filter(
     ({ terms }) => Math.min(terms.untilWallUs, terms.wallUs + MAX_CONSENT_US) > overUs,
   );
-  const isHeld = ({ target, wallUs: saidUs }: Withdrawal): boolean =>
-    target === WITHDRAW_ALL || saidUs + MAX_CONSENT_US > overUs;
+  const isHeld = ({ target, wallUs: sentUs }: Withdrawal): boolean =>
+    target === WITHDRAW_ALL || sentUs + MAX_CONSENT_US > overUs;
   const withdrawals = log.withdrawals.filter(isHeld);
   const isSame =
     matters.length === log.matters.length &&
@@ -250,7 +250,7 @@ export function visibleLog(pure: Pure, owner: Peer, log: ConsentLog, asker: Peer
 }
 
 /** Returns the size limit that merging two logs would exceed, or null. Entries already in the log never exceed one. */
-export function findLogFault(log: ConsentLog, received: ConsentLog, joined: ConsentLog): Reason | null {
+export function findLogError(log: ConsentLog, received: ConsentLog, joined: ConsentLog): Reason | null {
   const grew = (what: 'matters' | 'patterns' | 'withdrawals'): boolean =>
     joined[what].length > log[what].length;
   if (grew('matters') && joined.matters.length > MAX_OPEN_CONSENT_REQUESTS)

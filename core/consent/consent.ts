@@ -36,7 +36,7 @@ export function authorisationHash(
 }
 
 /** Returns why a consent is invalid, or null if the owner signed both locks for this proposal and it is unexpired. */
-export function findConsentFault(
+export function findConsentError(
   pure: Pure,
   now: Now,
   consent: Consent | null,

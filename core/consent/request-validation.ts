@@ -8,7 +8,7 @@ import { decideUse } from './authorisation.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /** Checks a request's pod permissions without contacting the pod hosts. Returns the reason to reject, or null. */
-export function findPodsFault(
+export function findPodsError(
   node: Node,
   now: Now,
   want: Pick<RequestSpec, 'model' | 'pods'>,

@@ -144,13 +144,13 @@ export class Directory implements Own {
   }
 
   /** Inserts a node, or replaces its announcement. Returns its slot. */
-  put(ids: Ranks, announced: Announcement, hash: string, valid: number, heardUs: number): number {
+  put(ids: Ranks, announced: Announcement, hash: string, valid: number, receivedUs: number): number {
     const peer = announced.manifest.id;
     let slot = this.slotOf(peer);
     const isNew = slot < 0;
     if (isNew) {
       slot = this.takeSlot();
-      this.heardUs[slot] = heardUs;
+      this.heardUs[slot] = receivedUs;
       this.size++;
     } else {
       this.unlist(ids, slot);
@@ -171,8 +171,8 @@ export class Directory implements Own {
     return slot;
   }
 
-  hear(ids: Ranks, slot: number, load: Load | null, heardUs: number): void {
-    this.heardUs[slot] = heardUs;
+  hear(ids: Ranks, slot: number, load: Load | null, receivedUs: number): void {
+    this.heardUs[slot] = receivedUs;
     const before = this.loads[slot];
     // Fast path: most heartbeats repeat the previous load.
     if (load === null || load === before) return;
@@ -245,7 +245,7 @@ export class Directory implements Own {
 
   /** Adds an order-independent hash of the members to `digest`. Only changed loads are rehashed. */
   fold(digest: Digest, rank: (peer: Peer) => number): void {
-    const { prints, flags, valid, heardUs, announced } = this;
+    const { prints, flags, valid, heardUs: receivedUs, announced } = this;
     const sum = new Digest();
     const term = new Digest();
     for (let slot = 0; slot < this.used; slot++) {
@@ -257,7 +257,7 @@ export class Directory implements Own {
         .pair(this.loadWords[slot], valid[slot]);
       if ((flags[slot] & QUARANTINED) !== 0) term.word(QUARANTINED);
       if ((flags[slot] & UNATTESTED) !== 0) term.word(UNATTESTED);
-      term.integer(heardUs[slot]);
+      term.integer(receivedUs[slot]);
       sum.add(term.high, term.low);
     }
     digest.integer(this.size).pair(sum.high, sum.low);
@@ -337,9 +337,9 @@ export class Directory implements Own {
   private growColumns(capacity: number): void {
     this.announced = lengthened(this.announced, capacity);
     this.loads = lengthened(this.loads, capacity);
-    const { peers, heardUs, prints, loadWords, flags, valid } = this;
+    const { peers, heardUs: receivedUs, prints, loadWords, flags, valid } = this;
     (this.peers = new Int32Array(capacity)).set(peers);
-    (this.heardUs = new Float64Array(capacity)).set(heardUs);
+    (this.heardUs = new Float64Array(capacity)).set(receivedUs);
     (this.prints = new Int32Array(2 * capacity)).set(prints);
     (this.loadWords = new Int32Array(capacity)).set(loadWords);
     (this.flags = new Uint8Array(capacity)).set(flags);

@@ -19,20 +19,20 @@ export function onHeartbeatAlarm(step: Step): void {
 
 function beat({ node, now, out }: Step): void {
   const { presence } = node;
-  let { said } = presence;
-  if (said === null || !isBeatCurrent(node, said, now)) {
-    said = { version: versionOf(node), load: loadOf(node, now) };
+  let { said: sent } = presence;
+  if (sent === null || !isBeatCurrent(node, sent, now)) {
+    sent = { version: versionOf(node), load: loadOf(node, now) };
     // Only nodes without a measured service time send equal heartbeats, which are worth sharing.
-    if (said.load.serviceUs === 0) said = node.pure.once(beatBody, said);
-    presence.said = said;
+    if (sent.load.serviceUs === 0) sent = node.pure.once(beatBody, sent);
+    presence.said = sent;
   }
-  if (check !== null) assertLoad(node, said.load);
+  if (check !== null) assertLoad(node, sent.load);
   const n = presence.beats++;
   for (const index of indexNodesOf(node)) {
-    out.send(BEAT, node.self, index, node.self, node.bootCount, n, 0, said);
+    out.send(BEAT, node.self, index, node.self, node.bootCount, n, 0, sent);
   }
   for (const tester of testNodesOf(node))
-    out.send(BEAT, node.self, tester, node.self, node.bootCount, n, 0, said);
+    out.send(BEAT, node.self, tester, node.self, node.bootCount, n, 0, sent);
 }
 
 function isBeatCurrent(node: Node, { version, load }: Beat, now: Now): boolean {

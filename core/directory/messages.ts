@@ -33,7 +33,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: findBody,
     class: REQUESTS,
     costUs: CHECK_US + 15,
-    saidBy: 'members',
+    sentBy: 'members',
     expectsReply: true,
     on: atIndex(onFind),
     tester: { on: onTesterFind },
@@ -46,7 +46,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: record({}),
     class: CONTROL,
     costUs: CHECK_US + 10,
-    saidBy: 'members',
+    sentBy: 'members',
     expectsReply: true,
     on: atIndex(onFindOffers),
   },
@@ -58,7 +58,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: announcementShape,
     class: CONTROL,
     costUs: CHECK_US + 200,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atIndex(onManifest),
     tester: {
       on({ node }, announced: Announcement, { from }) {
@@ -74,7 +74,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: record({}),
     class: CONTROL,
     costUs: CHECK_US + 5,
-    saidBy: 'indexes',
+    sentBy: 'indexes',
     on(step, _, { from }) {
       announceTo(step, from);
       sendOwnTestimony(step, from);
@@ -89,7 +89,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: kinds.beatBody,
     class: MEMBERSHIP,
     costUs: CHECK_US + 10,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atIndex(onBeat),
     tester: {
       on({ node }, beat: kinds.Beat, { from }) {
@@ -105,7 +105,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: directoryBody,
     class: REPLICATION,
     costUs: CHECK_US + 60,
-    saidBy: 'indexes',
+    sentBy: 'indexes',
     on: atIndex(onDirectory),
   },
   // Each row costs as much to verify as a manifest, and an envelope is half full on average.
@@ -117,7 +117,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: rowsBody,
     class: REPLICATION,
     costUs: CHECK_US + (MAX_ROWS / 2) * 200,
-    saidBy: 'indexes',
+    sentBy: 'indexes',
     on: atIndex(onRows),
   },
   {
@@ -128,7 +128,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: evidenceBody,
     class: CONTROL,
     costUs: CHECK_US + 400,
-    saidBy: 'indexes',
+    sentBy: 'indexes',
     on: atIndex(onEvidence),
   },
   {
@@ -139,7 +139,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: testimonyBody,
     class: CONTROL,
     costUs: 5 * CHECK_US,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atIndex(onTestimony),
   },
   {
@@ -150,7 +150,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: testimonySumBody,
     class: REPLICATION,
     costUs: CHECK_US + 30,
-    saidBy: 'indexes',
+    sentBy: 'indexes',
     on: atIndex(onTestimonySum),
   },
   {
@@ -161,7 +161,7 @@ export const DIRECTORY_MESSAGES: readonly Message<Step>[] = [
     body: levelBody,
     class: CONTROL,
     costUs: CHECK_US + 5,
-    saidBy: 'indexes',
+    sentBy: 'indexes',
     on: ({ node, now }, _, envelope) => onLevel(node, now, envelope),
   },
 ];

@@ -48,23 +48,25 @@ export function evidenceChanged(index: IndexNode, culprit: Peer): void {
 
 /** Saves pending changes, with at most one STORE in flight. A failed write is retried at the next sweep. */
 export function saveIndexState(step: Step, index: IndexNode): void {
-  const { keepsakes, book } = index;
+  const { keepsakes: storedEvidence, book: trustLog } = index;
   saveEvidence(step, index);
-  const isDue = book !== null && book.conduct.size > 0 && step.now.monoUs >= keepsakes.nextConductUs;
-  if (isDue && keepsakes.storing === 0) save(step, keepsakes, conductWrites(step.node, book, step.now), true);
+  const isDue =
+    trustLog !== null && trustLog.conduct.size > 0 && step.now.monoUs >= storedEvidence.nextConductUs;
+  if (isDue && storedEvidence.storing === 0)
+    save(step, storedEvidence, conductWrites(step.node, trustLog, step.now), true);
 }
 
 export function saveEvidence(step: Step, index: IndexNode): void {
-  const { keepsakes } = index;
-  if (keepsakes.storing !== 0 || keepsakes.unsaved.length === 0) return;
-  keepsakes.flying = keepsakes.unsaved.slice(0, MAX_DISK_WRITES);
-  keepsakes.unsaved = keepsakes.unsaved.slice(MAX_DISK_WRITES);
+  const { keepsakes: storedEvidence } = index;
+  if (storedEvidence.storing !== 0 || storedEvidence.unsaved.length === 0) return;
+  storedEvidence.flying = storedEvidence.unsaved.slice(0, MAX_DISK_WRITES);
+  storedEvidence.unsaved = storedEvidence.unsaved.slice(MAX_DISK_WRITES);
   const idOf = (one: Peer): string => step.node.pure.idOf(one);
-  const writes = keepsakes.flying.map((culprit): DiskWrite => {
+  const writes = storedEvidence.flying.map((culprit): DiskWrite => {
     const evidence = index.evidence.get(culprit) ?? null;
     return { key: evidenceKey(idOf, culprit), record: evidence === null ? null : recordOf({ evidence }) };
   });
-  save(step, keepsakes, writes, false);
+  save(step, storedEvidence, writes, false);
 }
 
 /** Returns the writes for all uptime pages as one batch, which also deletes unused pages. */
@@ -93,13 +95,13 @@ function save(
 
 export function onIndexStateStored(step: Step, _n: number, condition: number): void {
   const { node, now } = step;
-  const { keepsakes } = node.index!;
-  keepsakes.storing = 0;
+  const { keepsakes: storedEvidence } = node.index!;
+  storedEvidence.storing = 0;
   if (condition !== DISK_FINE) {
-    const again = keepsakes.flying.filter((one) => !keepsakes.unsaved.includes(one));
-    keepsakes.unsaved = [...again, ...keepsakes.unsaved];
-  } else if (keepsakes.isOfConduct)
-    keepsakes.nextConductUs = now.monoUs + node.config.parameters.conductSaveUs;
-  keepsakes.flying = [];
+    const again = storedEvidence.flying.filter((one) => !storedEvidence.unsaved.includes(one));
+    storedEvidence.unsaved = [...again, ...storedEvidence.unsaved];
+  } else if (storedEvidence.isOfConduct)
+    storedEvidence.nextConductUs = now.monoUs + node.config.parameters.conductSaveUs;
+  storedEvidence.flying = [];
   if (condition === DISK_FINE) saveEvidence(step, node.index!);
 }

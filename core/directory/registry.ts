@@ -27,7 +27,7 @@ import {
   type EvidenceFound,
   type Row,
 } from '../schema/registry-bodies.ts';
-import { findFault } from '../schema/manifest-faults.ts';
+import { findError } from '../schema/manifest-errors.ts';
 
 export function otherIndexNodes(node: Node): Peer[] {
   return indexNodesOf(node).filter((peer) => peer !== node.self);
@@ -45,13 +45,13 @@ export type MergeResult = 'new' | 'old' | 'refused';
  *
  * The higher (epoch, version) wins. For the same manifest, the announcement whose valid attestations last longest
  * wins, and then the one with more of them. Two different manifests with one version prove equivocation, and the one
- * with the lower hash is kept. `heardUs` is the time of last contact to record for a new entry.
+ * with the lower hash is kept. `receivedUs` is the time of last contact to record for a new entry.
  */
 export function mergeAnnouncement(
   step: Step,
   index: IndexNode,
   announced: Announcement,
-  heardUs: number,
+  receivedUs: number,
 ): MergeResult {
   const { node } = step;
   const { directory } = index;
@@ -100,7 +100,7 @@ export function mergeAnnouncement(
       return 'new';
     }
   }
-  const place = directory.put(node.pure, announced, hash, valid, heardUs);
+  const place = directory.put(node.pure, announced, hash, valid, receivedUs);
   if (isEquivocation || index.evidence.has(manifest.id)) directory.quarantine(node.pure, place);
   if (known === null) note(step, null, NOTE_JOINED, manifest.id);
   return 'new';
@@ -118,7 +118,7 @@ function findRefusalReason(
   isFull: boolean,
 ): number {
   if (manifest.cluster !== node.config.manifest.cluster) return REFUSAL_MISPLACED;
-  if (findFault(manifest) !== null) return REFUSAL_MALFORMED;
+  if (findError(manifest) !== null) return REFUSAL_MALFORMED;
   if (!node.pure.verify(manifest.id, hash, signature)) return REFUSAL_FORGED;
   return isFull ? REFUSAL_FULL : -1;
 }

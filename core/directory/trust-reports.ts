@@ -130,30 +130,31 @@ function filterValidTestimony(
 
 /** Updates the observed uptime of vouched-for nodes, forwards new testimony and recomputes trust levels. */
 export function onStandingSweep(step: Step, index: IndexNode): void {
-  const { book } = index;
-  if (book === null) return;
-  const tookUs = step.now.monoUs - book.countedUs;
-  book.countedUs = step.now.monoUs;
+  const { book: trustLog } = index;
+  if (trustLog === null) return;
+  const tookUs = step.now.monoUs - trustLog.countedUs;
+  trustLog.countedUs = step.now.monoUs;
   const { risePeerUs, riseCommunityUs } = step.node.config.parameters;
   const mostUs = 2 * Math.max(risePeerUs, riseCommunityUs);
-  for (const subject of vouchedIn(book)) observe(book, subject, tookUs, index.directory.has(subject), mostUs);
-  forwardTestimonies(step, book);
-  recomputeLevels(step, index, book);
+  for (const subject of vouchedIn(trustLog))
+    observe(trustLog, subject, tookUs, index.directory.has(subject), mostUs);
+  forwardTestimonies(step, trustLog);
+  recomputeLevels(step, index, trustLog);
 }
 
-function forwardTestimonies(step: Step, book: StandingLog): void {
+function forwardTestimonies(step: Step, trustLog: StandingLog): void {
   const { node } = step;
-  if (book.pending.size === 0) return;
-  const speakers = [...book.pending.keys()].sort(
+  if (trustLog.pending.size === 0) return;
+  const speakers = [...trustLog.pending.keys()].sort(
     (left, right) => node.pure.rank(left) - node.pure.rank(right),
   );
   for (const to of sampleSlice(node.random, otherIndexNodes(node), node.config.parameters.passFanout))
-    for (const speaker of speakers) push(step, book, to, speaker, book.pending.get(speaker)!);
-  book.pending.clear();
+    for (const speaker of speakers) push(step, trustLog, to, speaker, trustLog.pending.get(speaker)!);
+  trustLog.pending.clear();
 }
 
-function push(step: Step, book: StandingLog, to: Peer, speaker: Peer, hopsLeft: number): void {
-  const { attestations, vouches, audits } = book.speakers.get(speaker)!;
+function push(step: Step, trustLog: StandingLog, to: Peer, speaker: Peer, hopsLeft: number): void {
+  const { attestations, vouches, audits } = trustLog.speakers.get(speaker)!;
   sendTestimony(step, to, { speaker, attestations, vouches, audits }, hopsLeft);
 }
 
@@ -161,27 +162,27 @@ function push(step: Step, book: StandingLog, to: Peer, speaker: Peer, hopsLeft: 
 const UNLISTED = 0;
 
 /** Recomputes each node's earned trust level, and notifies the node if that differs from its attested level. */
-function recomputeLevels(step: Step, index: IndexNode, book: StandingLog): void {
+function recomputeLevels(step: Step, index: IndexNode, trustLog: StandingLog): void {
   const { node, now } = step;
   const { directory } = index;
   const { parameters } = node.config;
   const isGuilty = (peer: Peer): boolean => index.evidence.has(peer);
-  const backing = vouchesBySubject(book, isGuilty, now.wallUs, (voucher, all) =>
+  const backing = vouchesBySubject(trustLog, isGuilty, now.wallUs, (voucher, all) =>
     attestationsInForce(node.config, voucher, all),
   );
 
-  const isReportDue = now.monoUs >= book.nextTellUs;
-  if (isReportDue || book.nextTellUs === NEVER_US)
-    book.nextTellUs = now.monoUs + Math.floor(parameters.levelUs / 3);
+  const isReportDue = now.monoUs >= trustLog.nextTellUs;
+  if (isReportDue || trustLog.nextTellUs === NEVER_US)
+    trustLog.nextTellUs = now.monoUs + Math.floor(parameters.levelUs / 3);
 
-  for (const subject of subjectsOf(node.pure, book)) {
+  for (const subject of subjectsOf(node.pure, trustLog)) {
     const slot = directory.slotOf(subject);
-    const before = book.earned.get(subject);
+    const before = trustLog.earned.get(subject);
     if (slot < 0) {
       // Until the next sweep, cap a returning node at its previous trust level, or at the lowest if it misbehaved.
-      const isProved = isGuilty(subject) || hasVouchedTooOften(book, subject, now.wallUs, parameters);
+      const isProved = isGuilty(subject) || hasVouchedTooOften(trustLog, subject, now.wallUs, parameters);
       const level = isProved ? EXPERIMENTAL : before?.level;
-      if (level !== undefined) book.earned.set(subject, { level, untilWallUs: UNLISTED });
+      if (level !== undefined) trustLog.earned.set(subject, { level, untilWallUs: UNLISTED });
       continue;
     }
     const { manifest, attestations } = directory.at(slot);
@@ -191,7 +192,7 @@ function recomputeLevels(step: Step, index: IndexNode, book: StandingLog): void 
       filterByMask(attestations, directory.validAt(slot)),
     );
     const found = standingIn(
-      book,
+      trustLog,
       subject,
       attested,
       backing.get(subject) ?? [],
@@ -201,7 +202,7 @@ function recomputeLevels(step: Step, index: IndexNode, book: StandingLog): void 
       node.config.ruled?.get(subject)?.audits,
     );
     const isNew = before === undefined || before.untilWallUs === UNLISTED;
-    book.earned.set(subject, { level: found.level, untilWallUs: found.untilWallUs });
+    trustLog.earned.set(subject, { level: found.level, untilWallUs: found.untilWallUs });
     const isChanged = isNew || before.level !== found.level;
     if (isChanged) noteLevel(step, subject, found.level, because('trust-grounds', ...found.why));
     const differsFromAttested = found.level !== attestedLevelOf(attested, now.wallUs).level;
@@ -217,10 +218,10 @@ function recomputeLevels(step: Step, index: IndexNode, book: StandingLog): void 
 
 /** Returns a listed node's trust level: the lower of its claimed and earned levels (R4-4). */
 export function trustAt({ config }: Node, index: IndexNode, now: Now, slot: number): number {
-  const { directory, book } = index;
+  const { directory, book: trustLog } = index;
   const { manifest, attestations } = directory.at(slot);
   const attested = attestedTrust(config, now, manifest, attestations, directory.validAt(slot));
-  const earned = book === null ? undefined : book.earned.get(manifest.id);
+  const earned = trustLog === null ? undefined : trustLog.earned.get(manifest.id);
   if (earned === undefined) return attested;
   // An earned level stops counting when it expires, even before it is recomputed.
   if (now.wallUs >= earned.untilWallUs) return Math.min(attested, earned.level);
@@ -236,38 +237,38 @@ export function onLevel(node: Node, now: Now, envelope: Envelope<typeof LEVEL>):
 }
 
 /** Sends a checksum of all testimony to another index node, as part of anti-entropy (R3-2). */
-export function sendTestimonyChecksum(step: Step, book: StandingLog | null, to: Peer, asks: 0 | 1): void {
-  if (book === null && asks === 1) return;
-  const body: TestimonySum = { sum: sumOf(step.node, book), asks };
+export function sendTestimonyChecksum(step: Step, trustLog: StandingLog | null, to: Peer, asks: 0 | 1): void {
+  if (trustLog === null && asks === 1) return;
+  const body: TestimonySum = { sum: sumOf(step.node, trustLog), asks };
   send(step, TESTIMONY_SUM, to, body);
 }
 
 export function onTestimonySum(
   step: Step,
-  { book }: IndexNode,
+  { book: trustLog }: IndexNode,
   envelope: Envelope<typeof TESTIMONY_SUM>,
 ): void {
   const { sum, asks } = envelope.body;
-  if (sum === sumOf(step.node, book)) return;
-  if (asks === 1) sendTestimonyChecksum(step, book, envelope.from, 0);
-  if (book === null) return;
-  const speakers = speakersOf(step.node, book);
+  if (sum === sumOf(step.node, trustLog)) return;
+  if (asks === 1) sendTestimonyChecksum(step, trustLog, envelope.from, 0);
+  if (trustLog === null) return;
+  const speakers = speakersOf(step.node, trustLog);
   const first = speakers.length > MAX_PUSHED ? drawBelow(step.node.random, speakers.length) : 0;
   for (let i = 0; i < Math.min(MAX_PUSHED, speakers.length); i++)
-    push(step, book, envelope.from, speakers[(first + i) % speakers.length], 1);
+    push(step, trustLog, envelope.from, speakers[(first + i) % speakers.length], 1);
 }
 
 function speakersOf(node: Node, { speakers }: StandingLog): Peer[] {
   return [...speakers.keys()].sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
 }
 
-function sumOf(node: Node, book: StandingLog | null): string {
-  if (book === null) return '';
+function sumOf(node: Node, trustLog: StandingLog | null): string {
+  if (trustLog === null) return '';
   const digest = new Digest();
   const rank = (peer: Peer): number => node.pure.rank(peer);
-  for (const speaker of speakersOf(node, book)) {
+  for (const speaker of speakersOf(node, trustLog)) {
     digest.integer(rank(speaker));
-    foldValue(issuedShape, book.speakers.get(speaker)!, digest, rank);
+    foldValue(issuedShape, trustLog.speakers.get(speaker)!, digest, rank);
   }
   return digest.hex();
 }

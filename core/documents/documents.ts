@@ -91,7 +91,7 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
       body: documentsBody,
       class: CONTROL,
       costUs: 400,
-      saidBy: 'operators',
+      sentBy: 'operators',
       on: (step, body: SuppliedDocuments) => onDocuments(step, body),
     },
   ],

@@ -19,7 +19,7 @@ import { kindOf } from '../schema/kinds.ts';
 import { CONTROL, REPLICATION } from '../schema/message-classes.ts';
 import { catchUp, startCatchUp } from './usage/catch-up.ts';
 import { isOperator } from './ledger/accounts.ts';
-import { findDocumentFault, findEntryFault } from './ledger/validation.ts';
+import { findDocumentError, findEntryError } from './ledger/validation.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './ledger/documents.ts';
 import {
   startLedgerSync,
@@ -113,7 +113,7 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
       body: submitShape,
       class: CONTROL,
       costUs: 200,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on: (step, { documents }: LedgerSubmit, envelope) => onSubmit(step, documents, envelope),
     },
     {
@@ -133,7 +133,7 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
       body: queryShape,
       class: CONTROL,
       costUs: 50,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on: (step, { after }: LedgerQuery, envelope) =>
         step.reply(envelope, LEDGER_PAGE, pageAfter(step, after, envelope.from)),
     },
@@ -154,7 +154,7 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
       body: ledgerGossipShape,
       class: REPLICATION,
       costUs: 300,
-      saidBy: 'members',
+      sentBy: 'members',
       on: onGossip,
     },
     {
@@ -165,7 +165,7 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
       body: ledgerSyncShape,
       class: REPLICATION,
       costUs: 100,
-      saidBy: 'members',
+      sentBy: 'members',
       on: (step, held: LedgerSync, { from }) => {
         onLedgerSync(step, from, held);
         check?.('ledgers-compared', isSyncAnswered(step, held), 'a different ledger gets no reply');
@@ -178,7 +178,7 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
       body: redeemShape,
       class: CONTROL,
       costUs: 200,
-      saidBy: 'users',
+      sentBy: 'users',
       on: (step, body: Redeem, envelope) => step.reply(envelope, REDEEMED, { fault: redeem(step, body) }),
     },
     {
@@ -214,14 +214,14 @@ function onSubmit(step: LedgerStep, documents: readonly LedgerDocument[], envelo
     });
     return;
   }
-  const faults = documents.map((document) => acceptDocument(step, document) ?? '');
+  const errors = documents.map((document) => acceptDocument(step, document) ?? '');
   const storing = new Set(step.state?.storing.values());
   const names = documents.map((document, i) => {
-    const name = faults[i] === '' ? nameOfDocument(step.node.pure, document) : '';
+    const name = errors[i] === '' ? nameOfDocument(step.node.pure, document) : '';
     return storing.has(name) ? name : '';
   });
-  if (names.every((name) => name === '')) step.reply(envelope, LEDGER_SUBMITTED, { faults });
-  else step.state!.waiting.push({ to: replyAddressOf(envelope), faults, names });
+  if (names.every((name) => name === '')) step.reply(envelope, LEDGER_SUBMITTED, { faults: errors });
+  else step.state!.waiting.push({ to: replyAddressOf(envelope), faults: errors, names });
 }
 
 /** Validates and stores a submitted document. Returns the error, or null. */
@@ -229,8 +229,8 @@ function acceptDocument(step: LedgerStep, document: LedgerDocument): Reason | nu
   const { node, now, state } = step;
   const { pure } = node;
   if (hasOneField(document) && state?.documents.has(nameOfDocument(pure, document))) return null;
-  const fault = findEntryFault(node, now.wallUs, document);
-  if (fault !== null) return fault;
+  const error = findEntryError(node, now.wallUs, document);
+  if (error !== null) return error;
   if (reusesVoucher(node, document)) return because('voucher-used');
   if (isFull(step)) return because('ledger-full');
   put(step, nameOfDocument(pure, document), document, true);
@@ -249,21 +249,21 @@ function isFull({ state, node }: LedgerStep): boolean {
 
 function onGossip(step: LedgerStep, { documents, isNews }: LedgerGossip, { from }: Envelope): void {
   const { pure, config } = step.node;
-  let hasHeard = false;
+  let hasReceived = false;
   for (const document of documents) {
     if (isFull(step)) return;
     if (!hasOneField(document)) continue;
     const name = nameOfDocument(pure, document);
     if (step.state?.documents.has(name)) continue;
-    const fault = findDocumentFault(pure, config.genesis, config.decided?.tariffs ?? null, document);
-    if (fault !== null) continue;
+    const error = findDocumentError(pure, config.genesis, config.decided?.tariffs ?? null, document);
+    if (error !== null) continue;
     if (reusesVoucher(step.node, document)) continue;
     put(step, name, document, isNews);
-    hasHeard = true;
+    hasReceived = true;
   }
-  if (!isNews && hasHeard) noteRepair(step.state!);
+  if (!isNews && hasReceived) noteRepair(step.state!);
   // More documents may be missing, so repeat anti-entropy immediately for as long as it makes progress.
-  if (mark('ledger-repaired', !isNews && hasHeard)) startLedgerSync(step, step.state!, from);
+  if (mark('ledger-repaired', !isNews && hasReceived)) startLedgerSync(step, step.state!, from);
 }
 
 const REFUSED_BY_DISK = because('disk-write-failed');
@@ -280,10 +280,11 @@ function confirm(step: LedgerStep, n: number, isKept: boolean): void {
   for (const one of state.waiting) {
     const isMatch = one.names.map((other) => other === name);
     one.names = one.names.map((other, i) => (isMatch[i] ? '' : other));
-    if (!isKept) one.faults = one.faults.map((fault, i) => (isMatch[i] ? REFUSED_BY_DISK : fault));
+    if (!isKept) one.faults = one.faults.map((error, i) => (isMatch[i] ? REFUSED_BY_DISK : error));
   }
   const isDone = ({ names }: Ledger['waiting'][number]): boolean => names.every((one) => one === '');
-  for (const { to, faults } of state.waiting.filter(isDone)) replyTo(step, to, LEDGER_SUBMITTED, { faults });
+  for (const { to, faults: errors } of state.waiting.filter(isDone))
+    replyTo(step, to, LEDGER_SUBMITTED, { faults: errors });
   state.waiting = state.waiting.filter((one) => !isDone(one));
 }
 

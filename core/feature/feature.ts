@@ -65,7 +65,7 @@ export interface Feature<State = unknown, Saved = unknown> {
   /** Called when a bridge receives an answer from another cluster or serves one to it. */
   onCrossed?(step: Step<State>, request: AnsweredRequest, answer: Answer, crossed: CrossClusterAnswer): void;
   /** Returns a reason for a bridge to reject another cluster's request, or null. `cluster` is its genesis hash. */
-  findExportFault?(step: Step<State>, cluster: string, priority: Priority | null): Reason | null;
+  findExportError?(step: Step<State>, cluster: string, priority: Priority | null): Reason | null;
 }
 
 /** A feature as the core sees it, without the types of its messages. */

@@ -74,8 +74,8 @@ export function gossipDocuments(step: GovernanceStep, state: Governance): void {
   const { gossipNodes } = node.config.parameters;
   const isOwn = isOfCluster(state.archive.charter);
   if (now.monoUs >= state.nextPassUs) {
-    const { told, left } = takeGossip(state.fresh, MAX_PER_MESSAGE);
-    const documents = told.flatMap((name) => findDocument(state, name) ?? []);
+    const { taken, left } = takeGossip(state.fresh, MAX_PER_MESSAGE);
+    const documents = taken.flatMap((name) => findDocument(state, name) ?? []);
     for (const to of [...step.drawMembers(gossipNodes), ...drawPeerBridges(step, isOwn)])
       sendDocuments(step, to, documents);
     state.fresh = left;

@@ -18,7 +18,7 @@ import { expelRemoved } from '../membership/expiry.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { CONTROL, REPLICATION } from '../schema/message-classes.ts';
 import { documentsIn, nameOfDocument, addDocument } from './log/archive.ts';
-import { extendChain, findCharterFault } from './log/chain.ts';
+import { extendChain, findCharterError } from './log/chain.ts';
 import { beginHeight, resumeHeight } from './consensus/consensus.ts';
 import { acceptsComments } from './log/validation.ts';
 import { dropObsolete } from './log/decisions.ts';
@@ -112,10 +112,10 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
       body: documentBatchShape,
       class: CONTROL,
       costUs: 200,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on: (step, { documents }: DocumentBatch, envelope) => {
-        const faults = documents.map((document) => routeDocument(step, document) ?? '');
-        step.reply(envelope, GOVERNANCE_SUBMITTED, { faults });
+        const errors = documents.map((document) => routeDocument(step, document) ?? '');
+        step.reply(envelope, GOVERNANCE_SUBMITTED, { faults: errors });
         runDueWork(step);
       },
     },
@@ -136,7 +136,7 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
       body: queryShape,
       class: CONTROL,
       costUs: 50,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on: (step, asked: GovernanceQuery, envelope) =>
         step.reply(envelope, GOVERNANCE_PAGE, pageFrom(step, asked)),
     },
@@ -148,7 +148,7 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
       body: pageShape,
       class: CONTROL,
       costUs: 10,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       allowsStrangers: true,
       on: (step, { documents, next }: Page, { from }) => {
         // Ignore pages from members, which use gossip instead.
@@ -166,7 +166,7 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
       body: documentBatchShape,
       class: REPLICATION,
       costUs: 300,
-      saidBy: 'bridges',
+      sentBy: 'bridges',
       on: (step, { documents }: DocumentBatch) => {
         for (const document of documents) routeDocument(step, document);
         runDueWork(step);
@@ -180,7 +180,7 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
       body: governanceSyncShape,
       class: REPLICATION,
       costUs: 100,
-      saidBy: 'bridges',
+      sentBy: 'bridges',
       on: (step, held: GovernanceSync, { from }) => {
         const state = findChain(step, held.chain);
         if (state !== null) onGovernanceSync(step, state, from, held);
@@ -260,7 +260,7 @@ function routeDocument(step: GovernanceStep, document: GovernanceDocument): Reas
   if (known === null) return because('subject-unknown');
   // Admissions are not part of the log, so they are checked while the signatures are collected.
   const isStranger = (one: Peer): boolean => one !== step.node.self && isNonMember(step.node, one);
-  if (document.endorsement?.entry.appointments.some(({ teller }) => isStranger(teller)))
+  if (document.endorsement?.entry.appointments.some(({ teller: validator }) => isStranger(validator)))
     return because('validator-not-member');
   const proposal = document.decision?.entry.proposal ?? null;
   const isKnownToBeSo = isElectionProven(step.state!, known.archive.chain, proposal);
@@ -275,8 +275,8 @@ function addCharter(step: GovernanceStep, document: GovernanceDocument, charter:
   const isJoined = (one: JoinTarget): boolean => one.charter === id && one.scope === charter.scope;
   if (!isOfCluster(charter) && !(step.state !== null && findFollowedLogs(step.state).some(isJoined)))
     return because('scope-not-followed');
-  const fault = findCharterFault(pure, given.genesis, charter);
-  if (fault !== null) return fault;
+  const error = findCharterError(pure, given.genesis, charter);
+  if (error !== null) return error;
   const state = createGovernance(step, charter);
   const { epoch, bootCount: boot } = step.node;
   const kept = governanceRecordOf({ document, wallUs: step.now.wallUs, epoch, boot });

@@ -13,7 +13,9 @@ export function governanceHoldings(state: Scopes, { self }: Node): Holding[] {
       .filter(([, one]) => one.proposal ?? one.ballot ?? one.delegation ?? one.appointment ?? one.comment)
       .map(([name]) => name),
   ]);
-  const seats = archives.flatMap(({ chain }) => chain.rules.seats.filter(({ teller }) => teller === self));
+  const seats = archives.flatMap(({ chain }) =>
+    chain.rules.seats.filter(({ teller: validator }) => validator === self),
+  );
   return [
     { what: because('unmoved-decisions'), claims: names.map((name) => [`governance ${name}`]) },
     { what: because('unmoved-seat'), heirs: [], unmoved: seats.length },

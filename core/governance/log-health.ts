@@ -11,7 +11,7 @@ import type { Governance, Scopes } from './state.ts';
 
 interface WaitingSeat {
   readonly operator: Peer;
-  readonly teller: Peer;
+  readonly validator: Peer;
   readonly hasSigned: boolean;
 }
 
@@ -37,9 +37,9 @@ export function logHealthOf(node: Node): LogHealth | null {
     fork: entries.length > 1 ? { height: archive.chain.height + 1, entries } : null,
     conflicts: [...state.conflicts.keys()].filter(isLive),
     waiting: waitingContinuationsOf(archive).map(({ entry, votes }) => ({
-      seats: entry.appointments.map(({ operator, teller }) => ({
+      seats: entry.appointments.map(({ operator, teller: validator }) => ({
         operator,
-        teller,
+        validator,
         hasSigned: votes.some((vote) => vote.operator === operator),
       })),
     })),
@@ -48,7 +48,7 @@ export function logHealthOf(node: Node): LogHealth | null {
 }
 
 function isRecovering(self: Peer, { archive: { chain }, closing }: Governance): boolean {
-  if (closing === null || chain.electorate.every(({ teller }) => teller !== self)) return false;
+  if (closing === null || chain.electorate.every(({ teller: validator }) => validator !== self)) return false;
   const height = chain.height + 1;
   return closing.height === height ? !closing.isWhole : (closing.wholeFrom ?? Infinity) > height;
 }

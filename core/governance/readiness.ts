@@ -4,7 +4,7 @@ import { openDocumentsOf } from './log/archive.ts';
 import { CHANGES, numberOfChange } from './documents/changes.ts';
 import { CLUSTER, type Proposal } from './documents/documents.ts';
 import { sign, type Governance, type GovernanceStep } from './state.ts';
-import { clusterOf, findRfcFault } from './councils/rfcs.ts';
+import { clusterOf, findRfcError } from './councils/rfcs.ts';
 import { MAX_OPEN } from './log/intake.ts';
 
 const READY = numberOfChange('ready');
@@ -41,7 +41,7 @@ export function declareReadiness(step: GovernanceStep, council: Governance): voi
       wallUs: now.wallUs,
       signature: '',
     };
-    if (findRfcFault(node.pure, chain, proposal) === null) sign(step, council, { proposal });
+    if (findRfcError(node.pure, chain, proposal) === null) sign(step, council, { proposal });
   }
 }
 

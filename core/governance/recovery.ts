@@ -19,8 +19,8 @@ export function exchangePositions(step: GovernanceStep, state: Governance, opera
   const { open, chain } = state.archive;
   if (state.closing?.height !== chain.height + 1) return;
   for (const position of openDocumentsOf(state.archive, 'position')) {
-    const { isQuestion, operator: other, round, has, heard } = position;
-    const isToThis = heard.some((one) => one.operator === operator && one.boot === step.node.bootCount);
+    const { isQuestion, operator: other, round, has, heard: received } = position;
+    const isToThis = received.some((one) => one.operator === operator && one.boot === step.node.bootCount);
     const isKnown = state.closing.answers.some((one) => one.operator === other && one.round === round);
     // An answer counts only once every document that it lists has arrived.
     if (!isQuestion && isToThis && !isKnown && has.every((name) => open.has(name)))
@@ -34,10 +34,10 @@ function answer(step: GovernanceStep, state: Governance, operator: Peer): void {
   const questions = openDocumentsOf(state.archive, 'position').filter(
     (one) => one.isQuestion && one.operator !== operator,
   );
-  const { heard } = ownPositions(state, operator, false).at(-1) ?? { heard: [] };
-  const isHeard = ({ operator: by, version }: Position): boolean =>
-    heard.some((one) => one.operator === by && one.version === version);
-  if (questions.every(isHeard)) return;
+  const { heard: received } = ownPositions(state, operator, false).at(-1) ?? { heard: [] };
+  const isReceived = ({ operator: by, version }: Position): boolean =>
+    received.some((one) => one.operator === by && one.version === version);
+  if (questions.every(isReceived)) return;
   const { archive, closing: consensus } = state;
   const position = newPosition(step, state, operator, false);
   const inSight = sortedOpenDocuments(archive).filter(

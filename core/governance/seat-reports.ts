@@ -4,7 +4,7 @@ import { CHANGES, numberOfChange, type Change } from './documents/changes.ts';
 import { CLUSTER, type Proposal } from './documents/documents.ts';
 import { SEATS_TRACK } from './documents/tracks.ts';
 import { trackOf } from './log/chain.ts';
-import { findChangeFault } from './log/change-validation.ts';
+import { findChangeError } from './log/change-validation.ts';
 import { MAX_OPEN } from './log/intake.ts';
 import { proposalsBy } from './readiness.ts';
 import { isSeatReport } from './rules/appointed-council.ts';
@@ -17,7 +17,9 @@ export function reportSeat(step: GovernanceStep, council: Governance): void {
   const { self, given } = step.node;
   const { chain } = council.archive;
   const { rules } = chain;
-  const seat = rules.seats.find(({ teller, place }) => teller === self && place === given.genesis.cluster);
+  const seat = rules.seats.find(
+    ({ teller: validator, place }) => validator === self && place === given.genesis.cluster,
+  );
   const change = seat === undefined ? null : findUnreported(step.state!, chain.id, seat);
   if (change === null) return;
   const open = proposalsBy(council, self);
@@ -32,12 +34,16 @@ export function reportSeat(step: GovernanceStep, council: Governance): void {
     signature: '',
   };
   const track = trackOf(chain, proposal);
-  if (track !== undefined && isSeatReport(rules, proposal) && findChangeFault(change, track, rules) === null)
+  if (track !== undefined && isSeatReport(rules, proposal) && findChangeError(change, track, rules) === null)
     sign(step, council, { proposal });
 }
 
 /** Returns the change that makes the seat match the cluster's decision. Its name has that decision's number. */
-function findUnreported(state: Scopes, council: string, { place, operator, teller }: Seat): Change | null {
+function findUnreported(
+  state: Scopes,
+  council: string,
+  { place, operator, teller: validator }: Seat,
+): Change | null {
   const { archive, inForce } = state.scopes.get(CLUSTER)!;
   const isJoin = ({ what, name }: Pick<Change, 'what' | 'name'>): boolean =>
     CHANGES[what] === 'join' && keyOfJoinTarget(name) === 'council';
@@ -48,5 +54,7 @@ function findUnreported(state: Scopes, council: string, { place, operator, telle
   if (findJoinedCouncil(state)?.charter !== council)
     return { what: numberOfChange('recall'), name, value: null, subject: null, teller: null };
   const subject = effect?.change.subject ?? operator;
-  return subject === operator ? null : { what: numberOfChange('seat'), name, value: null, subject, teller };
+  return subject === operator
+    ? null
+    : { what: numberOfChange('seat'), name, value: null, subject, teller: validator };
 }

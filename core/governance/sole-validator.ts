@@ -22,7 +22,7 @@ export function isRecoveringAlone({ self, bootCount }: Node, { archive, closing 
   if (closing?.wholeFrom !== null || !isOfCluster(archive.charter)) return false;
   if (electorate.length !== 1 || electorate[0].teller !== self) return false;
   return !openDocumentsOf(archive, 'appointment').some(
-    ({ teller, boot }) => teller === self && boot === bootCount,
+    ({ teller: validator, boot }) => validator === self && boot === bootCount,
   );
 }
 

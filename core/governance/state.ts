@@ -153,8 +153,8 @@ export function ingestDocument(
 ): Reason | null {
   const keeper = archiveContextOf(step, state);
   const { height, head } = state.archive.chain;
-  const fault = acceptDocument(keeper, document);
-  if (fault !== null) return fault;
+  const error = acceptDocument(keeper, document);
+  if (error !== null) return error;
   const { chain } = state.archive;
   queueGossip(step, state, nameOfDocument(keeper.pure, document));
   state.nextLookUs = step.now.monoUs;

@@ -56,7 +56,7 @@ const RETRY_US = 1_000_000;
 /** Signs polls for finished ballots and runs consensus on the next entry. Returns the next wake-up time. */
 export function runValidator(step: GovernanceStep, state: Governance): number {
   const { chain } = state.archive;
-  const seat = chain.electorate.find(({ teller }) => teller === step.node.self);
+  const seat = chain.electorate.find(({ teller: validator }) => validator === step.node.self);
   if (seat === undefined || rivalsOf(state.archive).length > 0) return NEVER_US;
   if (state.closing === null)
     storeConsensus(step, state, beginHeight(chain.height + 1, hasNeverVoted(step, state, seat) ? 0 : null));
@@ -159,11 +159,11 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
 }
 
 /** Returns the wall time at which this node considers the voting period over. */
-function endOf({ chain, heard }: Archive, id: string, proposal: Proposal, track: Track): number {
+function endOf({ chain, heard: received }: Archive, id: string, proposal: Proposal, track: Track): number {
   const { discussionUs, ballotUs, extensionUs } = track;
   const wholeUs = chain.extended.has(id) ? extensionUs : discussionUs + ballotUs;
   const { closesWallUs } = scheduleOf(chain, id, proposal, track);
-  return Math.max(closesWallUs, heard.get(id)! + minOpenUs(wholeUs), extensionEndWallUs(chain, id, track));
+  return Math.max(closesWallUs, received.get(id)! + minOpenUs(wholeUs), extensionEndWallUs(chain, id, track));
 }
 
 /** Returns the entry that this validator would offer next, or null if there is nothing to decide. */
@@ -234,14 +234,14 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
     waitUs: WAIT_US,
     growthUs: GROWTH_US,
   };
-  const { closing: consensus, decided, ask: unheard, wakeAtUs } = advanceHeight(before, input, now.monoUs);
+  const { closing: consensus, decided, ask: silent, wakeAtUs } = advanceHeight(before, input, now.monoUs);
   if (decided !== null) {
     const { content } = offers.find(({ entry }) => entry === decided.entry)!;
     ingestDocument(step, state, documentOf({ decision: { entry: content, votes: [...decided.votes] } }));
     return now.monoUs;
   }
 
-  const operatorsToAsk = unheard.filter((operator) => isWorthAsking(consensus, input.votes, operator));
+  const operatorsToAsk = silent.filter((operator) => isWorthAsking(consensus, input.votes, operator));
   if (operatorsToAsk.length > 0 && now.monoUs >= state.nextAskUs) {
     state.nextAskUs = now.monoUs + (isOfCluster(chain.charter) ? ASK_US : ASK_REMOTE_US);
     requestRecovery(step, state, self);

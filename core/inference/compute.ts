@@ -63,9 +63,9 @@ import {
 } from '../schema/infer-failures.ts';
 import { onConsentAlarm } from './consent-watch.ts';
 import { runIdOf } from './job-pieces.ts';
-import { findUpstreamFault, regionOfModel } from './upstreams.ts';
+import { findUpstreamError, regionOfModel } from './upstreams.ts';
 import { createFetches, applyPodReply } from './pod-context.ts';
-import { findPodsFault } from '../consent/request-validation.ts';
+import { findPodsError } from '../consent/request-validation.ts';
 import { minTrustOf, isPermitted, servingOperation } from '../trust/permissions.ts';
 import { freeCapacity, wouldMissDeadline } from './queue-limits.ts';
 import { serviceTimesShape, typicalJobUs } from './service-times.ts';
@@ -155,11 +155,11 @@ export function onRun(
     return;
   }
   const claim = { origin: envelope.origin, priority: want.priority ?? null };
-  const fault =
+  const error =
     findReason(node, compute, now, want, claim) ??
     findConsentReason(node, now, envelope, want) ??
     (agentTerms === null && wouldMissDeadline(node, compute, want, claim) ? TOO_SLOW : null);
-  if (fault !== null) refuse(step, compute, envelope, fault);
+  if (error !== null) refuse(step, compute, envelope, error);
   else accept(step, ownCompute(node, compute), envelope, agentTerms);
 }
 
@@ -304,7 +304,7 @@ function sendAnswer(
     });
 }
 
-function reasonOfFailure({ failure, error }: Inferred): JobFault {
+function reasonOfFailure({ failure, error }: Inferred): JobError {
   if (failure === FAILURE_INVALID) return { code: INVALID_REQUEST, detail: error };
   if (failure === FAILURE_OVER_BUDGET) return { code: INVALID_REQUEST, detail: because('over-budget') };
   if (failure === FAILURE_TIMED_OUT) return { code: DEADLINE_EXCEEDED, detail: error };
@@ -337,7 +337,7 @@ function fillSlots(step: Step, compute: Compute): void {
   if (job !== null) startTrialJob(step, ownCompute(step.node, compute), job);
 }
 
-interface JobFault {
+interface JobError {
   readonly code: ErrorCode;
   readonly detail: Reason;
   /** The retry delay, if it is not simply the time until a running job ends. */
@@ -347,7 +347,7 @@ interface JobFault {
 }
 
 /** Returns the reason to refuse a job, or null. The node repeats the caller's checks and fails closed (R5.3-4). */
-function findReason(node: Node, compute: Compute, now: Now, want: Run, claim: Claim): JobFault | null {
+function findReason(node: Node, compute: Compute, now: Now, want: Run, claim: Claim): JobError | null {
   const draining = drainReasonOf(node);
   if (draining !== null) return { code: NOT_READY, detail: draining };
   if (want.timeLeftUs === 0 || isTooLate(want, now))
@@ -361,7 +361,7 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run, claim: Cl
 
   if (findVersion(node, want.model, now) === null)
     return { code: NO_CAPABLE_NODE, detail: because('model-not-installed') };
-  const upstream = findUpstreamFault(node.config, want.model, want.allowedRegions, want.pods.length > 0);
+  const upstream = findUpstreamError(node.config, want.model, want.allowedRegions, want.pods.length > 0);
   if (upstream !== null) return { code: NO_ELIGIBLE_NODE, detail: upstream, reason: REJECTED_UPSTREAM };
 
   const level = ownTrust(node, now);
@@ -391,9 +391,9 @@ function findConsentReason(
   now: Now,
   { from, origin, attempt }: Envelope,
   want: RequestSpec,
-): JobFault | null {
+): JobError | null {
   const use = isStep(node, from, attempt) ? AGENT_USE : COMPUTE_USE;
-  const detail = findPodsFault(node, now, want, origin, use);
+  const detail = findPodsError(node, now, want, origin, use);
   return detail === null ? null : { code: CONSENT_REQUIRED, detail };
 }
 
@@ -421,13 +421,13 @@ function refuse(
   step: Step,
   compute: Compute,
   envelope: Envelope,
-  { code, detail, afterUs, reason }: JobFault,
+  { code, detail, afterUs, reason }: JobError,
 ): void {
   const soonestUs = afterUs ?? roomAfterUs(step.node, compute);
   const retryAfterUs = isRetryable(code) ? Math.max(MIN_JOB_RETRY_US, soonestUs) : 0;
   const { cluster } = step.node.config.manifest;
-  const struck = reason === undefined ? [] : [{ peer: step.node.self, cluster, reason }];
-  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck });
+  const rejected = reason === undefined ? [] : [{ peer: step.node.self, cluster, reason }];
+  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck: rejected });
 }
 
 /** Returns the expected time until a running job ends. */

@@ -90,9 +90,9 @@ export function sendRefusal(
   code: ErrorCode,
   retryAfterUs: number,
   detail: Reason,
-  struck: RejectedCandidate[] = [],
+  rejected: RejectedCandidate[] = [],
 ): void {
-  const body = { code, retryAfterUs, detail, struck };
+  const body = { code, retryAfterUs, detail, struck: rejected };
   out.send(REFUSED, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, body);
 }
 

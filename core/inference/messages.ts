@@ -31,7 +31,7 @@ export const INFERENCE_MESSAGES: readonly Message<Step>[] = [
     body: inferredBody,
     class: DEVICES,
     costUs: 10,
-    saidBy: 'ACCELERATOR',
+    sentBy: 'ACCELERATOR',
     on: atCompute(onInferred),
   },
   {
@@ -42,7 +42,7 @@ export const INFERENCE_MESSAGES: readonly Message<Step>[] = [
     body: podFoundBody,
     class: REQUESTS,
     costUs: CHECK_US + 20,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: atClientOrHost(onPodFound),
   },
   {
@@ -53,7 +53,7 @@ export const INFERENCE_MESSAGES: readonly Message<Step>[] = [
     body: podCheckedBody,
     class: CONTROL,
     costUs: CHECK_US + 5,
-    saidBy: 'members',
+    sentBy: 'members',
     on(step, _, envelope) {
       if (step.node.pods !== null) watchClock(step, step.node.pods);
       return onConsentChecked(step, envelope);

@@ -59,8 +59,8 @@ export function startJobs(step: Step, compute: Compute): void {
 function refuseIfUnfit(step: Step, compute: Compute, job: Job, version: string | null): boolean {
   const { node, now } = step;
   if (shouldYieldSlot(compute, job, now)) {
-    const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: TOO_SLOW.reason }];
-    sendRefusal(step, job, OVERLOADED, MIN_JOB_RETRY_US, TOO_SLOW.detail, struck);
+    const rejected = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: TOO_SLOW.reason }];
+    sendRefusal(step, job, OVERLOADED, MIN_JOB_RETRY_US, TOO_SLOW.detail, rejected);
   } else if (ownTrust(node, now) < minTrustOf(job.want.minTrust, job.want.pods.length > 0)) {
     mark('job-distrusted');
     sendRefusal(step, job, TRUST_TOO_LOW, 0, because('trust-fell'));

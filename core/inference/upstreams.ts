@@ -15,7 +15,7 @@ export function regionOfModel(config: NodeConfig, model: string): string {
 }
 
 /** Returns why the model's upstream server may not be given this input, or null if it may or if the model is local. */
-export function findUpstreamFault(
+export function findUpstreamError(
   config: NodeConfig,
   model: string,
   allowedRegions: readonly string[],
@@ -29,13 +29,13 @@ export function findUpstreamFault(
   return null;
 }
 
-/** Applies `findUpstreamFault` to each agent step. A step that reads the previous step's output inherits its pod data. */
-export function findPlanUpstreamFault(config: NodeConfig, plan: ProposedPlan): Reason | null {
+/** Applies `findUpstreamError` to each agent step. A step that reads the previous step's output inherits its pod data. */
+export function findPlanUpstreamError(config: NodeConfig, plan: ProposedPlan): Reason | null {
   let hasPodData = false;
   for (const { model, prompt, pods } of plan.steps) {
     hasPodData = pods.length > 0 || (prompt === null && hasPodData);
-    const fault = findUpstreamFault(config, model, plan.allowedRegions, hasPodData);
-    if (fault !== null) return fault;
+    const error = findUpstreamError(config, model, plan.allowedRegions, hasPodData);
+    if (error !== null) return error;
   }
   return null;
 }

@@ -44,7 +44,7 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
     body: joinShape,
     class: CONTROL,
     costUs: 4 * CHECK_US,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     allowsStrangers: true,
     on(step, { application }: Join, envelope) {
       if (application === null) onJoinCommand(step, envelope);
@@ -60,7 +60,7 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
     body: approveShape,
     class: CONTROL,
     costUs: 2 * CHECK_US,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: (step, _, envelope) => onApprove(step, envelope),
   },
   {
@@ -71,7 +71,7 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
     body: pendingShape,
     class: CONTROL,
     costUs: CHECK_US + 5,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     allowsStrangers: true,
     on: (step, _, envelope) => onSponsorAnswer(step, envelope),
   },
@@ -83,7 +83,7 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
     body: joinedShape,
     class: CONTROL,
     costUs: 2 * CHECK_US,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     allowsStrangers: true,
     on: (step, _, envelope) => onSponsorAnswer(step, envelope),
   },
@@ -95,7 +95,7 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
     body: record({}),
     class: CONTROL,
     costUs: CHECK_US + 5,
-    saidBy: 'operators',
+    sentBy: 'operators',
     on: ({ node, now }, _, envelope) => onDrainCommand(node, now, envelope),
   },
   {
@@ -106,7 +106,7 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
     body: leaveShape,
     class: CONTROL,
     costUs: CHECK_US + 5,
-    saidBy: 'operators',
+    sentBy: 'operators',
     denial: because('leave-operator-only'),
     on: (step, _, envelope) => onLeaveCommand(step, envelope),
   },
@@ -118,7 +118,7 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
     body: claimsShape,
     class: CONTROL,
     costUs: 200,
-    saidBy: 'members',
+    sentBy: 'members',
     on: (step, _, envelope) => onClaims(step, envelope),
   },
   {
@@ -129,7 +129,7 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
     body: claimsShape,
     class: CONTROL,
     costUs: 200,
-    saidBy: 'members',
+    sentBy: 'members',
     on: (step, _, envelope) => onClaimsHeld(step, envelope),
   },
   {
@@ -167,7 +167,7 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
     body: dialledBody,
     class: DEVICES,
     costUs: 10,
-    saidBy: 'NETWORK',
+    sentBy: 'NETWORK',
     on: onDialled,
   },
 ];

@@ -36,9 +36,9 @@ import { affiliationOf, isDeparting, type Affiliation, type Candidacy } from '..
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { knownCertificate } from '../membership/members.ts';
 import { hashManifest } from '../schema/manifest-hash.ts';
-import { findFault } from '../schema/manifest-faults.ts';
+import { findError } from '../schema/manifest-errors.ts';
 import { addTester } from '../membership/testers.ts';
-import { findTesterFault, isForTester } from '../trust/tester-certificate.ts';
+import { findTesterError, isForTester } from '../trust/tester-certificate.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /** Handles an application: verifies the applicant's identity, then dials it back before admitting it (R5.1-2). */
@@ -49,9 +49,9 @@ export function onApplication(step: Step, envelope: Envelope<typeof JOIN>, appli
     refuse(step, envelope, NOT_READY, REFUSAL_OUTSIDE, because('sponsor-not-member'));
     return;
   }
-  const fault = findApplicationFault(node, now, envelope.from, application, certificate);
-  if (fault !== null) {
-    refuse(step, envelope, NOT_ADMITTED, fault.reason, fault.detail);
+  const error = findApplicationError(node, now, envelope.from, application, certificate);
+  if (error !== null) {
+    refuse(step, envelope, NOT_ADMITTED, error.reason, error.detail);
     return;
   }
 
@@ -150,24 +150,24 @@ export function onSponsorAlarm(affiliation: Affiliation, now: Now): void {
     if (candidacies[i].untilUs <= now.monoUs) candidacies.splice(i, 1);
 }
 
-interface Fault {
+interface JoinError {
   readonly reason: number;
   readonly detail: Reason;
 }
 
-function findApplicationFault(
+function findApplicationError(
   node: Node,
   now: Now,
   from: Peer,
   { manifest, version, signature, address }: Application,
   certificate: Certificate | null,
-): Fault | null {
+): JoinError | null {
   const { pure, config } = node;
   if (manifest.id !== from) return { reason: REFUSAL_FORGED, detail: because('manifest-other-node') };
   if (manifest.cluster !== config.genesis.cluster)
     return { reason: REFUSAL_MISPLACED, detail: because('other-cluster', config.genesis.cluster) };
-  const fault = findFault(manifest);
-  if (fault !== null) return { reason: REFUSAL_MALFORMED, detail: fault };
+  const error = findError(manifest);
+  if (error !== null) return { reason: REFUSAL_MALFORMED, detail: error };
   if (!pure.verify(from, hashManifest(node, manifest, version), signature))
     return { reason: REFUSAL_FORGED, detail: because('manifest-unsigned') };
   if (address === '') return { reason: REFUSAL_UNREACHED, detail: because('no-address') };
@@ -175,7 +175,7 @@ function findApplicationFault(
     return { reason: REFUSAL_UNREACHED, detail: because('address-required') };
   if (certificate === null && config.hasSuppliedDocuments === true)
     return { reason: REFUSAL_UNADMITTED, detail: because('invitation-only') };
-  const check = certificate !== null && isForTester(certificate) ? findTesterFault : admit;
+  const check = certificate !== null && isForTester(certificate) ? findTesterError : admit;
   const why = certificate === null ? null : check(pure, config.genesis, certificate, from, now);
   return why === null ? null : { reason: REFUSAL_UNADMITTED, detail: why };
 }

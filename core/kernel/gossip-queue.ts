@@ -16,10 +16,10 @@ export function enqueueGossip(news: GossipList, name: string): void {
 export function takeGossip(
   news: GossipList,
   most: number,
-): { readonly told: readonly string[]; readonly left: GossipList } {
-  const told = news.slice(0, most);
-  const again = told
+): { readonly taken: readonly string[]; readonly left: GossipList } {
+  const taken = news.slice(0, most);
+  const again = taken
     .filter(({ passes }) => passes > 1)
     .map(({ name, passes }) => ({ name, passes: passes - 1 }));
-  return { told: told.map(({ name }) => name), left: [...news.slice(most), ...again] };
+  return { taken: taken.map(({ name }) => name), left: [...news.slice(most), ...again] };
 }

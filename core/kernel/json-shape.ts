@@ -52,19 +52,19 @@ function read(shape: Shape, json: unknown, ids: Ids, place: string, beside = {})
     case 'integer':
       if (Number.isSafeInteger(json) && (json as number) >= shape.least && (json as number) <= shape.most)
         return json;
-      throw fault(place, `a whole number of ${shape.least} to ${shape.most}`, json);
+      throw jsonError(place, `a whole number of ${shape.least} to ${shape.most}`, json);
     case 'flag':
       if (typeof json === 'boolean') return json;
-      throw fault(place, 'true or false', json);
+      throw jsonError(place, 'true or false', json);
     case 'coded':
       if (typeof json === 'string') return shape.coding.fromJson(json, beside);
-      throw fault(place, 'a text', json);
+      throw jsonError(place, 'a text', json);
     case 'text':
       if (typeof json === 'string' && measureText(json) <= shape.maxBytes) return json;
-      throw fault(place, `a text of at most ${shape.maxBytes} bytes`, json);
+      throw jsonError(place, `a text of at most ${shape.maxBytes} bytes`, json);
     case 'peer':
       if (typeof json === 'string' && /^[0-9a-f]{64}$/.test(json)) return ids.peerOf(json);
-      throw fault(place, 'an id of 64 hexadecimal digits', json);
+      throw jsonError(place, 'an id of 64 hexadecimal digits', json);
     case 'ref': {
       const { hash, sizeBytes, keyId } = fieldsOf(json, place) as unknown as Ref;
       return { hash, sizeBytes, keyId };
@@ -74,7 +74,7 @@ function read(shape: Shape, json: unknown, ids: Ids, place: string, beside = {})
       return read(shape.item, json, ids, place);
     case 'list':
       if (!Array.isArray(json) || json.length > shape.maxItems)
-        throw fault(place, `a list of at most ${shape.maxItems}`, json);
+        throw jsonError(place, `a list of at most ${shape.maxItems}`, json);
       return json.map((item, i) => read(shape.item, item, ids, `${place}[${i}]`));
     case 'record': {
       const fields = fieldsOf(json, place);
@@ -95,10 +95,10 @@ function read(shape: Shape, json: unknown, ids: Ids, place: string, beside = {})
 export function fieldsOf(json: unknown, place: string): Record<string, unknown> {
   if (typeof json === 'object' && json !== null && !Array.isArray(json))
     return json as Record<string, unknown>;
-  throw fault(place, 'an object', json);
+  throw jsonError(place, 'an object', json);
 }
 
-function fault(place: string, expected: string, found: unknown): JsonError {
+function jsonError(place: string, expected: string, found: unknown): JsonError {
   const shown = found === undefined ? 'nothing' : JSON.stringify(found);
   return new JsonError(`${place}: ${expected} is expected, found ${shown.slice(0, 80)}`);
 }

@@ -126,8 +126,8 @@ export function reconfigure(
   const { set, checksum } = majority.current;
   if (!set.disks.some(isChanging) || !set.disks.some(isStaying) || !isSetStored(majority)) return;
 
-  const agreeing = [...majority.heard].filter(([host, heard]) =>
-    heard.isOlder ? hasSentAll(majority, host) : heard.checksum === checksum,
+  const agreeing = [...majority.heard].filter(([host, report]) =>
+    report.isOlder ? hasSentAll(majority, host) : report.checksum === checksum,
   );
   if (majority.caughtUp !== checksum) {
     const read = agreeing.map(([host]) => host);
@@ -135,7 +135,7 @@ export function reconfigure(
     majority.caughtUp = checksum;
     majority.hasNews = true;
   }
-  const caughtUp = agreeing.filter(([, heard]) => heard.isOlder || heard.isCaughtUp).map(([host]) => host);
+  const caughtUp = agreeing.filter(([, report]) => report.isOlder || report.isCaughtUp).map(([host]) => host);
   if (mark('hosts-changed', formsMajority(node, majority, [node.self, ...caughtUp])))
     adoptSet(node, majority, commitChanges(set));
 }
@@ -201,7 +201,7 @@ function isNeeded(node: Node, majority: Majority, reached: readonly Peer[]): boo
   if (!hosts.includes(node.self)) {
     // Until another host has stored the commit, the others may still count this one.
     const others = staying.flatMap((host) => majority.heard.get(host) ?? []);
-    return others.length > 0 && !others.some((heard) => heard.isOlder || heard.checksum === checksum);
+    return others.length > 0 && !others.some((report) => report.isOlder || report.checksum === checksum);
   }
   if (canRetire(node, majority, reached)) return true;
   // Hosts that are down can retire this one later, unless they are too few without it.

@@ -15,7 +15,7 @@ import { checksumOf, mergeSets } from './host-set.ts';
 import { bitOfType } from '../membership/member.ts';
 
 /** The latest report of another host. */
-const heardShape = record({
+const receivedReportShape = record({
   disk: integer,
   /** True if the host runs release 0.4.0 or earlier, which counts over its own list. */
   isOlder: flag,
@@ -48,7 +48,7 @@ export const majorityShape = record({
   leavingSinceUs: optional(integer),
   /** The monotonic time from which this host may again undo its own retirement. */
   nextRejoinUs: integer,
-  heard: table(peer, heardShape),
+  heard: table(peer, receivedReportShape),
 });
 export type Majority = Of<typeof majorityShape>;
 
@@ -111,8 +111,8 @@ export function reportOf({ disk, stored, caughtUp }: Majority, known = ''): Host
 }
 
 /** Returns true if a report names another disk than the last one. The host's earlier leases and confirmations are then void. */
-export function isOtherDisk({ heard }: Majority, from: Peer, report: HostReport | null): boolean {
-  return heard.has(from) && heard.get(from)!.disk !== (report?.disk ?? OLDER_DISK);
+export function isOtherDisk({ heard: received }: Majority, from: Peer, report: HostReport | null): boolean {
+  return received.has(from) && received.get(from)!.disk !== (report?.disk ?? OLDER_DISK);
 }
 
 /**
@@ -121,9 +121,12 @@ export function isOtherDisk({ heard }: Majority, from: Peer, report: HostReport 
  */
 export function mergeReport(node: Node, majority: Majority, from: Peer, report: HostReport | null): boolean {
   const own = majority.current.set;
-  const told = report?.set ?? null;
-  if (told !== null && told.disks.some(({ host }) => host < 0)) return false;
-  if (told !== null && !adoptSet(node, majority, own === null ? told : mergeSets(node.pure, own, told)))
+  const reportedSet = report?.set ?? null;
+  if (reportedSet !== null && reportedSet.disks.some(({ host }) => host < 0)) return false;
+  if (
+    reportedSet !== null &&
+    !adoptSet(node, majority, own === null ? reportedSet : mergeSets(node.pure, own, reportedSet))
+  )
     return false;
   const disk = report?.disk ?? OLDER_DISK;
   const isOlder = report === null;
@@ -134,17 +137,17 @@ export function mergeReport(node: Node, majority: Majority, from: Peer, report: 
 }
 
 /** Records that the host whose report was just merged has also sent all its data. */
-export function noteAllData({ heard }: Majority, from: Peer, report: HostReport | null): void {
-  const host = heard.get(from)!;
+export function noteAllData({ heard: received }: Majority, from: Peer, report: HostReport | null): void {
+  const host = received.get(from)!;
   host.checksum = report?.checksum ?? '';
   host.isCaughtUp = report?.isCaughtUp ?? false;
 }
 
-export function hasSentAll({ heard }: Majority, host: Peer): boolean {
-  return (heard.get(host)?.checksum ?? null) !== null;
+export function hasSentAll({ heard: received }: Majority, host: Peer): boolean {
+  return (received.get(host)?.checksum ?? null) !== null;
 }
 
 /** Returns the disk with which a host last replied, or null. */
-export function diskOf({ self }: Node, { disk, heard }: Majority, host: Peer): number | null {
-  return host === self ? disk : (heard.get(host)?.disk ?? null);
+export function diskOf({ self }: Node, { disk, heard: received }: Majority, host: Peer): number | null {
+  return host === self ? disk : (received.get(host)?.disk ?? null);
 }

@@ -24,29 +24,29 @@ const NO_UPDATES: GossipUpdates = Object.freeze({
 
 /**
  * Takes up to `most` updates for an outgoing message. If `aboutRow` is given, the receiver's own state goes first. If
- * `isHeard` is false, the receiver may be down, so the updates do not count as transmitted.
+ * `isReachable` is false, the receiver may be down, so the updates do not count as transmitted.
  */
 export function takeUpdates(
   node: Node,
   membership: Membership,
   most: number,
   aboutRow = -1,
-  isHeard = aboutRow < 0,
+  isReachable = aboutRow < 0,
 ): GossipUpdates {
   const { queue, table } = membership;
   if (queue.size === 0 && aboutRow < 0) return NO_UPDATES;
   const isPiggyback = most === MAX_PIGGYBACK;
-  const told = aboutRow < 0 ? 0 : 1;
+  const ownCount = aboutRow < 0 ? 0 : 1;
   // Preallocate the list: when thousands of nodes start at once, these lists are most of the garbage.
-  const items = new Array<Member>(Math.min(most, queue.size + told));
+  const items = new Array<Member>(Math.min(most, queue.size + ownCount));
   let sizeBytes = 0;
-  if (told === 1) {
+  if (ownCount === 1) {
     items[0] = memberAt(table, aboutRow, accuserOf(node, membership, aboutRow), false);
     sizeBytes = roughSizeBytes(items[0]);
   }
-  let count = told;
+  let count = ownCount;
   for (let row = 0; count < items.length; count++) {
-    const place = count - told;
+    const place = count - ownCount;
     const peer = queue.peerAt(place);
     const from = queue.fromAt(place);
     row = table.findBeside(peer, row);
@@ -55,8 +55,8 @@ export function takeUpdates(
     if (sizeBytes > MAX_PIGGYBACK_BYTES && count > 0) break;
   }
   if (count < items.length) items.length = count;
-  if (isHeard)
-    queue.pass(count - told, retransmitLimit(node.config.parameters.retransmitMult, table.liveCount));
+  if (isReachable)
+    queue.pass(count - ownCount, retransmitLimit(node.config.parameters.retransmitMult, table.liveCount));
   return { items };
 }
 
@@ -70,9 +70,9 @@ export function mergeUpdates(step: Step, membership: Membership, from: Peer, upd
   const row = table.find(from);
   const isMember = row >= 0 && table.isLiveAt(row);
   for (; i < items.length; i = table.skipHeard(items, i + 1)) {
-    const told = items[i];
-    if (isMember || told.peer === step.node.self || told.state === 0)
-      mergeUpdate(step, membership, told, from);
+    const update = items[i];
+    if (isMember || update.peer === step.node.self || update.state === 0)
+      mergeUpdate(step, membership, update, from);
     else countRefusal(step.node, REFUSAL_STRANGER);
   }
 }

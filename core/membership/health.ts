@@ -101,7 +101,7 @@ export function healthOf(node: Node, now: Now, peer: Peer): Health | null {
   const rttUs = table.rttUsAt(row);
   const leastRttUs = table.leastRttUsAt(row);
   const last = outages.filter((outage) => outage.peer === peer).at(-1);
-  const isTold = last !== undefined && last.untilUs > 0 && last.boot > 0 && table.bootAt(row) > 0;
+  const isKnown = last !== undefined && last.untilUs > 0 && last.boot > 0 && table.bootAt(row) > 0;
   return {
     state: MEMBER_STATES[table.stateAt(row)],
     sign: signOf(node, now, table.stateAt(row), table.probedAt(row), seenUs),
@@ -109,13 +109,13 @@ export function healthOf(node: Node, now: Now, peer: Peer): Health | null {
     withinKm: leastRttUs === 0 ? null : maxDistanceKm(leastRttUs),
     lastSeenAgoUs: seenUs === 0 ? null : now.monoUs - seenUs,
     uptimePpm: uptimePpm(outages, peer, membership.startedUs, now.monoUs),
-    lastOutage: !isTold ? null : table.bootAt(row) === last.boot ? 'pause' : 'crash',
+    lastOutage: !isKnown ? null : table.bootAt(row) === last.boot ? 'pause' : 'crash',
   };
 }
 
 function signOf(node: Node, now: Now, state: number, probed: number, seenUs: number): Sign {
   // Members are probed in turn, so in a large cluster even a healthy member may be silent for this long.
-  const isHeard = seenUs > 0 && now.monoUs - seenUs < 3 * node.config.parameters.probeUs;
+  const isRecent = seenUs > 0 && now.monoUs - seenUs < 3 * node.config.parameters.probeUs;
   switch (probed) {
     case PROBED_NEVER:
       return isLiveState(state) ? 'unknown' : 'silent';
@@ -124,7 +124,7 @@ function signOf(node: Node, now: Now, state: number, probed: number, seenUs: num
     case PROBED_INDIRECTLY:
       return 'one-way';
     case PROBED_NO_REPLY:
-      return isHeard ? 'one-way' : 'silent';
+      return isRecent ? 'one-way' : 'silent';
     default:
       return 'well';
   }

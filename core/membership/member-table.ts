@@ -337,11 +337,11 @@ export class MemberTable implements Own {
   /** Sets `term` to the hash of a member's replicated fields, which excludes local observations. */
   private describe(row: number, rank: number): void {
     const member = this.said[row];
-    const isAsSaid = member.incarnation === this.incarnationAt(row);
-    if (isAsSaid && readCachedTerm(member, rank, this.term)) return;
+    const isAsSent = member.incarnation === this.incarnationAt(row);
+    if (isAsSent && readCachedTerm(member, rank, this.term)) return;
     this.term.clear().integer(rank).integer(this.incarnationAt(row)).word(this.typesAt(row));
     this.term.text(this.addressAt(row)).integer(this.untilWallUsAt(row));
-    if (isAsSaid) cacheTerm(member, rank, this.term);
+    if (isAsSent) cacheTerm(member, rank, this.term);
   }
 
   private findNextExpiry(): void {

@@ -62,8 +62,8 @@ function beginProbe(step: Step, membership: Membership): void {
   probe.nacksExpected = 0;
   probe.nacks = 0;
   // Lifeguard's buddy system: tell a suspect that it is suspected, so that it can refute immediately.
-  const isToBeTold = buddy > 0 && table.stateAt(row) !== ALIVE;
-  const body = takeUpdates(node, membership, MAX_PIGGYBACK, isToBeTold ? row : -1);
+  const mustNotify = buddy > 0 && table.stateAt(row) !== ALIVE;
+  const body = takeUpdates(node, membership, MAX_PIGGYBACK, mustNotify ? row : -1);
   probe.n = send(step, PING, probe.peer, body);
 }
 
@@ -122,8 +122,8 @@ export function onPing(step: Step, membership: Membership, envelope: Envelope<ty
   const row = table.find(from);
   if (row >= 0) table.see(row, step.now.monoUs, origin === from ? envelope.originBoot : 0);
   mergeUpdates(step, membership, from, envelope.body);
-  const isToBeTold = row >= 0 && isSuspectOrDead(table, row);
-  reply(step, envelope, ACK, takeUpdates(step.node, membership, MAX_PIGGYBACK, isToBeTold ? row : -1, true));
+  const mustNotify = row >= 0 && isSuspectOrDead(table, row);
+  reply(step, envelope, ACK, takeUpdates(step.node, membership, MAX_PIGGYBACK, mustNotify ? row : -1, true));
 }
 
 export function isSuspectOrDead(table: MemberTable, row: number): boolean {

@@ -25,8 +25,8 @@ import { because } from '../wording/reason.ts';
 /** Merges one update that `speaker` sent. Returns the row of its subject, or −1 if the subject is not a member. */
 export function mergeUpdate(step: Step, membership: Membership, update: Member, speaker: Peer): number {
   const { table } = membership;
-  const heard = table.findHeard(update);
-  if (heard >= 0) return heard;
+  const knownRow = table.findHeard(update);
+  if (knownRow >= 0) return knownRow;
   if (update.peer === step.node.self) {
     onUpdateAboutSelf(step, membership, update);
     mergeRenewal(step, membership, update);

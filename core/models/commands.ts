@@ -49,10 +49,10 @@ function installOrUpdate(
   isUpdate: boolean,
 ): void {
   const { node, now } = step;
-  const fault = findFault(node, host, model, now);
-  if (fault !== null) {
-    noteRefused(step, model, envelope.from, fault.detail);
-    refuse(step, envelope, fault.code, fault.detail);
+  const error = findError(node, host, model, now);
+  if (error !== null) {
+    noteRefused(step, model, envelope.from, error.detail);
+    refuse(step, envelope, error.code, error.detail);
     return;
   }
 
@@ -86,7 +86,7 @@ function installOrUpdate(
   });
 }
 
-function findFault(
+function findError(
   node: Node,
   host: ModelHost,
   model: string,

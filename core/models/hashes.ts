@@ -38,7 +38,7 @@ export function pagesOf(hashes: readonly string[]): Page[] {
 }
 
 /** Returns the reason why an entry is invalid, or null. */
-export function findEntryFault(terms: EntryTerms): Reason | null {
+export function findEntryError(terms: EntryTerms): Reason | null {
   const { name, sizeBytes, chunkBytes, pages, regions } = terms;
   if (name === '') return because('model-unnamed');
   if (sizeBytes === 0 || chunkBytes === 0) return because('model-empty');

@@ -112,10 +112,11 @@ export function compareTallies(tried: ModelTally, before: ModelTally): Reason {
 }
 
 export function notePulled(step: Step, host: ModelHost, { id, holders }: Pull): void {
-  const { liars } = host;
+  const { liars: byzantinePeers } = host;
   const from = holders.filter(({ given }) => given > 0).map(({ peer }) => ({ peer, cluster: '', reason: 0 }));
   const version = nameVersion(host, id);
-  const why = liars.length === 0 ? version : because('sources-skipped', version, liars.length);
+  const why =
+    byzantinePeers.length === 0 ? version : because('sources-skipped', version, byzantinePeers.length);
   const { name } = entryOf(host, id)!;
   noteDecision(step, kinds.NOTE_MODEL_PULLED, name, step.node.self, why, from);
 }

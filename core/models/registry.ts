@@ -16,7 +16,7 @@ import {
   type Verdict,
   type Withdrawal,
 } from '../schema/model-documents.ts';
-import { channelHash, findEntryFault, idOfEntry, verdictHash, withdrawalHash } from './hashes.ts';
+import { channelHash, findEntryError, idOfEntry, verdictHash, withdrawalHash } from './hashes.ts';
 import { MAX_MODEL_DOCUMENTS, type ModelNews, type ModelRound } from '../schema/model-bodies.ts';
 import {
   channelKey,
@@ -49,7 +49,7 @@ export function mergeEntry(node: Node, registry: Registry, entry: ModelEntry): s
   const { signature, ...terms } = entry;
   const id = idOfEntry(node.pure, terms);
   if (registry.entries.has(id)) return null;
-  const isValid = findEntryFault(terms) === null && isPublished(node, entry.publisher, id, signature);
+  const isValid = findEntryError(terms) === null && isPublished(node, entry.publisher, id, signature);
   return isValid && put(node, registry.entries, id, entry) ? id : null;
 }
 

@@ -289,8 +289,8 @@ function lookForHolders(step: Step, host: ModelHost, pull: Pull): void {
   );
 }
 
-function isAskable(node: Node, { liars }: ModelHost, peer: Peer): boolean {
-  return peer !== node.self && !liars.includes(peer);
+function isAskable(node: Node, { liars: byzantinePeers }: ModelHost, peer: Peer): boolean {
+  return peer !== node.self && !byzantinePeers.includes(peer);
 }
 
 function backOffUs(node: Node, { tries }: Pull): number {

@@ -150,10 +150,10 @@ export function onCrossed(
     feature.onCrossed?.(new FeatureStep(feature, step), request, answer, crossed);
 }
 
-export function findExportFault(step: Step, cluster: string, priority: Priority | null): Reason | null {
+export function findExportError(step: Step, cluster: string, priority: Priority | null): Reason | null {
   for (const feature of FEATURES) {
-    const fault = feature.findExportFault?.(new FeatureStep(feature, step), cluster, priority) ?? null;
-    if (fault !== null) return fault;
+    const error = feature.findExportError?.(new FeatureStep(feature, step), cluster, priority) ?? null;
+    if (error !== null) return error;
   }
   return null;
 }

@@ -2,7 +2,7 @@ import type { FeatureHooks } from '../feature/node.ts';
 import { ownFeatures } from './feature-states.ts';
 import { configInForce } from './config-in-force.ts';
 import {
-  findExportFault,
+  findExportError,
   holdsAnswer,
   onAnswer,
   onCrossed,
@@ -14,7 +14,7 @@ import {
 import { listHoldings } from './holdings.ts';
 import { onAbsent, onMemberChanged } from './member-changes.ts';
 import { isReportedDemoted } from '../rulings/bridge-reports.ts';
-import { findAccountFault } from '../economy/usage/storage-quota.ts';
+import { findAccountError } from '../economy/usage/storage-quota.ts';
 import { learnVoiding } from '../voiding/voiding.ts';
 import { isErasureOrdered } from '../economy/erasure/tombstones.ts';
 import { isSharingSuspended } from '../economy/ledger/restrictions.ts';
@@ -31,9 +31,9 @@ export const HOOKS: FeatureHooks = {
   onAnswer,
   onCrossed,
   onStepDone,
-  findExportFault,
+  findExportFault: findExportError,
   isReportedDemoted,
-  findAccountFault,
+  findAccountFault: findAccountError,
   isSharingSuspended,
   isErasureOrdered,
   learnVoiding,

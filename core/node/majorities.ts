@@ -38,7 +38,7 @@ export const MAJORITY_MESSAGES: readonly Message<Step>[] = [
     body: resetMajorityBody,
     class: CONTROL,
     costUs: CHECK_US + 20,
-    saidBy: 'operators',
+    sentBy: 'operators',
     denial: because('reset-operator-only'),
     on: onResetOrder,
   },

@@ -137,8 +137,8 @@ export function prefetchNode({ phase, epoch, wakeAtUs, nextN }: Node): number {
 
 /** Prefetches the objects that most steps read first; see `prefetchNode`. */
 export function readAhead({ config, presence, compute }: Node): number {
-  const { nextBeatUs, said } = presence;
-  const beats = nextBeatUs + config.indexNodes.length + (said?.load.running ?? 0);
+  const { nextBeatUs, said: sent } = presence;
+  const beats = nextBeatUs + config.indexNodes.length + (sent?.load.running ?? 0);
   return compute === null ? beats : beats + compute.nextWorkingUs + compute.jobs.length;
 }
 

@@ -41,7 +41,7 @@ const TABLES: readonly (readonly { readonly kind: Kind }[])[] = [
 
 /** Fills in a declaration's defaults and derived fields. All entries get the same layout, which keeps dispatch fast. */
 function entryOf(message: Declaration<Step>) {
-  const { kind, operation, direction, section = '', body, costUs, saidBy, tester, on } = message;
+  const { kind, operation, direction, section = '', body, costUs, sentBy, tester, on } = message;
   const type = TYPES[typeOfKind(kind)];
   return {
     kind,
@@ -54,12 +54,12 @@ function entryOf(message: Declaration<Step>) {
     hasRefs: mayHoldRefs(body),
     class: message.class,
     costUs,
-    saidBy,
+    sentBy: sentBy,
     denial: message.denial,
     /** True if only members may send this kind, apart from the two exceptions below. */
-    isForMembers: ['members', 'indexes', 'bridges', 'users'].includes(saidBy ?? ''),
-    isOfUsers: saidBy === 'users',
-    isOfBridges: saidBy === 'bridges',
+    isForMembers: ['members', 'indexes', 'bridges', 'users'].includes(sentBy ?? ''),
+    isOfUsers: sentBy === 'users',
+    isOfBridges: sentBy === 'bridges',
     allowsStrangers: message.allowsStrangers ?? false,
     isPersonal: message.isPersonal ?? false,
     expectsReply: message.expectsReply ?? type === 'REQUEST',
@@ -77,13 +77,13 @@ export function createProtocol(messages: readonly Declaration<Step>[]): Protocol
   const entries = Array.from({ length }, (): KindEntry | undefined => undefined);
   const names = new Set<string>();
   for (const entry of messages.map(entryOf)) {
-    const { kind, name, saidBy, on } = entry;
+    const { kind, name, sentBy, on } = entry;
     const other = entries[kind];
     assert(other === undefined, `${other?.name} and ${name} both have number ${kind}; renumber the new one`);
     assert(!names.has(name), `two messages are named ${name}; rename one`);
     assert(
-      (saidBy === undefined) === (on === undefined),
-      `${name}: \`saidBy\` and \`on\` must both be set or both be omitted`,
+      (sentBy === undefined) === (on === undefined),
+      `${name}: \`sentBy\` and \`on\` must both be set or both be omitted`,
     );
     entries[kind] = entry;
     names.add(name);

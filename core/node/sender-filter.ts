@@ -59,9 +59,9 @@ export function rejectsSender(step: Step, envelope: Envelope): boolean {
 }
 
 /** Rejects a message if its sender lacks the declared role. `rejectsSender` checks membership. */
-export function rejectsRole(step: Step, { saidBy, denial }: KindEntry, envelope: Envelope): boolean {
-  if (hasSenderRole(step.node, saidBy, envelope.from)) return false;
-  countRefusal(step.node, saidBy === 'operators' ? REFUSAL_UNADMITTED : REFUSAL_MISPLACED);
+export function rejectsRole(step: Step, { sentBy, denial }: KindEntry, envelope: Envelope): boolean {
+  if (hasSenderRole(step.node, sentBy, envelope.from)) return false;
+  countRefusal(step.node, sentBy === 'operators' ? REFUSAL_UNADMITTED : REFUSAL_MISPLACED);
   if (denial !== undefined)
     reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail: denial, struck: [] });
   return true;
@@ -70,9 +70,9 @@ export function rejectsRole(step: Step, { saidBy, denial }: KindEntry, envelope:
 /** Refuses a user's request if a lock, a block or a closure forbids it (R2-14). Work that has begun may finish. */
 export function rejectsAccount(step: Step, { isOfUsers }: KindEntry, envelope: Envelope): boolean {
   if (!isOfUsers || envelope.kind === KEY_SPEND) return false;
-  const fault = findRestriction(step.node, step.now, envelope);
-  if (fault === null || (envelope.from === envelope.origin && isUnderWay(step.node, envelope))) return false;
-  reply(step, envelope, REFUSED, { code: fault.code, retryAfterUs: 0, detail: fault.detail, struck: [] });
+  const error = findRestriction(step.node, step.now, envelope);
+  if (error === null || (envelope.from === envelope.origin && isUnderWay(step.node, envelope))) return false;
+  reply(step, envelope, REFUSED, { code: error.code, retryAfterUs: 0, detail: error.detail, struck: [] });
   return true;
 }
 

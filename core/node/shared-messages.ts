@@ -42,7 +42,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: runShape,
     class: REQUESTS,
     costUs: CHECK_US + 15,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atCompute((step, compute, envelope) => {
       const { node } = step;
       if (envelope.from === node.self && !isStepWanted(node, envelope)) countRefusal(node, REFUSAL_LATE);
@@ -58,7 +58,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: foundShape,
     class: REQUESTS,
     costUs: CHECK_US + 40,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: onReply,
   },
   {
@@ -69,7 +69,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: workingBody,
     class: REQUESTS,
     costUs: CHECK_US + 10,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on(step, _, envelope) {
       for (const one of splitKeepAlive(envelope)) onReply(step, one.body, one);
     },
@@ -82,7 +82,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: answerBody,
     class: REQUESTS,
     costUs: CHECK_US + 15,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: onReply,
   },
   {
@@ -93,7 +93,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: refusedShape,
     class: REQUESTS,
     costUs: CHECK_US + 20,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     allowsStrangers: true,
     on: onReply,
   },
@@ -105,7 +105,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: agentStateShape,
     class: REQUESTS,
     costUs: CHECK_US + 15,
-    saidBy: 'members',
+    sentBy: 'members',
     on: onReply,
   },
   {
@@ -125,7 +125,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: verifiedBody,
     class: DEVICES,
     costUs: 10,
-    saidBy: 'DISK',
+    sentBy: 'DISK',
     on: atClientOrHost(onModelChunkVerified, onVerified),
   },
   {
@@ -145,7 +145,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: recordsVerifiedBody,
     class: DEVICES,
     costUs: 10,
-    saidBy: 'DISK',
+    sentBy: 'DISK',
     on: atClientOrHost(onClaimsVerified, onRecordsVerified),
   },
   {
@@ -165,7 +165,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: storedBody,
     class: DEVICES,
     costUs: 20,
-    saidBy: 'DISK',
+    sentBy: 'DISK',
     on: (step, _, envelope) => onStored(step, envelope),
   },
   {
@@ -185,7 +185,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: loadedBody,
     class: DEVICES,
     costUs: 20,
-    saidBy: 'DISK',
+    sentBy: 'DISK',
     // Only a starting node reads its disk; see `receiveWhileStarting`.
     on: () => false,
   },
@@ -206,7 +206,7 @@ export const SHARED_MESSAGES: readonly Message<Step>[] = [
     body: signedBody,
     class: DEVICES,
     costUs: 20,
-    saidBy: 'KEYS',
+    sentBy: 'KEYS',
     on: (step, _, envelope) => onSigned(step, envelope),
   },
   {

@@ -28,7 +28,7 @@ export const TRANSFER_MESSAGES: readonly Message<Step>[] = [
     body: transferringBody,
     class: DEVICES,
     costUs: 10,
-    saidBy: 'NETWORK',
+    sentBy: 'NETWORK',
     on: (step, _, report) => onTransferring(step, report),
   },
   {
@@ -39,7 +39,7 @@ export const TRANSFER_MESSAGES: readonly Message<Step>[] = [
     body: record({}),
     class: REQUESTS,
     costUs: CHECK_US + 10,
-    saidBy: 'members',
+    sentBy: 'members',
     on: (step, _, envelope) => noteProgress(step, envelope, envelope.from),
   },
 ];

@@ -145,8 +145,8 @@ export function onFindClusters(step: Step, border: Border, envelope: Envelope<ty
         rightKey === agreements.own ? '' : right.record.genesis.cluster,
       ) || compareTexts(leftKey, rightKey),
   );
-  const clusters = entries.slice(from, from + MAX_CLUSTERS_LISTED).map(([key, heard]): ListedCluster => {
-    const { genesis, region, bridges, exports, version } = heard.record;
+  const clusters = entries.slice(from, from + MAX_CLUSTERS_LISTED).map(([key, discovered]): ListedCluster => {
+    const { genesis, region, bridges, exports, version } = discovered.record;
     const isOwn = key === agreements.own;
     return {
       cluster: genesis.cluster,
@@ -155,8 +155,8 @@ export function onFindClusters(step: Step, border: Border, envelope: Envelope<ty
       bridges: bridges.length,
       exports,
       version,
-      ageUs: isOwn ? 0 : ageOf(heard, step.now),
-      source: heard.source,
+      ageUs: isOwn ? 0 : ageOf(discovered, step.now),
+      source: discovered.source,
       isPeered: agreementWith(step.node, agreements, key, step.now) !== null,
       isOwn,
     };

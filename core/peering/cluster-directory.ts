@@ -7,7 +7,7 @@ import { integer, list, peer, record, shared, table, text, type Of } from '../ke
 import { noteDiscovered, send } from '../base/send.ts';
 import { genesisHash } from '../trust/genesis.ts';
 import { clusterRecordShape, type ClusterRecord } from '../schema/border-documents.ts';
-import { findRecordFault } from './cluster-record.ts';
+import { findRecordError } from './cluster-record.ts';
 import { compareVersions } from '../schema/manifest.ts';
 
 /** A discovered cluster. Discovery grants no trust; see `agreements.ts` (R5.1-5). */
@@ -131,7 +131,7 @@ function take(
 ): boolean {
   const { node, now } = step;
   if (!takeSignatureBudget(node, directory, mergeContext, now, sender)) return false;
-  if (findRecordFault(node.pure, item.record) !== null) {
+  if (findRecordError(node.pure, item.record) !== null) {
     countRefusal(node, REFUSAL_FORGED);
     return false;
   }
@@ -193,9 +193,10 @@ function makeRoom(
   if (directory.entries.size < node.config.parameters.maxClusters) return true;
   if (!mergeContext.isPeered(key)) return false;
   let oldest: string | null = null;
-  for (const [other, heard] of byKey(directory)) {
+  for (const [other, discovered] of byKey(directory)) {
     if (other === mergeContext.own || mergeContext.isPeered(other)) continue;
-    if (oldest === null || ageOf(heard, now) > ageOf(directory.entries.get(oldest)!, now)) oldest = other;
+    if (oldest === null || ageOf(discovered, now) > ageOf(directory.entries.get(oldest)!, now))
+      oldest = other;
   }
   if (oldest === null) return false;
   forget(directory, oldest);
@@ -269,9 +270,9 @@ export function recordOf(directory: ClusterDirectory, key: string): ClusterRecor
 
 /** Drops the records that have not been refreshed for `clusterForgetUs`, except those of peered clusters. */
 function forgetOld(node: Node, directory: ClusterDirectory, mergeContext: MergeContext, now: Now): void {
-  for (const [key, heard] of byKey(directory)) {
+  for (const [key, discovered] of byKey(directory)) {
     const isKept = key === mergeContext.own || mergeContext.isPeered(key);
-    if (!isKept && ageOf(heard, now) >= node.config.parameters.clusterForgetUs) forget(directory, key);
+    if (!isKept && ageOf(discovered, now) >= node.config.parameters.clusterForgetUs) forget(directory, key);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Pure } from '../kernel/peers.ts';
 import { hashDocument } from '../kernel/document-codec.ts';
-import { findGenesisFault } from '../trust/genesis.ts';
+import { findGenesisError } from '../trust/genesis.ts';
 import { isSignedByOperators } from '../trust/signatures.ts';
 import { clusterTermsShape, type ClusterRecord, type ClusterTerms } from '../schema/border-documents.ts';
 import { because, type Reason } from '../wording/reason.ts';
@@ -11,10 +11,10 @@ export function clusterRecordHash(pure: Pure, terms: ClusterTerms): string {
 }
 
 /** Returns the reason why a record is invalid, or null. A valid record does not make its cluster trustworthy. */
-export function findRecordFault(pure: Pure, record: ClusterRecord): Reason | null {
+export function findRecordError(pure: Pure, record: ClusterRecord): Reason | null {
   const { genesis, bridges, region, signatures } = record;
-  const fault = findGenesisFault(genesis);
-  if (fault !== null) return fault;
+  const error = findGenesisError(genesis);
+  if (error !== null) return error;
   if (region === '') return because('cluster-without-region');
   if (new Set(bridges.map(({ peer }) => peer)).size < bridges.length) return because('duplicate-bridge');
   const isSigned = isSignedByOperators(pure, genesis, clusterRecordHash(pure, record), signatures);

@@ -111,8 +111,8 @@ export function alignSessions(step: Step, border: Border): void {
 }
 
 function createSession(peer: Peer, cluster: string, genesis: string, region: string): SessionState {
-  const unheard = { lastHeardUs: 0, isUp: false, echoUs: 0, rttUs: 0, exportsVersion: 0, models: [] };
-  return { peer, cluster, genesis, region, ...unheard };
+  const initial = { lastHeardUs: 0, isUp: false, echoUs: 0, rttUs: 0, exportsVersion: 0, models: [] };
+  return { peer, cluster, genesis, region, ...initial };
 }
 
 export function onSessionsAlarm(step: Step, border: Border): void {

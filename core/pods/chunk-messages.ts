@@ -11,7 +11,7 @@ import { onPodChunk } from './replication/receiving.ts';
 import { onChunkWanted } from './replication/replication.ts';
 import { onKeysVerified } from './replication/verification.ts';
 
-const BETWEEN_HOSTS = { direction: 'pod host → pod host', saidBy: 'members', costUs: CHECK_US + 15 } as const;
+const BETWEEN_HOSTS = { direction: 'pod host → pod host', sentBy: 'members', costUs: CHECK_US + 15 } as const;
 
 export const POD_CHUNK_MESSAGES: readonly Message<Step>[] = [
   {
@@ -22,7 +22,7 @@ export const POD_CHUNK_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podUploadedBody,
     class: REQUESTS,
     costUs: CHECK_US + 15,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: atClientOrHost(onClientReply),
   },
   // The window limits these two. In the class of offers, a burst of offers would drop them and stall every pull.
@@ -97,7 +97,7 @@ export const POD_CHUNK_MESSAGES: readonly Message<Step>[] = [
     body: bodies.verifyKeysBody,
     class: DEVICES,
     costUs: 10,
-    saidBy: 'KEYS',
+    sentBy: 'KEYS',
     on: atHost(onKeysVerified),
   },
 ];

@@ -5,7 +5,7 @@ import * as kinds from '../schema/kinds.ts';
 import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
 import { because } from '../wording/reason.ts';
 import { classOfOperation, findSlot } from './base/capacity.ts';
-import { fault, refuse } from './base/errors.ts';
+import { podError, refuse } from './base/errors.ts';
 import type { PodHost } from './base/state.ts';
 import { onPodRequest } from './client/client.ts';
 import { onPodAnswer } from './client/replies.ts';
@@ -52,7 +52,7 @@ export function whenServing<E extends Envelope>(
   return (step, pods, envelope) => {
     if (pods.isQuarantined && !isAllowedInQuarantine) refuse(step, envelope, QUARANTINED);
     else if (step.now.monoUs >= pods.readyUs) handle(step, pods, envelope);
-    else refuse(step, envelope, fault(NOT_READY, because('pod-host-starting')));
+    else refuse(step, envelope, podError(NOT_READY, because('pod-host-starting')));
   };
 }
 
@@ -108,7 +108,7 @@ function startOperation<E extends PodRequest>(
   }
   const slot = findSlot(step.node, pods.works, (one) => classOfOperation(pods, one), envelope);
   if (slot === null) {
-    refuse(step, envelope, fault(OVERLOADED, because('host-request-limit')));
+    refuse(step, envelope, podError(OVERLOADED, because('host-request-limit')));
     return;
   }
   const { size } = pods.works;

@@ -9,7 +9,7 @@ import * as kinds from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { reconcile, recordIntervalUs, watchClock } from './metadata/absence.ts';
 import { onRepairAlarm } from './replication/repair.ts';
-import { diskFault } from './base/errors.ts';
+import { diskError } from './base/errors.ts';
 import { startKeys } from './access/keys.ts';
 import { addKnownHosts, onRenewAlarm, renewLeases, scheduleReady, lacksMetadata } from './metadata/lease.ts';
 import {
@@ -182,8 +182,8 @@ export function onPodMetadata(
   pods: PodHost,
   envelope: Envelope<typeof kinds.POD_METADATA>,
 ): void {
-  const { law, seq } = envelope.body;
-  const entry = learnMetadata(step, pods, law);
+  const { law: metadata, seq } = envelope.body;
+  const entry = learnMetadata(step, pods, metadata);
   if (entry === null) return;
   const isStored = entry.storing === 0 && entry.storedLawSeq === entry.lawSeq;
   const isDone =
@@ -231,7 +231,7 @@ function runTask(step: Step, pods: PodHost, entry: PodEntry, task: Task, conditi
     const operation = pods.works.entries().find(({ key }) => key === task.key);
     if (operation === undefined) return;
     if (condition === DISK_FINE) proceedOperation(step, pods, operation);
-    else refuseOperation(step, pods, operation, diskFault(condition));
+    else refuseOperation(step, pods, operation, diskError(condition));
     return;
   }
   // After a failed write, send nothing. The other host will retry.
@@ -279,13 +279,13 @@ function storeKnownHosts(step: Step, pods: PodHost): void {
   pods.circleFlying = pods.circle.length;
   pods.seenWallUs = now.wallUs;
   const { removals } = pods;
-  const circle = {
+  const knownHosts = {
     hosts: [...pods.circle],
     seenWallUs: lacksMetadata(node, pods, now) ? 0 : now.wallUs,
     removals: removals === null ? null : { retired: [...removals.retired], ownWallUs: removals.ownWallUs },
     majority: beginSetWrite(pods.majority),
   };
-  const writes: DiskWrite[] = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
+  const writes: DiskWrite[] = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle: knownHosts }) }];
   const { isQuarantined, unconfirmedUs } = pods;
   // One STORE writes both the new time and the unconfirmed clock gap, so a crash cannot lose the evidence of the gap.
   if (unconfirmedUs !== null) {

@@ -31,7 +31,7 @@ export const POD_KEY_MESSAGES: readonly Message<Step>[] = [
     body: kinds.agreedBody,
     class: DEVICES,
     costUs: 10,
-    saidBy: 'KEYS',
+    sentBy: 'KEYS',
     on: atPodRoles({
       client: onClientAgreed,
       host(_, pods, { body }) {
@@ -65,7 +65,7 @@ export const POD_KEY_MESSAGES: readonly Message<Step>[] = [
     body: kinds.keyedBody,
     class: DEVICES,
     costUs: 20,
-    saidBy: 'KEYS',
+    sentBy: 'KEYS',
     on: atPodRoles({
       host(step, pods, envelope) {
         const entry = onKeyStored(step, pods, envelope);
@@ -90,7 +90,7 @@ export const POD_KEY_MESSAGES: readonly Message<Step>[] = [
     body: kinds.keysListedBody,
     class: DEVICES,
     costUs: 40,
-    saidBy: 'KEYS',
+    sentBy: 'KEYS',
     on: atPodRoles({ host: (step, pods, { body }) => onKeysListed(step, pods, body) }),
   },
   {
@@ -110,7 +110,7 @@ export const POD_KEY_MESSAGES: readonly Message<Step>[] = [
     body: kinds.keysDestroyedBody,
     class: DEVICES,
     costUs: 20,
-    saidBy: 'KEYS',
+    sentBy: 'KEYS',
     on: atPodRoles({ host: onKeysDestroyed }),
   },
   {
@@ -130,7 +130,7 @@ export const POD_KEY_MESSAGES: readonly Message<Step>[] = [
     body: kinds.wrappedBody,
     class: DEVICES,
     costUs: 20,
-    saidBy: 'KEYS',
+    sentBy: 'KEYS',
     on: atPodRoles({ host: onWrapped }),
   },
   {
@@ -150,7 +150,7 @@ export const POD_KEY_MESSAGES: readonly Message<Step>[] = [
     body: kinds.sealedBody,
     class: DEVICES,
     costUs: 20,
-    saidBy: 'KEYS',
+    sentBy: 'KEYS',
     on: atPodRoles({ client: onClientCipherResult }),
   },
   {
@@ -170,7 +170,7 @@ export const POD_KEY_MESSAGES: readonly Message<Step>[] = [
     body: kinds.sealedBody,
     class: DEVICES,
     costUs: 20,
-    saidBy: 'KEYS',
+    sentBy: 'KEYS',
     on: atPodRoles({ client: onClientCipherResult }),
   },
 ];

@@ -41,7 +41,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podWriteBody,
     class: REQUESTS,
     costUs: CHECK_US + POLICY_US,
-    saidBy: 'users',
+    sentBy: 'users',
     isPersonal: true,
     on: asOperation(onPodWrite),
     tester: { allowsRequest: ({ policy }: bodies.PodWrite, user) => policy.terms.owner === user },
@@ -54,7 +54,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podWrittenBody,
     class: REQUESTS,
     costUs: CHECK_US + 15,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: atClientOrHost(onClientReply),
   },
   {
@@ -65,7 +65,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podReadBody,
     class: REQUESTS,
     costUs: CHECK_US + 30,
-    saidBy: 'users',
+    sentBy: 'users',
     isPersonal: true,
     on: asOperation(onPodRead),
     tester: { allowsRequest: ({ owner }: bodies.PodRead, user) => owner === user },
@@ -78,12 +78,12 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podDeleteBody,
     class: REQUESTS,
     costUs: CHECK_US + POLICY_US,
-    saidBy: 'users',
+    sentBy: 'users',
     isPersonal: true,
     on: asOperation(onPodDelete, EVEN_IN_QUARANTINE),
     tester: {
-      allowsRequest: ({ deletion, circle }: bodies.PodDelete, user) =>
-        deletion.owner === user && circle.length === 0,
+      allowsRequest: ({ deletion, circle: knownHosts }: bodies.PodDelete, user) =>
+        deletion.owner === user && knownHosts.length === 0,
     },
   },
   {
@@ -94,7 +94,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podDeletedBody,
     class: REQUESTS,
     costUs: CHECK_US + 20,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: atClientOrHost(onClientReply),
   },
   {
@@ -105,7 +105,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podPolicyBody,
     class: REQUESTS,
     costUs: CHECK_US + POLICY_US,
-    saidBy: 'users',
+    sentBy: 'users',
     isPersonal: true,
     on: asOperation(onPodPolicy, EVEN_IN_QUARANTINE),
   },
@@ -117,7 +117,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podRuledBody,
     class: REQUESTS,
     costUs: CHECK_US + 15,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: atClientOrHost(onClientReply),
   },
   {
@@ -128,7 +128,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podConsentBody,
     class: REQUESTS,
     costUs: CHECK_US + 3 * POLICY_US,
-    saidBy: 'users',
+    sentBy: 'users',
     isPersonal: true,
     on: asOperation(onPodConsent),
   },
@@ -140,7 +140,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podConsentedBody,
     class: REQUESTS,
     costUs: CHECK_US + 20,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: atClientOrHost(onClientReply),
   },
   {
@@ -151,7 +151,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podKeyBody,
     class: REQUESTS,
     costUs: CHECK_US + 3 * POLICY_US,
-    saidBy: 'members',
+    sentBy: 'members',
     isPersonal: true,
     on: atHost(whenServing(onPodKey)),
   },
@@ -163,7 +163,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podKeyGivenBody,
     class: REQUESTS,
     costUs: CHECK_US + 15,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atClientOrHost(onClientReply),
   },
   {
@@ -174,7 +174,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podCheckBody,
     class: CONTROL,
     costUs: CHECK_US + 30,
-    saidBy: 'members',
+    sentBy: 'members',
     on: onConsentCheck,
   },
   {
@@ -185,7 +185,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podOverrideBody,
     class: CONTROL,
     costUs: CHECK_US + 5,
-    saidBy: 'operators',
+    sentBy: 'operators',
     denial: because('override-operator-only'),
     on: atHost(onPodOverride),
   },
@@ -206,7 +206,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.leaseBody,
     class: CONTROL,
     costUs: CHECK_US + 15,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atHost(onLeaseRequest),
   },
   {
@@ -217,7 +217,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.leasedBody,
     class: CONTROL,
     costUs: CHECK_US + 4 * POLICY_US,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atClientOrHost(onClientLeased, fromPeerHost(onHostLeased)),
   },
   {
@@ -228,7 +228,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podCopyBody,
     class: REPLICATION,
     costUs: CHECK_US + POLICY_US,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atHost(fromPeerHost(onPodCopy)),
   },
   {
@@ -239,7 +239,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podOfferBody,
     class: REPLICATION,
     costUs: CHECK_US + 10,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atHost(fromPeerHost(onPodOffer)),
   },
   {
@@ -250,7 +250,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podKeptBody,
     class: REPLICATION,
     costUs: CHECK_US + 15,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atHost(fromPeerHost(onReplicaStored)),
   },
   {
@@ -261,7 +261,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podKeyCopyBody,
     class: REPLICATION,
     costUs: CHECK_US + POLICY_US,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atHost(fromPeerHost(onPodKeyCopy)),
   },
   {
@@ -272,7 +272,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podMetadataBody,
     class: CONTROL,
     costUs: CHECK_US + POLICY_US,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atHost(fromPeerHost(onPodMetadata)),
   },
   {
@@ -283,7 +283,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     body: bodies.podMetadataAckBody,
     class: CONTROL,
     costUs: CHECK_US + 15,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atHost(fromPeerHost(onMetadataStored)),
   },
 ];
@@ -316,8 +316,8 @@ function onClientLeased({ node, now }: Step, envelope: Envelope<typeof kinds.LEA
 function onHostLeased(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.LEASED>): void {
   onLeased(step, pods, envelope);
   advanceMajority(step, pods);
-  const { isComplete, laws } = envelope.body;
-  if (isComplete || laws.length === 0) askInventory(step, pods, envelope.from);
+  const { isComplete, laws: metadataList } = envelope.body;
+  if (isComplete || metadataList.length === 0) askInventory(step, pods, envelope.from);
 }
 
 function onReplicaStored(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.POD_KEPT>): void {
@@ -332,10 +332,10 @@ function onMetadataStored(
   pods: PodHost,
   envelope: Envelope<typeof kinds.POD_METADATA_STORED>,
 ): void {
-  const { pod, circle, majority = null } = envelope.body;
+  const { pod, circle: knownHosts, majority = null } = envelope.body;
   const entry = pods.entries.get(pod);
   if (entry === undefined) return;
   if (!acceptReport(step.node, pods, envelope.from, majority)) return;
-  addKnownHosts(step.node, pods, circle);
+  addKnownHosts(step.node, pods, knownHosts);
   onConfirmation(step, pods, entry, envelope);
 }

@@ -24,7 +24,7 @@ import { assertEjections } from './assertions.ts';
 /** The chosen remote bridge (or null), and the reasons why other bridges that offer the model were rejected. */
 export interface Crossing {
   readonly session: SessionState | null;
-  readonly struck: readonly RejectedCandidate[];
+  readonly rejected: readonly RejectedCandidate[];
 }
 
 /** An eligible bridge of another cluster, as this bridge has observed it. */
@@ -66,22 +66,23 @@ export function chooseCrossing(
   { targets, inFlight, history }: Searcher,
   choose: (options: readonly ClusterOption[]) => ClusterOption | null = chooseCluster,
 ): Crossing {
-  const struck: RejectedCandidate[] = [];
+  const rejected: RejectedCandidate[] = [];
   let eligible: SessionState[] = [];
   for (const session of sessions.sessions) {
     const { peer, cluster, region } = session;
     if (path.includes(cluster) || tried.includes(peer) || !session.models.includes(spec.model)) continue;
     if (!isRegionAllowed(spec.allowedRegions, region))
-      struck.push({ peer, cluster, reason: REJECTED_REGION });
-    else if (!mayForward(node, session, spec)) struck.push({ peer, cluster, reason: REJECTED_TRUST });
-    else if (!isSessionLive(node, session, now)) struck.push({ peer, cluster, reason: REJECTED_UNREACHABLE });
+      rejected.push({ peer, cluster, reason: REJECTED_REGION });
+    else if (!mayForward(node, session, spec)) rejected.push({ peer, cluster, reason: REJECTED_TRUST });
+    else if (!isSessionLive(node, session, now))
+      rejected.push({ peer, cluster, reason: REJECTED_UNREACHABLE });
     else eligible.push(session);
   }
 
   const ejected = findEjected(eligible, targets, now.monoUs, node.config.parameters);
   if (ejected.length > 0) {
     eligible = eligible.filter((session) => !ejected.includes(session));
-    for (const { peer, cluster } of ejected) struck.push({ peer, cluster, reason: REJECTED_EJECTED });
+    for (const { peer, cluster } of ejected) rejected.push({ peer, cluster, reason: REJECTED_EJECTED });
   }
   if (check !== null) assertEjections(ejected, eligible, targets, now.monoUs, node.config.parameters);
 
@@ -94,7 +95,7 @@ export function chooseCrossing(
     const isBusy = isRemoteBusy(history, cluster, spec.model, now.monoUs);
     // A request that can also run at home does not spend a round trip on a likely refusal.
     if (withinUs > 0 && (isBusy || rttUs >= withinUs)) {
-      struck.push({ peer, cluster, reason: REJECTED_NOT_SOONER });
+      rejected.push({ peer, cluster, reason: REJECTED_NOT_SOONER });
       continue;
     }
     const completionUs = rttUs + (timesUs[i] || unknownUs);
@@ -108,10 +109,10 @@ export function chooseCrossing(
   }
 
   const chosen = options.length === 0 ? null : choose(options);
-  if (chosen !== null) return { session: chosen.session, struck };
+  if (chosen !== null) return { session: chosen.session, rejected };
   for (const { session } of options)
-    struck.push({ peer: session.peer, cluster: session.cluster, reason: REJECTED_NOT_SOONER });
-  return { session: null, struck };
+    rejected.push({ peer: session.peer, cluster: session.cluster, reason: REJECTED_NOT_SOONER });
+  return { session: null, rejected };
 }
 
 /** A remote bridge that either cluster has demoted gets only test requests (R8.1-5). */

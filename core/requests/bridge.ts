@@ -94,8 +94,8 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope<typeof CR
   const isFromOutside = path.length > 0 || sessionWith(bridge.sessions, envelope.from) !== null;
   const refused =
     (want.pods.length > 0 ? refusalFor(node, REJECTED_PODS, because('pod-data-at-border')) : null) ??
-    (isFromOutside ? findBorderFault(node, bridge, now, envelope.from, want, path) : null) ??
-    findTrustFault(node, now, want);
+    (isFromOutside ? findBorderError(node, bridge, now, envelope.from, want, path) : null) ??
+    findTrustError(node, now, want);
   if (refused !== null) {
     replyOutcome(step, envelope, refused);
     return;
@@ -125,9 +125,9 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope<typeof CR
   }
   if (isNew && isFromOutside) {
     const cluster = sessionWith(bridge.sessions, from)!.genesis;
-    const fault = node.hooks.findExportFault(step, cluster, priority);
-    if (fault !== null) {
-      replyOutcome(step, envelope, refusalFor(node, REJECTED_DEBT, fault));
+    const error = node.hooks.findExportFault(step, cluster, priority);
+    if (error !== null) {
+      replyOutcome(step, envelope, refusalFor(node, REJECTED_DEBT, error));
       return;
     }
   }
@@ -145,12 +145,12 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope<typeof CR
 
 /** Returns a refusal that lists this bridge with a rejection reason, which is more specific than the error code. */
 function refusalFor(node: Node, reason: RejectionReason, detail: Reason): Outcome {
-  const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason }];
-  return refusal(errorOfRejections(struck), detail, struck);
+  const rejected = [{ peer: node.self, cluster: node.config.manifest.cluster, reason }];
+  return refusal(errorOfRejections(rejected), detail, rejected);
 }
 
 /** Returns the refusal for a request from another cluster, or null. A request refused here has had no effect. */
-function findBorderFault(
+function findBorderError(
   node: Node,
   bridge: Bridge,
   now: Now,
@@ -177,7 +177,7 @@ function findBorderFault(
 }
 
 /** A bridge sees the prompts that it forwards, so it needs a sufficient trust level for all but tests (R8.1-2). */
-function findTrustFault(node: Node, now: Now, { minTrust }: RequestSpec): Outcome | null {
+function findTrustError(node: Node, now: Now, { minTrust }: RequestSpec): Outcome | null {
   // A departed bridge has not validated its attestations. It replies NOT_READY instead, so that the caller retries.
   if (hasLeft(node)) return null;
   const level = ownTrust(node, now);

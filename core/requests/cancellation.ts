@@ -40,13 +40,13 @@ export function repeatCancel(step: Step, search: Search): void {
   if (search.isCancelled === true) sendToAwaitedPeer(step, search, CANCEL, {});
 }
 
-export function cancelled(struck: Search['struck']): Outcome {
-  return refusal(CANCELLED, because('cancelled'), struck);
+export function cancelled(rejected: Search['struck']): Outcome {
+  return refusal(CANCELLED, because('cancelled'), rejected);
 }
 
 /** The outcome of an abandoned search. It is retryable, in case the caller is waiting again when it arrives. */
-export function abandoned({ struck }: Search): Outcome {
-  return refusal(NOT_READY, because('request-abandoned'), struck);
+export function abandoned({ struck: rejected }: Search): Outcome {
+  return refusal(NOT_READY, because('request-abandoned'), rejected);
 }
 
 /** Tells the peer that a search is waiting for, if there is one, to discard the work. */

@@ -47,7 +47,7 @@ import { assertEjections } from './assertions.ts';
 /** The candidates that passed the filters, and the reasons why others were rejected (R5.3-1). */
 export interface Shortlist {
   readonly eligible: readonly Estimate[];
-  readonly struck: readonly RejectedCandidate[];
+  readonly rejected: readonly RejectedCandidate[];
 }
 
 export interface CallerState extends Observations {
@@ -66,7 +66,7 @@ export function filterCandidates(
   asker: CallerState,
 ): Shortlist {
   const { cluster, tried, targets, monoUs, parameters, priority = null } = asker;
-  const struck: RejectedCandidate[] = [];
+  const rejected: RejectedCandidate[] = [];
   let eligible: Candidate[] = [];
   // Hot path: an indexed loop avoids allocating a closure.
   for (let i = 0; i < candidates.length; i++) {
@@ -75,15 +75,15 @@ export function filterCandidates(
     const reason = findRejection(spec, requiredMemoryBytes, candidate);
     const isFullForOthers = reason === REJECTED_BUSY && mayDisplace(priority, candidate.load.queued);
     if (reason === REJECTED_NONE || isFullForOthers) eligible.push(candidate);
-    else if (struck.length < MAX_REJECTED) struck.push({ peer: candidate.peer, cluster, reason });
+    else if (rejected.length < MAX_REJECTED) rejected.push({ peer: candidate.peer, cluster, reason });
   }
   const ejected = findEjected(eligible, targets, monoUs, parameters);
   if (ejected.length > 0) {
     eligible = eligible.filter((candidate) => !ejected.includes(candidate));
-    for (const { peer } of ejected) struck.push({ peer, cluster, reason: REJECTED_EJECTED });
+    for (const { peer } of ejected) rejected.push({ peer, cluster, reason: REJECTED_EJECTED });
   }
   if (check !== null) assertEjections(ejected, eligible, targets, monoUs, parameters);
-  return { eligible: estimateAll(eligible, asker), struck };
+  return { eligible: estimateAll(eligible, asker), rejected };
 }
 
 /**
@@ -130,15 +130,15 @@ export function findRejection(
 const BORDER_REASONS = [REJECTED_DEBT, REJECTED_UNPEERED, REJECTED_UNEXPORTED, REJECTED_CROSSED];
 
 /** Describes other clusters' refusals, for clients that do not show the list of rejections. Empty if there were none. */
-export function describeBorderRefusal(struck: readonly RejectedCandidate[]): Reason {
-  const found = struck.find(({ reason }) => BORDER_REASONS.includes(reason));
+export function describeBorderRefusal(rejected: readonly RejectedCandidate[]): Reason {
+  const found = rejected.find(({ reason }) => BORDER_REASONS.includes(reason));
   return found === undefined ? '' : because('refused-abroad', because(REJECTION_CODES[found.reason]));
 }
 
 /** Returns the error code of the rejection that came closest to success, which is the most useful one to the user. */
-export function errorOfRejections(struck: readonly RejectedCandidate[]): ErrorCode {
+export function errorOfRejections(rejected: readonly RejectedCandidate[]): ErrorCode {
   const has = (...reasons: RejectionReason[]): boolean =>
-    struck.some(({ reason }) => reasons.includes(reason));
+    rejected.some(({ reason }) => reasons.includes(reason));
   if (has(REJECTED_BUSY, REJECTED_DRAINING, REJECTED_PEERING_LIMIT, REJECTED_NOT_SOONER)) return OVERLOADED;
   if (has(REJECTED_RATE_LIMIT, REJECTED_AGENT_LIMIT)) return OVERLOADED;
   if (has(REJECTED_UNREACHABLE)) return CLUSTER_UNREACHABLE;

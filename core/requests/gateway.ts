@@ -45,8 +45,8 @@ import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { COMPUTE_USE } from '../schema/consent-documents.ts';
 import { forwardingOperation, minTrustOf, isPermitted } from '../trust/permissions.ts';
 import type { Plan } from '../schema/agent-plan.ts';
-import { findPlanFault, specOfPlan } from '../consent/agent-proposal.ts';
-import { findPodsFault } from '../consent/request-validation.ts';
+import { findPlanError, specOfPlan } from '../consent/agent-proposal.ts';
+import { findPodsError } from '../consent/request-validation.ts';
 import { because, codeOf } from '../wording/reason.ts';
 
 /**
@@ -100,14 +100,14 @@ function acceptRequest(
     return;
   }
   const { origin, originBoot, n } = envelope;
-  const fault = findFault(node, gateway, now, envelope, spec, plan);
+  const error = findError(node, gateway, now, envelope, spec, plan);
   // A duplicate of an open request is not assigned a priority again.
-  const isNew = fault === null && !gateway.searcher.searches.holds(origin, originBoot, n);
+  const isNew = error === null && !gateway.searcher.searches.holds(origin, originBoot, n);
   const ranked = isNew ? node.hooks.rank(step, { origin, originBoot, n, want: spec }) : null;
   const priority = ranked?.priority ?? null;
   const claim = { origin, priority };
   const outcome =
-    fault ??
+    error ??
     ranked?.refused ??
     findShedRefusal(gateway.full, now, spec, claim) ??
     (isNew ? findShareRefusal(node, gateway.searcher, spec, claim) : null);
@@ -182,8 +182,8 @@ export function releaseAnswer(
   return isInTime;
 }
 
-function heldTooLong({ struck }: Search): Outcome {
-  return refusal(DEADLINE_EXCEEDED, because('answer-held-back'), struck);
+function heldTooLong({ struck: rejected }: Search): Outcome {
+  return refusal(DEADLINE_EXCEEDED, because('answer-held-back'), rejected);
 }
 
 function finish(step: Step, gateway: Gateway, search: Search, outcome: Outcome): void {
@@ -246,7 +246,7 @@ function answerImmediately(
   noteOutcome(step, envelope, spec, outcome);
 }
 
-function findFault(
+function findError(
   node: Node,
   gateway: Gateway,
   now: Now,
@@ -270,11 +270,11 @@ function findFault(
   if (!isPermitted(level, forwardingOperation(spec.minTrust)))
     return refusal(TRUST_TOO_LOW, because('gateway-tests-only', TRUST_LEVELS[level]), []);
   // Check consent here, because contacting a host already discloses the request's contents (R5.3-4).
-  const fault =
+  const error =
     plan === null
-      ? findPodsFault(node, now, spec, origin, COMPUTE_USE)
-      : findPlanFault(node.pure, now, plan, origin);
-  return fault === null ? null : refusal(CONSENT_REQUIRED, fault, []);
+      ? findPodsError(node, now, spec, origin, COMPUTE_USE)
+      : findPlanError(node.pure, now, plan, origin);
+  return error === null ? null : refusal(CONSENT_REQUIRED, error, []);
 }
 
 function keep(
@@ -298,7 +298,7 @@ function noteOutcome(step: Step, request: RequestId, spec: RequestSpec, outcome:
   } else if (outcome.agent !== null) {
     noteRequest(step, request, NOTE_OUTCOME, spec.model, outcome.agent.host, STAGE_CLUSTER, OK, []);
   } else {
-    const { code, struck } = outcome.refused;
-    noteRequest(step, request, NOTE_OUTCOME, spec.model, step.node.self, 0, code, struck);
+    const { code, struck: rejected } = outcome.refused;
+    noteRequest(step, request, NOTE_OUTCOME, spec.model, step.node.self, 0, code, rejected);
   }
 }

@@ -27,7 +27,7 @@ export const REQUEST_MESSAGES: readonly Message<Step>[] = [
     body: requestSpecShape,
     class: REQUESTS,
     costUs: 15,
-    saidBy: 'users',
+    sentBy: 'users',
     on: atGateway(onAsk),
     tester: { allowsRequest: isTestRequest },
   },
@@ -39,7 +39,7 @@ export const REQUEST_MESSAGES: readonly Message<Step>[] = [
     body: crossBody,
     class: REQUESTS,
     costUs: CHECK_US + 20,
-    saidBy: 'members',
+    sentBy: 'members',
     on: atBridge(onCross),
     tester: { allowsRequest: isUnservable },
   },
@@ -51,7 +51,7 @@ export const REQUEST_MESSAGES: readonly Message<Step>[] = [
     body: offeredBody,
     class: CONTROL,
     costUs: CHECK_US + 10,
-    saidBy: 'indexes',
+    sentBy: 'indexes',
     on: atBridge(onOffered),
   },
   {
@@ -62,7 +62,7 @@ export const REQUEST_MESSAGES: readonly Message<Step>[] = [
     body: pieceBody,
     class: REQUESTS,
     costUs: CHECK_US + 10,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on(step, _, envelope) {
       const { compute } = step.node;
       if (envelope.from >= 0) return receivePiece(step, envelope);
@@ -77,7 +77,7 @@ export const REQUEST_MESSAGES: readonly Message<Step>[] = [
     body: resendBody,
     class: REQUESTS,
     costUs: CHECK_US + 10,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: (step, _, envelope) => receiveResend(step, envelope),
   },
   {
@@ -88,7 +88,7 @@ export const REQUEST_MESSAGES: readonly Message<Step>[] = [
     body: cancelBody,
     class: REQUESTS,
     costUs: CHECK_US + 10,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: (step, _, envelope) => receiveCancel(step, envelope),
   },
   {
@@ -99,7 +99,7 @@ export const REQUEST_MESSAGES: readonly Message<Step>[] = [
     body: findClustersBody,
     class: CONTROL,
     costUs: CHECK_US + 10,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on(step, _, envelope) {
       const { bridge, gateway } = step.node;
       if (bridge !== null) return onFindClusters(step, bridge, envelope);
@@ -115,7 +115,7 @@ export const REQUEST_MESSAGES: readonly Message<Step>[] = [
     body: clustersBody,
     class: CONTROL,
     costUs: CHECK_US + 40,
-    saidBy: 'anybody',
+    sentBy: 'anybody',
     on: (step, _, envelope) => onClusters(step, envelope),
   },
 ];

@@ -257,7 +257,7 @@ export function onRefused(
   envelope: Envelope<typeof kinds.REFUSED>,
 ): Outcome | null {
   const { node, now } = step;
-  const { code, struck, detail, retryAfterUs } = envelope.body;
+  const { code, struck: rejected, detail, retryAfterUs } = envelope.body;
   const isFinding = search.isFinding;
   if (!isFinding) noteRefusal(step, searcher, search, code);
   releasePeer(searcher, search);
@@ -283,25 +283,26 @@ export function onRefused(
   if (isSpillingOver(search)) {
     // If the local nodes turn out to be full, this bridge may still find a cluster that is slower but has room.
     if (code !== CLUSTER_UNREACHABLE && code !== NOT_READY) search.crossed.pop();
-    noteRejected(step, search, envelope.from, code, struck);
+    noteRejected(step, search, envelope.from, code, rejected);
     endSpillover(search);
     return advance(step, searcher, search);
   }
 
   // Index nodes do not know where upstream servers run, so a refusal over the upstream's region is a redirect too.
-  const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
+  const isOfUpstream =
+    code === NO_ELIGIBLE_NODE && rejected.some(({ reason }) => reason === REJECTED_UPSTREAM);
   search.isRedirected = code === OVERLOADED || isOfUpstream;
   // A node that is draining refuses every request, which would use up the retry budget although nothing has failed.
   if (codeOf(detail) === 'leaving' || codeOf(detail) === 'shutting-down') search.isRedirected = true;
   const own = {
     peer: envelope.from,
     cluster: clusterOf(node, envelope.from),
-    reason: struck.find(({ peer }) => peer === envelope.from)?.reason ?? rejectionOfCode(code),
+    reason: rejected.find(({ peer }) => peer === envelope.from)?.reason ?? rejectionOfCode(code),
   };
   if (search.stage === STAGE_FEDERATION) {
     // If no other cluster offers the model, keep the local rejections, which are more informative.
-    const isOfferedNowhere = code === NO_CAPABLE_NODE && struck.length === 0;
-    if (!isOfferedNowhere) reject(search, struck.length === 0 ? [own] : struck);
+    const isOfferedNowhere = code === NO_CAPABLE_NODE && rejected.length === 0;
+    if (!isOfferedNowhere) reject(search, rejected.length === 0 ? [own] : rejected);
     // Another bridge would refuse for the same reason, so do not ask it.
     const isFinal = search.scope === SCOPE_ALL && code !== CLUSTER_UNREACHABLE && code !== NOT_READY;
     if (isFinal) {
@@ -411,9 +412,9 @@ function noteRejected(
   search: Search,
   asked: Peer,
   code: ErrorCode,
-  struck: readonly kinds.RejectedCandidate[] = search.struck,
+  rejected: readonly kinds.RejectedCandidate[] = search.struck,
 ): void {
-  noteRequest(step, search, kinds.NOTE_REJECTED, search.want.model, asked, search.stage, code, struck);
+  noteRequest(step, search, kinds.NOTE_REJECTED, search.want.model, asked, search.stage, code, rejected);
 }
 
 function recordPeerFailure(step: Step, { targets }: Searcher, failed: Peer): void {

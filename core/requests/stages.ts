@@ -181,8 +181,8 @@ function askOneOf(step: Step, searcher: Searcher, search: Search, candidates: re
   const asker = callerStateOf(node, searcher, search, now);
   const allowed = applyDecisions(node, search.want.model, candidates);
   const able = search.plan === null ? allowed : ableFor(search, allowed, asker.cluster);
-  const { eligible, struck } = filterCandidates(search.want, required, able, asker);
-  reject(search, struck);
+  const { eligible, rejected } = filterCandidates(search.want, required, able, asker);
+  reject(search, rejected);
   const options = keepOrSpill(node, searcher, search, now, eligible);
   // A policy may have state, so it is asked only if its answer will be used.
   if (options.length === 0 || !mayAttempt(node, searcher, search)) return false;
@@ -304,7 +304,7 @@ function askCluster(step: Step, searcher: Searcher, search: Search): boolean {
       ? (all: readonly ClusterOption[]) => router.chooseCluster(search, all, node.random)
       : undefined;
   const { sessions } = node.bridge!;
-  const { session, struck } = chooseCrossing(
+  const { session, rejected } = chooseCrossing(
     node,
     sessions,
     now,
@@ -312,7 +312,7 @@ function askCluster(step: Step, searcher: Searcher, search: Search): boolean {
     searcher,
     choose,
   );
-  reject(search, struck);
+  reject(search, rejected);
   if (session === null) return false;
 
   // The remote cluster must be faster by more than the round trip to it.

@@ -5,7 +5,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { flag, integer, list, record, shared, type Of } from '../kernel/shape.ts';
 import { kindOf } from '../schema/kinds.ts';
 import {
-  findRulingFault,
+  findRulingError,
   hashRuling,
   isAuthorised,
   isSameSeries,
@@ -59,12 +59,12 @@ function storedVersionOf({ state }: RulingsStep, ruling: Ruling): Ruling | undef
 }
 
 /** Returns the reason why a ruling cannot be stored, or null. */
-export function findMergeFault(step: RulingsStep, ruling: Ruling): Reason | null {
+export function findMergeError(step: RulingsStep, ruling: Ruling): Reason | null {
   const { pure, config } = step.node;
   const known = storedVersionOf(step, ruling);
   if (known !== undefined && outranks(known, ruling)) return because('later-ruling');
-  const fault = findRulingFault(pure, config, step.now.wallUs, ruling);
-  if (fault !== null || known !== undefined || step.state === null) return fault;
+  const error = findRulingError(pure, config, step.now.wallUs, ruling);
+  if (error !== null || known !== undefined || step.state === null) return error;
   const { rulings } = step.state;
   const count = [...rulings.values()].filter((all) => all.some((one) => one.issuer === ruling.issuer)).length;
   const isFull = count >= MAX_RULED_NODES || (rulings.get(ruling.subject)?.length ?? 0) >= MAX_ISSUERS;
@@ -83,7 +83,7 @@ export function storeRuling(step: RulingsStep, ruling: Ruling): number {
 export function onGossip(step: RulingsStep, { rulings, isNews }: Gossip): boolean {
   const learnt = rulings.filter((ruling) => {
     const isKnown = storedVersionOf(step, ruling)?.signature === ruling.signature;
-    if (isKnown || findMergeFault(step, ruling) !== null) return false;
+    if (isKnown || findMergeError(step, ruling) !== null) return false;
     storeRuling(step, ruling);
     return true;
   });

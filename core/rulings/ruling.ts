@@ -67,7 +67,7 @@ export function isSameSeries(one: Ruling, other: Ruling): boolean {
   return one.issuer === other.issuer && !one.audit === !other.audit;
 }
 
-export function findRulingFault(
+export function findRulingError(
   pure: Pure,
   config: NodeConfig,
   wallUs: number,

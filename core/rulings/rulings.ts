@@ -19,7 +19,7 @@ import { hashVouch } from '../trust/standing-hashes.ts';
 import { DEMOTED_BRIDGES, onBridgeReport, reportBridges } from './bridge-reports.ts';
 import {
   currentRulings,
-  findMergeFault,
+  findMergeError,
   gossipShape,
   onGossip,
   onSync,
@@ -84,7 +84,7 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
       direction: 'attestor → node',
       body: ruleShape,
       costUs: 200,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on: (step, { ruling }: Of<typeof ruleShape>, envelope) => onRule(step, ruling, envelope),
     },
     {
@@ -94,7 +94,7 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
       direction: 'operator → own node',
       body: vouchBodyShape,
       costUs: 200,
-      saidBy: 'operators',
+      sentBy: 'operators',
       on: (step, { vouch }: Of<typeof vouchBodyShape>, envelope) => onVouch(step, vouch, envelope),
     },
     {
@@ -112,7 +112,7 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
       direction: 'member → member',
       body: gossipShape,
       costUs: 200,
-      saidBy: 'members',
+      sentBy: 'members',
       on: (step, gossip: Gossip) => {
         if (onGossip(step, gossip)) reportBridges(step);
       },
@@ -124,7 +124,7 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
       direction: 'member → member',
       body: syncShape,
       costUs: 30,
-      saidBy: 'members',
+      sentBy: 'members',
       on: (step, sync: Sync, { from }) => onSync(step, from, sync),
     },
     {
@@ -134,7 +134,7 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
       direction: 'bridge → peered bridge',
       body: bridgeReportShape,
       costUs: 20,
-      saidBy: 'bridges',
+      sentBy: 'bridges',
       on: (step, report: BridgeReport, { from }) => onBridgeReport(step, from, report),
     },
   ],
@@ -156,8 +156,8 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
     const sender = state!.waiting.get(n);
     if (sender === undefined) return;
     state!.waiting.delete(n);
-    const fault = isKept ? '' : because('applied-not-stored');
-    replyTo(step, sender, TRUST_RESULT, { fault });
+    const error = isKept ? '' : because('applied-not-stored');
+    replyTo(step, sender, TRUST_RESULT, { fault: error });
   },
   holdings: (_, node) => [
     {
@@ -186,8 +186,8 @@ function onRule(step: RulingsStep, ruling: Ruling, envelope: Envelope): void {
   const isOwn =
     envelope.from === ruling.issuer ||
     (!!ruling.audit && isOperatorInOffice(step.node.config, envelope.from));
-  const fault = isOwn ? (findMergeFault(step, ruling) ?? findBusyFault(step)) : because('signer-only');
-  if (fault !== null) return step.reply(envelope, TRUST_RESULT, { fault });
+  const error = isOwn ? (findMergeError(step, ruling) ?? findBusyError(step)) : because('signer-only');
+  if (error !== null) return step.reply(envelope, TRUST_RESULT, { fault: error });
   const n = storeRuling(step, ruling);
   step.state!.waiting.set(n, replyAddressOf(envelope));
   pushRulings(step, [ruling], FIRST_PUSH);
@@ -195,8 +195,8 @@ function onRule(step: RulingsStep, ruling: Ruling, envelope: Envelope): void {
 }
 
 function onVouch(step: RulingsStep, vouch: Vouch, envelope: Envelope): void {
-  const fault = findVouchFault(step, vouch) ?? findBusyFault(step);
-  if (fault !== null) return step.reply(envelope, TRUST_RESULT, { fault });
+  const error = findVouchError(step, vouch) ?? findBusyError(step);
+  if (error !== null) return step.reply(envelope, TRUST_RESULT, { fault: error });
   const { node } = step;
   updateRulings(step, ({ vouches }) => vouches.set(vouch.subject, vouch));
   const n = step.keep(`vouch/${node.pure.idOf(vouch.subject)}`, { ...NO_RECORD, vouch });
@@ -205,11 +205,11 @@ function onVouch(step: RulingsStep, vouch: Vouch, envelope: Envelope): void {
   node.presence.vouched = 0;
 }
 
-function findBusyFault({ state }: RulingsStep): Reason | null {
+function findBusyError({ state }: RulingsStep): Reason | null {
   return (state?.waiting.size ?? 0) >= MAX_WAITING ? because('waiting-for-disk') : null;
 }
 
-function findVouchFault({ node, now }: RulingsStep, vouch: Vouch): Reason | null {
+function findVouchError({ node, now }: RulingsStep, vouch: Vouch): Reason | null {
   const { pure, self, config } = node;
   if (vouch.voucher !== self || !pure.verify(self, hashVouch(pure, vouch), vouch.signature))
     return because('vouch-unsigned');

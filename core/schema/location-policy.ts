@@ -61,7 +61,7 @@ export function isDurablePlace({ selectors, required }: PlaceRule, region: strin
 }
 
 /** Returns the reason why a policy is unsatisfiable or contradictory, or null. */
-export function findPolicyFault(homeRegion: string, policy: DataLocationPolicy): Reason | null {
+export function findPolicyError(homeRegion: string, policy: DataLocationPolicy): Reason | null {
   const { allowedRegions, requiredRegion, crossBorderAllowed, retention } = policy;
   if (homeRegion === '') return because('policy-without-home');
   if (allowedRegions.includes('') || requiredRegion === '') return because('policy-region-unnamed');

@@ -1,7 +1,7 @@
 import type { Peer, Pure } from '../kernel/peers.ts';
 import { hashDocument } from '../kernel/document-codec.ts';
 import { integer, list, peer, record, text } from '../kernel/shape.ts';
-import { findPolicyFault } from './location-policy.ts';
+import { findPolicyError } from './location-policy.ts';
 import { MAX_KNOWN_HOSTS } from './pod-records.ts';
 import { podId, termsShape, type PodDeletion, type PodPolicy, type PolicyTerms } from './pod-terms.ts';
 import { because, type Reason } from '../wording/reason.ts';
@@ -25,10 +25,10 @@ export function policyHash(pure: Pure, terms: PolicyTerms): string {
   return hashDocument(pure, signedTermsShape, { what: 'policy of pod', terms });
 }
 
-export function findPodPolicyFault(pure: Pure, { terms, signature }: PodPolicy): Reason | null {
+export function findPodPolicyError(pure: Pure, { terms, signature }: PodPolicy): Reason | null {
   if (terms.version < 1) return because('policy-version-zero');
-  const fault = findPolicyFault(terms.homeRegion, terms.policy);
-  if (fault !== null) return fault;
+  const error = findPolicyError(terms.homeRegion, terms.policy);
+  if (error !== null) return error;
   return pure.verify(terms.owner, policyHash(pure, terms), signature) ? null : because('policy-unsigned');
 }
 

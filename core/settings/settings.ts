@@ -41,7 +41,7 @@ export const settings: Feature<Settings, Settings> = {
       body: setBody,
       class: CONTROL,
       costUs: 80,
-      saidBy: 'operators',
+      sentBy: 'operators',
       on: (step, { wanted }: Wanted, envelope) => {
         if (wanted.every(isInRange)) {
           const before = step.state?.changed ?? [];

@@ -92,7 +92,7 @@ export function genesisHash(pure: Pure, genesis: Genesis): string {
 /** A cache, because bridges need the hash for every cluster record that they receive. */
 const hashes = new WeakMap<Genesis, { readonly pure: Pure; readonly hash: string }>();
 
-export function findGenesisFault({ cluster, region, operators, threshold }: Genesis): Reason | null {
+export function findGenesisError({ cluster, region, operators, threshold }: Genesis): Reason | null {
   if (cluster === '') return because('cluster-unnamed');
   if (region === '') return because('cluster-without-region');
   if (operators.length === 0) return because('no-operators');

@@ -46,7 +46,7 @@ export function testUserOf({ signatures }: Certificate): Peer {
 }
 
 /** Returns why a certificate does not admit `subject` as a tester, or null. */
-export function findTesterFault(
+export function findTesterError(
   pure: Pure,
   genesis: Genesis,
   certificate: Certificate,

@@ -27,7 +27,7 @@ const ANY_ORIGIN = '*';
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const BODILESS: readonly number[] = [204, 205, 304];
 const MAX_ERROR_PAGE_BYTES = 64 * 1024;
-const CERTIFICATE_FAULTS = /SELF_SIGNED|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_ISSUER/;
+const CERTIFICATE_ERRORS = /SELF_SIGNED|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_ISSUER/;
 
 /** PEM certificates by origin. */
 const trusted = new Map<string, string[]>();
@@ -104,9 +104,9 @@ export function trustCertificates(pem: string, url?: string): void {
 class WrongCertificate extends Error {}
 
 /** Returns true if this client rejected the server's certificate. Nothing was sent, and a retry will not help. */
-export function isCertificateFault(error: unknown): boolean {
+export function isCertificateError(error: unknown): boolean {
   const code = String((error as NodeJS.ErrnoException | undefined)?.code);
-  return error instanceof WrongCertificate || CERTIFICATE_FAULTS.test(code) || code.includes('CERT_');
+  return error instanceof WrongCertificate || CERTIFICATE_ERRORS.test(code) || code.includes('CERT_');
 }
 
 export function hashCertificate(pem: string): string {
@@ -149,7 +149,7 @@ export async function clientFetch(
     return init.isThirdParty === true ? response : await translateProxyError(response, init);
   } catch (error) {
     const { cause } = error as { cause?: NodeJS.ErrnoException };
-    if (cause instanceof Error && CERTIFICATE_FAULTS.test(cause.code ?? ''))
+    if (cause instanceof Error && CERTIFICATE_ERRORS.test(cause.code ?? ''))
       cause.message = `its certificate is not trusted (${cause.message}); if it is private, give its file with --ca, and check that this is the port for users`;
     throw error;
   }
@@ -234,9 +234,9 @@ export class ExchangeError extends Error {
   /** `refused` is a refused connection, and `untrusted` a rejected certificate. In both cases, nothing was sent. */
   readonly fault: 'refused' | 'untrusted' | 'too-large' | 'unanswered';
 
-  constructor(message: string, fault: ExchangeError['fault'] = 'unanswered') {
+  constructor(message: string, error: ExchangeError['fault'] = 'unanswered') {
     super(message);
-    this.fault = fault;
+    this.fault = error;
   }
 
   outcomeOf(method?: string): CallOutcome {
@@ -287,10 +287,10 @@ export async function exchange(
 function toExchangeError({ message, cause }: Error): ExchangeError {
   const { message: reason = '', code = '' } = (cause ?? {}) as NodeJS.ErrnoException;
   if (code === 'ECONNREFUSED') return new ExchangeError(reason || 'connection refused', 'refused');
-  if (isCertificateFault(cause)) return new ExchangeError(reason, 'untrusted');
+  if (isCertificateError(cause)) return new ExchangeError(reason, 'untrusted');
   const isBroken = message === 'terminated' || code === 'UND_ERR_SOCKET';
-  const said = reason || code || message;
+  const detail = reason || code || message;
   return new ExchangeError(
-    isBroken ? `the connection closed before the response was complete (${said})` : said,
+    isBroken ? `the connection closed before the response was complete (${detail})` : detail,
   );
 }

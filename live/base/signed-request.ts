@@ -88,7 +88,7 @@ function isCanonical(text: string): boolean {
 }
 
 /** Returns an error message if the request has expired or expires too far in the future, and otherwise null. */
-export function findTimeFault(untilMs: number, nowMs: number): string | null {
+export function findTimeError(untilMs: number, nowMs: number): string | null {
   const here = `the gateway's time is ${new Date(nowMs).toISOString()}`;
   const seconds = Math.ceil(Math.abs(untilMs - nowMs) / 1_000);
   if (untilMs <= nowMs)

@@ -10,7 +10,7 @@ import { askStreamed } from './streamed-answer.ts';
 const TIMEOUT_MS = 10_000;
 
 /** Returns the reason why a gateway must not be contacted, or null. */
-export type GatewayFault = (gateway: Gateway) => string | null;
+export type GatewayError = (gateway: Gateway) => string | null;
 
 /** All methods reject with GatewayRefused. */
 export class AccountClient {
@@ -22,8 +22,13 @@ export class AccountClient {
     this.calls = new GatewayCalls(identity, gateways);
   }
 
-  async read(path: string, findFault: GatewayFault = () => null): Promise<Record<string, unknown>> {
-    const answer = await this.calls.ask({ method: 'GET', path, patienceMs: TIMEOUT_MS, findFault });
+  async read(path: string, findError: GatewayError = () => null): Promise<Record<string, unknown>> {
+    const answer = await this.calls.ask({
+      method: 'GET',
+      path,
+      patienceMs: TIMEOUT_MS,
+      findFault: findError,
+    });
     return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
   }
 

@@ -86,14 +86,14 @@ export interface Difference {
   readonly what: 'no receipt' | 'not billed' | 'tokens' | 'price';
   /** The recomputed line and the cluster's line, each null if absent. */
   readonly own: ReportedLine | null;
-  readonly told: ReportedLine | null;
+  readonly reported: ReportedLine | null;
 }
 
 export interface CheckedBill {
   readonly month: number;
   /** Null if a sum is too large to compute exactly. */
   readonly own: Bill | null;
-  readonly told: ReportedBill | null;
+  readonly reported: ReportedBill | null;
   readonly differences: readonly Difference[];
 }
 
@@ -113,35 +113,35 @@ export function checkBill(
     (one) => one.subscriber === subscriber,
   );
   const bill = billOf({ ...collectRecords(ids, documents, own), tariffs }, billing, subscriber, month);
-  const told = account.bills.find((one) => one.month === month) ?? null;
-  return { month, own: bill, told, differences: bill === null ? [] : compare(bill, told) };
+  const reported = account.bills.find((one) => one.month === month) ?? null;
+  return { month, own: bill, reported, differences: bill === null ? [] : compare(bill, reported) };
 }
 
 export function isStorageUse({ mibHours }: UsageRecord): boolean {
   return mibHours !== null;
 }
 
-function nameDifference(own: ReportedLine | null, told: ReportedLine | null): Difference['what'] | null {
+function nameDifference(own: ReportedLine | null, reported: ReportedLine | null): Difference['what'] | null {
   if (own === null) return 'no receipt';
-  if (told === null) return 'not billed';
-  if (own.tokens !== told.tokens) return 'tokens';
-  return own.micros === told.micros ? null : 'price';
+  if (reported === null) return 'not billed';
+  if (own.tokens !== reported.tokens) return 'tokens';
+  return own.micros === reported.micros ? null : 'price';
 }
 
-function compare({ lines }: Bill, told: ReportedBill | null): Difference[] {
+function compare({ lines }: Bill, reported: ReportedBill | null): Difference[] {
   const own = new Map(
     lines.map(({ use, micros }) => [
       use.id,
       { id: use.id, wallUs: use.wallUs, tokens: tokensOf(use), micros },
     ]),
   );
-  const others = new Map(told?.lines.map((line) => [line.id, line]));
+  const others = new Map(reported?.lines.map((line) => [line.id, line]));
   const differences: Difference[] = [];
   for (const [id, line] of new Map([...own, ...others])) {
     const mine = own.get(id) ?? null;
     const theirs = others.get(id) ?? null;
     const what = nameDifference(mine, theirs);
-    if (what !== null) differences.push({ wallUs: line.wallUs, what, own: mine, told: theirs });
+    if (what !== null) differences.push({ wallUs: line.wallUs, what, own: mine, reported: theirs });
   }
   return differences.sort((left, right) => left.wallUs - right.wallUs);
 }

@@ -90,7 +90,7 @@ export class Caller {
   readonly url: string;
   readonly card: NodeCard;
   /** The queue of HTTP requests made by `say`. It rejects once any request has failed. */
-  private said: Promise<unknown> = Promise.resolve();
+  private sending: Promise<unknown> = Promise.resolve();
   private readonly closed = new AbortController();
 
   /** Rejects if no node responds at the address. */
@@ -109,8 +109,10 @@ export class Caller {
   /** Sends a message without waiting for a reply. If the node refuses the request, the next `ask` or `read` rejects. */
   say<K extends Kind>(kind: K, body: BodyFor<K>, contents: FrameContent[] = []): void {
     const frame = this.frameOf(kind, body, contents);
-    this.said = this.said.then(() => this.post(frame, null, ANSWER_MS)).then(() => noteAccepted('POST'));
-    this.said.catch(() => undefined);
+    this.sending = this.sending
+      .then(() => this.post(frame, null, ANSWER_MS))
+      .then(() => noteAccepted('POST'));
+    this.sending.catch(() => undefined);
   }
 
   /**
@@ -127,7 +129,7 @@ export class Caller {
     const frame = this.frameOf(kind, body, contents);
     const { signal } = this.closed;
     return new Promise((resolve, reject) => {
-      this.said
+      this.sending
         .then(() => this.post(frame, wanted, withinMs))
         .then(({ reply }) => signal.aborted || resolve(this.bodyOf(reply, wanted)))
         .catch((error: Error) => signal.aborted || reject(error));
@@ -136,7 +138,7 @@ export class Caller {
 
   /** Fetches JSON from the node with this caller's key, after all messages have been sent. */
   async read(path: string): Promise<Record<string, unknown>> {
-    await this.said;
+    await this.sending;
     return readFrom(this.url, path, this.card.isGuarded ? this.identity : null, this.card.id);
   }
 

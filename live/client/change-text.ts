@@ -123,11 +123,11 @@ export interface ChangeOptions {
 export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
   const { ids } = log;
   return [
-    ...(wanted.admit ?? []).map(({ name, operator, teller, boot }) =>
+    ...(wanted.admit ?? []).map(({ name, operator, teller: validator, boot }) =>
       changeOf('admit-operator', {
         name,
         subject: ids.peerOf(operator),
-        teller: ids.peerOf(teller),
+        teller: ids.peerOf(validator),
         value: boot,
       }),
     ),
@@ -208,15 +208,15 @@ export function formatChangeValue({ what, name, value }: Change): string {
 }
 
 export function describeChange(change: Change, log: DecisionLog): string {
-  const { what, name, value, subject, teller } = change;
+  const { what, name, value, subject, teller: validator } = change;
   const whom = subject === null ? '' : name || log.callOperator(subject);
   const isAppointed = Boolean(log.archive?.charter.council);
   const key = subject === null ? '' : `the key ${fingerprintOf(log.ids.idOf(subject))}`;
   const phrases: Record<ChangeName, () => string> = {
     'admit-operator': () =>
-      teller === subject
+      validator === subject
         ? `${whom} becomes an operator with the key ${fingerprintOf(log.ids.idOf(subject!))}`
-        : `${whom} becomes an operator; its validator is ${log.callNode(teller!)}`,
+        : `${whom} becomes an operator; its validator is ${log.callNode(validator!)}`,
     'remove-operator': () => `${whom} is no longer an operator`,
     threshold: () => `${value} of the operators must sign the admission of a node`,
     node: () =>
@@ -260,7 +260,7 @@ export function describeChange(change: Change, log: DecisionLog): string {
     cluster: () => {
       if (isAppointed) return value === 1 ? `${name} has a seat, held by ${key}` : `${name} loses its seat`;
       return value === 1
-        ? `cluster ${name} counts in readiness checks for protocol changes, and is represented by ${log.callNode(teller!)}`
+        ? `cluster ${name} counts in readiness checks for protocol changes, and is represented by ${log.callNode(validator!)}`
         : `cluster ${name} no longer counts in readiness checks for protocol changes`;
     },
     ready: () => {

@@ -2,7 +2,7 @@
 import { NO_DOCUMENT } from '../../core/governance/log/archive.ts';
 import { CLUSTER, documentShape, type Charter } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { changeTrack, findTrackFault, type Track } from '../../core/governance/documents/tracks.ts';
+import { changeTrack, findTrackError, type Track } from '../../core/governance/documents/tracks.ts';
 import { SAFEGUARDED_TRACKS } from '../../core/governance/rules/safeguards.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
@@ -19,13 +19,13 @@ export class CharterDraft {
   readonly log: DecisionLog;
   readonly charter: Charter;
   /** The file's other fields. */
-  private readonly told: Record<string, unknown>;
+  private readonly json: Record<string, unknown>;
 
   /** `told` is the JSON of a decision log or a draft file. Throws JsonError if it has no charter and none is passed. */
-  constructor(told: unknown, ids: LiveIds, what: string, charter?: Charter) {
-    this.told = fieldsOf(told, what);
-    this.log = new DecisionLog(told, ids, what);
-    const { documents } = this.told;
+  constructor(json: unknown, ids: LiveIds, what: string, charter?: Charter) {
+    this.json = fieldsOf(json, what);
+    this.log = new DecisionLog(json, ids, what);
+    const { documents } = this.json;
     const written = Array.isArray(documents) ? (documents[0] as unknown) : undefined;
     const found = charter ?? (written === undefined ? null : readDocument(written, ids, what).charter);
     if (found === null) throw new JsonError(`${what}: the file contains no charter`);
@@ -34,12 +34,12 @@ export class CharterDraft {
 
   /** Creates an unsigned draft. `tellers` lists the validators in operator order. `log` is the parsed form of `told`. */
   static draft(
-    told: Record<string, unknown>,
+    json: Record<string, unknown>,
     { ids, genesis: founding, wallUs }: DecisionLog,
     validators: readonly NodeCard[],
     tracks: readonly Track[],
   ): CharterDraft {
-    const { node, wallMs, genesis, names } = told;
+    const { node, wallMs, genesis, names } = json;
     const charter = {
       scope: CLUSTER,
       genesis: genesisHash(ids, founding),
@@ -90,7 +90,7 @@ export class CharterDraft {
   private with(signatures: Charter['signatures']): CharterDraft {
     const { ids } = this.log;
     const known = new Map([...this.charter.signatures, ...signatures].map((one) => [one.operator, one]));
-    return new CharterDraft(this.told, ids, 'charter', { ...this.charter, signatures: [...known.values()] });
+    return new CharterDraft(this.json, ids, 'charter', { ...this.charter, signatures: [...known.values()] });
   }
 
   private get name(): string {
@@ -103,7 +103,7 @@ export class CharterDraft {
       string,
       unknown
     >;
-    return { ...this.told, documents: [{ charter }] };
+    return { ...this.json, documents: [{ charter }] };
   }
 }
 
@@ -114,27 +114,29 @@ export function tracksWith(
   defaults = SAFEGUARDED_TRACKS,
 ): Track[] {
   const names = defaults.map(({ name }) => name);
-  const said = rules.map(readTrackRule);
-  const stray = said.find(({ track }) => !names.includes(track));
+  const parsed = rules.map(readTrackRule);
+  const stray = parsed.find(({ track }) => !names.includes(track));
   if (stray !== undefined)
     throw new RangeError(`there is no track ${stray.track}${spellingHint(stray.track, names)}`);
-  const repeated = said.find((one) =>
-    said.some(({ track, field, value }) => track === one.track && field === one.field && value !== one.value),
+  const repeated = parsed.find((one) =>
+    parsed.some(
+      ({ track, field, value }) => track === one.track && field === one.field && value !== one.value,
+    ),
   );
   if (repeated !== undefined)
     throw new RangeError(`${repeated.track}.${repeated.word} is given two different values; keep one`);
   return defaults.map((usual) => {
-    const own = said
+    const own = parsed
       .filter(({ track }) => track === usual.name)
       .map(({ word, value }) => [word, word === 'endsEarly' ? value === 1 : value]);
     const track = trackFrom(usual, {
       ...(ballot === undefined ? {} : { ballot }),
       ...Object.fromEntries(own),
     });
-    const beyond = said.find(({ field, value }) => changeTrack(usual, field, value) === null);
-    const fault =
-      beyond === undefined ? findTrackFault(track) : `${beyond.track}.${beyond.word} is out of range`;
-    if (fault !== null) throw new RangeError(explain(fault));
+    const beyond = parsed.find(({ field, value }) => changeTrack(usual, field, value) === null);
+    const error =
+      beyond === undefined ? findTrackError(track) : `${beyond.track}.${beyond.word} is out of range`;
+    if (error !== null) throw new RangeError(explain(error));
     return track;
   });
 }

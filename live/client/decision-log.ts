@@ -12,7 +12,7 @@ import { genesisShape, type Genesis } from '../../core/schema/admission-document
 import type { LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { findNamed } from './name-matching.ts';
-import { readDocument, verifyLog, type LogFault } from '../../core/governance/log/exported-log.ts';
+import { readDocument, verifyLog, type LogError } from '../../core/governance/log/exported-log.ts';
 import type { TariffInForce } from '../../core/economy/ledger/tariffs.ts';
 import { placeOfSeat } from '../../core/governance/rules/scopes.ts';
 
@@ -39,7 +39,7 @@ export class DecisionLog {
   /** The current operators and admission threshold: the genesis record as amended by decisions. */
   readonly authority: Genesis;
   readonly steps: readonly DecidedStep[] = [];
-  readonly faults: readonly LogFault[];
+  readonly faults: readonly LogError[];
   /** Tariffs by locally computed hash, so altered prices never match a proposal. Earlier releases send no tariffs. */
   readonly tariffs = new Map<string, { readonly tariff: Tariff; readonly fromWallUs: number | null }>();
   /** For a council's log, the partners of the supplying node's cluster. Null if the node did not list them. */

@@ -19,7 +19,7 @@ export class GatewayRefused extends CallError {
   /** The reason code and its arguments, or null if the node gave none. */
   readonly reason: CodedReason | null;
 
-  constructor(said: {
+  constructor(answer: {
     readonly code: string;
     readonly definite: boolean;
     readonly retryable: boolean;
@@ -27,10 +27,10 @@ export class GatewayRefused extends CallError {
     readonly detail: string;
     readonly reason?: CodedReason | null;
   }) {
-    super(said.detail === '' ? said.code : said.detail, said);
-    this.code = said.code;
-    this.reason = said.reason ?? null;
-    this.retryAfterMs = said.retryAfterMs;
+    super(answer.detail === '' ? answer.code : answer.detail, answer);
+    this.code = answer.code;
+    this.reason = answer.reason ?? null;
+    this.retryAfterMs = answer.retryAfterMs;
   }
 
   static definitely(code: string, reason: Reason): GatewayRefused {
@@ -219,8 +219,8 @@ export class GatewayCalls {
 
   private async askOne(url: string, call: Call, endMs: number): Promise<Uint8Array> {
     const gateway = await this.identify(url, Math.min(ROUND_TRIP_MS, Math.max(1, endMs - performance.now())));
-    const fault = call.findFault?.(gateway) ?? null;
-    if (fault !== null) throw GatewayRefused.definitely('ELSEWHERE', fault);
+    const error = call.findFault?.(gateway) ?? null;
+    if (error !== null) throw GatewayRefused.definitely('ELSEWHERE', error);
     if (call.needsPodChunks === true && !gateway.hasPodChunks) {
       // The next call must notice an upgrade.
       this.known.delete(url);
@@ -371,20 +371,20 @@ function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
 }
 
 function refusalOf({ name }: Pick<Gateway, 'name'>, answer: Uint8Array): GatewayRefused {
-  let said: Record<string, unknown> = {};
+  let fields: Record<string, unknown> = {};
   try {
-    said = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
+    fields = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
   } catch {
     // Report a non-JSON response verbatim.
-    said = { code: 'NO_ANSWER', detail: Buffer.from(answer).toString('utf8').slice(0, 200) };
+    fields = { code: 'NO_ANSWER', detail: Buffer.from(answer).toString('utf8').slice(0, 200) };
   }
-  const reason = reasonOfJson(String(said['detail']), said['reason']);
+  const reason = reasonOfJson(String(fields['detail']), fields['reason']);
   return new GatewayRefused({
-    code: String(said['code']),
-    definite: said['definite'] === true,
-    retryable: said['retryable'] !== false,
-    retryAfterMs: Number(said['retryAfterMs'] ?? 0),
-    detail: said['detail'] === '' ? `${name}: ${String(said['code'])}` : explain(reason),
+    code: String(fields['code']),
+    definite: fields['definite'] === true,
+    retryable: fields['retryable'] !== false,
+    retryAfterMs: Number(fields['retryAfterMs'] ?? 0),
+    detail: fields['detail'] === '' ? `${name}: ${String(fields['code'])}` : explain(reason),
     ...reasonField(reason),
   });
 }

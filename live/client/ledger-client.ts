@@ -140,10 +140,10 @@ export async function readLedger(
   const balances = first['balances'] as LedgerReport['balances'];
   const { format, node, wallMs, cluster, genesis, billing, tariffs } = first;
   const prices = { format, node, wallMs, cluster, genesis, billing, tariffs };
-  const told = { ...money, prices, balances };
+  const reported = { ...money, prices, balances };
   if (!Array.isArray(first['documents']))
     return {
-      ...told,
+      ...reported,
       records: null,
       documents: new Map(),
       bills: [],
@@ -173,7 +173,7 @@ export async function readLedger(
     .flatMap((one) => (one['charges'] ?? []) as Charges[])
     .sort((left, right) => left.micros - right.micros);
   const charges = new Map(sums.map((one) => [one.id, one]));
-  return { ...told, ...mergeLedgers(all, ids), memos: mergeMemos(all), charges, silent };
+  return { ...reported, ...mergeLedgers(all, ids), memos: mergeMemos(all), charges, silent };
 }
 
 function mergeMemos(answers: readonly Record<string, unknown>[]): Memo[] | null {
@@ -216,7 +216,7 @@ export function readLedgerDocument(json: unknown, ids: Ids, place: string): Ledg
 /** Two gateways store each account and one may lack the latest usage, so the larger bill is used. */
 function mergeBills(answers: readonly Record<string, unknown>[]): Transaction[] {
   const bills = new Map<string, Transaction>();
-  for (const bill of answers.flatMap(({ bills: told }) => told as Transaction[])) {
+  for (const bill of answers.flatMap(({ bills: reported }) => reported as Transaction[])) {
     const known = bills.get(bill.about);
     if (known === undefined || sizeOf(known) < sizeOf(bill)) bills.set(bill.about, bill);
   }

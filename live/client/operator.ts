@@ -1,7 +1,7 @@
 /** Signs an operator's governance documents locally and submits them to a node, which distributes them. */
 import { documentOf } from '../../core/governance/log/archive.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
-import { findChangeFault } from '../../core/governance/log/change-validation.ts';
+import { findChangeError } from '../../core/governance/log/change-validation.ts';
 import type { Change } from '../../core/governance/documents/changes.ts';
 import type { Entry, GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
 import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
@@ -78,24 +78,24 @@ export class Operator {
 
   private findTrack(changes: readonly Change[], name?: string): Track {
     const { rules } = this.chain;
-    const faults = rules.tracks
+    const errors = rules.tracks
       .filter((track) => name === undefined || track.name === name)
       .map((track) => {
-        const fault = changes
-          .map((change) => findChangeFault(change, track, rules))
+        const error = changes
+          .map((change) => findChangeError(change, track, rules))
           .find((one) => one !== null);
-        return { track, fault: fault ?? null };
+        return { track, fault: error ?? null };
       });
-    const found = faults.find(({ fault }) => fault === null);
+    const found = errors.find(({ fault: error }) => error === null);
     if (found !== undefined) return found.track;
-    if (faults.length === 0)
+    if (errors.length === 0)
       throw new CallFailed(
         `there is no track ${name}; the tracks are ${rules.tracks.map((one) => one.name).join(', ')}`,
       );
-    const decides = faults.find(({ track }) => changes.every(({ what }) => mayDecide(track, what)));
+    const decides = errors.find(({ track }) => changes.every(({ what }) => mayDecide(track, what)));
     throw new CallFailed(
-      (decides?.fault ?? faults.length === 1)
-        ? explain((decides ?? faults[0]!).fault!)
+      (decides?.fault ?? errors.length === 1)
+        ? explain((decides ?? errors[0]!).fault!)
         : 'no single track covers all these changes: split them into several proposals',
     );
   }
@@ -179,9 +179,9 @@ export async function submitDocument(
   document: Partial<GovernanceDocument>,
 ): Promise<boolean> {
   const documents = [documentOf(document)];
-  const { faults } = await caller.ask(GOVERNANCE_SUBMIT, { documents }, GOVERNANCE_SUBMITTED);
-  const fault = faults[0] ?? '';
-  const isNew = codeOf(fault) !== 'already-recorded';
-  if (fault !== '' && isNew) throw rejection(`${caller.card.name} rejected the document`, fault);
+  const { faults: errors } = await caller.ask(GOVERNANCE_SUBMIT, { documents }, GOVERNANCE_SUBMITTED);
+  const error = errors[0] ?? '';
+  const isNew = codeOf(error) !== 'already-recorded';
+  if (error !== '' && isNew) throw rejection(`${caller.card.name} rejected the document`, error);
   return isNew;
 }

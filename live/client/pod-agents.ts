@@ -92,13 +92,13 @@ export class PodAgents {
   async send({ plan, texts, salt }: SignedPlan, key?: string): Promise<StartedAgent> {
     const body = Buffer.from(JSON.stringify({ plan: this.owner.toJson(planShape, plan), texts, salt }));
     const call = { method: 'POST', path: '/v1/agents', body, key: key ?? randomUUID() } as const;
-    const told = await this.askUntil(
+    const answer = await this.askUntil(
       { ...call, waitMs: PATIENCE_MS, patienceMs: PATIENCE_MS, isRefusalCached: key === undefined },
       ({ definite, retryable }) => definite && retryable,
     );
     const terms = plan.permissions[0]?.permission.proposal.terms;
     const consent = terms === undefined ? null : proposedHash(this.owner.ids, terms);
-    return { ...(told as AgentStatus), consent };
+    return { ...(answer as AgentStatus), consent };
   }
 
   /** Lists the owner's agents in the clusters of these gateways. */
@@ -109,9 +109,9 @@ export class PodAgents {
       try {
         const call = { method: 'GET', path: '/v1/agents', patienceMs: LOOK_MS } as const;
         await calls.first(LOOK_MS);
-        const told = readJson(await calls.ask(call)) as { agents: AgentStatus[]; silent: string[] };
-        for (const one of told.agents) agents.set(one.agent, one);
-        for (const host of told.silent) silent.add(host);
+        const answer = readJson(await calls.ask(call)) as { agents: AgentStatus[]; silent: string[] };
+        for (const one of answer.agents) agents.set(one.agent, one);
+        for (const host of answer.silent) silent.add(host);
       } catch (error) {
         if (!(error instanceof GatewayRefused)) throw error;
         silent.add(url);

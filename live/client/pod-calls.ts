@@ -45,9 +45,9 @@ export class PodCalls {
     return Buffer.from(JSON.stringify(this.toJson(shape, value))).toString('base64url');
   }
 
-  async json<T>(shape: Shape<T>, call: Call): Promise<{ said: T; names: Readonly<Record<string, string>> }> {
-    const { said, names } = fieldsOfAnswer(await this.gateways.ask(call));
-    return { said: fromJson(shape, said, this.ids, 'answer'), names: names as Record<string, string> };
+  async json<T>(shape: Shape<T>, call: Call): Promise<{ body: T; names: Readonly<Record<string, string>> }> {
+    const { said: body, names } = fieldsOfAnswer(await this.gateways.ask(call));
+    return { body: fromJson(shape, body, this.ids, 'answer'), names: names as Record<string, string> };
   }
 
   /** Makes one call of a transfer in chunks. While its outcome is unknown, it is repeated for `extraMs` longer. */

@@ -65,10 +65,10 @@ export class PodLog {
   /** Collects receipts before the hosts' logs fill up and block reads. If a host refuses, the next call tries again. */
   async makeRoom(number: number): Promise<void> {
     try {
-      const told = await this.owner.look(number);
-      if (told.receipts.length < HALF_RECEIPT_LIMIT) return;
-      this.keep(number, told.receipts);
-      await this.owner.takeOver(number, told);
+      const description = await this.owner.look(number);
+      if (description.receipts.length < HALF_RECEIPT_LIMIT) return;
+      this.keep(number, description.receipts);
+      await this.owner.takeOver(number, description);
     } catch (error) {
       if (!(error instanceof GatewayRefused)) throw error;
     }

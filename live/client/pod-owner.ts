@@ -27,7 +27,7 @@ import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
 import {
   certificateHash,
   deletionHash,
-  findPodPolicyFault,
+  findPodPolicyError,
   podIdOf,
   policyHash,
   qualifiedCertificateHash,
@@ -120,22 +120,22 @@ export class PodOwner {
     const terms = { owner: this.peer, number, version, homeRegion, policy, sinceWallUs } as PolicyTerms;
     const signature = signHash(this.identity, policyHash(this.ids, terms));
     const signed = { terms, signature } as PodPolicy;
-    const fault = findPodPolicyFault(this.ids, signed);
-    if (fault !== null) throw GatewayRefused.definitely('BAD_POLICY', fault);
+    const error = findPodPolicyError(this.ids, signed);
+    if (error !== null) throw GatewayRefused.definitely('BAD_POLICY', error);
     return signed;
   }
 
   /** Sets a policy, and waits until no host can act on an older one. Returns the hosts that have not confirmed it. */
   async setPolicy(policy: PodPolicy, key: string = randomUUID()): Promise<readonly string[]> {
     const body = JSON.stringify(this.toJson(podPolicyShape, policy));
-    const { said, names } = await this.calls.json(records.podRuledBody, {
+    const { body: sent, names } = await this.calls.json(records.podRuledBody, {
       method: 'PUT',
       path: `${this.calls.pathOf(policy.terms.number)}/policy`,
       body: Buffer.from(body),
       key,
       patienceMs: this.patienceMs,
     });
-    return (said.missing ?? []).map((peer) => this.nameIn(names, peer));
+    return (sent.missing ?? []).map((peer) => this.nameIn(names, peer));
   }
 
   /** Writes a version that supersedes those in `context`, once per key. Skips gateways in forbidden regions. */
@@ -185,7 +185,7 @@ export class PodOwner {
   /** Deletes a pod permanently, and waits up to `waitMs` for the certificate. Repeating the call reports the progress. */
   async remove(number: number, waitMs = 5_000): Promise<PodDeletionState> {
     const signature = signHash(this.identity, deletionHash(this.ids, this.peer, number));
-    const { said, names } = await this.calls.json(records.podDeletedBody, {
+    const { body, names } = await this.calls.json(records.podDeletedBody, {
       method: 'PUT',
       path: `${this.calls.pathOf(number)}/deletion`,
       body: Buffer.from(JSON.stringify({ signature })),
@@ -195,13 +195,13 @@ export class PodOwner {
       waitMs,
     });
     const nameOf = (peer: Peer): string => this.nameIn(names, peer);
-    const { pod, isCertified, missing, by, atWallUs } = said;
-    const isQualified = !isCertified && said.signature !== '';
-    const state = { pod, isCertified, isQualified, atWallUs, signature: said.signature };
+    const { pod, isCertified, missing, by, atWallUs } = body;
+    const isQualified = !isCertified && body.signature !== '';
+    const state = { pod, isCertified, isQualified, atWallUs, signature: body.signature };
     const hash = isQualified
       ? qualifiedCertificateHash(this.ids, pod, atWallUs, missing)
       : certificateHash(this.ids, pod, atWallUs);
-    if ((isCertified || isQualified) && !this.ids.verify(by, hash, said.signature))
+    if ((isCertified || isQualified) && !this.ids.verify(by, hash, body.signature))
       throw new Error('the deletion certificate has an invalid signature');
     return { ...state, missing: missing.map(nameOf), by: nameOf(by) };
   }
@@ -298,19 +298,19 @@ export class PodOwner {
     for (let after = 0; ;) {
       const everything = this.signWithdrawal(number, WITHDRAW_ALL, after + 1);
       // Pod hosts of an earlier release use only the timestamp.
-      const told = { all: this.signWithdrawal(number, ''), withdrawals: [everything] };
-      const said = await this.say(number, told);
-      const isLast = said.book.withdrawals.some(({ signature }) => signature === everything.signature);
-      if (isLast) return said;
+      const consentLog = { all: this.signWithdrawal(number, ''), withdrawals: [everything] };
+      const answer = await this.say(number, consentLog);
+      const isLast = answer.book.withdrawals.some(({ signature }) => signature === everything.signature);
+      if (isLast) return answer;
       // An earlier withdrawal has a higher sequence number, and consent may have been granted since. Retry above it.
-      after = lastRevocation(said.book);
+      after = lastRevocation(answer.book);
     }
   }
 
   private signWithdrawal(number: number, target: string, least = 0): Withdrawal {
-    const said = { target, wallUs: Math.max(this.nowMs() * 1_000, least) };
-    const signature = signHash(this.identity, withdrawalHash(this.ids, this.podId(number), said));
-    return { ...said, signature };
+    const terms = { target, wallUs: Math.max(this.nowMs() * 1_000, least) };
+    const signature = signHash(this.identity, withdrawalHash(this.ids, this.podId(number), terms));
+    return { ...terms, signature };
   }
 
   /** Fetches a pod's consent log. The log is empty if the pod does not exist or no host responds. */
@@ -327,20 +327,20 @@ export class PodOwner {
   /** Adds entries to a pod's consent log. Resolves to the resulting log once they are in force (R6.2-4). */
   async say(
     number: number,
-    told: Partial<ConsentLog>,
+    consentLog: Partial<ConsentLog>,
     owner = this.id,
     taken: Vector = [],
   ): Promise<records.PodConsented> {
-    const log = { matters: [], patterns: [], withdrawals: [], all: null, ...told };
+    const log = { matters: [], patterns: [], withdrawals: [], all: null, ...consentLog };
     const fields = { told: this.toJson(consentLogShape, log), taken: this.toJson(vectorShape, taken) };
-    const { said } = await this.calls.json(records.podConsentedBody, {
+    const { body } = await this.calls.json(records.podConsentedBody, {
       method: 'PUT',
       path: `${this.calls.pathOf(number, owner)}/consent`,
       body: Buffer.from(JSON.stringify(fields)),
       key: randomUUID(),
       patienceMs: this.patienceMs,
     });
-    return said;
+    return body;
   }
 
   /** Tells hosts to drop the receipts that `look` returned. The caller must have stored them durably first. */

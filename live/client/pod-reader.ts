@@ -185,8 +185,8 @@ export class PodReader {
     };
   }
 
-  private parse({ said }: Record<string, unknown>): PodFound {
-    return fromJson(podFoundBody, said, this.calls.ids, 'answer');
+  private parse({ said: body }: Record<string, unknown>): PodFound {
+    return fromJson(podFoundBody, body, this.calls.ids, 'answer');
   }
 
   /** Splits a parcel, and checks each version's bytes against the hash that the gateway gives. */

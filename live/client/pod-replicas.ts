@@ -35,9 +35,9 @@ export class PodReplicas {
   async of(pod: string): Promise<ReplicaState[]> {
     const hosts = await this.findHosts();
     const replies = await Promise.all(hosts.map((host) => askHost<ReplicaResponse>(host, `${pod}/copy`)));
-    return replies.map((told, i) => {
+    return replies.map((response, i) => {
       const host = hosts[i]!.name;
-      if (told === null)
+      if (response === null)
         return {
           host,
           isSilent: true,
@@ -48,7 +48,7 @@ export class PodReplicas {
           policyVersion: 0,
           isDeleted: false,
         };
-      const { region, versions, policyVersion, isDeleted, maxPodBytes, isDamaged, isQuarantined } = told;
+      const { region, versions, policyVersion, isDeleted, maxPodBytes, isDamaged, isQuarantined } = response;
       const sizes = versions.map(({ sizeBytes }) => sizeBytes);
       const isOpen = versions.some(({ isSealed }) => isSealed !== true);
       const hashes = versions.map(({ hash }) => hash);

@@ -212,10 +212,10 @@ async function createGmac(): Promise<(bytes: Uint8Array) => Promise<string>> {
   };
 }
 
-function resultOf({ ids }: PodCalls, { said, names }: Record<string, unknown>): PodWriteResult {
+function resultOf({ ids }: PodCalls, { said: body, names }: Record<string, unknown>): PodWriteResult {
   const { vector, isFragile, primary, hasDetails, isSuperseded } = fromJson(
     podWrittenBody,
-    said,
+    body,
     ids,
     'answer',
   );

@@ -12,7 +12,7 @@ import {
 } from '../../core/schema/model-documents.ts';
 import {
   channelHash,
-  findEntryFault,
+  findEntryError,
   hashOfPage,
   idOfEntry,
   pagesOf,
@@ -85,8 +85,8 @@ export class Publisher {
       chunkBytes,
       pages: pagesOf(hashes).map((page) => hashOfPage(ids, page)),
     };
-    const fault = findEntryFault(terms);
-    if (fault !== null) throw new RangeError(`${described.name}: ${explain(fault)}`);
+    const error = findEntryError(terms);
+    if (error !== null) throw new RangeError(`${described.name}: ${explain(error)}`);
     const id = idOfEntry(ids, terms);
     const entry: ModelEntry = { ...terms, signature: signHash(identity, id) };
     const chunks = hashes.map((hash, i) => refOfChunk(entry, Math.floor(i / MAX_PAGE), i % MAX_PAGE, hash));

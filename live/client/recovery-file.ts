@@ -2,7 +2,7 @@
 import { createPrivateKey } from 'node:crypto';
 import { join } from 'node:path';
 import { list, record, text } from '../../core/kernel/shape.ts';
-import { findPodPolicyFault } from '../../core/schema/pod-documents.ts';
+import { findPodPolicyError } from '../../core/schema/pod-documents.ts';
 import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
 import { decodeText } from '../../formats/text-encoding.ts';
 import { makeFolderDurably, writeOnceDurably } from '../base/durable-file.ts';
@@ -34,21 +34,21 @@ export function formatRecoveryFile(folder: string, gateway: string): string {
 
 /** Throws KeyError. Its message never quotes the file, which holds a secret. */
 export function readRecoveryFile(bytes: Uint8Array, name: string): Recovery {
-  let fault =
+  let error =
     'is not a complete recovery file; choose the watershed-recovery file that the member page saved';
   try {
     const decoded = decodeText(bytes);
     const fields = fieldsOf('text' in decoded && JSON.parse(decoded.text), name);
     if (fields['format'] === FORMAT) {
       const isNewer = Number(fields['version']) > 1;
-      fault = isNewer ? 'needs a newer version of Watershed' : 'is damaged; use another copy';
+      error = isNewer ? 'needs a newer version of Watershed' : 'is damaged; use another copy';
       const recovery = fields['version'] === 1 ? readFields(fields) : null;
       if (recovery !== null) return recovery;
     }
   } catch {
     // `fault` describes the step that failed.
   }
-  throw new KeyError(`${name} ${fault}`);
+  throw new KeyError(`${name} ${error}`);
 }
 
 /** Returns null if the fields contradict each other. Nearly any change to a key gives another valid key. */
@@ -60,7 +60,7 @@ function readFields({ key, account, gateway, pods: json }: Record<string, unknow
     ({ name, policy }) =>
       /^\P{Cc}+$/u.test(name) &&
       policy.terms.owner === owner.peer &&
-      findPodPolicyFault(owner.ids, policy) === null,
+      findPodPolicyError(owner.ids, policy) === null,
   );
   const isValid = areOwn && identity.id === account && identity.privateKey.asymmetricKeyType === 'ed25519';
   return isValid ? { identity, owner, pods, gateway: new URL(String(gateway)).origin } : null;

@@ -23,9 +23,9 @@ export function readTariffFile(written: string, file: string): TariffInput {
     throw new RangeError(`${placeAt(syntax.pos[0])}: ${reason}`);
   }
   const { misread, twice } = findYamlPitfalls(document, text);
-  const fault = misread ?? twice[0];
-  if (fault !== undefined)
-    throw new RangeError(`${placeAt(fault.start)}: ${fault.found}; expected ${fault.expected}`);
+  const error = misread ?? twice[0];
+  if (error !== undefined)
+    throw new RangeError(`${placeAt(error.start)}: ${error.found}; expected ${error.expected}`);
 
   const typed = (node: unknown, key: string): string => {
     const value = isAlias(node) ? node.resolve(document) : node;

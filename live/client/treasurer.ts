@@ -68,9 +68,9 @@ export class Treasurer {
 
   /** Submits documents. Rejects with the node's reason if one is invalid. A duplicate is not an error. */
   async bring(...documents: LedgerDocument[]): Promise<void> {
-    const { faults } = await this.caller.ask(LEDGER_SUBMIT, { documents }, LEDGER_SUBMITTED);
-    const fault = faults.find((one) => one !== '');
-    if (fault !== undefined) throw rejection(`${this.caller.card.name} rejected the document`, fault);
+    const { faults: errors } = await this.caller.ask(LEDGER_SUBMIT, { documents }, LEDGER_SUBMITTED);
+    const error = errors.find((one) => one !== '');
+    if (error !== undefined) throw rejection(`${this.caller.card.name} rejected the document`, error);
   }
 }
 

@@ -72,7 +72,7 @@ export class BoardReplica {
   private supplied: SuppliedDocuments | null = null;
   private joinAtMs = 0;
   private departure: Promise<Departure> | null = null;
-  private lastFault = '';
+  private lastError = '';
 
   /** Returns null if the node's folder has no board. Throws JsonError if the file is damaged. */
   static open(live: LiveNode, console: LiveConsole, log: Logger): BoardReplica | null {
@@ -183,11 +183,11 @@ export class BoardReplica {
     const order: Join = { application: null, certificate, seeds: this.sponsors };
     void this.console.order(JOIN, order, JOIN_MS).then((reply) => {
       this.joinAtMs = performance.now() + JOIN_RETRY_US / 1_000;
-      const fault = reply?.kind === JOINED ? null : reasonOf(reply);
-      if (fault === null) this.log.info({ cluster: this.board.authority.cluster }, 'joined the cluster');
-      else if (!isDeepStrictEqual(fault, this.joinFault))
-        this.log.warn({ reason: explain(fault) }, 'the node is admitted but cannot join; retrying');
-      this.joinFault = fault;
+      const error = reply?.kind === JOINED ? null : reasonOf(reply);
+      if (error === null) this.log.info({ cluster: this.board.authority.cluster }, 'joined the cluster');
+      else if (!isDeepStrictEqual(error, this.joinFault))
+        this.log.warn({ reason: explain(error) }, 'the node is admitted but cannot join; retrying');
+      this.joinFault = error;
     });
   }
 
@@ -200,12 +200,12 @@ export class BoardReplica {
       this.followWish();
       submitCouncilCharter(this);
       this.sync.tick();
-      this.lastFault = '';
+      this.lastError = '';
     } catch (error) {
       const reason = (error as Error).message;
-      if (reason !== this.lastFault)
+      if (reason !== this.lastError)
         this.log.error({ reason }, 'cannot apply the signed documents; retrying');
-      this.lastFault = reason;
+      this.lastError = reason;
     }
   }
 

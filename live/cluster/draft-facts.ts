@@ -17,9 +17,9 @@ export function listDraftFacts(
   const { node } = driver;
   const memos = [...shownDocumentsOf(node).values()].flatMap(({ reversal }) => reversal ?? []).filter(isMemo);
   const ledger = { records: recordsOf(node), memos: sortMemos(memos) };
-  return states.flatMap(({ hash, fault, reverses }) => {
+  return states.flatMap(({ hash, fault: error, reverses }) => {
     const { entry } = board.drafts.get(hash)!.terms;
-    if (entry === null || fault !== '') return [];
+    if (entry === null || error !== '') return [];
     const scope = podScopeOf(entry);
     const pods =
       scope === null || node.pods === null

@@ -1,5 +1,5 @@
 /** A node's part in signing charters and ledger entries: it checks drafts, stores signatures, and submits the documents. */
-import { findDraftFault } from '../../core/board/conflicts.ts';
+import { findDraftError } from '../../core/board/conflicts.ts';
 import {
   countNeeded,
   draftHash,
@@ -48,7 +48,7 @@ export function listDraftStates(replica: BoardReplica): DraftState[] {
     )
     .map(([hash, { terms }]) => ({
       hash,
-      fault: explain(findFault(replica, terms) ?? ''),
+      fault: explain(findError(replica, terms) ?? ''),
       reverses: ledger?.documents.get(terms.entry?.reversal?.entry ?? '') ?? null,
     }));
 }
@@ -63,12 +63,14 @@ export async function receiveDraft(replica: BoardReplica, draft: Draft): Promise
   const { terms } = draft;
   if (!isDraftFor(terms, board.genesis, board.authority)) return because('batch-other-cluster');
   if (isEntered(node, terms)) return null;
-  const fault = findFault(replica, terms) ?? board.mergeDraft(draft);
-  if (fault !== null || terms.charter?.council) return fault;
+  const error = findError(replica, terms) ?? board.mergeDraft(draft);
+  if (error !== null || terms.charter?.council) return error;
   const held = board.drafts.get(draftHash(terms, board.ids))!;
   if (held.endorsements.length < countNeeded(terms, board.authority)) return null;
   const { charter, entry } = signedDocumentOf(held);
-  const outsider = charter?.tellers.find(({ teller }) => validCertificateOf(board, teller) === null)?.teller;
+  const outsider = charter?.tellers.find(
+    ({ teller: validator }) => validCertificateOf(board, validator) === null,
+  )?.teller;
   if (outsider !== undefined)
     return because(
       'validator-unadmitted',
@@ -78,18 +80,18 @@ export async function receiveDraft(replica: BoardReplica, draft: Draft): Promise
     ? console.order(LEDGER_SUBMIT, { documents: [entry!] })
     : console.order(GOVERNANCE_SUBMIT, { documents: [documentOf({ charter })] }));
   const isConfirmed = reply?.kind === LEDGER_SUBMITTED || reply?.kind === GOVERNANCE_SUBMITTED;
-  const faults = isConfirmed ? reply.body.faults : undefined;
-  return faults === undefined
+  const errors = isConfirmed ? reply.body.faults : undefined;
+  return errors === undefined
     ? 'the node did not confirm the document; repeat the command'
-    : faults[0] || null;
+    : errors[0] || null;
 }
 
-function findFault({ board, live }: BoardReplica, terms: DraftTerms): Reason | null {
-  const fault = findDraftFault(live.driver.node, board.wallUs, terms);
-  if (fault !== null || !terms.charter?.council) return fault;
+function findError({ board, live }: BoardReplica, terms: DraftTerms): Reason | null {
+  const error = findDraftError(live.driver.node, board.wallUs, terms);
+  if (error !== null || !terms.charter?.council) return error;
   const { cluster, operators } = board.authority;
-  const { operator, teller } = foundingSeatOf(terms.charter, cluster)!;
-  return operators.includes(operator) && board.grants.has(teller) ? null : because('council-seat-foreign');
+  const { operator, teller: validator } = foundingSeatOf(terms.charter, cluster)!;
+  return operators.includes(operator) && board.grants.has(validator) ? null : because('council-seat-foreign');
 }
 
 /** Passes a council's charter to the core, once every seat holder has signed it and the cluster has voted to join. */

@@ -1,7 +1,7 @@
 /** Gives a node's folder its first documents, by founding a cluster or by applying to one. The node need not be running. */
 import type { Genesis } from '../../core/schema/admission-documents.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
-import { findGenesisFault, genesisHash } from '../../core/trust/genesis.ts';
+import { findGenesisError, genesisHash } from '../../core/trust/genesis.ts';
 import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
 import { documentsFromJson, readDocuments, writeDocuments } from '../folder/documents.ts';
 import { addressOf } from '../folder/node-config.ts';
@@ -41,8 +41,8 @@ export function foundCluster(
   const operators = founding.operators.map((id) => ids.peerOf(id));
   const { name: cluster, region = settings.region, threshold, parameters } = founding;
   const genesis = { cluster, region, operators, threshold };
-  const fault = findGenesisFault(genesis);
-  if (fault !== null) throw new ClusterError(explain(fault));
+  const error = findGenesisError(genesis);
+  if (error !== null) throw new ClusterError(explain(error));
   const board = liveBoard(ids, () => genesis);
   const card = applicationOf(folder, identity, board.genesis, ids);
   if (!hasAddress(card))

@@ -59,10 +59,10 @@ export async function submit(replica: BoardReplica, body: Fields): Promise<objec
   const drafts = fromJson(draftsShape, body['drafts'] ?? [], ids, 'drafts');
   const validators = fromJson(list(peerShape, MAX_OPERATORS), body['validators'] ?? [], ids, 'validators');
   const boots = await Promise.all(validators.map((one) => fetchBootNumber(replica, one)));
-  const faults = batches.map((batch) => replica.board.mergeBatch(batch));
-  for (const draft of drafts) faults.push(await receiveDraft(replica, draft));
+  const errors = batches.map((batch) => replica.board.mergeBatch(batch));
+  for (const draft of drafts) errors.push(await receiveDraft(replica, draft));
   replica.store();
-  return { ...view(replica), faults: faults.flatMap((one) => one ?? []).map(explain), boots };
+  return { ...view(replica), faults: errors.flatMap((one) => one ?? []).map(explain), boots };
 }
 
 /** For an operator or the node's owner: issues an invitation with this node as the sponsor. */

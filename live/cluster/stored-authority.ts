@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { findActiveEffects } from '../../core/governance/rules/effects.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
-import { beginChain, extendChain, findCharterFault, type Chain } from '../../core/governance/log/chain.ts';
+import { beginChain, extendChain, findCharterError, type Chain } from '../../core/governance/log/chain.ts';
 import { governanceRecordShape } from '../../core/governance/state.ts';
 import { readDocument } from '../../core/kernel/document-codec.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
@@ -39,7 +39,7 @@ function readChain(folder: string, genesis: Genesis, ids: LiveIds): Chain | null
     const stored = log.records.get(key)!.record.feature;
     if (!stored || !new RegExp(`^governance/${CLUSTER}/(charter|decision)`).test(key)) continue;
     const { charter, decision } = readDocument(ids, governanceRecordShape, stored.document)?.document ?? {};
-    if (charter && findCharterFault(ids, genesis, charter) === null)
+    if (charter && findCharterError(ids, genesis, charter) === null)
       chain = beginChain(ids, genesis, charter);
     else if (decision && chain !== null && decision.entry.height === chain.height + 1)
       chain = extendChain(ids, chain, decision);

@@ -18,7 +18,7 @@ export class Sync {
   private refusedSinceMs: number | null = null;
   private readonly replica: BoardReplica;
   private readonly plan = new SyncPlan();
-  private readonly partnerFaults = new Map<string, string>();
+  private readonly partnerErrors = new Map<string, string>();
 
   constructor(replica: BoardReplica) {
     this.replica = replica;
@@ -48,8 +48,8 @@ export class Sync {
   }
 
   private async withMembers(contacts: readonly Contact[]): Promise<boolean> {
-    const faults = await Promise.all(contacts.map((one) => this.attempt(() => this.withMember(one))));
-    return faults.every((fault) => fault === null);
+    const errors = await Promise.all(contacts.map((one) => this.attempt(() => this.withMember(one))));
+    return errors.every((error) => error === null);
   }
 
   private async withMember(contact: Contact): Promise<void> {
@@ -75,15 +75,15 @@ export class Sync {
   private async withPartner(genesis: string, bridges: readonly Contact[]): Promise<boolean> {
     const { board, log, partners } = this.replica;
     const other = board.partners.get(genesis)!.report.record.genesis;
-    let fault: string | null = null;
+    let error: string | null = null;
     for (const bridge of bridges) {
-      fault = await this.attempt(() => partners.exchange(genesis, bridge));
-      if (fault === null) break;
+      error = await this.attempt(() => partners.exchange(genesis, bridge));
+      if (error === null) break;
     }
-    if (fault !== null && fault !== this.partnerFaults.get(genesis))
-      log.warn({ cluster: other.cluster, reason: fault }, 'cannot exchange documents with another cluster');
-    this.partnerFaults.set(genesis, fault ?? '');
-    return fault === null;
+    if (error !== null && error !== this.partnerErrors.get(genesis))
+      log.warn({ cluster: other.cluster, reason: error }, 'cannot exchange documents with another cluster');
+    this.partnerErrors.set(genesis, error ?? '');
+    return error === null;
   }
 
   private async pollAdmission(contact: Contact | undefined): Promise<boolean> {

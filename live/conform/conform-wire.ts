@@ -42,7 +42,7 @@ export interface ConformTarget {
 /** Polling interval. It is short because replies can be immediate. */
 const LOOK_US = 10_000;
 /** Time allowed for delivery. It can be short because a connection delivers messages in order. */
-const HEARD_US = 100_000;
+const RECEIVE_US = 100_000;
 const SILENT_MS = 30_000;
 
 export interface LiveWire extends Wire {
@@ -86,7 +86,7 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
         : { peer: ids.peerOf(publisher.id), sign: (hash) => signHash(publisher, hash) },
     wallUs: () => Date.now() * 1_000,
     lookUs: LOOK_US,
-    heardUs: HEARD_US,
+    receivedUs: RECEIVE_US,
     pass: (us) => new Promise((resolve) => setTimeout(resolve, us / 1_000)),
     makeContent: (sizeBytes, seed) => put(contents, makeText(sizeBytes, seed)),
     makeModel: (version, sizeBytes, chunkBytes) => {
@@ -149,7 +149,7 @@ function put(contents: Contents, bytes: Uint8Array): Ref {
 class LiveEndpoint implements Endpoint {
   readonly peer: number;
   readonly address: string;
-  onHear: ((heard: ReceivedMessage) => void) | null = null;
+  onHear: ((received: ReceivedMessage) => void) | null = null;
   private readonly identity: Identity;
   private readonly ids: LiveIds;
   private readonly http: Server;

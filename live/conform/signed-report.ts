@@ -15,22 +15,22 @@ export function signReport(report: ConformanceReport, tester: Identity): SignedR
 
 export function readSignedReport(
   text: string,
-): { readonly fault: string } | { readonly fault: null; readonly signed: SignedReport } {
+): { readonly error: string } | { readonly error: null; readonly signed: SignedReport } {
   let signed: Partial<SignedReport> | null;
   try {
     signed = JSON.parse(text) as Partial<SignedReport> | null;
   } catch (error) {
-    return { fault: `not valid JSON: ${(error as Error).message}` };
+    return { error: `not valid JSON: ${(error as Error).message}` };
   }
   const { report, tester, signature } = signed ?? {};
   if (report?.format !== 1 || typeof tester !== 'string' || typeof signature !== 'string')
-    return { fault: 'not a report from `watershed conform`' };
+    return { error: 'not a report from `watershed conform`' };
   const ids = new LiveIds([]);
   if (!ids.verify(ids.peerOf(tester), hashOf(report), signature))
     return {
-      fault: `the signature of ${tester} does not match this report: the report or the signature was changed`,
+      error: `the signature of ${tester} does not match this report: the report or the signature was changed`,
     };
-  return { fault: null, signed: signed as SignedReport };
+  return { error: null, signed: signed as SignedReport };
 }
 
 /** JSON preserves field order, so a parsed report serialises to the same text. */

@@ -40,12 +40,12 @@ export class RecordCompactor {
     });
   }
 
-  private compactMetadata({ pod, policy, deletion, book }: PodMetadata): PodMetadata {
+  private compactMetadata({ pod, policy, deletion, book: consentLog }: PodMetadata): PodMetadata {
     return {
       pod,
       policy: policy && this.compactPolicy(policy),
       deletion,
-      book: isEmptyLog(book) ? NO_CONSENT_LOG : book,
+      book: isEmptyLog(consentLog) ? NO_CONSENT_LOG : consentLog,
     };
   }
 

@@ -27,9 +27,9 @@ export function routeClusterAdmin(app: Express, host: AdminHost): void {
   app.post('/v1/cluster/partners', handle(operations.introduce));
   app.get(
     '/v1/cluster/membership',
-    handle(({ isMember, joinFault, live }) => ({
+    handle(({ isMember, joinFault: joinError, live }) => ({
       isMember,
-      joinFault: joinFault && explain(joinFault),
+      joinFault: joinError && explain(joinError),
       remaining: remainingOf(live.driver.node),
     })),
   );

@@ -104,7 +104,7 @@ function* checkMembership(facts: Facts): Generator<Problem> {
       `The node is handing over its data to leave ${cluster}.`,
       'Wait for `watershed node leave` to finish, or restart the node to cancel.',
     );
-  else if (report.joining !== undefined) yield describeJoinFault(report.joining.fault, settings);
+  else if (report.joining !== undefined) yield describeJoinError(report.joining.fault, settings);
   else if (standing === 'left')
     yield error('membership', `The node has left ${cluster}.`, `To return, run: ${join}`);
   else if (admittedMs === null)
@@ -138,17 +138,17 @@ function describeIsolation(facts: Facts, message: string): Problem {
   );
 }
 
-function describeJoinFault(fault: Reason | null, settings: NodeSettings | null): Problem {
-  if (fault === null)
+function describeJoinError(problem: Reason | null, settings: NodeSettings | null): Problem {
+  if (problem === null)
     return error(
       'membership',
       'The node is admitted, but has not joined yet.',
       'Let it run for a minute, and check again.',
     );
-  if (codeOf(fault) !== 'address-unreachable' || !settings?.address)
+  if (codeOf(problem) !== 'address-unreachable' || !settings?.address)
     return error(
       'membership',
-      `The node is admitted, but cannot join: ${explain(fault)}.`,
+      `The node is admitted, but cannot join: ${explain(problem)}.`,
       'Check that a member is running, and that the two nodes can reach each other. The node keeps trying.',
     );
   const { address, listen = address, roles } = settings;
@@ -242,10 +242,10 @@ function* checkDisk({ disk, report, settings, damagedLogs }: Facts): Generator<P
       `The node offers more space for pods than the ${free} that are free.`,
       'Lower `podStorage.size` in node.yaml, or enlarge the disk.',
     );
-  for (const fault of report?.diskFaults ?? [])
+  for (const problem of report?.diskFaults ?? [])
     yield error(
       'disk',
-      `The node cannot repair its folder (${fault}).`,
+      `The node cannot repair its folder (${problem}).`,
       'Correct the cause, and check the disk. The node tries again, and only it can rewrite its records from memory.',
     );
   for (const path of damagedLogs)

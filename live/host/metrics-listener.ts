@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
 import { Registry } from 'prom-client';
-import { findSiteFault, isLoopback } from '../../formats/host-check.ts';
+import { findSiteError, isLoopback } from '../../formats/host-check.ts';
 import { readinessOf } from '../node/readiness.ts';
 import { addProcessMetrics } from '../ops/host-metrics.ts';
 import type { Operations } from './operations.ts';
@@ -66,8 +66,8 @@ export class MetricsListener {
 
   private async answer(request: IncomingMessage): Promise<Reply> {
     // Beyond loopback, scrapers use names that the node cannot know, such as that of a Compose service.
-    const fault = findSiteFault(request, { names: this.isLocal ? [hostname()] : null });
-    if (fault !== null) return { status: 403, text: `${fault}\n` };
+    const error = findSiteError(request, { names: this.isLocal ? [hostname()] : null });
+    if (error !== null) return { status: 403, text: `${error}\n` };
     if (request.method !== 'GET' && request.method !== 'HEAD') return { status: 405, text: 'use GET\n' };
     const operations = this.current();
     const path = request.url?.split('?')[0];

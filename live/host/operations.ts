@@ -39,7 +39,7 @@ export interface OperationsHost {
   readSettings(): ServiceSettings;
   countOpen(): number;
   listExpiring(): readonly Expiring[];
-  onFault(error: unknown): void;
+  onError(error: unknown): void;
 }
 
 export class Operations {
@@ -63,7 +63,7 @@ export class Operations {
         problems: [warning('process', `The diagnosis failed: ${message}`, 'Run `watershed node status`.')],
       })),
     );
-    this.dashboard = new DashboardRoutes(live, this.feed, (error) => host.onFault(error));
+    this.dashboard = new DashboardRoutes(live, this.feed, (error) => host.onError(error));
   }
 
   mount(app: Express, authenticator: Authenticator, metrics: Metrics): void {

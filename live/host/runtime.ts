@@ -127,7 +127,7 @@ export class NodeRuntime {
       }),
       countOpen: () => this.user?.openCount ?? 0,
       listExpiring: () => this.expiring,
-      onFault: (error) => log.error({ error: String((error as Error).stack) }, 'the dashboard failed'),
+      onError: (error) => log.error({ error: String((error as Error).stack) }, 'the dashboard failed'),
     });
     this.addListener(this.operations);
     this.booted = new Promise((resolve) => (this.onBooted = resolve));
@@ -146,12 +146,12 @@ export class NodeRuntime {
   /** Installs the HTTP routes and opens the further listeners. */
   private async listen(): Promise<void> {
     const { live, log } = this;
-    const onFault = (error: unknown): void =>
+    const onError = (error: unknown): void =>
       log.error({ error: String((error as Error).stack) }, 'a request over HTTP failed');
     const cluster = BoardReplica.open(live, this.console, log);
     if (cluster !== null) this.addListener(cluster);
     void this.booted.then(() => cluster?.start());
-    live.handler = createHttp(live, this.user, this.visitors, onFault, [
+    live.handler = createHttp(live, this.user, this.visitors, onError, [
       this.operations,
       { mount: (app) => routeCluster(app, live) },
       { mount: (app, authenticator) => routeVouches(app, this, authenticator) },

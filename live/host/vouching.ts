@@ -75,8 +75,8 @@ export async function vouch({ live, console }: Voucher, json: unknown): Promise<
   const reply = await console.order(VOUCH, {
     vouch: { ...terms, signature: signHash(identity, hashVouch(ids, terms)) },
   });
-  const fault = reply?.kind === TRUST_RESULT ? reply.body.fault : 'the node did not reply';
-  if (fault !== '') throw new AdminError(explain(fault));
+  const error = reply?.kind === TRUST_RESULT ? reply.body.fault : 'the node did not reply';
+  if (error !== '') throw new AdminError(explain(error));
   const { risePeerUs, riseCommunityUs } = config.parameters;
   return {
     voucher: live.config.name,

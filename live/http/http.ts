@@ -61,12 +61,12 @@ interface HttpExtension {
   mount(app: Express, authenticator: Authenticator, metrics: Metrics): void;
 }
 
-/** Creates the Express app. `user` and `visitors` are null except on a gateway. `onFault` receives internal errors. */
+/** Creates the Express app. `user` and `visitors` are null except on a gateway. `onError` receives internal errors. */
 export function createHttp(
   live: LiveNode,
   user: GatewayUser | null,
   visitors: PodRequests | null,
-  onFault: (error: unknown) => void,
+  onError: (error: unknown) => void,
   extensions: readonly HttpExtension[] = [],
 ): Express {
   const app = express();
@@ -78,7 +78,7 @@ export function createHttp(
   const authenticator = new Authenticator(live);
   app.use(createGuard(live, authenticator));
   const keys = user === null ? null : new KeyRequests(live, user);
-  app.use(OPENAI_PATH, openAiRouter(live, { user, keys, metrics, open, onFault }));
+  app.use(OPENAI_PATH, openAiRouter(live, { user, keys, metrics, open, onError }));
   app.use(
     ['/v1/ask', '/v1/agents', '/v1/messages', '/v1/pods', '/v1/members', '/v1/envelopes'],
     open.guard((response) => sendRefused(live, response, OVERLOADED, BUSY, {})),
@@ -127,7 +127,7 @@ export function createHttp(
         : 'unknown route; the routes are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/keys, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/trust, /v1/health, /v1/node, /metrics';
     sendError(response, 404, 'NOT_FOUND', detail);
   });
-  app.use(handleError(onFault));
+  app.use(handleError(onError));
   return app;
 }
 
@@ -173,12 +173,12 @@ function describeNode(live: LiveNode): unknown {
   };
 }
 
-/** Handles body parser errors. Internal errors go to `onFault`, and their details are hidden from the client. */
-function handleError(onFault: (error: unknown) => void): ErrorRequestHandler {
+/** Handles body parser errors. Internal errors go to `onError`, and their details are hidden from the client. */
+function handleError(onError: (error: unknown) => void): ErrorRequestHandler {
   return (error: { status?: number; type?: string }, request, response, next) => {
     if (error instanceof Denied) return sendDenied(request, response, error);
     const status = error.status ?? 500;
-    if (status >= 500) onFault(error);
+    if (status >= 500) onError(error);
     if (response.headersSent) return next(error);
     if (status < 500)
       sendError(

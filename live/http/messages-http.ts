@@ -18,7 +18,7 @@ const WAIT_MS = 5_000;
 const MESSAGES = new Map(
   FEATURES.flatMap(({ messages = [] }) => messages)
     .map(({ kind }) => KINDS[kind]!)
-    .filter(({ hasRefs, saidBy }) => (saidBy === 'users' || saidBy === 'anybody') && !hasRefs)
+    .filter(({ hasRefs, sentBy }) => (sentBy === 'users' || sentBy === 'anybody') && !hasRefs)
     .map((message) => [nameOfKind(message.kind), message]),
 );
 

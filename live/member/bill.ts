@@ -171,8 +171,8 @@ function describeIncomplete(what: string, reason: string): HTMLElement {
   );
 }
 
-function describeCheck({ own, told, differences }: CheckedBill, currency: string): HTMLElement {
-  const billed = told?.micros ?? 0;
+function describeCheck({ own, reported, differences }: CheckedBill, currency: string): HTMLElement {
+  const billed = reported?.micros ?? 0;
   if (differences.length === 0 && own!.micros === billed)
     return paragraph(
       `Verified. Your browser recomputed this bill from the prices and ${counted(own!.lines.length, 'signed receipt')}, and it matches.`,

@@ -61,14 +61,14 @@ export async function showReaders(owner: PodOwner, number: number): Promise<Chil
 export function showSharing(owner: PodOwner, pod: RecordedPod, ban: string | null): Child {
   const { number } = pod;
   const consents = loaded(async (reload) => {
-    const { book } = await owner.say(number, {});
+    const { book: consentLog } = await owner.say(number, {});
     const isInForce = ({ terms }: Pattern): boolean =>
       terms.untilWallUs > owner.nowMs() * 1_000 &&
-      [0, terms.number].includes(lastRevocation(book)) &&
-      terms.wallUs > (book.all?.wallUs ?? 0) &&
-      !book.withdrawals.some(({ target }) => target === patternHash(owner.ids, terms));
+      [0, terms.number].includes(lastRevocation(consentLog)) &&
+      terms.wallUs > (consentLog.all?.wallUs ?? 0) &&
+      !consentLog.withdrawals.some(({ target }) => target === patternHash(owner.ids, terms));
     return stack(
-      ...book.patterns.filter(isInForce).map((pattern) => showConsent(owner, pod, pattern, reload)),
+      ...consentLog.patterns.filter(isInForce).map((pattern) => showConsent(owner, pod, pattern, reload)),
     );
   });
   const reader = element('input', { required: true, autocapitalize: 'none', spellcheck: false });
@@ -87,13 +87,13 @@ export function showSharing(owner: PodOwner, pod: RecordedPod, ban: string | nul
       )
     )
       return;
-    const { book } = await owner.say(number, {});
+    const { book: consentLog } = await owner.say(number, {});
     const pattern = owner.consentTo(
       number,
       id,
       purpose.value,
       owner.nowMs() * 1_000 + Number(days.value) * DAY_US,
-      book,
+      consentLog,
     );
     // Hosts would otherwise learn of the consent only at its first use, and could not list it.
     await owner.say(number, { patterns: [pattern] });

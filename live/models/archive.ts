@@ -9,7 +9,7 @@
 import { mkdir, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { MAX_CHUNK_BYTES, MAX_PAGE, MAX_PAGES } from '../../core/schema/model-documents.ts';
-import { checkFileNames, ModelFault } from './file-names.ts';
+import { checkFileNames, ModelError } from './file-names.ts';
 import { checkExternalData, scanGraph } from './onnx-scan.ts';
 
 /** Where the runtime finds a model: a lone ONNX file, or a folder in the hub's layout and the graph's path inside it. */
@@ -32,7 +32,7 @@ const FORMAT = 1;
 const MAX_TABLE_BYTES = 1024 * 1024;
 const PLAIN_FILE = 'model.onnx';
 
-/** Returns the bytes that precede the files in an archive. Throws a ModelFault for a table that a node would reject. */
+/** Returns the bytes that precede the files in an archive. Throws a ModelError for a table that a node would reject. */
 export function encodeHeader({ graph, files }: TableOfContents): Buffer {
   const listed = files.map(({ name, size }) => ({ name, size }));
   const table = Buffer.from(JSON.stringify({ format: FORMAT, graph, files: listed }));
@@ -44,7 +44,7 @@ export function encodeHeader({ graph, files }: TableOfContents): Buffer {
 }
 
 /**
- * Writes a version's files into `folder`, replacing anything that was there, and holds one chunk in memory at a time. Throws a ModelFault
+ * Writes a version's files into `folder`, replacing anything that was there, and holds one chunk in memory at a time. Throws a ModelError
  * if the version is malformed or refers to a file outside itself. Errors from `chunks` pass through unchanged. After any error the folder
  * is removed.
  */
@@ -105,7 +105,7 @@ function parseTable(bytes: Buffer): TableOfContents {
   }
   const { format, graph, files } = table ?? {};
   if (typeof format === 'number' && format > FORMAT)
-    throw new ModelFault(`the model archive has format ${format}; upgrade Watershed on this node`);
+    throw new ModelError(`the model archive has format ${format}; upgrade Watershed on this node`);
   if (format !== FORMAT || typeof graph !== 'string' || !Array.isArray(files))
     throw malformed('its table of contents lacks format, graph or files');
   if (!files.every(isPlainFile)) throw malformed('an entry is not a plain file with a name and a size');
@@ -114,7 +114,7 @@ function parseTable(bytes: Buffer): TableOfContents {
   if (!/\.onnx$/i.test(graph) || !files.some(({ name }) => name === graph))
     throw malformed('its graph is not one of its .onnx files');
   if (files.reduce((sum, { size }) => sum + size, 0) > MAX_VERSION_BYTES)
-    throw new ModelFault('the model is larger than the limit of 256 GiB');
+    throw new ModelError('the model is larger than the limit of 256 GiB');
   return { graph, files };
 }
 
@@ -125,8 +125,8 @@ function isPlainFile(entry: unknown): entry is TableOfContents['files'][number] 
   return typeof name === 'string' && isSize && Object.keys(others).length === 0;
 }
 
-function malformed(reason: string): ModelFault {
-  return new ModelFault(`the model archive is malformed: ${reason}`);
+function malformed(reason: string): ModelError {
+  return new ModelError(`the model archive is malformed: ${reason}`);
 }
 
 /** Reads a sequence of chunks as one stream. The source may reuse a chunk's buffer once the next chunk is requested. */

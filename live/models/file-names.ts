@@ -1,8 +1,8 @@
 /** Rules for the names of a model's files. Archives, ONNX graphs and the hub all supply names, and none of them is trusted. */
 
 /** A model cannot be used. The message names the cause and any remedy. */
-export class ModelFault extends Error {
-  override readonly name = 'ModelFault';
+export class ModelError extends Error {
+  override readonly name = 'ModelError';
 }
 
 /** Some exporters write one file per tensor, so a large model can have about a thousand. */
@@ -14,7 +14,7 @@ const UNSAFE_CHARACTER = /[\p{Cc}\p{Cf}\p{Cs}\ufffd:*?"<>|]/u;
 const WINDOWS_DEVICE = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
 
 /** Returns why `name` is not a safe relative path on every platform, or null if it is safe. */
-export function findPathFault(name: string): string | null {
+export function findPathError(name: string): string | null {
   if (name.startsWith('/') || /^[a-z]:/i.test(name)) return 'is an absolute path';
   if (name.includes('\\')) return 'contains a backslash';
   const parts = name.split('/');
@@ -26,21 +26,21 @@ export function findPathFault(name: string): string | null {
   return parts.some(isUnsafe) ? 'is not a portable file name' : null;
 }
 
-/** Throws a ModelFault unless all names are safe and can exist together on a file system that ignores case. */
+/** Throws a ModelError unless all names are safe and can exist together on a file system that ignores case. */
 export function checkFileNames(names: readonly string[]): void {
   if (names.length > MAX_FILES)
-    throw new ModelFault(`the model has ${names.length} files; the limit is ${MAX_FILES}`);
+    throw new ModelError(`the model has ${names.length} files; the limit is ${MAX_FILES}`);
   const fold = (name: string): string => name.normalize('NFC').toUpperCase().toLowerCase();
   const seen = new Set<string>();
   for (const name of names) {
-    const fault = findPathFault(name) ?? (seen.has(fold(name)) ? 'appears twice (ignoring case)' : null);
-    if (fault !== null) throw new ModelFault(`the file name ${quoteName(name)} ${fault}`);
+    const error = findPathError(name) ?? (seen.has(fold(name)) ? 'appears twice (ignoring case)' : null);
+    if (error !== null) throw new ModelError(`the file name ${quoteName(name)} ${error}`);
     seen.add(fold(name));
   }
   for (const name of names)
     for (let end = name.indexOf('/'); end >= 0; end = name.indexOf('/', end + 1))
       if (seen.has(fold(name.slice(0, end))))
-        throw new ModelFault(`${quoteName(name.slice(0, end))} is both a file and a folder`);
+        throw new ModelError(`${quoteName(name.slice(0, end))} is both a file and a folder`);
 }
 
 /** Quotes and shortens an untrusted name for an error message. */

@@ -11,7 +11,7 @@ import * as fs from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { writeDurably } from '../base/durable-file.ts';
-import { BLOB_HASH, COMMIT, HubClient, HubFault, HubUnavailable, RevisionMissing } from './hub-client.ts';
+import { BLOB_HASH, COMMIT, HubClient, HubError, HubUnavailable, RevisionMissing } from './hub-client.ts';
 import type { ClientOptions, HubFile, Listing } from './hub-client.ts';
 import { MODEL_CARD } from './hub-layout.ts';
 import type { HubSettings, HubSource } from './hub-settings.ts';
@@ -57,7 +57,7 @@ export class CachedRepository {
       return new CachedRepository(folder, client, listing, null, signal);
     } catch (error) {
       // As in huggingface_hub, the cache also covers refusals, such as those of a revoked token.
-      if (!(error instanceof HubFault) || (error instanceof RevisionMissing && commit !== revision))
+      if (!(error instanceof HubError) || (error instanceof RevisionMissing && commit !== revision))
         throw error;
       if (fallback !== null)
         return new CachedRepository(folder, client, fallback, error.message.replace(/\.$/, ''), signal);
@@ -171,7 +171,7 @@ export class CachedRepository {
       fs.rmSync(partial, { force: true });
       // The damage may be in the bytes from an earlier attempt, so start once more from the beginning.
       if (offset === 0 || !mayRestart)
-        throw new HubFault(
+        throw new HubError(
           `${file.name} does not match the hash that the hub lists; the download was discarded`,
         );
     }

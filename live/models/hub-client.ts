@@ -1,7 +1,7 @@
 /** HTTP calls to the Hugging Face hub. Everything that it returns is validated before it is used as a path or a hash. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createFetcher, type Fetcher, type Proxies } from '../base/http-client.ts';
-import { findPathFault } from './file-names.ts';
+import { findPathError } from './file-names.ts';
 import type { HubSettings, HubSource } from './hub-settings.ts';
 import { parseCardData, type ModelCard } from './model-card.ts';
 
@@ -19,12 +19,12 @@ export interface Listing extends ModelCard {
 }
 
 /** The hub refused a request, or sent something invalid. */
-export class HubFault extends Error {
-  override readonly name: string = 'HubFault';
+export class HubError extends Error {
+  override readonly name: string = 'HubError';
 }
 
 /** The hub could not be reached or is overloaded. A retry may succeed. */
-export class HubUnavailable extends HubFault {
+export class HubUnavailable extends HubError {
   override readonly name = 'HubUnavailable';
   /** The delay that the hub asked for, or 0. */
   readonly retryAfterMs: number;
@@ -36,7 +36,7 @@ export class HubUnavailable extends HubFault {
 }
 
 /** The repository exists, but the branch, tag or commit does not. */
-export class RevisionMissing extends HubFault {}
+export class RevisionMissing extends HubError {}
 
 export interface ClientOptions {
   readonly signal?: AbortSignal;
@@ -121,7 +121,7 @@ export class HubClient {
 
   private parseEntry(entry: unknown, isGated: boolean): HubFile[] {
     const { type, path: name, size, oid, lfs } = (entry ?? {}) as Record<string, unknown>;
-    if (type !== 'file' || typeof name !== 'string' || findPathFault(name) !== null) return [];
+    if (type !== 'file' || typeof name !== 'string' || findPathError(name) !== null) return [];
     const hash = (lfs as { oid?: unknown } | null | undefined)?.oid ?? oid;
     // The hub masks the hashes of a gated repository for users who have no access.
     if (typeof hash !== 'string' || !BLOB_HASH.test(hash))
@@ -211,7 +211,7 @@ export class HubClient {
     }
   }
 
-  private refusal({ status, headers }: HubResponse, url: URL, isHome: boolean): HubFault {
+  private refusal({ status, headers }: HubResponse, url: URL, isHome: boolean): HubError {
     const { repository, revision } = this.source;
     const code = headers.get('x-error-code');
     if (status === 408 || status === 429 || status >= 500)
@@ -220,16 +220,16 @@ export class HubClient {
     if (code === 'RevisionNotFound')
       return new RevisionMissing(`${repository} has no branch, tag or commit ${revision}`);
     if (!isHome || code === 'EntryNotFound' || ![401, 403, 404].includes(status))
-      return new HubFault(`${url.host} answered with HTTP ${status} for a file of ${repository}`);
+      return new HubError(`${url.host} answered with HTTP ${status} for a file of ${repository}`);
     const name = revision === 'main' ? repository : `${repository}@${revision}`;
-    return new HubFault(
+    return new HubError(
       `${name} was not found at ${url.host}, or is private (HTTP ${status}). Check the name. For a private repository, ${this.tokenRemedy()}.`,
     );
   }
 
-  private gated(): HubFault {
+  private gated(): HubError {
     const { repository } = this.source;
-    return new HubFault(
+    return new HubError(
       `${repository} is gated. Accept its terms at ${this.settings.endpoint}/${repository} and ${this.tokenRemedy()}.`,
     );
   }
@@ -240,9 +240,9 @@ export class HubClient {
       : 'check that your access token is valid and may read it';
   }
 
-  private invalid(reason: string): HubFault {
+  private invalid(reason: string): HubError {
     const { endpoint } = this.settings;
-    return new HubFault(`the answer of ${endpoint} about ${this.source.repository} is invalid: ${reason}`);
+    return new HubError(`the answer of ${endpoint} about ${this.source.repository} is invalid: ${reason}`);
   }
 }
 
@@ -251,7 +251,7 @@ function checkProxies(proxies: Proxies): Proxies {
   const urls = [proxies.httpProxy, proxies.httpsProxy].filter((url) => url !== '');
   // The message omits the URL, which may contain a password.
   if (!urls.every((url) => /^https?:/i.test(url) && URL.canParse(url)))
-    throw new HubFault(
+    throw new HubError(
       'HTTPS_PROXY, HTTP_PROXY and ALL_PROXY must name an HTTP proxy, e.g. http://proxy.example.org:3128',
     );
   return proxies;

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { TOKENIZER_FILE } from './archive.ts';
-import { ModelFault } from './file-names.ts';
+import { ModelError } from './file-names.ts';
 import { BUILDER_CONFIG } from './json-config.ts';
 
 export interface Selection {
@@ -25,7 +25,7 @@ const DEFAULT_GRAPHS = ['model.onnx', 'onnx/model.onnx'];
 const MAX_LISTED_GRAPHS = 12;
 
 /**
- * Chooses the graph and its companions among `names`, or throws a ModelFault.
+ * Chooses the graph and its companions among `names`, or throws a ModelError.
  *
  * @param origin the folder or the repository id, as messages and remedies should name it
  * @param variant the value of `--file`: a path, a file name, or a suffix such as `q4` for `onnx/model_q4.onnx`
@@ -37,12 +37,12 @@ export function selectFiles(origin: string, names: readonly string[], variant?: 
   const prefix = prefixes.map((one) => one.join('')).findLast((one) => hasConfiguration(names, one)) ?? '';
   const below = names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
   if (!below.includes(TOKENIZER_FILE))
-    throw new ModelFault(
+    throw new ModelError(
       `${origin} has no ${TOKENIZER_FILE}. Copy it from the original model, or write it with Python's transformers:\n` +
         `  AutoTokenizer.from_pretrained(MODEL).save_pretrained(FOLDER)`,
     );
   if (!below.includes('config.json') && !below.includes(BUILDER_CONFIG))
-    throw new ModelFault(`${origin} has no config.json. Copy it from the original model.`);
+    throw new ModelError(`${origin} has no config.json. Copy it from the original model.`);
   const patterns = [CONFIGURATION_FILES, POOLING_FILES, LICENCE_FILES];
   const companions = below.filter((name) => patterns.some((pattern) => pattern.test(name)));
   return { prefix, graph: graph.slice(prefix.length), companions };
@@ -58,13 +58,13 @@ function hasConfiguration(names: readonly string[], prefix: string): boolean {
 
 function chooseGraph(origin: string, names: readonly string[], variant: string | undefined): string {
   const graphs = names.filter((name) => /\.onnx$/i.test(name)).sort();
-  if (graphs.length === 0) throw new ModelFault(describeMissingGraph(origin, names));
+  if (graphs.length === 0) throw new ModelError(describeMissingGraph(origin, names));
   const listed = graphs.slice(0, MAX_LISTED_GRAPHS).map((name) => `\n  ${name}`);
   if (graphs.length > MAX_LISTED_GRAPHS) listed.push(`\n  and ${graphs.length - MAX_LISTED_GRAPHS} more`);
   if (variant === undefined) {
     const graph = graphs.length === 1 ? graphs[0] : DEFAULT_GRAPHS.find((name) => graphs.includes(name));
     if (graph !== undefined) return graph;
-    throw new ModelFault(`${origin} has several graphs. Choose one with --file:${listed.join('')}`);
+    throw new ModelError(`${origin} has several graphs. Choose one with --file:${listed.join('')}`);
   }
   const wanted = posix.normalize(variant.replaceAll('\\', '/'));
   if (graphs.includes(wanted)) return wanted;
@@ -72,7 +72,7 @@ function chooseGraph(origin: string, names: readonly string[], variant: string |
   const matches = graphs.filter((name) => spellings.some((one) => `/${name}`.endsWith(`/${one}`)));
   if (matches.length === 1) return matches[0]!;
   const problem = matches.length === 0 ? 'no graph' : 'several graphs';
-  throw new ModelFault(
+  throw new ModelError(
     `${origin} has ${problem} named ${variant}. Choose one with --file:${listed.join('')}`,
   );
 }

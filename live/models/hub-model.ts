@@ -2,9 +2,9 @@
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { MAX_VERSION_BYTES, type ModelLocation } from './archive.ts';
-import { checkFileNames, ModelFault } from './file-names.ts';
+import { checkFileNames, ModelError } from './file-names.ts';
 import { CachedRepository, type CacheOptions } from './hub-cache.ts';
-import { HubFault, type HubFile } from './hub-client.ts';
+import { HubError, type HubFile } from './hub-client.ts';
 import { MODEL_CARD, POOLING_FILES, selectFiles } from './hub-layout.ts';
 import { isRepositoryId, parseHubSource, readHubSettings, type HubSettings } from './hub-settings.ts';
 import { openLocalModel } from './local-model.ts';
@@ -60,7 +60,7 @@ export async function fetchHubModel(source: string, options: HubOptions = {}): P
   return locateModel(withEmbeddingOptions(model, options), model.copies, options.signal);
 }
 
-/** Throws a ModelFault if the repository is not usable, and a HubFault if the download fails. */
+/** Throws a ModelError if the repository is not usable, and a HubError if the download fails. */
 export async function downloadHubModel(source: string, options: HubOptions = {}): Promise<HubModel> {
   const { repository, revision: named } = parseHubSource(source);
   const revision = options.commits?.[repository] ?? named;
@@ -140,10 +140,10 @@ async function fetchBasePooling(
       content: realpathSync(join(cached.snapshot, name)),
     }));
   } catch (error) {
-    if (!(error instanceof HubFault)) throw error;
+    if (!(error instanceof HubError)) throw error;
     if (pooling !== undefined) return [];
     // Guessing the pooling method would give plausible but wrong vectors.
-    throw new HubFault(
+    throw new HubError(
       `cannot read the pooling configuration of the base model: ${error.message}\nTo do without it, publish with --pooling mean, cls, max or last.`,
     );
   }
@@ -171,7 +171,7 @@ class Download {
     checkFileNames(files.map(({ name }) => name));
     this.totalBytes = sumOf(files);
     if (this.totalBytes > MAX_VERSION_BYTES)
-      throw new ModelFault(`${this.subject.repository} is larger than the limit of 256 GiB`);
+      throw new ModelError(`${this.subject.repository} is larger than the limit of 256 GiB`);
     this.present = new Map(files.map((file) => [file, file.size - this.cached.missingBytes(file)]));
     const bytes = this.totalBytes - this.presentBytes();
     if (bytes > 0 && this.totalBytes > this.confirmedBytes && this.cached.offlineReason === null)

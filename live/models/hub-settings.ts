@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Proxies } from '../base/http-client.ts';
-import { findPathFault, ModelFault } from './file-names.ts';
+import { findPathError, ModelError } from './file-names.ts';
 
 export interface HubSource {
   /** OWNER/NAME. */
@@ -38,15 +38,15 @@ export function isRepositoryId(text: string): boolean {
   return /^\w[\w.-]{0,95}\/\w[\w.-]{0,95}$/.test(text) && !/--|\.\./.test(text);
 }
 
-/** Parses `hf:OWNER/NAME[@REVISION]`. Throws a ModelFault. */
+/** Parses `hf:OWNER/NAME[@REVISION]`. Throws a ModelError. */
 export function parseHubSource(text: string): HubSource {
   const [, repository = '', revision = 'main'] = /^hf:(?:\/\/)?([^@]*?)\/?(?:@(.*))?$/.exec(text) ?? [];
-  if (!isRepositoryId(repository) || findPathFault(revision) !== null)
-    throw new ModelFault(`${text}: expected hf:OWNER/NAME[@REVISION], e.g. hf:Xenova/all-MiniLM-L6-v2`);
+  if (!isRepositoryId(repository) || findPathError(revision) !== null)
+    throw new ModelError(`${text}: expected hf:OWNER/NAME[@REVISION], e.g. hf:Xenova/all-MiniLM-L6-v2`);
   return { repository, revision };
 }
 
-/** Throws a ModelFault, which never quotes the token. */
+/** Throws a ModelError, which never quotes the token. */
 export function readHubSettings(environment: NodeJS.ProcessEnv = process.env): HubSettings {
   const read = (name: string): string | undefined => environment[name]?.trim() || undefined;
   const readPath = (name: string): string | undefined => read(name)?.replace(/^~(?=$|[/\\])/, homedir());
@@ -54,14 +54,14 @@ export function readHubSettings(environment: NodeJS.ProcessEnv = process.env): H
     readPath('HF_HOME') ?? join(readPath('XDG_CACHE_HOME') ?? join(homedir(), '.cache'), 'huggingface');
   const url = URL.parse(read('HF_ENDPOINT') ?? DEFAULT_ENDPOINT);
   if (url === null || !/^https?:$/.test(url.protocol) || url.username + url.password + url.search !== '')
-    throw new ModelFault(
+    throw new ModelError(
       `HF_ENDPOINT must be a URL without credentials or a query, e.g. ${DEFAULT_ENDPOINT}`,
     );
   const tokenFile = readPath('HF_TOKEN_PATH') ?? join(home, 'token');
   const givenToken = read('HF_TOKEN') ?? read('HUGGING_FACE_HUB_TOKEN');
   const token = givenToken ?? readTokenFile(tokenFile);
   if (token !== undefined && !/^[\x21-\x7e]+$/.test(token))
-    throw new ModelFault(
+    throw new ModelError(
       `${givenToken === undefined ? tokenFile : 'HF_TOKEN'} must hold only the access token, without spaces`,
     );
   const seconds = Number(read('HF_HUB_DOWNLOAD_TIMEOUT'));
@@ -92,6 +92,6 @@ function readTokenFile(path: string): string | undefined {
     return bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8').trim() || undefined;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw new ModelFault(`cannot read the token file ${path}; check its permissions, or set HF_TOKEN`);
+    throw new ModelError(`cannot read the token file ${path}; check its permissions, or set HF_TOKEN`);
   }
 }

@@ -2,7 +2,7 @@
 import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { TOKENIZER_FILE } from './archive.ts';
-import { checkFileNames, ModelFault } from './file-names.ts';
+import { checkFileNames, ModelError } from './file-names.ts';
 import { exportRemedy, GGUF_REMEDY, MODEL_CARD, selectFiles } from './hub-layout.ts';
 import { readModelCard } from './model-card.ts';
 import type { ModelFiles, PackedFile } from './model-files.ts';
@@ -14,12 +14,12 @@ const LFS_POINTER = 'version https://git-lfs.';
 /** The end of a snapshot's path in the Hugging Face cache. */
 const SNAPSHOT = /^(.*)[/\\]models--(.+?)--([^/\\]+)[/\\]snapshots[/\\]([0-9a-f]{40})(?:[/\\]|$)/;
 
-/** Opens a folder in the hub's layout, or an ONNX file. `variant` chooses among a folder's graphs. Throws a ModelFault. */
+/** Opens a folder in the hub's layout, or an ONNX file. `variant` chooses among a folder's graphs. Throws a ModelError. */
 export async function openLocalModel(path: string, variant?: string): Promise<ModelFiles> {
-  if (!existsSync(path)) throw new ModelFault(`there is no file ${path}`);
+  if (!existsSync(path)) throw new ModelError(`there is no file ${path}`);
   if (statSync(path).isDirectory()) return openFolder(path, variant);
   if (variant !== undefined)
-    throw new ModelFault(`--file chooses a graph in a folder or a repository, but ${path} is a file`);
+    throw new ModelError(`--file chooses a graph in a folder or a repository, but ${path} is a file`);
   return openGraph(path);
 }
 
@@ -39,12 +39,12 @@ async function openFolder(path: string, variant: string | undefined): Promise<Mo
 /** Opens an ONNX file. If the graph takes tokens, its folder is included for the tokenizer. */
 async function openGraph(path: string): Promise<ModelFiles> {
   const stats = statSync(path);
-  if (!stats.isFile()) throw new ModelFault(`${path} is neither a file nor a folder`);
-  if (stats.size === 0) throw new ModelFault(`${path} is empty`);
+  if (!stats.isFile()) throw new ModelError(`${path} is neither a file nor a folder`);
+  if (stats.size === 0) throw new ModelError(`${path} is empty`);
   refusePointer(path);
-  if (readStart(path).startsWith('GGUF')) throw new ModelFault(`${path} is a GGUF file. ${GGUF_REMEDY}`);
+  if (readStart(path).startsWith('GGUF')) throw new ModelError(`${path} is a GGUF file. ${GGUF_REMEDY}`);
   if (/\.(safetensors|pt|pth)$|pytorch_model.*\.bin$/.test(path))
-    throw new ModelFault(
+    throw new ModelError(
       `${path} holds weights, but no ONNX graph. ${exportRemedy(dirname(path), existsSync(join(dirname(path), 'modules.json')))}`,
     );
   const name = basename(path);
@@ -68,7 +68,7 @@ function listFiles(top: string): string[] {
   const visit = (prefix: string, depth: number): void => {
     for (const entry of readdirSync(join(top, prefix), { withFileTypes: true })) {
       if (++entries > MAX_FOLDER_ENTRIES)
-        throw new ModelFault(`${top} has more than ${MAX_FOLDER_ENTRIES} files; name the model's own folder`);
+        throw new ModelError(`${top} has more than ${MAX_FOLDER_ENTRIES} files; name the model's own folder`);
       if (entry.name.startsWith('.') || entry.name === '__MACOSX') continue;
       if (!entry.isDirectory()) names.push(prefix + entry.name);
       else if (depth < MAX_FOLDER_DEPTH) visit(`${prefix}${entry.name}/`, depth + 1);
@@ -94,14 +94,14 @@ class ModelFolder {
 
   fileOf(name: string): PackedFile {
     const path = join(this.path, name);
-    if (!existsSync(path)) throw new ModelFault(`${path} is a broken link; download the model again`);
+    if (!existsSync(path)) throw new ModelError(`${path} is a broken link; download the model again`);
     const content = realpathSync(path);
     if (relative(this.boundary, content).split(sep)[0] === '..')
-      throw new ModelFault(
+      throw new ModelError(
         `${path} is a link that leaves the model's folder. If you trust it, replace it with a copy of ${content}`,
       );
     const stats = statSync(content);
-    if (!stats.isFile()) throw new ModelFault(`${path} is not a regular file`);
+    if (!stats.isFile()) throw new ModelError(`${path} is not a regular file`);
     refusePointer(path);
     return { name, size: stats.size, content };
   }
@@ -118,7 +118,7 @@ class ModelFolder {
 
 function refusePointer(path: string): void {
   if (readStart(path) === LFS_POINTER)
-    throw new ModelFault(
+    throw new ModelError(
       `${path} is a Git LFS pointer, not the file itself. Run git lfs pull in its folder.`,
     );
 }

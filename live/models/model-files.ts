@@ -4,7 +4,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { encodeHeader, TOKENIZER_FILE, unpackModel, type ModelLocation } from './archive.ts';
-import { ModelFault } from './file-names.ts';
+import { ModelError } from './file-names.ts';
 import type { GraphOutline } from './onnx-scan.ts';
 
 export interface PackedFile {
@@ -59,7 +59,7 @@ async function* readChunks(parts: readonly PackedFile[], chunkBytes: number): As
         let count = Math.min(size - at, chunkBytes - filled);
         if (source instanceof Uint8Array) chunk.set(source.subarray(at, at + count), filled);
         else count = (await source.read(chunk, filled, count, at)).bytesRead;
-        if (count === 0) throw new ModelFault(`${name} changed while it was being read; try again`);
+        if (count === 0) throw new ModelError(`${name} changed while it was being read; try again`);
         at += count;
         filled = (filled + count) % chunkBytes;
         if (filled === 0) yield chunk;

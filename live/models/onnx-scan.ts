@@ -1,7 +1,7 @@
 /** Reads an ONNX file's structure in constant memory, by seeking past the weights. Field numbers follow onnx.proto. */
 import { open, type FileHandle } from 'node:fs/promises';
 import { posix } from 'node:path';
-import { findPathFault, MAX_FILES, ModelFault, quoteName } from './file-names.ts';
+import { findPathError, MAX_FILES, ModelError, quoteName } from './file-names.ts';
 
 export interface GraphOutline {
   /** Names of the main graph's inputs and outputs. */
@@ -63,7 +63,7 @@ interface Field {
 }
 
 /**
- * Scans the file at `path`, named `graph` in the model. Throws ModelFault on invalid ONNX or an unsafe data path.
+ * Scans the file at `path`, named `graph` in the model. Throws ModelError on invalid ONNX or an unsafe data path.
  *
  * @param parts lists to fill, which take memory in proportion to the number of nodes
  */
@@ -72,7 +72,7 @@ export async function scanGraph(path: string, graph: string, parts?: GraphParts)
   try {
     const { size } = await file.stat();
     if (size > MAX_GRAPH_BYTES)
-      throw new ModelFault(`${graph} exceeds ONNX's limit of 2 GiB; export it with external data`);
+      throw new ModelError(`${graph} exceeds ONNX's limit of 2 GiB; export it with external data`);
     const scanner = new Scanner(file, graph, parts);
     await scanner.visit({ number: 0, tagAt: 0, start: 0, end: size }, 'model', 0);
     if (!scanner.hasGraph) throw scanner.notOnnx();
@@ -83,7 +83,7 @@ export async function scanGraph(path: string, graph: string, parts?: GraphParts)
   }
 }
 
-/** Throws a ModelFault unless every external data file is present and long enough. `sizeOf` returns undefined for a missing file. */
+/** Throws a ModelError unless every external data file is present and long enough. `sizeOf` returns undefined for a missing file. */
 export function checkExternalData(
   graph: string,
   { externalData }: GraphOutline,
@@ -92,9 +92,9 @@ export function checkExternalData(
   for (const [name, neededBytes] of externalData) {
     const size = sizeOf(name);
     const where = `${graph} keeps weights in ${quoteName(name)}`;
-    if (size === undefined) throw new ModelFault(`${where}, which is missing from the model's files`);
+    if (size === undefined) throw new ModelError(`${where}, which is missing from the model's files`);
     if (size < neededBytes)
-      throw new ModelFault(`${where}, which is truncated: it has ${size} of ${neededBytes} bytes`);
+      throw new ModelError(`${where}, which is truncated: it has ${size} of ${neededBytes} bytes`);
   }
 }
 
@@ -116,12 +116,12 @@ class Scanner {
     this.graph = graph;
   }
 
-  notOnnx(): ModelFault {
-    return new ModelFault(`${this.graph} is not an ONNX model, or is truncated`);
+  notOnnx(): ModelError {
+    return new ModelError(`${this.graph} is not an ONNX model, or is truncated`);
   }
 
   async visit(message: Field, kind: Kind, depth: number): Promise<void> {
-    if (depth > MAX_DEPTH) throw new ModelFault(`${this.graph} nests graphs too deeply`);
+    if (depth > MAX_DEPTH) throw new ModelError(`${this.graph} nests graphs too deeply`);
     if (kind === 'tensor') return this.visitTensor(message);
     const isMainGraph = kind === 'graph' && depth === 1;
     this.hasGraph ||= isMainGraph;
@@ -169,7 +169,7 @@ class Scanner {
       else if (key === 'offset' || key === 'length') {
         const value = await this.textIn(field, 2);
         if (!/^\d{1,15}$/.test(value))
-          throw new ModelFault(`${this.graph} has an invalid external data ${key}: ${quoteName(value)}`);
+          throw new ModelError(`${this.graph} has an invalid external data ${key}: ${quoteName(value)}`);
         range[key] = Number(value);
       }
     }
@@ -179,13 +179,13 @@ class Scanner {
 
   private addLocation(location: string): string {
     const relative = location.replace(/^(\.\/)+/, '');
-    const fault = findPathFault(relative);
-    if (fault !== null)
-      throw new ModelFault(`${this.graph} keeps weights in ${quoteName(location)}, which ${fault}`);
+    const error = findPathError(relative);
+    if (error !== null)
+      throw new ModelError(`${this.graph} keeps weights in ${quoteName(location)}, which ${error}`);
     const name = posix.join(posix.dirname(this.graph), relative);
     if (!this.externalData.has(name)) this.externalData.set(name, 0);
     if (this.externalData.size > MAX_FILES)
-      throw new ModelFault(`${this.graph} keeps weights in more than ${MAX_FILES} files`);
+      throw new ModelError(`${this.graph} keeps weights in more than ${MAX_FILES} files`);
     return name;
   }
 
@@ -199,7 +199,7 @@ class Scanner {
 
   private async textOf({ start, end }: Field): Promise<string> {
     if (end - start > MAX_TEXT_BYTES)
-      throw new ModelFault(`${this.graph} has a name of more than ${MAX_TEXT_BYTES} bytes`);
+      throw new ModelError(`${this.graph} has a name of more than ${MAX_TEXT_BYTES} bytes`);
     if (start < this.windowStart || end > this.windowEnd) await this.moveWindow(start);
     return this.window.toString('utf8', start - this.windowStart, end - this.windowStart);
   }

@@ -1,7 +1,7 @@
 /** Writes the sentence-transformers files for the options of `model publish`, and reports settings that a model lacks. */
 import { readFileSync } from 'node:fs';
 import { asConfig } from './json-config.ts';
-import { ModelFault } from './file-names.ts';
+import { ModelError } from './file-names.ts';
 import { exportRemedy } from './hub-layout.ts';
 import type { ModelFiles, PackedFile } from './model-files.ts';
 
@@ -37,10 +37,10 @@ export function lacksPooling(model: ModelFiles): boolean {
   return needsPooling(model) && !model.files.some(({ name }) => /^\d+_Pooling\/config\.json$/.test(name));
 }
 
-/** Throws a ModelFault if the pooling is unknown, because a guess gives plausible but wrong vectors. */
+/** Throws a ModelError if the pooling is unknown, because a guess gives plausible but wrong vectors. */
 export function requirePooling(source: string, model: ModelFiles): void {
   if (!lacksPooling(model)) return;
-  throw new ModelFault(
+  throw new ModelError(
     `${source} does not state its pooling, so its vectors could be wrong. ${exportRemedy('OWNER/NAME', true)}\n` +
       'If the model has no Dense layer, you can instead publish it with --pooling and --normalize or --no-normalize.',
   );
@@ -68,7 +68,7 @@ export function listAssumptions(
   return warnings;
 }
 
-/** Throws a ModelFault if an option cannot take effect. */
+/** Throws a ModelError if an option cannot take effect. */
 export function withEmbeddingOptions<T extends ModelFiles>(
   model: T,
   { pooling, normalize, maxLength }: EmbeddingOptions,
@@ -77,7 +77,7 @@ export function withEmbeddingOptions<T extends ModelFiles>(
   if (pooling !== undefined || normalize !== undefined) {
     const option = pooling !== undefined ? 'pooling' : normalize ? 'normalize' : 'no-normalize';
     if (!needsPooling(model))
-      throw new ModelFault(`--${option} does not apply: ${model.graph} does not return one vector per token`);
+      throw new ModelError(`--${option} does not apply: ${model.graph} does not return one vector per token`);
     written.push(jsonFile(MODULES, modulesOf(model, normalize)));
   }
   if (pooling !== undefined) {
@@ -85,9 +85,9 @@ export function withEmbeddingOptions<T extends ModelFiles>(
     written.push(jsonFile(POOLING_CONFIG, Object.fromEntries(modes)));
   }
   if (maxLength !== undefined) {
-    if (maxLength < 1) throw new ModelFault('--max-length must be at least 1');
+    if (maxLength < 1) throw new ModelError('--max-length must be at least 1');
     if (!isEncoder(model))
-      throw new ModelFault('--max-length applies only to an embedding model with a tokenizer');
+      throw new ModelError('--max-length applies only to an embedding model with a tokenizer');
     written.push(
       jsonFile(LENGTH_CONFIG, { ...asConfig(readFile(model, LENGTH_CONFIG)), max_seq_length: maxLength }),
     );
@@ -118,7 +118,7 @@ function readFile({ files }: ModelFiles, name: string): unknown {
       new TextDecoder().decode(typeof content === 'string' ? readFileSync(content) : content),
     );
   } catch {
-    throw new ModelFault(`${name} is not valid JSON; download it again`);
+    throw new ModelError(`${name} is not valid JSON; download it again`);
   }
 }
 

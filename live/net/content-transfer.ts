@@ -9,7 +9,7 @@ import { visitRefs, type Ref } from '../../core/kernel/shape.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import type { FrameContent } from '../base/frames.ts';
 import { ContentGrants, isGrant } from './content-grants.ts';
-import { fault, NO_ROOM, NOT_HELD, OTHER_CONTENT, type Fault } from './content-faults.ts';
+import { contentError, NO_ROOM, NOT_HELD, OTHER_CONTENT, type ContentError } from './content-errors.ts';
 import type { ContentSource } from './content-fetch.ts';
 import { Downloads, type Wanted } from './downloads.ts';
 import { Lanes } from './lanes.ts';
@@ -79,17 +79,17 @@ export class ContentTransfer {
     envelope: Envelope,
     carried: readonly unknown[],
     source?: ContentSource,
-  ): Fault | null | Promise<Fault | null> {
+  ): ContentError | null | Promise<ContentError | null> {
     const { kind } = envelope;
     const refs = refsOf(envelope);
-    if (carried.length !== refs.length) return fault('content missing');
+    if (carried.length !== refs.length) return contentError('content missing');
     const missing: { content: Ref; token: string }[] = [];
     for (const [i, content] of refs.entries()) {
       const sent = carried[i];
       // A hash does not prove possession, so only a model's chunks are taken from this node's own store.
       const isApart = isOutOfBand(kind, content) && !(sent instanceof Uint8Array);
       if (isApart && this.contents.has(content)) continue;
-      if (isApart && sent === null) return fault('content missing');
+      if (isApart && sent === null) return contentError('content missing');
       const found = isGrant(sent) ? checkSize(kind, content) : checkInline(content, sent);
       if (found !== null) return found;
       if (isGrant(sent)) missing.push({ content, token: sent });
@@ -97,7 +97,7 @@ export class ContentTransfer {
     if (!this.storeAll(kind, refs, carried)) return NO_ROOM;
     if (missing.length === 0) return null;
     return source === undefined
-      ? fault('nowhere to fetch content from')
+      ? contentError('nowhere to fetch content from')
       : this.download(envelope, missing, source);
   }
 
@@ -105,9 +105,9 @@ export class ContentTransfer {
     { kind, origin, originBoot, n, attempt }: Envelope,
     blobs: Wanted['blobs'],
     source: ContentSource,
-  ): Promise<Fault | null> {
+  ): Promise<ContentError | null> {
     const refs = blobs.map(({ content }) => content);
-    if (totalBytesOf(refs) > MAX_PROMPT_BYTES) return fault('content too large');
+    if (totalBytesOf(refs) > MAX_PROMPT_BYTES) return contentError('content too large');
     const place = [
       `${source.id} ${kind}`,
       `${origin} ${originBoot} ${n} ${attempt} ${refs[0]!.hash}`,
@@ -133,14 +133,14 @@ export class ContentTransfer {
   }
 }
 
-function checkSize(kind: number, { sizeBytes }: Ref): Fault | null {
+function checkSize(kind: number, { sizeBytes }: Ref): ContentError | null {
   return sizeBytes > (carriesPrompt(kind) ? MAX_PROMPT_BYTES : MAX_CHUNK_BYTES)
-    ? fault('content too large')
+    ? contentError('content too large')
     : null;
 }
 
-export function checkInline(content: Ref, sent: unknown): Fault | null {
-  if (!(sent instanceof Uint8Array)) return fault('malformed frame');
+export function checkInline(content: Ref, sent: unknown): ContentError | null {
+  if (!(sent instanceof Uint8Array)) return contentError('malformed frame');
   return isContentOf(content, sent) ? null : OTHER_CONTENT;
 }
 

@@ -3,7 +3,7 @@
  * the same blobs joins it, so a repeated call continues where the last one stopped (R5.2-5).
  */
 import type { Ref } from '../../core/kernel/shape.ts';
-import { fault, NO_ROOM, OTHER_CONTENT, SUPERSEDED, type Fault } from './content-faults.ts';
+import { contentError, NO_ROOM, OTHER_CONTENT, SUPERSEDED, type ContentError } from './content-errors.ts';
 import { fetchContent, type ContentSource } from './content-fetch.ts';
 import { Lanes } from './lanes.ts';
 import { PeerAgent } from './peer-tls.ts';
@@ -36,7 +36,7 @@ export interface Wanted {
 }
 
 /** The verified bytes of each blob. */
-type Outcome = Uint8Array[] | Fault;
+type Outcome = Uint8Array[] | ContentError;
 
 interface Download {
   /** The latest envelope has the freshest tokens. */
@@ -71,7 +71,7 @@ export class Downloads {
     ]);
     const peer = this.peerOf(source);
     if (this.lingering.has(name)) return this.lingering.get(name)!;
-    if (peer.waiting >= MAX_WAITING_PER_PEER) return fault('too much content is being fetched');
+    if (peer.waiting >= MAX_WAITING_PER_PEER) return contentError('too much content is being fetched');
     peer.waiting++;
     const outcome = await new Promise<Outcome>((resolve) => {
       const download: Download = this.open.get(name) ?? { latest: wanted, latestMs: 0, waiters: new Map() };
@@ -140,7 +140,7 @@ export class Downloads {
           ended: this.ended.signal,
         }));
       if (fetched === 'false') return OTHER_CONTENT;
-      if (fetched === 'lost' || this.ended.signal.aborted) return fault('content did not come');
+      if (fetched === 'lost' || this.ended.signal.aborted) return contentError('content did not come');
       blobs.push(fetched);
     }
     return blobs;

@@ -6,7 +6,7 @@ import { Encoder } from '../../core/node/codec.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { WORKING } from '../../core/schema/kinds.ts';
 import type { FrameContent } from '../base/frames.ts';
-import type { Fault } from './content-faults.ts';
+import type { ContentError } from './content-errors.ts';
 import type { ContentSource } from './content-fetch.ts';
 import { isGrant } from './content-grants.ts';
 import {
@@ -84,7 +84,7 @@ export class FrameBlobs {
     carried: readonly unknown[],
     from: string,
     address: string | undefined,
-  ): Fault | null | Promise<Fault | null> {
+  ): ContentError | null | Promise<ContentError | null> {
     const tokens = carried.filter(isGrant);
     const source = tokens.length === 0 ? undefined : this.sourceOf(from, address);
     const result = carriesPodData(envelope)

@@ -52,8 +52,8 @@ export function readGreeting(sent: unknown): PeerGreeting {
   const theirs: Greeting = { release: name, wire: [oldest, newest], kinds: shared, fields: sharedFields };
   if (oldest <= OWN_GREETING.wire[1] && newest >= OWN_GREETING.wire[0]) return { ...theirs, fault: null };
   const [older, newer] = newest < OWN_GREETING.wire[0] ? [theirs, OWN_GREETING] : [OWN_GREETING, theirs];
-  const fault = `${describe(older)} cannot talk to ${describe(newer)}; upgrade the node that runs ${older.release ?? '0.1.0'}`;
-  return { ...theirs, fault };
+  const error = `${describe(older)} cannot talk to ${describe(newer)}; upgrade the node that runs ${older.release ?? '0.1.0'}`;
+  return { ...theirs, fault: error };
 }
 
 /** Returns true if a peer pulls and downloads the chunks of pods, which releases up to 0.3.0 cannot. */

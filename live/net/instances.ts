@@ -44,8 +44,8 @@ export class Instances {
   }
 
   /** Records a conflict, which a peer may have sent. Anything else is ignored. */
-  note(id: string, told: unknown): void {
-    const { accepted, refused } = (told ?? {}) as Partial<KeyConflict>;
+  note(id: string, reported: unknown): void {
+    const { accepted, refused } = (reported ?? {}) as Partial<KeyConflict>;
     if (isText(accepted) && isText(refused))
       this.seen.set(id, { conflict: { id, accepted, refused }, atMs: performance.now() });
   }

@@ -12,7 +12,7 @@ import type { FrameContent } from '../base/frames.ts';
 import { MAX_CHUNK_BYTES, type Contents } from '../devices/contents.ts';
 import type { ContentSource } from './content-fetch.ts';
 import { isGrant } from './content-grants.ts';
-import { fault, NO_ROOM, NOT_HELD, SUPERSEDED, type Fault } from './content-faults.ts';
+import { contentError, NO_ROOM, NOT_HELD, SUPERSEDED, type ContentError } from './content-errors.ts';
 import { checkInline, refsOf, type ContentTransfer } from './content-transfer.ts';
 import { Lanes } from './lanes.ts';
 import { budgetOf, isBulk, placeOf, podOf, type PodDataEnvelope } from './pod-data.ts';
@@ -77,12 +77,12 @@ export class PodTransfer {
     envelope: PodDataEnvelope,
     carried: readonly unknown[],
     source: ContentSource | undefined,
-  ): Fault | null | Promise<Fault | null> {
+  ): ContentError | null | Promise<ContentError | null> {
     const refs = refsOf(envelope);
     const { pods, podStore } = this.contents;
     const budget = budgetOf(envelope);
-    if (carried.length !== refs.length) return fault('content missing');
-    if (refs.some(({ sizeBytes }) => sizeBytes > MAX_CHUNK_BYTES)) return fault('content too large');
+    if (carried.length !== refs.length) return contentError('content missing');
+    if (refs.some(({ sizeBytes }) => sizeBytes > MAX_CHUNK_BYTES)) return contentError('content too large');
     for (const [i, content] of refs.entries()) {
       const found = isBulk(content) && isGrant(carried[i]) ? null : checkInline(content, carried[i]);
       if (found !== null) return found;
@@ -90,8 +90,8 @@ export class PodTransfer {
     const blobs = carried as readonly (Uint8Array | string)[];
     if (!blobs.some(isGrant))
       return refs.every((content, i) => pods.offer(budget, content, blobs[i] as Uint8Array)) ? null : NO_ROOM;
-    if (totalBytesOf(refs.filter(isBulk)) > MAX_CARRIED_BYTES) return fault('content too large');
-    if (source === undefined) return fault('nowhere to fetch content from');
+    if (totalBytesOf(refs.filter(isBulk)) > MAX_CARRIED_BYTES) return contentError('content too large');
+    if (source === undefined) return contentError('nowhere to fetch content from');
     const { kind } = envelope;
     const pod = podOf(this.pure, envelope);
     const download = this.carrier.downloads.fetch({

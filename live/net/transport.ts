@@ -10,11 +10,11 @@ import { Server, type Socket } from 'socket.io';
 import { decodeEnvelope, Encoder, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
-import type { Fault } from './content-faults.ts';
+import type { ContentError } from './content-errors.ts';
 import type { ContentTransfer } from './content-transfer.ts';
 import { FrameBlobs } from './frame-blobs.ts';
 import { readBareFrame } from '../base/frames.ts';
-import { findSiteFault, type Site } from '../../formats/host-check.ts';
+import { findSiteError, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, unsentBytesOf, urlOf } from './link.ts';
 import { downgrade, emitParcel, omitNewFields, omitUpgraded, unbatch, type Parcel } from './downgrade.ts';
@@ -116,8 +116,8 @@ export class Transport {
     const server = new Server(http, {
       serveClient: false,
       allowRequest: (request, decide) => {
-        const fault = findSiteFault(request, site);
-        decide(fault, fault === null);
+        const error = findSiteError(request, site);
+        decide(error, error === null);
       },
       transports: ['websocket'],
       maxHttpBufferSize: MAX_FRAME_BYTES,
@@ -154,9 +154,9 @@ export class Transport {
   route(id: string, address: string, isProven = false): void {
     if (id === this.options.identity.id) return;
     const { href } = urlOf(address);
-    const told = this.routes.get(id) ?? NOWHERE;
-    if (!isProven && told.includes(href)) return;
-    const others = told.filter((one) => one !== href);
+    const route = this.routes.get(id) ?? NOWHERE;
+    if (!isProven && route.includes(href)) return;
+    const others = route.filter((one) => one !== href);
     const known = isProven ? [href, ...others] : [...others, href];
     // Keep the first address, and evict the oldest of the others.
     if (known.length > MAX_ADDRESSES) known.splice(1, 1);
@@ -374,18 +374,18 @@ export class Transport {
     if (KINDS[envelope.kind]!.type === 'DEVICE') return 'device envelope';
     if (!isClient && !maySend(standing, envelope.kind, this.isWelcomed(from))) return 'not a member';
     if (back?.acceptsReplies === true && this.announcedBy(from) === null) this.rememberInbound(from, back);
-    const fault = this.blobs.receive(envelope, contents, from, address);
-    if (!(fault instanceof Promise)) return this.finish(envelope, bytes, fault);
+    const error = this.blobs.receive(envelope, contents, from, address);
+    if (!(error instanceof Promise)) return this.finish(envelope, bytes, error);
     // The envelope is counted when the download ends.
-    void fault.then((late) => this.count(this.finish(envelope, bytes, late)));
+    void error.then((late) => this.count(this.finish(envelope, bytes, late)));
     return undefined;
   }
 
   /** Delivers an envelope unless its blobs failed to arrive. Returns null, or the reason for rejecting it. */
-  private finish(envelope: Envelope, bytes: Uint8Array, fault: Fault | null): string | null {
-    if (fault === null) return this.options.deliver(envelope, bytes);
-    if (fault.isLie) this.options.onFalse?.(envelope);
-    return fault.reason;
+  private finish(envelope: Envelope, bytes: Uint8Array, error: ContentError | null): string | null {
+    if (error === null) return this.options.deliver(envelope, bytes);
+    if (error.isLie) this.options.onFalse?.(envelope);
+    return error.reason;
   }
 
   private isWelcomed(id: string): boolean {

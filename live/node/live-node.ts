@@ -365,9 +365,9 @@ export class LiveNode {
     this.notifyCore({ kind: DIALLED, origin: this.driver.node.self, body });
   }
 
-  private notifyCore(said: Payload & Partial<Header>): void {
+  private notifyCore(message: Payload & Partial<Header>): void {
     const place = { from: NETWORK, to: this.driver.node.self };
-    this.driver.deliverOwn(createEnvelope({ ...place, ...said }, said.kind, said.body));
+    this.driver.deliverOwn(createEnvelope({ ...place, ...message }, message.kind, message.body));
   }
 
   private fail(error: Error): void {

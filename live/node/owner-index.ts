@@ -20,8 +20,8 @@ export function listOwnedPods(pods: PodHost, owner: Peer, from: number, most: nu
 }
 
 /** The entry must have a policy or a tombstone. */
-export function podNameOf({ law }: PodEntry): { readonly owner: Peer; readonly number: number } {
-  return law.policy?.terms ?? law.deletion!;
+export function podNameOf({ law: metadata }: PodEntry): { readonly owner: Peer; readonly number: number } {
+  return metadata.policy?.terms ?? metadata.deletion!;
 }
 
 function updateIndex(pods: PodHost): OwnerIndex {

@@ -154,8 +154,8 @@ export function countReplicasNow(
 
 /** Returns true for another pod host that is alive and has answered a lease request within the lease period. */
 export function isResponsive(node: Node, { peerHosts }: PodHost, now: Now, peer: Peer): boolean {
-  const heardUs = peerHosts.get(peer)?.heardUs ?? 0;
-  return heardUs > 0 && now.monoUs - heardUs < node.config.parameters.podLeaseUs && isAlive(node, peer);
+  const receivedUs = peerHosts.get(peer)?.heardUs ?? 0;
+  return receivedUs > 0 && now.monoUs - receivedUs < node.config.parameters.podLeaseUs && isAlive(node, peer);
 }
 
 interface Survey {

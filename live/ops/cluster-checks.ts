@@ -30,11 +30,11 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
       absent,
       warning('reachability', `Deletion certificates wait for ${listNames(down)}.`, adviseStart(down)),
     );
-  const told = hosts.flatMap((host) =>
+  const reports = hosts.flatMap((host) =>
     host.report?.pods ? { ...host, ...host.report, ...host.report.pods } : [],
   );
-  const isComplete = told.length + down.length === hosts.length;
-  const untrusted = told
+  const isComplete = reports.length + down.length === hosts.length;
+  const untrusted = reports
     .filter(({ trust }) => !isPermitted(trust, 'hold-primary'))
     .sort((left, right) => right.grantedLevel - right.trust - (left.grantedLevel - left.trust));
   const start = down.length > 0 ? adviseStart(down) : null;
@@ -43,9 +43,9 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
     'If this persists, run `watershed pod hosts`, and `watershed node status` on each pod host.';
   // A pod host explains its own lack of a majority in more detail.
   const isExplained = Boolean(majoritiesOf(view.node, view.now)?.podHosts?.shortfall);
-  if (isComplete && !isExplained && !told.some(({ hasMajority }) => hasMajority))
+  if (isComplete && !isExplained && !reports.some(({ hasMajority }) => hasMajority))
     yield dueTo(absent, error('replicas', NO_POD_MAJORITY, start ?? inspect));
-  if (isComplete && untrusted.length === told.length)
+  if (isComplete && untrusted.length === reports.length)
     yield dueTo(
       absent,
       error(
@@ -54,7 +54,7 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
         start ?? promote!,
       ),
     );
-  const quarantined = told.filter(({ isQuarantined }) => isQuarantined);
+  const quarantined = reports.filter(({ isQuarantined }) => isQuarantined);
   if (quarantined.length > 0 && start !== null)
     yield dueTo(
       absent,
@@ -65,7 +65,7 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
       ),
     );
   // Several hosts count the same pod, so their counts cannot be added.
-  const most = (count: 'lacking' | 'unserved'): number => Math.max(0, ...told.map((host) => host[count]));
+  const most = (count: 'lacking' | 'unserved'): number => Math.max(0, ...reports.map((host) => host[count]));
   if (most('unserved') > 0)
     yield dueTo(
       absent,
@@ -81,7 +81,7 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
       warning('replicas', `Replicas of at least ${podsText(most('lacking'))} are missing.`, start ?? inspect),
     );
   // The diagnosis describes this node's own disk and replicas in more detail.
-  for (const host of told.filter(({ peer }) => peer !== view.node.self)) {
+  for (const host of reports.filter(({ peer }) => peer !== view.node.self)) {
     const remedy = `Run \`watershed node status\` on ${host.name}.`;
     if (host.isQuarantined && start === null)
       yield warning(

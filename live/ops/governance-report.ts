@@ -163,7 +163,7 @@ function* checkRedundancy(live: LiveNode): Generator<GovernanceWarning> {
   const members = seats.map(({ place }) => place);
   yield* findMissingPeerings(config.genesis.cluster, members, peeredClustersOf(live));
   // Among three validators, recovery needs both others. It ends after two log entries, and an appointment makes one.
-  if (seats.length !== 3 || seats.every(({ teller }) => teller !== self)) return;
+  if (seats.length !== 3 || seats.every(({ teller: validator }) => validator !== self)) return;
   const { closing } = (features['governance'] as Scopes).scopes.get(chain.id)!;
   if ((closing?.wholeFrom ?? Infinity) > chain.height + 1)
     yield {

@@ -2,7 +2,7 @@
  * Decides for each model whether an ordinary member's request would be routed. It sends no request, and instead calls
  * the predicates that the core applies at each hop. A full queue does not count, because it clears by itself.
  */
-import { findUpstreamFault } from '../../core/inference/upstreams.ts';
+import { findUpstreamError } from '../../core/inference/upstreams.ts';
 import { approvedPinnedModels } from '../../core/models/approval.ts';
 import { stableVersionOf } from '../../core/models/model-state.ts';
 import { memoryOf } from '../../core/models/registry.ts';
@@ -208,7 +208,7 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
   const upstream = report.upstreams.find((one) => one.model === model);
   if (upstream === undefined) return found;
   const config = { ...node.config, upstreams: [{ ...upstream, mayReceivePods: false }] };
-  if (findUpstreamFault(config, model, spec.allowedRegions, false) !== null)
+  if (findUpstreamError(config, model, spec.allowedRegions, false) !== null)
     found.push(outsideRegions(query, `the upstream of ${name}`, upstream.region));
   if (upstream.state === 'down') {
     const remedy = `Start the upstream server. ${askOwner(name)}`;

@@ -53,9 +53,10 @@ function listNotices(node: Node, now: Now): Measure<'notice'>[] {
 
 function countRemaining({ entries }: PodHost, { account, pod }: Measure<'notice'>): number {
   let count = 0;
-  for (const { law } of entries.values()) {
-    const terms = law.policy?.terms;
-    if (terms?.owner === account && law.deletion === null && (pod === null || pod === terms.number)) count++;
+  for (const { law: metadata } of entries.values()) {
+    const terms = metadata.policy?.terms;
+    if (terms?.owner === account && metadata.deletion === null && (pod === null || pod === terms.number))
+      count++;
   }
   return count;
 }

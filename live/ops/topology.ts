@@ -36,10 +36,11 @@ export function topologyOf(live: LiveNode, descriptions: ReadonlyMap<string, Des
   };
   const members = [own, ...membersOf(live)].map(({ id, types }): Member => {
     const name = nodeName(live.names.get(id), cluster, id);
-    const told = id === own.id ? own : descriptions.get(id)?.own;
+    const description = id === own.id ? own : descriptions.get(id)?.own;
     const indexed = listed.get(id);
     // Index nodes route by their own view of a node's trust, which includes vouches.
-    if (told !== undefined) return { ...told, trust: indexed?.trust ?? told.trust, id, name, source: 'self' };
+    if (description !== undefined)
+      return { ...description, trust: indexed?.trust ?? description.trust, id, name, source: 'self' };
     return indexed === undefined
       ? {
           ...unknown,

@@ -72,7 +72,7 @@ function sortValidators({
   archive,
 }: LogView): Record<'running' | 'recovering' | 'down', MemberView[]> {
   const validators = members.filter(({ peer }) =>
-    archive.chain.electorate.some(({ teller }) => teller === peer),
+    archive.chain.electorate.some(({ teller: validator }) => validator === peer),
   );
   return {
     running: validators.filter(isUp),
@@ -84,16 +84,16 @@ function sortValidators({
 /** Returns null unless a recovery waits for signatures, and all its nodes are running. */
 function adviseSignature(view: LogView): string | null {
   const unsigned = logHealthOf(view.node)!
-    .waiting.find(({ seats }) => seats.every(({ teller }) => findRunning(view, teller) !== undefined))
+    .waiting.find(({ seats }) => seats.every(({ validator }) => findRunning(view, validator) !== undefined))
     ?.seats.find(({ hasSigned }) => !hasSigned);
   if (unsigned === undefined) return null;
-  return `The recovery of the validators needs another signature. ${askToRecover(view, unsigned.operator, findRunning(view, unsigned.teller)!)}`;
+  return `The recovery of the validators needs another signature. ${askToRecover(view, unsigned.operator, findRunning(view, unsigned.validator)!)}`;
 }
 
 function adviseDraft(view: LogView, folder: string): string {
   const { chain } = view.archive;
   const quorum = quorumOfChain(chain);
-  const kept = chain.electorate.filter(({ teller }) => findRunning(view, teller) !== undefined);
+  const kept = chain.electorate.filter(({ teller: validator }) => findRunning(view, validator) !== undefined);
   const moved = chain.electorate
     .filter((seat) => !kept.includes(seat))
     .slice(0, Math.max(0, quorum - kept.length));

@@ -7,7 +7,7 @@ import type { PodCounts } from '../node/pod-counts.ts';
 const FULL = 'the disk is full: stored data can be read, but writes are refused until you free some space';
 
 export class ClusterWatch {
-  private readonly told = new Map<string, string>();
+  private readonly reported = new Map<string, string>();
   private readonly reportedLogs = new Set<string>();
   private isFull = false;
 
@@ -39,8 +39,8 @@ export class ClusterWatch {
     const width = Math.max(...clusters.map((name) => name.length)) + 2;
     return clusters.flatMap((cluster) => {
       const line = describe(nodes.filter((node) => node.cluster === cluster));
-      if (line === null || line === this.told.get(cluster)) return [];
-      this.told.set(cluster, line);
+      if (line === null || line === this.reported.get(cluster)) return [];
+      this.reported.set(cluster, line);
       return [`${cluster.padEnd(width)}${line}`];
     });
   }
@@ -79,8 +79,8 @@ function podsOf(counts: readonly PodCounts[]): string[] {
 }
 
 /** Returns the common value, null if the values differ, or undefined if there are none. */
-function agreed<T>(said: readonly T[]): T | null | undefined {
-  return said.every((one) => one === said[0]) ? said[0] : null;
+function agreed<T>(reports: readonly T[]): T | null | undefined {
+  return reports.every((one) => one === reports[0]) ? reports[0] : null;
 }
 
 function wordsOf(members: readonly number[]): string {

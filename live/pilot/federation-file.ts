@@ -8,8 +8,8 @@ import { fieldsOf } from '../base/json-shape.ts';
 const FILE = 'federation.json';
 
 export function writeFederationFile(folder: string, nodes: readonly RunningNode[]): void {
-  const told = nodes.map(({ name, types, url }) => ({ name, types, url }));
-  writeDurably(join(folder, FILE), `${JSON.stringify({ format: 1, nodes: told }, null, 1)}\n`);
+  const listed = nodes.map(({ name, types, url }) => ({ name, types, url }));
+  writeDurably(join(folder, FILE), `${JSON.stringify({ format: 1, nodes: listed }, null, 1)}\n`);
 }
 
 export function removeFederationFile(folder: string): void {

@@ -93,8 +93,8 @@ export async function startFederation(
     );
   } catch (error) {
     if (!isFull(error)) throw error;
-    const told = `${options.folder}: the disk is full; free some space so that the nodes can start. Their data is unchanged`;
-    throw new Error(told, { cause: error });
+    const message = `${options.folder}: the disk is full; free some space so that the nodes can start. Their data is unchanged`;
+    throw new Error(message, { cause: error });
   }
 }
 
@@ -304,13 +304,13 @@ class LiveFederation implements Federation {
   }
 
   /** Restarts with exponential backoff, because a full disk or an occupied port may be temporary. */
-  private restartLater({ spec: { name } }: Member, afterMs: number, told = ''): void {
+  private restartLater({ spec: { name } }: Member, afterMs: number, message = ''): void {
     const timer = setTimeout(() => {
       if (this.isStopping) return;
       this.restart(name).then(
         () => this.onBack(name),
         ({ message: reason }: Error) => {
-          if (reason !== told) this.log.error({ node: name, reason }, 'a node failed to restart');
+          if (reason !== message) this.log.error({ node: name, reason }, 'a node failed to restart');
           this.restartLater(this.find(name), Math.min(MAX_RESTART_MS, 2 * afterMs), reason);
         },
       );

@@ -95,8 +95,8 @@ export function signBatch(federation: string, board: LiveBoard, contents: Partia
   // Every operator signs, so that the nodes keep their trust levels if one is removed.
   const endorsements = signers.flatMap((signer) => endorse(terms, signer).endorsements);
   const batch = { terms, endorsements, isComplete: true };
-  const fault = board.mergeBatch(batch);
-  if (fault !== null) throw new Error(`the board of ${cluster} refuses a new batch: ${explain(fault)}`);
+  const error = board.mergeBatch(batch);
+  if (error !== null) throw new Error(`the board of ${cluster} refuses a new batch: ${explain(error)}`);
   return batch;
 }
 

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import type { ResolvedModel, ResolvedNode, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { hashFnv1a32 } from '../devices/embedding-model.ts';
 import type { ModelLocation } from '../models/archive.ts';
-import { ModelFault } from '../models/file-names.ts';
+import { ModelError } from '../models/file-names.ts';
 import { openLocalModel } from '../models/local-model.ts';
 import { locateModel } from '../models/model-files.ts';
 import { assignUpstreams, type UpstreamConfig, type UpstreamEntry } from '../upstream/config.ts';
@@ -62,7 +62,7 @@ export async function locateModels(
       try {
         found.set(name, await locateGiven(location, `${own}.${hashFnv1a32(name)}`, signal));
       } catch (error) {
-        throw error instanceof ModelFault ? new ModelFault(`model ${name}: ${error.message}`) : error;
+        throw error instanceof ModelError ? new ModelError(`model ${name}: ${error.message}`) : error;
       }
     } else if (source !== undefined)
       throw new Error(`model ${name}: download ${source} with fetchHubModel, and pass it in modelFiles`);

@@ -49,9 +49,9 @@ export class GraphReader {
   /** Throws ArchiveError. */
   add({ subject, predicate, object, graph }: BaseQuad): void {
     if (this.quads.size >= MAX_TRIPLES_OF_RESOURCE)
-      throw this.fault(`a resource has at most ${MAX_TRIPLES_OF_RESOURCE} triples`);
+      throw this.error(`a resource has at most ${MAX_TRIPLES_OF_RESOURCE} triples`);
     if (graph.termType !== 'DefaultGraph' && graph.value !== this.iri)
-      throw this.fault(
+      throw this.error(
         `a resource may contain only its own graph, not ${graph.termType === 'BlankNode' ? '_:' : ''}${graph.value}`,
       );
     const plain = {
@@ -63,7 +63,7 @@ export class GraphReader {
     this.quads.set(JSON.stringify([plain.subject, plain.predicate.value, plain.object]), plain);
     // The canonical text is at least this long. This check stops prefix expansion from exhausting memory.
     if (this.characters > MAX_RESOURCE_BYTES)
-      throw this.fault(`its expanded triples exceed ${MAX_RESOURCE_BYTES} bytes`);
+      throw this.error(`its expanded triples exceed ${MAX_RESOURCE_BYTES} bytes`);
   }
 
   /** Returns the canonical text: one line per triple, sorted, each ending in `\n`. Throws ArchiveError. */
@@ -76,16 +76,16 @@ export class GraphReader {
         maxDeepIterations: MAX_DEEP_ITERATIONS + this.quads.size,
       });
     } catch (error) {
-      throw this.fault(`its blank nodes are too similar to canonicalise: ${(error as Error).message}`);
+      throw this.error(`its blank nodes are too similar to canonicalise: ${(error as Error).message}`);
     }
     if (Buffer.byteLength(text) > MAX_RESOURCE_BYTES)
-      throw this.fault(`its expanded triples exceed ${MAX_RESOURCE_BYTES} bytes`);
+      throw this.error(`its expanded triples exceed ${MAX_RESOURCE_BYTES} bytes`);
     return text;
   }
 
   private termOf(term: Term, place: string, allowed: readonly string[]): PlainTerm {
     const { termType, value } = term;
-    if (!allowed.includes(termType)) throw this.fault(`a ${place} cannot be a ${termType}`);
+    if (!allowed.includes(termType)) throw this.error(`a ${place} cannot be a ${termType}`);
     this.characters += value.length;
     if (termType === 'NamedNode') return { termType, value: this.checkIri(value) };
     if (termType === 'Literal') return this.literalOf(term as Literal);
@@ -95,25 +95,25 @@ export class GraphReader {
   }
 
   private literalOf({ value, language, direction, datatype }: Literal): PlainTerm {
-    if (LONE_SURROGATE.test(value)) throw this.fault('a literal contains invalid Unicode (a lone surrogate)');
-    if (direction) throw this.fault('text direction in literals (RDF 1.2) is not supported');
+    if (LONE_SURROGATE.test(value)) throw this.error('a literal contains invalid Unicode (a lone surrogate)');
+    if (direction) throw this.error('text direction in literals (RDF 1.2) is not supported');
     // Language tags are case-insensitive (RDF 1.1 Concepts, 3.3).
     const lower = language.toLowerCase();
-    if (language !== '' && !LANGUAGE.test(lower)) throw this.fault(`“${language}” is not a language tag`);
+    if (language !== '' && !LANGUAGE.test(lower)) throw this.error(`“${language}” is not a language tag`);
     if (language === '' && LANGUAGE_TYPES.includes(datatype.value))
-      throw this.fault('a language-tagged string needs a language tag');
+      throw this.error('a language-tagged string needs a language tag');
     const ofType: PlainTerm = { termType: 'NamedNode', value: this.checkIri(datatype.value) };
     return { termType: 'Literal', value, language: lower, datatype: ofType };
   }
 
   private checkIri(iri: string): string {
-    if (iri.length > MAX_IRI) throw this.fault(`an IRI has at most ${MAX_IRI} characters`);
+    if (iri.length > MAX_IRI) throw this.error(`an IRI has at most ${MAX_IRI} characters`);
     if (!IRI.test(iri) || LONE_SURROGATE.test(iri))
-      throw this.fault(`${JSON.stringify(iri)} is not an absolute IRI`);
+      throw this.error(`${JSON.stringify(iri)} is not an absolute IRI`);
     return iri;
   }
 
-  private fault(message: string): ArchiveError {
+  private error(message: string): ArchiveError {
     return new ArchiveError(this.where, message);
   }
 }

@@ -25,7 +25,7 @@ export function readNQuads(text: string, iri: string, where: string): Promise<st
 /** Parses Turtle or N-Quads with the N3 library. Throws ArchiveError. */
 export async function readWithN3(text: string, format: string, iri: string, where: string): Promise<string> {
   const graph = new GraphReader(where, iri);
-  const fault: { found: Error | null } = { found: null };
+  const problem: { found: Error | null } = { found: null };
   let hand = (_piece: string): void => {};
   let end = (): void => {};
   const source = {
@@ -38,21 +38,22 @@ export async function readWithN3(text: string, format: string, iri: string, wher
   const parser = new Parser({ format, baseIRI: iri, blankNodePrefix: 'named-' });
   // Feed the parser through a fake synchronous stream, so that parsing stops at the first error.
   parser.parse(source as never, (error, quad) => {
-    if (fault.found !== null) return;
+    if (problem.found !== null) return;
     try {
-      if (error !== null) fault.found = new ArchiveError(where, (error as Error).message);
+      if (error !== null) problem.found = new ArchiveError(where, (error as Error).message);
       else if (quad !== null) graph.add(quad);
     } catch (thrown) {
-      fault.found = thrown as Error;
+      problem.found = thrown as Error;
     }
   });
   try {
-    for (let at = 0; at < text.length && fault.found === null; at += PIECE) hand(text.slice(at, at + PIECE));
-    if (fault.found === null) end();
+    for (let at = 0; at < text.length && problem.found === null; at += PIECE)
+      hand(text.slice(at, at + PIECE));
+    if (problem.found === null) end();
   } catch (error) {
     // The parser can also throw, with or without reporting an error first.
-    fault.found ??= new ArchiveError(where, `cannot be read: ${(error as Error).message}`);
+    problem.found ??= new ArchiveError(where, `cannot be read: ${(error as Error).message}`);
   }
-  if (fault.found !== null) throw fault.found;
+  if (problem.found !== null) throw problem.found;
   return graph.canonical();
 }

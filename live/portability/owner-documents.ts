@@ -14,7 +14,7 @@ import {
   type Pattern,
 } from '../../core/schema/consent-documents.ts';
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
-import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../core/schema/pod-documents.ts';
+import { findPodPolicyError, isDeletionSigned, podIdOf } from '../../core/schema/pod-documents.ts';
 import { podDeletionShape, podPolicyShape } from '../../core/schema/pod-terms.ts';
 import { receiptShape } from '../../core/schema/pod-records.ts';
 import { LiveIds } from '../base/identity.ts';
@@ -57,26 +57,26 @@ export function documentsFromJson(
     if (!(error instanceof JsonError)) throw error;
     throw new ArchiveError(where, error.message);
   }
-  const fault = findDocumentFault(documents, ids, owner, number);
-  if (fault !== null) throw new ArchiveError(`${where}.${fault.field}`, fault.message);
+  const problem = findDocumentError(documents, ids, owner, number);
+  if (problem !== null) throw new ArchiveError(`${where}.${problem.field}`, problem.message);
   return documents;
 }
 
-interface DocumentFault {
+interface DocumentError {
   readonly field: string;
   readonly message: string;
 }
 
-function findDocumentFault(
+function findDocumentError(
   { policy, deletion, consent }: OwnerDocuments,
   ids: LiveIds,
   owner: Peer,
   number: number,
-): DocumentFault | null {
+): DocumentError | null {
   if (policy !== null) {
     const isOfPod = policy.terms.owner === owner && policy.terms.number === number;
-    const fault = isOfPod ? findPodPolicyFault(ids, policy) : 'belongs to another pod';
-    if (fault !== null) return { field: 'policy', message: explain(fault) };
+    const error = isOfPod ? findPodPolicyError(ids, policy) : 'belongs to another pod';
+    if (error !== null) return { field: 'policy', message: explain(error) };
   }
   if (deletion !== null) {
     if (deletion.owner !== owner || deletion.number !== number)

@@ -56,9 +56,9 @@ export async function exportPod(
   }
   const found = await owner.open(number, { which: options.version ? 'all' : 'last' });
   if (mayLackWrites(found, places)) (options.onStale ?? refuseStale)();
-  const { book, receipts } = await owner.say(number, {});
+  const { book: consentLog, receipts } = await owner.say(number, {});
   const given = { ...EMPTY_CONSENT_LOG, patterns: [...(options.patterns ?? [])] };
-  const consent = mergeLogs(owner.ids, owner.peer, book, given);
+  const consent = mergeLogs(owner.ids, owner.peer, consentLog, given);
   const version = chooseVersion(found, options.version ?? '');
   const contents = await downloadContents(version, options);
   const file = cleanDetails(version.file ?? {});

@@ -81,5 +81,5 @@ export function textOf(bytes: Uint8Array, where: string): string {
     throw new ArchiveError(where, `has more than ${MAX_RESOURCE_BYTES} bytes`);
   const decoded = decodeText(bytes);
   if ('text' in decoded) return decoded.text;
-  throw new ArchiveError(where, `${decoded.fault}: ${SAVE_AS_UTF8}`);
+  throw new ArchiveError(where, `${decoded.error}: ${SAVE_AS_UTF8}`);
 }

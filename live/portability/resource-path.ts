@@ -17,14 +17,14 @@ export function iriOfPath(path: string): string {
 
 /** Throws ArchiveError if the resource path is invalid. */
 export function checkPath(path: string): void {
-  const fault = findPathFault(path);
-  if (fault !== null) throw new ArchiveError(JSON.stringify(path), fault);
+  const error = findPathError(path);
+  if (error !== null) throw new ArchiveError(JSON.stringify(path), error);
 }
 
 /** Throws ArchiveError if the container path is invalid. */
 export function checkContainer(path: string): void {
-  const fault = path.endsWith('/') ? findPathFault(path.slice(0, -1)) : 'a container path must end with “/”';
-  if (fault !== null) throw new ArchiveError(JSON.stringify(path), fault);
+  const error = path.endsWith('/') ? findPathError(path.slice(0, -1)) : 'a container path must end with “/”';
+  if (error !== null) throw new ArchiveError(JSON.stringify(path), error);
 }
 
 /** Returns a path's ancestor containers, outermost first. */
@@ -33,20 +33,20 @@ export function containersAbove(path: string): string[] {
   return segments.slice(1).map((_, i) => `${segments.slice(0, i + 1).join('/')}/`);
 }
 
-function findPathFault(path: string): string | null {
+function findPathError(path: string): string | null {
   if (path.length > MAX_PATH) return `a path has at most ${MAX_PATH} characters`;
   const segments = path.split('/');
   if (segments.length > MAX_PATH_SEGMENTS) return `a path has at most ${MAX_PATH_SEGMENTS} segments`;
   for (const segment of segments) {
-    const fault = findSegmentFault(segment);
-    if (fault !== null) return fault;
+    const error = findSegmentError(segment);
+    if (error !== null) return error;
   }
   return `${segments[0]!}/` === RESERVED_CONTAINER
     ? `${RESERVED_CONTAINER} is reserved for the archive’s metadata`
     : null;
 }
 
-function findSegmentFault(segment: string): string | null {
+function findSegmentError(segment: string): string | null {
   if (segment === '') return 'a path must not begin with “/” or have an empty segment';
   let name: string;
   try {

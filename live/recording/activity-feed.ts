@@ -158,14 +158,14 @@ export class ActivityFeed {
 
   onEnded(ending: RequestOutcome): void {
     if (this.timer === null) return;
-    const { story, computedUs, priority } = this.reports.ended(ending);
+    const { story: trace, computedUs, priority } = this.reports.ended(ending);
     // A model's error message about an invalid request can quote the prompt.
-    const { reason, ...rest } = story;
+    const { reason, ...rest } = trace;
     const why =
       ending.code === INVALID_REQUEST
         ? { detail: '' }
-        : { detail: story.detail.slice(0, 512), ...(reason !== undefined && { reason }) };
-    const shown = { ...rest, request: hideUser(story.request), ...why };
+        : { detail: trace.detail.slice(0, 512), ...(reason !== undefined && { reason }) };
+    const shown = { ...rest, request: hideUser(trace.request), ...why };
     this.add({ type: 'ended', story: shown, priority: null, billedAs: priority, computedUs });
     this.hiddenIds.set(requestIdOf(this.live, ending), shown.request.slice(shown.request.indexOf('/') + 1));
     if (this.hiddenIds.size > MAX_MESSAGES) this.hiddenIds.delete(this.hiddenIds.keys().next().value!);

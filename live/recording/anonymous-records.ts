@@ -3,7 +3,7 @@
  * deleted pods and can be exported, so it must not name them.
  */
 import type { Decisions } from '../../sim/record/decisions.ts';
-import type { FrameHeader, RequestStory } from '../../sim/record/frame.ts';
+import type { FrameHeader, RequestTrace } from '../../sim/record/frame.ts';
 
 const OTHER_NODE = 'another node';
 /** The ids of users and pods are long hexadecimal numbers, and commands abbreviate them to eight digits. */
@@ -24,7 +24,7 @@ export class AnonymousTraces {
     this.models = new Set([...models, ...nodes.flatMap((node) => node.models)]);
   }
 
-  of(trace: RequestStory): RequestStory {
+  of(trace: RequestTrace): RequestTrace {
     const { askedUs, endedUs, cluster, gateway, model, outcome, servedBy, server, steps } = trace;
     const named = (node: string): string => (this.nodes.has(node) ? node : OTHER_NODE);
     // A user can type any text as the model. A name is stored only if a node has that model.
@@ -43,14 +43,14 @@ export class AnonymousTraces {
       server: server === null ? null : named(server),
       // The text of a refusal can name a user or a pod.
       detail: '',
-      steps: steps.map(({ timeUs, node, what, stage, about, refusal, struck }) => ({
+      steps: steps.map(({ timeUs, node, what, stage, about, refusal, struck: rejected }) => ({
         timeUs,
         what,
         stage,
         refusal,
         node: named(node),
         about: about === null ? null : named(about),
-        struck: struck.map((one) => ({
+        struck: rejected.map((one) => ({
           node: named(one.node),
           cluster: one.cluster,
           reason: one.reason,

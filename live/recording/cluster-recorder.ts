@@ -192,10 +192,10 @@ export class ClusterRecorder {
       name.replace(/^([0-9a-f]{8})[0-9a-f]{56}$/, '$1');
     if (message.type === 'report') return message;
     if (message.type === 'note') {
-      const { wallUs, about, struck } = message.step;
+      const { wallUs, about, struck: rejected } = message.step;
       const others = {
         about: about === null ? null : named(about),
-        struck: struck.map((one) => ({ ...one, node: named(one.node) })),
+        struck: rejected.map((one) => ({ ...one, node: named(one.node) })),
       };
       return { ...message, step: { ...message.step, ...others, node, wallUs: wallUs + shiftUs } };
     }

@@ -38,15 +38,15 @@ export class DashboardRoutes {
   readonly sessions: Sessions;
   private readonly live: LiveNode;
   private readonly feed: ActivityFeed;
-  private readonly onFault: (error: unknown) => void;
+  private readonly onError: (error: unknown) => void;
   /** Cookies ignore ports, so nodes on one host need different names. */
   private readonly cookieName: string;
   private dashboard: Promise<Dashboard> | null = null;
 
-  constructor(live: LiveNode, feed: ActivityFeed, onFault: (error: unknown) => void) {
+  constructor(live: LiveNode, feed: ActivityFeed, onError: (error: unknown) => void) {
     this.live = live;
     this.feed = feed;
-    this.onFault = onFault;
+    this.onError = onError;
     this.sessions = new Sessions((grant) => isInForce(live, grant));
     this.cookieName = `__Secure-watershed-${live.identity.id.slice(0, 8)}`;
   }
@@ -80,10 +80,10 @@ export class DashboardRoutes {
         feed,
         findGrant: () => sessions.newest,
         isLoggedIn: (other: IncomingMessage) => sessions.find(this.secretOf(other)) !== null,
-        onUnrecorded: this.onFault,
+        onUnrecorded: this.onError,
         onClosed: (error?: unknown) => {
           this.dashboard = null;
-          if (error !== undefined) this.onFault(error);
+          if (error !== undefined) this.onError(error);
         },
       };
       this.dashboard ??= import('./dashboard.ts').then(({ Dashboard }) => Dashboard.open(host, grant));

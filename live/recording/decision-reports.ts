@@ -41,7 +41,7 @@ export class DecisionReports {
     const revision = all.map((one) => one.revision).join();
     if (revision === this.revision) return null;
     this.revision = revision;
-    return joinDecisions(all.map(({ told }) => told));
+    return joinDecisions(all.map(({ decisions }) => decisions));
   }
 
   /** A council's records have its name, such as `council pilot`, in place of a cluster's. */

@@ -71,10 +71,17 @@ export function joinDecisions(all: readonly Decisions[]): Decisions {
   return { proposals: all.flatMap(({ proposals }) => proposals), rules: all.flatMap(({ rules }) => rules) };
 }
 
-function extentOf({ said, polls, tallies, entries, extendedUs, droppedUs }: ProposalHistory): number {
+function extentOf({
+  said: ballots,
+  polls,
+  tallies,
+  entries,
+  extendedUs,
+  droppedUs,
+}: ProposalHistory): number {
   const turns = entries.flatMap(({ contestedUs, settledUs }) => [contestedUs, settledUs]);
   const known = [extendedUs, droppedUs, ...turns].filter((atUs) => atUs !== null);
-  return said.length + polls.length + tallies.length + entries.length + known.length;
+  return ballots.length + polls.length + tallies.length + entries.length + known.length;
 }
 
 function textOf(rules: Decisions['rules'][number]): string {

@@ -22,9 +22,9 @@ export class LiveLifelines {
     this.startedWallUs = startedWallUs;
   }
 
-  take(cluster: string, { story, computedUs }: RequestEnded, priority: number | null): void {
+  take(cluster: string, { story: trace, computedUs }: RequestEnded, priority: number | null): void {
     if (priority === null) return;
-    const { askedWallUs, endedWallUs, outcome } = story;
+    const { askedWallUs, endedWallUs, outcome } = trace;
     const days = this.clusters.get(cluster) ?? new Map<number, Counts>();
     this.clusters.set(cluster, days);
     const day = dayOf(this.billing, askedWallUs);

@@ -63,10 +63,10 @@ export class LiveMoney {
         reports.filter((_, i) => nodes[i]!.cluster === cluster),
       );
     const paying = clusters.filter((cluster) => this.known.has(cluster));
-    const told = paying.map((cluster) => this.known.get(cluster)!);
+    const known = paying.map((cluster) => this.known.get(cluster)!);
     return {
-      money: told.flatMap(({ money }) => money),
-      tariffs: told.flatMap(({ tariffs }) => tariffs),
+      money: known.flatMap(({ money }) => money),
+      tariffs: known.flatMap(({ tariffs }) => tariffs),
       lifelines: paying.flatMap((cluster) => this.lifelines.tell(cluster, Date.now() * 1_000)),
     };
   }

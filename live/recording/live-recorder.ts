@@ -5,7 +5,7 @@ import type {
   MemberChange,
   NodeState,
   MembershipView,
-  RequestStory,
+  RequestTrace,
 } from '../../sim/record/frame.ts';
 import { MembershipChanges, membershipViewOf } from '../../sim/checks/membership-view.ts';
 import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
@@ -153,9 +153,9 @@ export class LiveRecorder {
     const { name, cluster } = this.source.header.nodes[node]!;
     const steps = this.steps.get(trace.request) ?? [];
     this.steps.delete(trace.request);
-    const { request, askedWallUs, endedWallUs, reason, ...told } = trace;
-    const finished: RequestStory = {
-      ...told,
+    const { request, askedWallUs, endedWallUs, reason, ...reported } = trace;
+    const finished: RequestTrace = {
+      ...reported,
       ...(isCodedReason(reason) && { reason }),
       id: `${name}/${request.split('/').slice(1).join('/')}`,
       askedUs: this.timeOf(askedWallUs),

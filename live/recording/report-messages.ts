@@ -1,7 +1,7 @@
 /** The messages from which the live recorder builds the dashboard. */
 import type { Priority } from '../../core/schema/priority.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
-import type { NodeState, StoryStep } from '../../sim/record/frame.ts';
+import type { NodeState, RequestTraceStep } from '../../sim/record/frame.ts';
 import type { NodeView } from '../node/node-view.ts';
 import type { StandingReport } from './standing-report.ts';
 
@@ -50,7 +50,7 @@ export interface RequestEnded {
 }
 
 /** A step of a request trace, with its wall time. */
-export interface TraceStep extends Omit<StoryStep, 'timeUs'> {
+export interface TraceStep extends Omit<RequestTraceStep, 'timeUs'> {
   readonly wallUs: number;
 }
 

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { Decisions } from '../../sim/record/decisions.ts';
-import type { Frame, RequestStory } from '../../sim/record/frame.ts';
+import type { Frame, RequestTrace } from '../../sim/record/frame.ts';
 import { thinFrames } from '../../viz/data/frame-merge.ts';
 import type { FrameSource } from '../../viz/data/frame-source.ts';
 import type { Money } from '../../viz/data/money.ts';
@@ -52,7 +52,7 @@ export class SessionWriter {
   private readonly unsubscribe: () => void;
   private readonly timers: readonly NodeJS.Timeout[];
   private frames: Frame[] = [];
-  private traces: RequestStory[] = [];
+  private traces: RequestTrace[] = [];
   private money: Money | null = null;
   private writtenDecisions: Decisions | null = null;
   private isFailing = false;
@@ -118,7 +118,7 @@ export class SessionWriter {
     }
   }
 
-  private write(frames: readonly Frame[], traces: readonly RequestStory[]): void {
+  private write(frames: readonly Frame[], traces: readonly RequestTrace[]): void {
     const { bavail, bsize } = statfsSync(this.folder);
     if (bavail * bsize < this.limits.minFreeBytes)
       throw new Error(

@@ -5,7 +5,7 @@ import { sizeOfEnvelope } from '../../core/node/codec.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
 import { Envelope, type AnyEnvelope } from '../../core/kernel/envelope.ts';
 import type { Machine } from '../world/machine.ts';
-import type { MaliciousRole, ResolvedMalice } from '../scenario/adversaries/resolved-adversaries.ts';
+import type { MaliciousRole, ResolvedAdversary } from '../scenario/adversaries/resolved-adversaries.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
@@ -89,7 +89,7 @@ const MAX_STRANGERS = 32;
 
 /** Runs a malicious role on one node, during the role's time window and while the node is up. */
 export class Adversary implements AdversaryContext, NetworkFilter {
-  readonly role: ResolvedMalice;
+  readonly role: ResolvedAdversary;
   readonly label: string;
   readonly armed = 1;
   /** 1 once the adversary has handled an envelope or a tick within its time window. */
@@ -105,7 +105,7 @@ export class Adversary implements AdversaryContext, NetworkFilter {
   private readonly root: number;
   private readonly speech = new Envelope();
 
-  constructor(world: World, machine: Machine, role: ResolvedMalice) {
+  constructor(world: World, machine: Machine, role: ResolvedAdversary) {
     this.world = world;
     this.machine = machine;
     this.role = role;

@@ -10,7 +10,7 @@ import { admissionHash } from '../../core/trust/admission.ts';
 import type { AdmissionTerms, Certificate } from '../../core/schema/admission-documents.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './behaviour.ts';
-import { membersCarriedBy } from './told-members.ts';
+import { membersCarriedBy } from './carried-members.ts';
 
 const FAR_FUTURE_US = 2 ** 51;
 /** Maximum number of overheard certificates kept for reuse. */
@@ -103,9 +103,9 @@ export class CertificateForger implements MaliciousBehaviour {
   }
 
   private listen(envelope: Envelope, self: Peer): void {
-    for (const told of membersCarriedBy(envelope)) {
-      if (told.peer === self && told.state === ALIVE) this.own = told;
-      const { certificate } = told;
+    for (const carried of membersCarriedBy(envelope)) {
+      if (carried.peer === self && carried.state === ALIVE) this.own = carried;
+      const { certificate } = carried;
       const isHeld = certificate === null || this.held.some(({ subject }) => subject === certificate.subject);
       if (!isHeld && this.held.length < MAX_HELD) this.held.push(certificate);
     }

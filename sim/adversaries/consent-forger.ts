@@ -127,7 +127,7 @@ export class ConsentForger implements MaliciousBehaviour {
     authorisation: number,
   ): ConsentReply {
     const { untilWallUs, pods } = proposal.terms;
-    const said = {
+    const terms = {
       by,
       version: 9,
       said: EXECUTE,
@@ -136,7 +136,7 @@ export class ConsentForger implements MaliciousBehaviour {
       untilWallUs,
       wallUs: untilWallUs,
     };
-    const hash = lockDecisionHash(scene.pure, lock, pods[0], proposedHash(scene.pure, proposal.terms), said);
-    return { ...said, signature: scene.sign(hash) };
+    const hash = lockDecisionHash(scene.pure, lock, pods[0], proposedHash(scene.pure, proposal.terms), terms);
+    return { ...terms, signature: scene.sign(hash) };
   }
 }

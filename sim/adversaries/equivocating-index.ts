@@ -23,9 +23,9 @@ export class EquivocatingIndex implements MaliciousBehaviour {
     if (envelope.kind !== FOUND) return true;
     const asker = scene.keyOf(envelope.to);
     const found = envelope.body;
-    const told = scene.draw(asker, WHICH) < 0x80000000 ? omit(found, asker, scene) : praise(found);
-    if (told === found) return true;
-    envelope.body = told;
+    const reported = scene.draw(asker, WHICH) < 0x80000000 ? omit(found, asker, scene) : praise(found);
+    if (reported === found) return true;
+    envelope.body = reported;
     scene.touch();
     return true;
   }

@@ -13,13 +13,13 @@ export class EquivocatingValidator implements MaliciousBehaviour {
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind !== GOVERNANCE_GOSSIP || !scene.isInShare(scene.keyOf(envelope.to), 0)) return true;
     const { documents } = envelope.body;
-    const said = documents.map((document) => {
+    const sent = documents.map((document) => {
       const vote = document.vote === null ? null : this.turnVote(document.vote, scene);
       const poll = document.poll === null ? null : turnPoll(document.poll, scene);
       return vote === null && poll === null ? document : { ...document, vote, poll };
     });
-    if (said.some((document, i) => document !== documents[i])) {
-      envelope.body = { documents: said };
+    if (sent.some((document, i) => document !== documents[i])) {
+      envelope.body = { documents: sent };
       scene.touch();
     }
     return true;

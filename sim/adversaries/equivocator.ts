@@ -7,11 +7,11 @@ import type { MaliciousBehaviour, AdversaryContext } from './behaviour.ts';
 /** A node that sends two manifests with the same version to different index nodes, or both to the only index node (R4-3). */
 export class Equivocator implements MaliciousBehaviour {
   readonly tickUs = SECOND_US;
-  private readonly said = new Envelope();
+  private readonly sent = new Envelope();
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind !== MANIFEST) return true;
-    copyEnvelope(envelope, this.said);
+    copyEnvelope(envelope, this.sent);
     if (scene.indexNodes.indexOf(envelope.to) % 2 === 1) alterManifest(envelope, scene);
     return true;
   }
@@ -21,8 +21,8 @@ export class Equivocator implements MaliciousBehaviour {
   }
 
   onTick(scene: AdversaryContext): void {
-    if (this.said.kind !== MANIFEST || scene.indexNodes.length > 1) return;
-    const other = copyEnvelope(this.said, new Envelope());
+    if (this.sent.kind !== MANIFEST || scene.indexNodes.length > 1) return;
+    const other = copyEnvelope(this.sent, new Envelope());
     alterManifest(other, scene);
     scene.send(other);
   }

@@ -70,7 +70,7 @@ export function makeInvalidDecision(
   scene: AdversaryContext,
   choices: RandomChoices,
 ): GovernanceDocument {
-  const { operator, teller } = pick(choices, chain.charter.tellers);
+  const { operator, teller: validator } = pick(choices, chain.charter.tellers);
   const { proposal, id } = chain;
   const { wallUs, self } = scene;
   const sign = (
@@ -86,7 +86,7 @@ export function makeInvalidDecision(
     () => sign('comment', { proposal, operator, wallUs, text: ' ' }),
     () => sign('comment', { proposal, operator, wallUs: wallUs + HOUR_US, text: 'postdated' }),
     () => sign('comment', { proposal: UNKNOWN, operator, wallUs, text: 'about nothing' }),
-    () => sign('appointment', { chain: id, operator, teller, boot: 1, version: 0 }),
+    () => sign('appointment', { chain: id, operator, teller: validator, boot: 1, version: 0 }),
     () => sign('resolution', { chain: id, height: HUGE, entry: UNKNOWN, operator }),
     // The thief's node signs these with its own key, although it is no operator.
     () => sign('ballot', { proposal, operator: self, choice: [1] }, self),

@@ -14,14 +14,14 @@ type Sort = 'tariff' | 'subscription' | 'payment' | 'spending' | 'reversal';
 
 /** Derives a ledger entry from the genuine tariff document `heard`. It is correctly signed but breaks a rule of R2. */
 export function makeInvalidEntry(
-  heard: LedgerDocument,
+  received: LedgerDocument,
   scene: AdversaryContext,
   choices: RandomChoices,
 ): LedgerDocument {
-  const tariff = heard.tariff!;
+  const tariff = received.tariff!;
   const { wallUs, self } = scene;
   const { genesis } = tariff;
-  const empty = { ...heard, tariff: null };
+  const empty = { ...received, tariff: null };
   const sign = (
     sort: Sort,
     terms: object,

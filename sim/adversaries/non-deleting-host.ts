@@ -27,10 +27,10 @@ export class NonDeletingHost implements MaliciousBehaviour {
   onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     switch (envelope.kind) {
       case kinds.POD_METADATA: {
-        const { law, seq } = envelope.body;
-        if (!this.keeps(law, scene)) return true;
+        const { law: metadata, seq } = envelope.body;
+        if (!this.keeps(metadata, scene)) return true;
         const confirmed = {
-          pod: law.pod,
+          pod: metadata.pod,
           version: 0,
           isDeleted: true,
           seq,

@@ -4,13 +4,13 @@ import { DEAD, SUSPECT, type Member } from '../../core/membership/member.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { GOSSIP } from '../../core/schema/kinds.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './behaviour.ts';
-import { membersCarriedBy } from './told-members.ts';
+import { membersCarriedBy } from './carried-members.ts';
 
 /** A member that falsely reports other members as suspect or dead every second, and cites third nodes as the source. */
 export class RumourMonger implements MaliciousBehaviour {
   readonly tickUs = SECOND_US;
   /** The latest gossip record of each member. */
-  private readonly heard = new Map<Peer, Member>();
+  private readonly received = new Map<Peer, Member>();
 
   onOutgoing(envelope: Envelope): boolean {
     this.listen(envelope);
@@ -24,7 +24,7 @@ export class RumourMonger implements MaliciousBehaviour {
 
   onTick(scene: AdversaryContext): void {
     const items = scene.neighbours.flatMap((peer) => {
-      const known = this.heard.get(peer);
+      const known = this.received.get(peer);
       if (known === undefined || !scene.isInShare(scene.keyOf(peer), scene.second)) return [];
       const from = scene.neighbours[scene.draw(scene.second, scene.keyOf(peer)) % scene.neighbours.length];
       const state = scene.draw(scene.keyOf(peer), scene.second, 1) < 0x80000000 ? SUSPECT : DEAD;
@@ -52,9 +52,10 @@ export class RumourMonger implements MaliciousBehaviour {
 
   /** Keeps each member's record with the highest incarnation. */
   private listen(envelope: Envelope): void {
-    for (const told of membersCarriedBy(envelope)) {
-      const known = this.heard.get(told.peer);
-      if (known === undefined || told.incarnation > known.incarnation) this.heard.set(told.peer, told);
+    for (const carried of membersCarriedBy(envelope)) {
+      const known = this.received.get(carried.peer);
+      if (known === undefined || carried.incarnation > known.incarnation)
+        this.received.set(carried.peer, carried);
     }
   }
 }

@@ -120,12 +120,12 @@ export class Cluster {
     const { context } = this;
     const month = Math.max(context.month + 1, Math.round(startUs / context.settings.monthUs));
     const replaced = this.tariffs.findReplaced(month);
-    const fault = this.tariffs.adopt(tariff, month, limits);
+    const error = this.tariffs.adopt(tariff, month, limits);
     const note =
-      fault === null
+      error === null
         ? `tariff starts in month ${month + 1}${replaced === null ? '' : `, instead of ${replaced.name}`}`
-        : `the tariff breaks the protocol's limits and is not applied: ${fault}`;
-    if (fault !== null) context.warn(`${this.name}, ${proposal}`, note);
+        : `the tariff breaks the protocol's limits and is not applied: ${error}`;
+    if (error !== null) context.warn(`${this.name}, ${proposal}`, note);
     else if (month >= context.settings.months)
       context.warn(`${this.name}, ${tariff.name}`, `${NO_EFFECT}the ${note}, after the run`);
     return note;

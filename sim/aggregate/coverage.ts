@@ -6,7 +6,7 @@ import { CLUSTER_TRACKS, type Track } from '../../core/governance/documents/trac
 import {
   DEFAULT_IMPLEMENTATIONS,
   DEFAULT_REVIEWERS,
-  findMinorityFault,
+  findMinorityError,
 } from '../../core/governance/rules/appointed-council.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { trackFrom } from '../../formats/track-fields.ts';
@@ -234,7 +234,7 @@ function checkAppointedCouncil({ assemblies = [], clusters }: ResolvedScenario):
     test: (change: ResolvedChange) => boolean,
   ): boolean => body?.proposals.some(({ changes }) => changes.some(test)) === true;
   const dropsMajority = ({ name, value }: ResolvedChange): boolean =>
-    name.endsWith('.yesPpm') && findMinorityFault({ ...tracks[0], yesPpm: value! }) !== null;
+    name.endsWith('.yesPpm') && findMinorityError({ ...tracks[0], yesPpm: value! }) !== null;
   const defaults = { reviewers: DEFAULT_REVIEWERS, implementations: DEFAULT_IMPLEMENTATIONS };
   const warnings = checkFields('governance.council', [council], defaults);
   if (proposes(assembly, dropsMajority))

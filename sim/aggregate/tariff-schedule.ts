@@ -1,5 +1,5 @@
 import { shareOf } from '../../core/economy/ledger/amounts.ts';
-import { findTariffFault, type TariffInForce, type TariffTerms } from '../../core/economy/ledger/tariffs.ts';
+import { findTariffError, type TariffInForce, type TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { ResolvedMemberAssembly } from '../scenario/aggregate/resolved-assembly.ts';
 import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
@@ -68,13 +68,13 @@ export class TariffSchedule {
     const limits = { ...parameters, billingMonthUs: this.monthUs };
     // Compared with its own prices, a tariff can break every limit except those on rises.
     const withoutRise = [{ ...next, fromWallUs: kept.at(-1)!.fromWallUs }];
-    const otherFault = findTariffFault(next.tariff, withoutRise, limits, true);
-    const fault =
-      this.assembly?.limitsRises === false ? otherFault : findTariffFault(next.tariff, kept, limits, true);
-    if (fault !== null) {
-      const canWaive = this.assembly !== undefined && otherFault === null;
+    const otherError = findTariffError(next.tariff, withoutRise, limits, true);
+    const error =
+      this.assembly?.limitsRises === false ? otherError : findTariffError(next.tariff, kept, limits, true);
+    if (error !== null) {
+      const canWaive = this.assembly !== undefined && otherError === null;
       const remedy = canWaive ? '; "limitsRises: false" in governance.assembly lifts this limit' : '';
-      return describeFault(fault, this.currency, parameters) + remedy;
+      return describeFault(error, this.currency, parameters) + remedy;
     }
     const place = kept.length;
     this.adopted[place] = next;
@@ -84,11 +84,11 @@ export class TariffSchedule {
 }
 
 /** Gives amounts in the currency, and names the parameter that sets the limit. */
-function describeFault(fault: Reason, currency: string, { tariffRisePpm }: Parameters): string {
-  if (codeOf(fault) === 'lifeline-too-small') return `${explain(fault)} (parameters.lifelineRequests)`;
-  if (typeof fault === 'string' || codeOf(fault.args.at(-1)) !== 'micros') return explain(fault);
-  const most = writeAmount(Number((fault.args.at(-1) as CodedReason).args[0]), currency);
-  const limit = explain({ ...fault, args: fault.args.with(-1, most) });
+function describeFault(error: Reason, currency: string, { tariffRisePpm }: Parameters): string {
+  if (codeOf(error) === 'lifeline-too-small') return `${explain(error)} (parameters.lifelineRequests)`;
+  if (typeof error === 'string' || codeOf(error.args.at(-1)) !== 'micros') return explain(error);
+  const most = writeAmount(Number((error.args.at(-1) as CodedReason).args[0]), currency);
+  const limit = explain({ ...error, args: error.args.with(-1, most) });
   return `${limit}, because tariffRise is ${writeShare(tariffRisePpm)} a year`;
 }
 

@@ -341,10 +341,10 @@ export class VotingBody {
     const faults = this.outages.during(submission.atUs, closesUs);
     if (faults.length === 0) return;
     const conditions = new Conditions(faults.map(({ fault }) => fault));
-    const { tellers } = this.governance;
+    const { tellers: validators } = this.governance;
     const clusters = [...new Set(homes.map((home) => home.name))];
     if (
-      3 * tellers.filter((node) => conditions.down.has(node)).length >= tellers.length ||
+      3 * validators.filter((node) => conditions.down.has(node)).length >= validators.length ||
       clusters.some((one) => clusters.some((other) => conditions.isCut(one, other)))
     )
       context.warn(

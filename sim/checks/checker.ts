@@ -289,11 +289,11 @@ export class Checker implements Watcher {
 
   private describeViolations(): string[] {
     if (!this.isBreached) return [];
-    const told = this.breaches().map(
+    const lines = this.breaches().map(
       ({ invariant, what, atUs, event }) => `${invariant}: ${what} (at ${atUs} µs, event ${event})`,
     );
     const all = this.invariants.reduce((sum, { violated }) => sum + violated, 0);
-    return all > told.length ? [...told, `and ${all - told.length} more`] : told;
+    return all > lines.length ? [...lines, `and ${all - lines.length} more`] : lines;
   }
 
   private stalls(world: World): string[] {
@@ -345,8 +345,8 @@ export class Checker implements Watcher {
 function sealedCopies({ machines, sealedContents }: World): number {
   let copies = 0;
   if (sealedContents.sealed.size === 0) return copies;
-  for (const { platter } of machines)
-    for (const hash of platter.contents.keys()) if (sealedContents.sealed.has(hash)) copies++;
+  for (const { disk } of machines)
+    for (const hash of disk.contents.keys()) if (sealedContents.sealed.has(hash)) copies++;
   return copies;
 }
 

@@ -64,7 +64,7 @@ export class Coverage {
   readonly marks = new Set<Mark>();
   private readonly seen = new Set<number>();
 
-  onNoted({ note, struck }: kinds.Noted): void {
+  onNoted({ note, struck: rejected }: kinds.Noted): void {
     this.add('event', note);
     const table =
       note === kinds.NOTE_POD_PLACED
@@ -74,12 +74,12 @@ export class Coverage {
           : note === kinds.NOTE_REJECTED || note === kinds.NOTE_OUTCOME
             ? 'passed over'
             : null;
-    if (table !== null) for (const { reason } of struck) this.add(table, reason);
+    if (table !== null) for (const { reason } of rejected) this.add(table, reason);
   }
 
-  onRefused({ code, struck }: kinds.Refused): void {
+  onRefused({ code, struck: rejected }: kinds.Refused): void {
     this.add('refused', code);
-    for (const { reason } of struck) this.add('passed over', reason);
+    for (const { reason } of rejected) this.add('passed over', reason);
   }
 
   /** Returns the indexes in `BRANCHES` of all covered branches. */

@@ -13,7 +13,7 @@ const KEY =
 
 function recordsOf(machine: Machine): WrittenRecords {
   const written = writtenBy(machine) ?? {
-    life: machine.lives,
+    startCount: machine.startCount,
     ledger: new Map(),
     logs: new Map(),
     rulings: new Map(),

@@ -8,7 +8,7 @@ export class GoalWatch {
   /** The time since which each goal has held continuously, or null if it does not hold. */
   private readonly reachedUs: (number | null)[];
   private quietUs = 0;
-  private fault = '';
+  private error = '';
 
   constructor(goals: readonly ResolvedGoal[]) {
     this.goals = goals;
@@ -17,9 +17,9 @@ export class GoalWatch {
 
   onTick(world: World): void {
     if (this.goals.length === 0) return;
-    const fault = world.faults.disruptions.map(({ fired, isOn }) => `${fired} ${isOn}`).join();
-    if (fault !== this.fault) {
-      this.fault = fault;
+    const error = world.faults.disruptions.map(({ fired, isOn }) => `${fired} ${isOn}`).join();
+    if (error !== this.error) {
+      this.error = error;
       this.quietUs = world.nowUs;
       this.reachedUs.fill(null);
     }

@@ -63,7 +63,7 @@ function reportDays(world: World, treasurer: Treasurer): LifelineReport[] {
   const lifelines = findLifelines(world, treasurer);
   const first = dayOf(parameters, WALL_EPOCH_US);
   const last = dayOf(parameters, WALL_EPOCH_US + Math.max(0, nowUs - 1));
-  const told = Array.from({ length: last - first + 1 }, (_, i) => ({
+  const days = Array.from({ length: last - first + 1 }, (_, i) => ({
     cluster: clusters[treasurer.cluster].name,
     fromUs: startOfDay(parameters, first + i) - WALL_EPOCH_US,
     lifelines: 0,
@@ -74,7 +74,7 @@ function reportDays(world: World, treasurer: Treasurer): LifelineReport[] {
   }));
   for (const request of users.requests) {
     if (request.cluster !== treasurer.cluster || request.code < OK) continue;
-    const day = told[dayOf(parameters, WALL_EPOCH_US + request.askedUs) - first];
+    const day = days[dayOf(parameters, WALL_EPOCH_US + request.askedUs) - first];
     const isRefused = request.code === OVERLOADED;
     if (lifelines.has(request)) {
       day.lifelines++;
@@ -85,7 +85,7 @@ function reportDays(world: World, treasurer: Treasurer): LifelineReport[] {
       if (isRefused) day.othersRefused++;
     }
   }
-  return told;
+  return days;
 }
 
 /** Estimates the start from the reply time. The return trip counts as waiting, so the estimate is never too early. */

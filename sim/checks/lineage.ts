@@ -38,7 +38,7 @@ interface Content {
 }
 
 interface Job {
-  readonly life: number;
+  readonly startCount: number;
   readonly inputs: readonly string[];
   /** The hash of the last piece. */
   piece: string | null;
@@ -50,7 +50,7 @@ interface Job {
  */
 export class Lineage {
   /** For each node, the latest candidate entry that an index node sent it about each peer. */
-  readonly told = new Map<number, Map<Peer, kinds.Candidate>>();
+  readonly offered = new Map<number, Map<Peer, kinds.Candidate>>();
   private readonly contents = new Map<string, Content>();
   private readonly ofPods = new Map<string, OwnedPod>();
   private readonly writes = new Map<string, PodRequest>();
@@ -94,11 +94,11 @@ export class Lineage {
     const copies: Copy[] = [];
     const { holders } = content;
     for (let i = 0; i < holders.length; i += 2) {
-      const { isUp, lives } = machines[holders[i]];
-      if (isUp && lives === holders[i + 1]) copies.push({ node: holders[i], place: 'memory' });
+      const { isUp, startCount } = machines[holders[i]];
+      if (isUp && startCount === holders[i + 1]) copies.push({ node: holders[i], place: 'memory' });
     }
-    for (const [node, { platter }] of machines.entries())
-      if (platter.holds(hash)) copies.push({ node, place: 'disk' });
+    for (const [node, { disk }] of machines.entries())
+      if (disk.holds(hash)) copies.push({ node, place: 'disk' });
     return copies;
   }
 
@@ -115,10 +115,10 @@ export class Lineage {
       const request = world.podOwners.requestOf(envelope);
       if (request !== null && request.content !== null) this.mintPod(envelope.body.content.hash, request);
     } else if (kind === kinds.INFER) {
-      const { lives: life } = world.machines[from];
+      const { startCount } = world.machines[from];
       const { prompt, contexts } = envelope.body;
       const inputs = [prompt, ...contexts].map(({ hash }) => hash);
-      this.jobs.set(jobOf(world, from, envelope), { life, inputs, piece: null });
+      this.jobs.set(jobOf(world, from, envelope), { startCount, inputs, piece: null });
     }
   }
 
@@ -133,7 +133,7 @@ export class Lineage {
     if (kind === kinds.FOUND) this.recordCandidates(to, envelope.body);
     for (const { hash } of refsIn(kind, envelope.body)) {
       const content = this.contents.get(hash);
-      if (content !== undefined) hold(content, to, world.machines[to].lives);
+      if (content !== undefined) hold(content, to, world.machines[to].startCount);
     }
   }
 
@@ -197,14 +197,15 @@ export class Lineage {
     this.jobs.delete(key);
     const { answer } = envelope.body;
     // Ignore the results of jobs from an earlier boot.
-    if (answer === null || job === undefined || job.life !== world.machines[envelope.to].lives) return;
+    if (answer === null || job === undefined || job.startCount !== world.machines[envelope.to].startCount)
+      return;
     this.mintMade(answer.hash, job.inputs, envelope.to);
   }
 
   private recordCandidates(node: number, { candidates }: kinds.Found): void {
-    let heard = this.told.get(node);
-    if (heard === undefined) this.told.set(node, (heard = new Map()));
-    for (const candidate of candidates) heard.set(candidate.peer, candidate);
+    let offered = this.offered.get(node);
+    if (offered === undefined) this.offered.set(node, (offered = new Map()));
+    for (const candidate of candidates) offered.set(candidate.peer, candidate);
   }
 }
 
@@ -214,13 +215,13 @@ function createContent(requests: readonly ContentOrigin[]): Content {
   return { inputs: NONE, requests, makers: NONE, holders: [] };
 }
 
-function hold({ holders }: Content, node: number, life: number): void {
+function hold({ holders }: Content, node: number, startCount: number): void {
   for (let i = 0; i < holders.length; i += 2) {
     if (holders[i] !== node) continue;
-    holders[i + 1] = life;
+    holders[i + 1] = startCount;
     return;
   }
-  holders.push(node, life);
+  holders.push(node, startCount);
 }
 
 function withNew<T>(list: readonly T[], items: readonly T[]): readonly T[] {

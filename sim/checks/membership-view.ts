@@ -120,11 +120,11 @@ function knows(world: World, machine: Machine, index: number): boolean {
 /** Returns the ordered pairs of peered clusters in which the first has no bridge session with the second. */
 export function findLostSessions(world: World): [number, number][] {
   const { scenario, machines, peerings, nowUs } = world;
-  const heard = new Set<string>();
+  const received = new Set<string>();
   for (const { isUp, cluster, node } of machines) {
     if (!isUp || node.bridge === null) continue;
     for (const session of node.bridge.sessions.sessions)
-      if (session.isUp) heard.add(`${cluster} ${session.cluster}`);
+      if (session.isUp) received.add(`${cluster} ${session.cluster}`);
   }
   const indexOf = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   return peerings.allInForce(nowUs).flatMap(({ between: [left, right] }) => {
@@ -132,8 +132,8 @@ export function findLostSessions(world: World): [number, number][] {
     const a = indexOf.get(left)!;
     const b = indexOf.get(right)!;
     const silent: [number, number][] = [];
-    if (!heard.has(`${a} ${right}`)) silent.push([a, b]);
-    if (!heard.has(`${b} ${left}`)) silent.push([b, a]);
+    if (!received.has(`${a} ${right}`)) silent.push([a, b]);
+    if (!received.has(`${b} ${left}`)) silent.push([b, a]);
     return silent;
   });
 }

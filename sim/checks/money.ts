@@ -114,7 +114,7 @@ export function reportTariffs({ treasurers, payers, scenario, nowUs }: World): T
     payers.tariffsOf(cluster, speaker).flatMap(({ fromWallUs, tariff }) => {
       const { fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
       const fromUs = fromWallUs - WALL_EPOCH_US;
-      const told = {
+      const report = {
         cluster: scenario.clusters[cluster].name,
         fromUs,
         fixedMicros,
@@ -122,7 +122,7 @@ export function reportTariffs({ treasurers, payers, scenario, nowUs }: World): T
         blocks,
         storageMicros,
       };
-      return fromUs > nowUs ? [] : [told];
+      return fromUs > nowUs ? [] : [report];
     }),
   );
 }
@@ -134,7 +134,7 @@ function reportMonths(world: World, treasurer: Treasurer): MoneyReport[] {
   const remitted = world.creditors.remitted.filter((one) => one.currency === currency);
   const known = billing.accounts.map((account) => accountHistoryOf(world, cluster, account));
   const lifelines = [...findLifelines(world, treasurer)];
-  const told: MoneyReport[] = [];
+  const reports: MoneyReport[] = [];
   let reserveMicros = 0;
   let cashMicros = clusters[cluster].economy!.cashMicros ?? 0;
   for (const month of monthsOf(world)) {
@@ -152,7 +152,7 @@ function reportMonths(world: World, treasurer: Treasurer): MoneyReport[] {
     const fromOthersMicros = sumOf(settled.map(({ to, micros }) => (to === cluster ? micros : 0)));
     const toOthersMicros = sumOf(settled.map(({ from, micros }) => (from === cluster ? micros : 0)));
     cashMicros += incomeMicros + fromOthersMicros - toOthersMicros - paidOut(spentMicros);
-    told.push({
+    reports.push({
       cluster: clusters[cluster].name,
       currency,
       fromUs,
@@ -174,7 +174,7 @@ function reportMonths(world: World, treasurer: Treasurer): MoneyReport[] {
       lifelinesRefused: own.filter(({ code }) => code === OVERLOADED).length,
     });
   }
-  return told;
+  return reports;
 }
 
 /** Returns the cash spent. Rebates are excluded, because they only reduce what subscribers owe. */

@@ -83,8 +83,17 @@ function listPodWork(
   const repairUs = parameters.podRepairUs + LATE_US;
   for (const entry of pods.entries.values()) {
     const pod = `pod ${names.pod(entry.pod)}`;
-    const { storing, minting, destroying, queued, lawSeq, storedLawSeq, wanted, copy } = entry;
-    const isUnsaved = queued.length > 0 || lawSeq !== storedLawSeq || wanted !== copy;
+    const {
+      storing,
+      minting,
+      destroying,
+      queued,
+      lawSeq: metadataSeq,
+      storedLawSeq: storedMetadataSeq,
+      wanted,
+      copy,
+    } = entry;
+    const isUnsaved = queued.length > 0 || metadataSeq !== storedMetadataSeq || wanted !== copy;
     if (storing !== 0) add(`is still writing ${pod} to disk (STORE ${storing})`, DEVICE_US);
     else if (isUnsaved) add(`has unsaved changes to ${pod}`, repairUs);
     if (minting !== 0) add(`is still creating a key for ${pod} (request ${minting})`, DEVICE_US);

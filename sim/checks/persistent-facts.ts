@@ -89,12 +89,27 @@ function addMoney(facts: Facts, { features }: Node): void {
 
 function addPods(facts: Facts, { pods, pure }: Node): void {
   for (const entry of pods?.entries.values() ?? []) {
-    const { pod, law, copy, print, wanted, storing, queued, lawSeq, storedLawSeq, counted } = entry;
-    const isSaved = storing === 0 && queued.length === 0 && wanted === copy && lawSeq === storedLawSeq;
-    facts.set(`the metadata of pod ${pod}`, isSaved ? hashDocument(pure, podMetadataShape, law) : null);
+    const {
+      pod,
+      law: metadata,
+      copy,
+      print,
+      wanted,
+      storing,
+      queued,
+      lawSeq: metadataSeq,
+      storedLawSeq: storedMetadataSeq,
+      counted,
+    } = entry;
+    const isSaved =
+      storing === 0 && queued.length === 0 && wanted === copy && metadataSeq === storedMetadataSeq;
+    facts.set(`the metadata of pod ${pod}`, isSaved ? hashDocument(pure, podMetadataShape, metadata) : null);
     facts.set(`the replica of pod ${pod}`, isSaved ? print : null);
     const counts = counted.map(({ under, epoch, uses }) => `${under}/${epoch}/${uses}`);
-    facts.set(`the access counts of pod ${pod}`, isSaved && law.deletion === null ? listOf(counts) : null);
+    facts.set(
+      `the access counts of pod ${pod}`,
+      isSaved && metadata.deletion === null ? listOf(counts) : null,
+    );
   }
 }
 

@@ -39,18 +39,18 @@ export class RestartConsistency extends InternalCheck {
   readonly watches = { handled: [SET], ticks: true } as const;
   private turn = 0;
   /** Nodes whose parameters changed since their last check. They are checked first, because such changes are rare. */
-  private readonly told = new Set<Machine>();
+  private readonly reported = new Set<Machine>();
 
   override onHandled({ machines }: World, { to }: Envelope): void {
-    this.told.add(machines[to]);
+    this.reported.add(machines[to]);
   }
 
   override onTick(world: World): void {
     if (++this.turn % EVERY !== 0) return;
     const next = world.machines[(this.turn / EVERY) % world.machines.length];
-    const machine = [...this.told, next].find((one) => isQuiescent(world, one));
+    const machine = [...this.reported, next].find((one) => isQuiescent(world, one));
     if (machine === undefined) return;
-    this.told.delete(machine);
+    this.reported.delete(machine);
     const again = bootFromDisk(world, machine);
     if (again === null) return;
     this.checked++;
@@ -90,10 +90,10 @@ function isShutOut(world: World, machine: Machine, again: Node): boolean {
 }
 
 function isQuiescent(world: World, machine: Machine): boolean {
-  const { node, platter, wire, adversary } = machine;
+  const { node, disk, wire, adversary } = machine;
   if (wire !== null || adversary !== null || node.phase !== READY || healthyForUs(world, machine) < FLUSH_US)
     return false;
-  if (platter.writes.length > 0 || platter.hasRotten || platter.records.size > MAX_RECORDS) return false;
+  if (disk.writes.length > 0 || disk.hasRotten || disk.records.size > MAX_RECORDS) return false;
   return node.features.writes === null && !hasLostPart(machine) && !hadFullDisk(world, machine);
 }
 

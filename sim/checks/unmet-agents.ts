@@ -16,7 +16,7 @@ export function outOfSyncAgents(world: World, machines: readonly Machine[]): str
     if (!isThere(host) || !isThere(world.owners.gatewayOf(agent))) return [];
     const kept = recordOn(host, keyOf(world, agent));
     // After data loss, the disk may hold fewer results than the owner has received.
-    if (kept === null || kept.results.length < state.step || host.platter.hasRotten) return [];
+    if (kept === null || kept.results.length < state.step || host.disk.hasRotten) return [];
     if (kept.state !== BEGUN)
       return [`${asked.label} has ended, but its owner lacks the final state or results`];
     return stopAskedUs < Infinity && state.state === BEGUN

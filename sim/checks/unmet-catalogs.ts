@@ -13,11 +13,11 @@ export function missingWithdrawals(world: World, machines: readonly Machine[]): 
   return [...rollouts.withdrawn.keys()].flatMap((id) => {
     const { model, version } = library.find(id)!;
     // The nodes that the publisher notified may have crashed before forwarding the withdrawal.
-    const told = hosts.filter(({ node }) => node.models!.registry.withdrawals.has(id));
+    const informed = hosts.filter(({ node }) => node.models!.registry.withdrawals.has(id));
     return hosts
       .filter(({ cluster, node }) => {
         const { entries, withdrawals } = node.models!.registry;
-        const isNear = told.some((one) => one.cluster === cluster || hasOriginalPeerings(world, cluster));
+        const isNear = informed.some((one) => one.cluster === cluster || hasOriginalPeerings(world, cluster));
         return entries.has(id) && !withdrawals.has(id) && isNear;
       })
       .map(({ spec }) => `${spec.name} does not know that ${model} version ${version} is withdrawn`);

@@ -50,15 +50,17 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
   const most = Math.max(0, ...own.map((one) => decisionsOf(one, scope)?.archive.chain.height ?? 0));
   const ahead = own.find((one) => decisionsOf(one, scope)?.archive.chain.height === most);
   // If the founding validators have left the cluster, no node remains to spread the charter.
-  const { tellers } = scope.governance;
+  const { tellers: validators } = scope.governance;
   const isWithOutsider = (one: Machine): boolean =>
     one.node.membership === null && decisionsOf(one, scope) !== null;
-  const isGone = !own.some(({ spec }) => tellers.includes(spec.name)) || world.machines.some(isWithOutsider);
+  const isGone =
+    !own.some(({ spec }) => validators.includes(spec.name)) || world.machines.some(isWithOutsider);
   if (ahead === undefined && isGone) return [];
   // The founding validators lost the charter before it reached a disk that survived.
   const isLost = own.every(
     (one) =>
-      decisionsOf(one, scope) === null && (mayHaveForgotten(world, one) || !tellers.includes(one.spec.name)),
+      decisionsOf(one, scope) === null &&
+      (mayHaveForgotten(world, one) || !validators.includes(one.spec.name)),
   );
   if (isLost) return [];
   // With too many faulty validators, the log may have forked permanently.
@@ -76,12 +78,12 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
     const { name } = machine.spec;
     const held = decisionsOf(machine, scope);
     if (held === null) return [`${name} has no charter${cluster === null ? ` of ${of}` : ''}`];
-    const { chain, open, heard } = held.archive;
+    const { chain, open, heard: received } = held.archive;
     if (chain.height < most) return [`${name} lacks a decision of ${of} that ${ahead!.spec.name} has`];
     if (!isQuorum) return [];
     return flatMap([...open], ([id, { proposal, appointment }]) => {
       if (appointment !== null)
-        return isAppointed(chain, appointment) && world.nowUs > heard.get(id)! - WALL_EPOCH_US + agreedUs
+        return isAppointed(chain, appointment) && world.nowUs > received.get(id)! - WALL_EPOCH_US + agreedUs
           ? [`${name} is still waiting for a validator appointment in ${of} to take effect`]
           : [];
       const track = chain.rules.tracks.find((one) => one.name === proposal?.track);
@@ -91,7 +93,7 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
       if (!hasValidatorQuorum(world, scope, ahead, ableToCheck(world, scope, own, proposal))) return [];
       const { discussionUs, ballotUs, extensionUs } = track;
       // The voting period is timed from when this node first received the proposal.
-      const openedUs = Math.max(proposal.wallUs, heard.get(id)!) - WALL_EPOCH_US;
+      const openedUs = Math.max(proposal.wallUs, received.get(id)!) - WALL_EPOCH_US;
       const overUs = openedUs + discussionUs + ballotUs + extensionUs + agreedUs;
       // Including the height restarts the limit per decision, since a validator that lost state skips its first rounds.
       const waits = `${name} is still waiting for the count of “${proposal.title}” in ${of}, after ${chain.height} decisions`;
@@ -125,7 +127,9 @@ function mayHaveAmnesia(world: World, scope: Scope, machine: Machine): boolean {
   if (held !== null && wasAppointedEarlier(machine, held)) return true;
   const height = held?.archive.chain.height ?? 0;
   const heights = Array.from({ length: height }, (_, i) => i + 1);
-  return machine.lives > 1 && heights.some((at) => world.settlements.votersOn(machine, scope, at).length > 3);
+  return (
+    machine.startCount > 1 && heights.some((at) => world.settlements.votersOn(machine, scope, at).length > 3)
+  );
 }
 
 /** Returns true if the node became a validator before it first stored the log. To the node, this looks like data loss. */
@@ -133,15 +137,16 @@ function wasAppointedEarlier({ node }: Machine, { archive, closing, sinceBoot }:
   const seats = archive.chain.electorate;
   const isBefore = (boot: number): boolean => sinceBoot === null || boot < sinceBoot;
   return (
-    closing?.isWhole === false && seats.some(({ teller, boot }) => teller === node.self && isBefore(boot))
+    closing?.isWhole === false &&
+    seats.some(({ teller: validator, boot }) => validator === node.self && isBefore(boot))
   );
 }
 
 /** Returns true if the nodes in `own` form a quorum of the validator set known to the node `ahead`. */
 function hasValidatorQuorum(world: World, scope: Scope, ahead: Machine, own: readonly Machine[]): boolean {
   const { electorate } = decisionsOf(ahead, scope)?.archive.chain ?? { electorate: [] };
-  const there = flatMap(electorate, ({ teller }) => {
-    const validator = worldPeerOf(world, ahead, teller);
+  const there = flatMap(electorate, ({ teller: validatorNode }) => {
+    const validator = worldPeerOf(world, ahead, validatorNode);
     return own.find(({ peer }) => peer === validator) ?? [];
   }).filter((machine) => !isSwamped(machine));
   // Operators who continue the log need only enough nodes that no operator on probation has (R8.2-12).

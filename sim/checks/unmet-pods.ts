@@ -189,8 +189,8 @@ export function excessReplicas(world: World, machines: readonly Machine[]): stri
     const holders = hosts.filter(({ node }) => (node.pods?.entries.get(pod.id)?.copy ?? null) !== null);
     // Once the policy requires encryption, no host accepts plaintext versions, so a host cannot hand them off.
     const isStuck = holders.some(({ node }) => {
-      const { copy, law } = node.pods!.entries.get(pod.id)!;
-      const isToSeal = law.policy?.terms.policy.encryptionRequired === true;
+      const { copy, law: metadata } = node.pods!.entries.get(pod.id)!;
+      const isToSeal = metadata.policy?.terms.policy.encryptionRequired === true;
       return isToSeal && copy!.versions.some(({ content }) => content.keyId === 0);
     });
     if (isStuck || isLost(world, holders, pod)) return [];
@@ -225,9 +225,7 @@ export function misplacedReplicas(world: World, machines: readonly Machine[]): s
     const lacksKey = (host: Machine): boolean =>
       allows(policy, host.spec.region) &&
       mayHaveKeys(world, host) &&
-      copyOn(host, id)!.versions.some(
-        ({ content: { keyId } }) => keyId !== 0 && !host.platter.keys.has(keyId),
-      );
+      copyOn(host, id)!.versions.some(({ content: { keyId } }) => keyId !== 0 && !host.disk.keys.has(keyId));
     const wrong = [
       ...hosts
         .filter(isAstray)
@@ -253,7 +251,7 @@ export function divergentMetadata(world: World, machines: readonly Machine[]): s
   const latestWallUs = WALL_EPOCH_US + world.nowUs + CLOCKS_APART_US;
   return world.podOwners.pods.flatMap((pod) => {
     const hosts = hostsOf(world, pod).filter(
-      (host) => isAvailable(world, host, machines) && !host.platter.hasRotten,
+      (host) => isAvailable(world, host, machines) && !host.disk.hasRotten,
     );
     return compareHosts(hosts, pod, policiesOn, (known, own) => {
       // A restored host may have only a pod's key, and an empty record for it.
@@ -273,10 +271,7 @@ export function divergentReplicas(world: World, machines: readonly Machine[]): s
     if (!hosts.every((host) => isAvailable(world, host, machines) && !mayFillUp(world, host))) return [];
     const holders = hosts.filter(
       (host) =>
-        copyOn(host, pod.id) !== null &&
-        mayHold(host, pod) &&
-        isKnown(world, host) &&
-        !host.platter.hasRotten,
+        copyOn(host, pod.id) !== null && mayHold(host, pod) && isKnown(world, host) && !host.disk.hasRotten,
     );
     if (isLost(world, holders, pod) || isTooLarge(world, hosts, pod)) return [];
     return compareHosts(holders, pod, copyOn, (known, own) => findLostFromCopy(known, own!));
@@ -285,7 +280,7 @@ export function divergentReplicas(world: World, machines: readonly Machine[]): s
 
 /** Checks that damage is found and repaired if another available host has the part intact (R6.1-9). */
 export function unrepairedDamage(world: World, machines: readonly Machine[]): string[] {
-  if (!machines.some(({ platter }) => platter.hasDamage) || scrubCycleUs(world) > RECOVERY_DEADLINE_US / 2)
+  if (!machines.some(({ disk }) => disk.hasDamage) || scrubCycleUs(world) > RECOVERY_DEADLINE_US / 2)
     return [];
   return world.podOwners.pods.flatMap((pod) => {
     const hosts = hostsOf(world, pod);
@@ -293,11 +288,11 @@ export function unrepairedDamage(world: World, machines: readonly Machine[]): st
     const there = hosts.filter((host) => isAvailable(world, host, machines));
     if (2 * there.length <= hosts.length) return [];
     const holders = there.filter(
-      (host) => mayHold(host, pod) && isKnown(world, host) && !host.platter.hasRotten,
+      (host) => mayHold(host, pod) && isKnown(world, host) && !host.disk.hasRotten,
     );
     if (isBeyondRepair(world, pod, holders)) return [];
     const isRepairable = (host: Machine, part: string | number): boolean =>
-      host.platter.isDamaged(part) && holders.some((other) => storesIntact(other, part));
+      host.disk.isDamaged(part) && holders.some((other) => storesIntact(other, part));
     return holders
       .filter((host) =>
         partsOf(copyOn(host, pod.id)?.versions ?? []).some((part) => isRepairable(host, part)),
@@ -355,10 +350,9 @@ function hasMixedEncryption({ policies }: OwnedPod): boolean {
 /** Returns true if no holder has an intact record, key or chunk. It cannot be handed over, so no replica is dropped. */
 function isLost(world: World, holders: readonly Machine[], pod: OwnedPod): boolean {
   const { id } = pod;
-  const isCorrupt = holders.length > 0 && holders.every(({ platter }) => platter.isRotten(`pod/${id}`));
+  const isCorrupt = holders.length > 0 && holders.every(({ disk }) => disk.isRotten(`pod/${id}`));
   if (isCorrupt || isBeyondRepair(world, pod, holders)) return true;
-  const isKept = (keyId: number): boolean =>
-    keyId === 0 || holders.some(({ platter }) => platter.keys.has(keyId));
+  const isKept = (keyId: number): boolean => keyId === 0 || holders.some(({ disk }) => disk.keys.has(keyId));
   return holders.some((host) => copyOn(host, id)?.versions.some(({ content }) => !isKept(content.keyId)));
 }
 

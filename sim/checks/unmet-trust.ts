@@ -11,8 +11,8 @@ import { flatMap, flatten } from '../invariants/support/lists.ts';
 
 /** Checks that every index node has each member's latest vouches and audits, and the other index nodes' evidence (R8.1-3, R3-2). */
 export function missingTestimony(world: World, machines: readonly Machine[]): string[] {
-  const { vouches, audits, malice } = world.scenario;
-  if (vouches === undefined && audits === undefined && malice === undefined) return [];
+  const { vouches, audits, malice: adversaries } = world.scenario;
+  if (vouches === undefined && audits === undefined && adversaries === undefined) return [];
   const members = machines.filter((machine) => isLive(machine) && isMember(world, machine));
   return flatMap(members, (machine) =>
     machine.node.index === null
@@ -36,13 +36,13 @@ function testimonyOf(world: World, machine: Machine, speaker: number) {
 function missingFrom(world: World, machine: Machine, speaker: Machine): string[] {
   const spoken = testimonyOf(world, machine, speaker.peer);
   if (spoken === null) return [];
-  const isUnheard =
+  const isSilent =
     spoken.audits.length < auditsOf(world, speaker.spec).length ||
     latestVouchesOf(world, speaker).some(
       (word) =>
         !holds(world, machine, spoken.vouches, worldPeerOf(world, speaker, word.subject), word.version),
     );
-  return isUnheard
+  return isSilent
     ? [`${machine.spec.name} lacks the latest vouches or audits from ${speaker.spec.name}`]
     : [];
 }

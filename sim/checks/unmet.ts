@@ -159,13 +159,15 @@ function unmetByBridges(world: World, machines: readonly Machine[]): string[] {
   return flatMap(live, (machine) => {
     const { node, spec, clock } = machine;
     readClock(clock, world.nowUs, now);
-    const heard = new Set<number>();
+    const received = new Set<number>();
     for (const { peer, lastHeardUs } of node.bridge!.sessions.sessions) {
       const isUp = lastHeardUs > 0 && now.monoUs - lastHeardUs < node.config.parameters.sessionSilentUs;
-      if (isUp) heard.add(worldPeerOf(world, machine, peer));
+      if (isUp) received.add(worldPeerOf(world, machine, peer));
     }
     return live
-      .filter((other) => !heard.has(other.peer) && canConnect(world, live, spec.cluster, other.spec.cluster))
+      .filter(
+        (other) => !received.has(other.peer) && canConnect(world, live, spec.cluster, other.spec.cluster),
+      )
       .map((other) => `${spec.name} has no session with ${other.spec.name}`);
   });
 }
@@ -205,7 +207,7 @@ function unmetByPodHosts(world: World, machines: readonly Machine[]): string[] {
     const copies = countCopies(world, members, pod, write);
     // With no intact replica left, repair is impossible. `writes-survive` checks whether the loss was acceptable.
     const key = `pod/${pod.id}`;
-    if (world.machines.every(({ platter }) => !platter.records.has(key) || platter.isRotten(key))) return [];
+    if (world.machines.every(({ disk }) => !disk.records.has(key) || disk.isRotten(key))) return [];
     if (copies === null || copies.holders === 0 || copies.holders >= copies.least) return [];
     return [`pod ${pod.name} has ${copies.holders} replicas on running hosts, expected ${copies.least}`];
   });
@@ -243,10 +245,10 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       // While old jobs run, the accelerator may lack the memory for another version.
       if (!mayHave || countOldJobs(world, machine) > 0) return [];
       // The nodes that the publisher notified may have crashed before forwarding the release.
-      const isTold = (one: Machine): boolean =>
+      const isInformed = (one: Machine): boolean =>
         one.cluster === cluster &&
         one.node.models?.registry.channels.get(name)?.sequence === rollouts.sequenceOf(name);
-      if (rollouts.sequenceOf(name) > 1 && !membersOf(world, machines).some(isTold)) return [];
+      if (rollouts.sequenceOf(name) > 1 && !membersOf(world, machines).some(isInformed)) return [];
       const current = node.models?.currents.get(name);
       // A restored backup may date from between the model's removal and the order to reinstall it.
       if (current?.isWanted === false && wasRolledBack(machine)) return [];

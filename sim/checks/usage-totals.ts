@@ -42,7 +42,7 @@ export class UsageTotalsCheck extends InternalCheck {
       const cache = (features['ledger'] as Ledger | null)?.records ?? null;
       if (cache !== null && !this.caches.has(cache)) {
         this.caches.add(cache);
-        this.record(world, machine, findCacheFault(machine, cache));
+        this.record(world, machine, findCacheError(machine, cache));
       }
       const subscribers =
         this.ticks % EVERY === 0 ? [...((features['usage'] as Usage | null)?.accounts.keys() ?? [])] : [];
@@ -52,18 +52,18 @@ export class UsageTotalsCheck extends InternalCheck {
       this.record(
         world,
         machine,
-        findFault(machine, wallUs, subscriber) ?? this.findStatusFault(world, machine, wallUs, subscriber),
+        findError(machine, wallUs, subscriber) ?? this.findStatusError(world, machine, wallUs, subscriber),
       );
     }
   }
 
-  private record(world: World, { spec }: Machine, fault: string | null): void {
+  private record(world: World, { spec }: Machine, error: string | null): void {
     this.checked++;
-    if (fault !== null) this.violate(world, `${spec.name} ${fault}`);
+    if (error !== null) this.violate(world, `${spec.name} ${error}`);
   }
 
   /** Checks the figures that `watershed account` shows. */
-  private findStatusFault(world: World, machine: Machine, wallUs: number, subscriber: Peer): string | null {
+  private findStatusError(world: World, machine: Machine, wallUs: number, subscriber: Peer): string | null {
     const { billingDayUs, billingMonthUs } = machine.node.config.parameters;
     const tariff = this.accounts
       .tariffsOf(world, machine)
@@ -86,7 +86,7 @@ export class UsageTotalsCheck extends InternalCheck {
   }
 }
 
-function findCacheFault(machine: Machine, cache: RecordCache): string | null {
+function findCacheError(machine: Machine, cache: RecordCache): string | null {
   const { subscriptions, payments, spendings } = mergeBacklog(machine.node.pure, cache).records;
   const applied = [...flatten(subscriptions.values()), ...payments, ...spendings];
   const entries = entriesInForce(machine);
@@ -99,7 +99,7 @@ function findCacheFault(machine: Machine, cache: RecordCache): string | null {
     : 'has totals that differ from its ledger entries';
 }
 
-function findFault({ node }: Machine, wallUs: number, subscriber: Peer): string | null {
+function findError({ node }: Machine, wallUs: number, subscriber: Peer): string | null {
   const history = historyOf(node, subscriber);
   const uses = mergeUses(node.pure, usesAt(node, subscriber).values());
   const listed = history.list(keyRangeBetween(0, END_US));

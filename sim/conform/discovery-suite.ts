@@ -35,7 +35,7 @@ async function isChallenged({ wire, node }: TestSession): Promise<boolean> {
   for (let i = 0; i < 5; i++) {
     // Leave first, also at the start: an interrupted test may have joined with the same invitation.
     node.leave();
-    await wire.pass(wire.heardUs);
+    await wire.pass(wire.receivedUs);
     node.say(kinds.PING, { items: [] });
     if (await until(wire, () => node.challenges > before, 3 * SECOND_US)) return true;
   }
@@ -61,9 +61,9 @@ const listsClusters: Check = {
       return notApplicable('the node is neither a gateway nor a bridge');
     const { person, node } = exam;
     for (let i = 0; i < 3; i++) {
-      const heard = await person.ask(kinds.FIND_CLUSTERS, { from: 0 }, [kinds.CLUSTERS], ANSWER_US);
-      if (heard === null || heard.kind !== kinds.CLUSTERS) continue;
-      const { clusters } = heard.body;
+      const reply = await person.ask(kinds.FIND_CLUSTERS, { from: 0 }, [kinds.CLUSTERS], ANSWER_US);
+      if (reply === null || reply.kind !== kinds.CLUSTERS) continue;
+      const { clusters } = reply.body;
       const own = clusters.find(({ isOwn }) => isOwn);
       if (own === undefined && clusters.length === 0)
         return untested('no bridge in its cluster lists any clusters');
@@ -84,11 +84,11 @@ const keepsStrangersOut: Check = {
   rule: 'R5.1-2',
   async find({ node }) {
     const find = { model: 'conform/none', withBridges: true, minTrust: 1, allowedRegions: [] };
-    const heard = await node.askReady(kinds.FIND, find, [kinds.FOUND], ANSWER_US);
+    const reply = await node.askReady(kinds.FIND, find, [kinds.FOUND], ANSWER_US);
     // A live node drops the lookup before its core sees it.
-    if (heard === null) return passed('the node ignored the lookup');
-    const isRefused = [NOT_ADMITTED, NOT_READY].some((code) => code === codeOf(heard));
-    return isRefused ? passed(describeAnswer(heard)) : failedBy(heard);
+    if (reply === null) return passed('the node ignored the lookup');
+    const isRefused = [NOT_ADMITTED, NOT_READY].some((code) => code === codeOf(reply));
+    return isRefused ? passed(describeAnswer(reply)) : failedBy(reply);
   },
 };
 
@@ -99,8 +99,8 @@ function refusesApplication(what: string, spoil: (exam: TestSession) => Partial<
     rule: 'R5.1-2',
     async find(exam) {
       if (exam.wire.invitation === null) return NOT_INVITED;
-      const heard = await askToJoin(exam, exam.wire.invitation, spoil(exam));
-      return codeOf(heard) === NOT_ADMITTED ? passed() : failedBy(heard);
+      const reply = await askToJoin(exam, exam.wire.invitation, spoil(exam));
+      return codeOf(reply) === NOT_ADMITTED ? passed() : failedBy(reply);
     },
   };
 }
@@ -123,8 +123,8 @@ const refusesForged: Check = {
   async find(exam) {
     const { invitation } = exam.wire;
     if (invitation === null) return NOT_INVITED;
-    const heard = await askToJoin(exam, { ...invitation, untilWallUs: invitation.untilWallUs - 1 });
-    return codeOf(heard) === NOT_ADMITTED ? passed() : failedBy(heard);
+    const reply = await askToJoin(exam, { ...invitation, untilWallUs: invitation.untilWallUs - 1 });
+    return codeOf(reply) === NOT_ADMITTED ? passed() : failedBy(reply);
   },
 };
 
@@ -133,10 +133,10 @@ const awaitsOperators: Check = {
   rule: 'R5.1-2',
   async find(exam) {
     const { node, wire } = exam;
-    const heard = await askToJoin(exam, null);
-    if (codeOf(heard) === NOT_ADMITTED) return passed(describeAnswer(heard));
-    if (heard?.kind !== kinds.PENDING) return failedBy(heard);
-    const pending = heard.body;
+    const reply = await askToJoin(exam, null);
+    if (codeOf(reply) === NOT_ADMITTED) return passed(describeAnswer(reply));
+    if (reply?.kind !== kinds.PENDING) return failedBy(reply);
+    const pending = reply.body;
     if (pending.terms.subject !== node.peer) return failed('the ticket names a different node');
     if (pending.ticket !== admissionHash(wire.pure, pending.terms))
       return failed('the ticket is not the hash of its terms');
@@ -150,9 +150,9 @@ export const ADMISSION_CHECK: Check = {
   async find(exam) {
     const { invitation } = exam.wire;
     if (invitation === null) return NOT_INVITED;
-    const heard = await askToJoin(exam, invitation);
-    if (heard?.kind !== kinds.JOINED) return failedBy(heard);
-    exam.node.certificate = heard.body.certificate;
+    const reply = await askToJoin(exam, invitation);
+    if (reply?.kind !== kinds.JOINED) return failedBy(reply);
+    exam.node.certificate = reply.body.certificate;
     return passed();
   },
 };
@@ -169,7 +169,7 @@ const tellsMembers: Check = {
     }
     if (!exam.isMember) return failed('the node sent no member list');
     // A long list comes in several messages.
-    await wire.pass(wire.heardUs);
+    await wire.pass(wire.receivedUs);
     if (node.members.has(node.peer)) return failed('the node lists the test node as a member');
     node.visit(exam.membersOf('compute').slice(0, MAX_VISITED));
     return passed(node.members.size === 1 ? '1 member' : `${node.members.size} members`);

@@ -15,8 +15,8 @@ const answersProbes: Check = {
   async find({ node, wire }) {
     const beganUs = wire.wallUs();
     for (let i = 0; i < PROBES; i++) {
-      const heard = await node.ask(PING, { items: [] }, [ACK], SECOND_US);
-      if (heard === null) return failed(`probe ${i + 1} of ${PROBES} timed out after 1 s`);
+      const reply = await node.ask(PING, { items: [] }, [ACK], SECOND_US);
+      if (reply === null) return failed(`probe ${i + 1} of ${PROBES} timed out after 1 s`);
     }
     return passed(`${PROBES} of ${PROBES} in ${Math.round((wire.wallUs() - beganUs) / 1_000)} ms`);
   },
@@ -44,10 +44,10 @@ const probesForOthers: Check = {
     );
     if (others.length === 0) return untested('there is no third member');
     for (const { peer } of others.slice(0, 3)) {
-      const heard = await node.ask(PING_REQ, { target: peer }, [ACK, NACK], 3 * SECOND_US);
-      if (heard !== null)
+      const reply = await node.ask(PING_REQ, { target: peer }, [ACK, NACK], 3 * SECOND_US);
+      if (reply !== null)
         return passed(
-          heard.kind === ACK ? 'the target replied' : 'the node reported that the target did not reply',
+          reply.kind === ACK ? 'the target replied' : 'the node reported that the target did not reply',
         );
     }
     return failed('no reply');

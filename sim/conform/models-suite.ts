@@ -50,7 +50,7 @@ interface Progress {
   first: TestVersion;
   second: TestVersion | null;
   /** The version that the node last reported as installed. */
-  told: TestVersion | null;
+  announced: TestVersion | null;
 }
 const progressByExam = new WeakMap<TestSession, Progress>();
 
@@ -59,9 +59,9 @@ const obeysItsOperator: Check = {
   rule: 'R7.2-1',
   isForMembers: true,
   async find({ node }) {
-    const heard = await node.ask(MODEL, { order: ORDER_CHECK, model: TEST_MODEL }, [MODEL_STATE], ANSWER_US);
-    if (heard === null) return untested('the node does not manage published models');
-    return codeOf(heard) === NOT_ADMITTED ? passed() : failedBy(heard);
+    const reply = await node.ask(MODEL, { order: ORDER_CHECK, model: TEST_MODEL }, [MODEL_STATE], ANSWER_US);
+    if (reply === null) return untested('the node does not manage published models');
+    return codeOf(reply) === NOT_ADMITTED ? passed() : failedBy(reply);
   },
 };
 
@@ -93,7 +93,7 @@ const pulls: Check = {
     // The node's own models may fill its memory budget (R7.2-3).
     if (codeOf(state) === NO_CAPABLE_NODE)
       return untested(`the node declined the test model: ${describeAnswer(state)}`);
-    progressByExam.set(exam, { first, second: null, told: null });
+    progressByExam.set(exam, { first, second: null, announced: null });
     return checkState(exam, state, first);
   },
 };
@@ -143,12 +143,12 @@ const servesSignedChunks: Check = {
   role: 'compute',
   async find(exam) {
     const { node, wire } = exam;
-    const told = progressByExam.get(exam)?.told ?? null;
-    const entry = told?.entry ?? (await findHeldEntry(exam));
+    const announced = progressByExam.get(exam)?.announced ?? null;
+    const entry = announced?.entry ?? (await findHeldEntry(exam));
     if (entry === null) return untested('the node has no published model');
-    if (told !== null && !(await holds(exam, told.id)))
+    if (announced !== null && !(await holds(exam, announced.id)))
       return exam.mayDo('seed-model')
-        ? failed(`the node reports version ${told.version} to its operator but not to its peers`)
+        ? failed(`the node reports version ${announced.version} to its operator but not to its peers`)
         : untested('the node has no attestation that allows it to serve models (R8.1-2)');
     const id = idOf(exam, entry);
     const page = await node.ask(PAGE_WANTED, { id, page: 0 }, [MODEL_PAGE, HOLDER], ANSWER_US);
@@ -168,9 +168,9 @@ const servesSignedChunks: Check = {
 
 /** Returns a model version that the node claims to store completely, or null. */
 async function findHeldEntry(exam: TestSession): Promise<ModelEntry | null> {
-  const heard = await exam.node.ask(MODEL_ROUND, { sum: '' }, [MODEL_NEWS], ANSWER_US);
-  if (heard?.kind !== MODEL_NEWS) return null;
-  for (const entry of heard.body.entries) if (await holds(exam, idOf(exam, entry))) return entry;
+  const reply = await exam.node.ask(MODEL_ROUND, { sum: '' }, [MODEL_NEWS], ANSWER_US);
+  if (reply?.kind !== MODEL_NEWS) return null;
+  for (const entry of reply.body.entries) if (await holds(exam, idOf(exam, entry))) return entry;
   return null;
 }
 
@@ -191,9 +191,9 @@ const removes: Check = {
   async find(exam) {
     if (progressByExam.get(exam) === undefined)
       return findObstacle(exam) ?? untested('the test model was not pulled');
-    const heard = await order(exam, ORDER_REMOVE, 15 * SECOND_US);
-    if (heard?.kind !== MODEL_STATE) return failedBy(heard);
-    return heard.body.installed === null ? passed() : failed(`the node still has ${describeVersion(heard)}`);
+    const reply = await order(exam, ORDER_REMOVE, 15 * SECOND_US);
+    if (reply?.kind !== MODEL_STATE) return failedBy(reply);
+    return reply.body.installed === null ? passed() : failed(`the node still has ${describeVersion(reply)}`);
   },
 };
 
@@ -211,33 +211,33 @@ async function release(exam: TestSession, version: TestVersion, previous: string
   sendNews(exam, { entries: [version.entry], channels: [pointChannelTo(wire, version, previous)] });
   const untilUs = wire.wallUs() + ANSWER_US;
   while (wire.wallUs() < untilUs) {
-    const heard = await order(exam, ORDER_CHECK, ANSWER_US);
-    if (heard?.kind === MODEL_STATE && heard.body.latest?.id === version.id) return;
+    const reply = await order(exam, ORDER_CHECK, ANSWER_US);
+    if (reply?.kind === MODEL_STATE && reply.body.latest?.id === version.id) return;
     await wire.pass(wire.lookUs);
   }
 }
 
 async function order({ wire }: TestSession, what: number, withinUs: number): Promise<ReceivedMessage | null> {
-  let heard: ReceivedMessage | null = null;
+  let latest: ReceivedMessage | null = null;
   wire.operators[0].order(MODEL, { order: what, model: TEST_MODEL }, (reply) => {
-    heard = reply;
+    latest = reply;
   });
-  await until(wire, () => heard !== null, withinUs);
-  return heard;
+  await until(wire, () => latest !== null, withinUs);
+  return latest;
 }
 
-function checkState(exam: TestSession, heard: ReceivedMessage | null, wanted: TestVersion): Finding {
-  if (heard === null) return failed('the node did not confirm the order in time');
-  if (heard.kind !== MODEL_STATE) return failedBy(heard);
-  const { installed } = heard.body;
-  if (installed?.id !== wanted.id) return failed(`the node has ${describeVersion(heard)}`);
-  progressByExam.get(exam)!.told = wanted;
+function checkState(exam: TestSession, reply: ReceivedMessage | null, wanted: TestVersion): Finding {
+  if (reply === null) return failed('the node did not confirm the order in time');
+  if (reply.kind !== MODEL_STATE) return failedBy(reply);
+  const { installed } = reply.body;
+  if (installed?.id !== wanted.id) return failed(`the node has ${describeVersion(reply)}`);
+  progressByExam.get(exam)!.announced = wanted;
   return passed(`version ${wanted.version}`);
 }
 
-function describeVersion(heard: ReceivedMessage | null): string {
-  if (heard?.kind !== MODEL_STATE) return describeAnswer(heard);
-  const { installed } = heard.body;
+function describeVersion(reply: ReceivedMessage | null): string {
+  if (reply?.kind !== MODEL_STATE) return describeAnswer(reply);
+  const { installed } = reply.body;
   return installed === null ? 'no version' : `version ${installed.version}`;
 }
 

@@ -51,7 +51,7 @@ const HOME: DataLocationPolicy = {
 /** The test pod that each session has written. */
 const pods = new WeakMap<TestSession, { readonly number: number; readonly content: Ref }>();
 /** All pod numbers sent to the node, for cleanup. */
-const told = new WeakMap<TestSession, Set<number>>();
+const sent = new WeakMap<TestSession, Set<number>>();
 
 /** Returns the caller: the pod owner when testing a gateway, or the test node (as a gateway) when testing a pod host. */
 function clientFor(exam: TestSession): { readonly by: TestClient; readonly origin: number } {
@@ -96,8 +96,8 @@ async function write(
   graceUs = SECOND_US,
 ): Promise<ReceivedMessage | null> {
   const { by, origin } = clientFor(exam);
-  const numbers = told.get(exam) ?? new Set();
-  told.set(exam, numbers.add(policy.terms.number));
+  const numbers = sent.get(exam) ?? new Set();
+  sent.set(exam, numbers.add(policy.terms.number));
   const body: PodWrite = { policy, content, context: [], opening: null, ...timeFor(exam, us) };
   return await by.ask(POD_WRITE, body, [POD_WRITTEN], us + graceUs, { origin });
 }
@@ -110,8 +110,8 @@ const refusesContradictions: Check = {
     if (obstacle !== null) return obstacle;
     const policy = { ...HOME, requiredRegion: EMPTY_REGION };
     const content = exam.wire.makeContent(POD_BYTES, 2);
-    const heard = await write(exam, signPolicy(exam, 1_001, exam.region, policy), content);
-    return codeOf(heard) === NO_ELIGIBLE_NODE ? passed(describeAnswer(heard)) : failedBy(heard);
+    const reply = await write(exam, signPolicy(exam, 1_001, exam.region, policy), content);
+    return codeOf(reply) === NO_ELIGIBLE_NODE ? passed(describeAnswer(reply)) : failedBy(reply);
   },
 };
 
@@ -125,9 +125,9 @@ const storesNothingElsewhere: Check = {
     // A pod host may ignore the write. A gateway must reply, and gets extra time in case it is busy.
     const isOwed = exam.is('gateway');
     const policy = signPolicy(exam, 1_002, EMPTY_REGION, HOME);
-    const heard = await write(exam, policy, content, SHORT_US, isOwed ? TIME_US : SECOND_US);
-    if (heard?.kind === POD_WRITTEN) return failed('the node accepted the pod');
-    return heard === null && isOwed ? failedBy(heard) : passed(describeAnswer(heard));
+    const reply = await write(exam, policy, content, SHORT_US, isOwed ? TIME_US : SECOND_US);
+    if (reply?.kind === POD_WRITTEN) return failed('the node accepted the pod');
+    return reply === null && isOwed ? failedBy(reply) : passed(describeAnswer(reply));
   },
 };
 
@@ -137,19 +137,19 @@ const keepsPods: Check = {
   async find(exam) {
     const obstacle = findObstacle(exam);
     if (obstacle !== null) return obstacle;
-    let heard: ReceivedMessage | null = null;
+    let reply: ReceivedMessage | null = null;
     for (let number = 1; number <= MAX_POD_NUMBERS; number++) {
       const content = exam.wire.makeContent(POD_BYTES, 100 + number);
-      heard = await write(exam, signPolicy(exam, number, exam.region, HOME), content);
-      if (heard?.kind !== POD_WRITTEN && codeOf(heard) === NO_CAPABLE_NODE && !exam.is('gateway')) continue;
-      if (heard?.kind === POD_WRITTEN) pods.set(exam, { number, content });
+      reply = await write(exam, signPolicy(exam, number, exam.region, HOME), content);
+      if (reply?.kind !== POD_WRITTEN && codeOf(reply) === NO_CAPABLE_NODE && !exam.is('gateway')) continue;
+      if (reply?.kind === POD_WRITTEN) pods.set(exam, { number, content });
       break;
     }
     const pod = pods.get(exam);
     if (pod === undefined)
-      return heard?.kind === REFUSED
-        ? untested(`the node declined the test pod: ${describeAnswer(heard)}`)
-        : failedBy(heard);
+      return reply?.kind === REFUSED
+        ? untested(`the node declined the test pod: ${describeAnswer(reply)}`)
+        : failedBy(reply);
     const found = await read(exam, clientFor(exam).by, exam.region);
     if (found?.kind !== POD_FOUND) return failed(`reading the pod failed: ${describeAnswer(found)}`);
     const { versions } = found.body.copy;
@@ -177,8 +177,8 @@ const asksForConsent: Check = {
   rule: 'R6.2-4',
   async find(exam) {
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
-    const heard = await read(exam, exam.node, exam.region, exam.node.peer);
-    return codeOf(heard) === CONSENT_REQUIRED ? passed() : failedBy(heard);
+    const reply = await read(exam, exam.node, exam.region, exam.node.peer);
+    return codeOf(reply) === CONSENT_REQUIRED ? passed() : failedBy(reply);
   },
 };
 
@@ -188,8 +188,8 @@ const readsWhereAllowed: Check = {
   async find(exam) {
     if (!exam.is('pod-host')) return notApplicable('the node is not a pod host');
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
-    const heard = await read(exam, exam.node, EMPTY_REGION);
-    return heard?.kind === REFUSED ? passed(describeAnswer(heard)) : failedBy(heard);
+    const reply = await read(exam, exam.node, EMPTY_REGION);
+    return reply?.kind === REFUSED ? passed(describeAnswer(reply)) : failedBy(reply);
   },
 };
 
@@ -255,12 +255,12 @@ const deletesPods: Check = {
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
     let finding = passed();
     // Delete the rejected pods too, because hosts may have stored their policies.
-    for (const number of told.get(exam) ?? []) {
-      const heard = await erase(exam, number, person, wire.pure);
+    for (const number of sent.get(exam) ?? []) {
+      const reply = await erase(exam, number, person, wire.pure);
       if (number !== pods.get(exam)!.number) continue;
-      if (heard?.kind !== POD_DELETED) finding = failedBy(heard);
-      else if (!heard.body.isCertified) {
-        const { missing } = heard.body;
+      if (reply?.kind !== POD_DELETED) finding = failedBy(reply);
+      else if (!reply.body.isCertified) {
+        const { missing } = reply.body;
         finding = untested(`${missing.length} pod hosts have not confirmed the deletion yet`);
         exam.left.push(`test pod ${number}, whose deletion awaits ${missing.length} pod hosts`);
       }
@@ -280,8 +280,8 @@ async function erase(
   const signature = person.mouth.sign(deletionHash(pure, origin, number));
   const body = { deletion: { owner: origin, number, signature }, circle: [], ...timeFor(exam) };
   for (let i = 0; ; i++) {
-    const heard = await by.ask(POD_DELETE, body, [POD_DELETED], TIME_US + SECOND_US, { origin });
-    if (i === 2 || heard === null || (heard.kind === POD_DELETED && heard.body.isCertified)) return heard;
+    const reply = await by.ask(POD_DELETE, body, [POD_DELETED], TIME_US + SECOND_US, { origin });
+    if (i === 2 || reply === null || (reply.kind === POD_DELETED && reply.body.isCertified)) return reply;
   }
 }
 

@@ -32,10 +32,10 @@ const computesWhereAllowed: Check = {
     const here = await node.ask(RUN, exam.want(model, [region]), [ANSWER], SERVED_US);
     if (here?.kind !== ANSWER)
       return untested(`the node also rejected a request that allows its region: ${describeAnswer(here)}`);
-    const { region: said } = here.body;
-    return said === region
+    const { region: sent } = here.body;
+    return sent === region
       ? passed()
-      : failed(`the answer claims region ${said}, but the node is in ${region}`);
+      : failed(`the answer claims region ${sent}, but the node is in ${region}`);
   },
 };
 
@@ -74,8 +74,8 @@ const crossesOnlyWhereAllowed: Check = {
   role: 'bridge',
   async find(exam) {
     const want = exam.want(exam.modelAnywhere() ?? 'conform/none', [EMPTY_REGION]);
-    const heard = await exam.node.ask(CROSS, { want, path: [], waitUs: null }, [ANSWER], SERVED_US);
-    return heard?.kind === REFUSED ? passed(describeAnswer(heard)) : failedBy(heard);
+    const reply = await exam.node.ask(CROSS, { want, path: [], waitUs: null }, [ANSWER], SERVED_US);
+    return reply?.kind === REFUSED ? passed(describeAnswer(reply)) : failedBy(reply);
   },
 };
 

@@ -19,7 +19,7 @@ const TEST_PUBLISHER = 'conform publisher';
 const SETTLED_US = 10_000_000;
 const LOOK_US = 100_000;
 /** Upper bound on delivery time. Envelopes can overtake each other. */
-const HEARD_US = 1_000_000;
+const RECEIVE_US = 1_000_000;
 
 /** Creates a world with a tester in the named node's cluster. `prepare` may modify the world before it starts. */
 export function attachTester(
@@ -57,7 +57,7 @@ export function attachTester(
     publisher: signerOf(publisher),
     wallUs: () => WALL_EPOCH_US + world.nowUs,
     lookUs: LOOK_US,
-    heardUs: HEARD_US,
+    receivedUs: RECEIVE_US,
     pass: (us) => {
       world.run(world.nowUs + us);
       return Promise.resolve();
@@ -104,7 +104,7 @@ class Puppet implements Endpoint, NetworkFilter {
   readonly tickUs = 0;
   readonly peer: number;
   readonly address: string;
-  onHear: ((heard: ReceivedMessage) => void) | null = null;
+  onHear: ((received: ReceivedMessage) => void) | null = null;
   private readonly world: World;
   private readonly machine: Machine;
 
@@ -146,6 +146,6 @@ function operatorsOf(world: World, target: Machine): Operator[] {
   return target.node.config.genesis.operators.map((peer) => ({
     peer,
     order: (kind, body, hear) =>
-      operators.orderBy(peer, target, kind, body, (told) => hear(copyEnvelope(told, new Envelope()))),
+      operators.orderBy(peer, target, kind, body, (envelope) => hear(copyEnvelope(envelope, new Envelope()))),
   }));
 }

@@ -7,11 +7,11 @@ import type { ReceivedMessage, Endpoint, Wire } from './wire.ts';
 import { explainReceived } from '../../core/wording/released.ts';
 
 /** Maximum number of stored messages. The oldest are dropped first. */
-const MAX_HEARD = 4_096;
+const MAX_RECEIVED = 4_096;
 const MAX_LATE_POLLS = 10;
 
 export class TestClient {
-  readonly heard: ReceivedMessage[] = [];
+  readonly received: ReceivedMessage[] = [];
   readonly mouth: Endpoint;
   private readonly wire: Wire;
   private nextN: number;
@@ -21,7 +21,7 @@ export class TestClient {
     this.mouth = mouth;
     // Number requests from the clock, so that a second test with the same key does not reuse request ids.
     this.nextN = Math.floor(wire.wallUs() / 1_000);
-    mouth.onHear = (heard) => this.hear(heard);
+    mouth.onHear = (received) => this.hear(received);
   }
 
   get peer(): Peer {
@@ -73,21 +73,24 @@ export class TestClient {
   ): Promise<ReceivedMessage | null> {
     const untilUs = this.wire.wallUs() + withinUs;
     for (;;) {
-      const heard = await this.ask(kind, body, kinds, withinUs);
-      if (codeOf(heard) !== NOT_READY || this.wire.wallUs() >= untilUs) return heard;
-      await this.wire.pass(this.wire.heardUs);
+      const received = await this.ask(kind, body, kinds, withinUs);
+      if (codeOf(received) !== NOT_READY || this.wire.wallUs() >= untilUs) return received;
+      await this.wire.pass(this.wire.receivedUs);
     }
   }
 
   /** Waits for a matching message, including one received before this call. Returns null on timeout. */
-  async listen(isIt: (heard: ReceivedMessage) => boolean, withinUs: number): Promise<ReceivedMessage | null> {
-    await until(this.wire, () => this.heard.some(isIt), withinUs);
-    return this.heard.find(isIt) ?? null;
+  async listen(
+    isIt: (received: ReceivedMessage) => boolean,
+    withinUs: number,
+  ): Promise<ReceivedMessage | null> {
+    await until(this.wire, () => this.received.some(isIt), withinUs);
+    return this.received.find(isIt) ?? null;
   }
 
-  protected hear(heard: ReceivedMessage): void {
-    this.heard.push(heard);
-    if (this.heard.length > MAX_HEARD) this.heard.shift();
+  protected hear(received: ReceivedMessage): void {
+    this.received.push(received);
+    if (this.received.length > MAX_RECEIVED) this.received.shift();
   }
 }
 
@@ -105,14 +108,14 @@ export async function until(wire: Wire, isSo: () => boolean, withinUs: number): 
   return true;
 }
 
-export function describeAnswer(heard: ReceivedMessage | null): string {
-  if (heard === null) return 'no answer';
-  if (heard.kind !== REFUSED) return 'accepted';
-  const { code, detail } = heard.body;
+export function describeAnswer(received: ReceivedMessage | null): string {
+  if (received === null) return 'no answer';
+  if (received.kind !== REFUSED) return 'accepted';
+  const { code, detail } = received.body;
   return `refused with ${ERROR_CODES[code]}${detail === '' ? '' : `: ${explainReceived(detail)}`}`;
 }
 
 /** Returns the error code of a rejection, or −1 for any other result. */
-export function codeOf(heard: ReceivedMessage | null): number {
-  return heard?.kind === REFUSED ? heard.body.code : -1;
+export function codeOf(received: ReceivedMessage | null): number {
+  return received?.kind === REFUSED ? received.body.code : -1;
 }

@@ -96,14 +96,14 @@ export class TestNode extends TestClient {
     };
   }
 
-  protected override hear(heard: ReceivedMessage): void {
-    super.hear(heard);
-    const { kind, from, body } = heard;
+  protected override hear(received: ReceivedMessage): void {
+    super.hear(received);
+    const { kind, from, body } = received;
     const isTarget = from === this.at.target;
     switch (kind) {
       case kinds.PING:
         if (isTarget) this.pings++;
-        this.answer(heard, kinds.ACK, { items: [] });
+        this.answer(received, kinds.ACK, { items: [] });
         return;
       case kinds.JOINED:
         this.joined.add(from);
@@ -115,18 +115,18 @@ export class TestNode extends TestClient {
         if (isTarget) for (const row of body.rows) this.members.set(row.peer, row);
         return;
       default:
-        this.handleNonMembership(heard);
+        this.handleNonMembership(received);
     }
   }
 
-  private handleNonMembership(heard: ReceivedMessage): void {
-    const { kind, from, body } = heard;
+  private handleNonMembership(received: ReceivedMessage): void {
+    const { kind, from, body } = received;
     const isTarget = from === this.at.target;
     switch (kind) {
       case kinds.BEAT: {
         const count = (this.beats.get(from)?.count ?? 0) + 1;
         this.beats.set(from, { count, last: body });
-        if (!this.manifests.has(from)) this.answer(heard, kinds.MANIFEST_WANTED, {});
+        if (!this.manifests.has(from)) this.answer(received, kinds.MANIFEST_WANTED, {});
         return;
       }
       case kinds.MANIFEST: {
@@ -138,27 +138,28 @@ export class TestNode extends TestClient {
       case kinds.FIND_HOLDERS: {
         const { id } = body;
         const isWhole = this.versions.has(id);
-        const told: Holder = { id, region: this.region, isWhole, keeps: false, busy: 0 };
-        this.answer(heard, kinds.HOLDER, told);
+        const holder: Holder = { id, region: this.region, isWhole, keeps: false, busy: 0 };
+        this.answer(received, kinds.HOLDER, holder);
         return;
       }
       case kinds.PAGE_WANTED:
       case kinds.CHUNK_WANTED:
-        this.serveModel(heard);
+        this.serveModel(received);
     }
   }
 
-  private serveModel(heard: Envelope<typeof kinds.PAGE_WANTED | typeof kinds.CHUNK_WANTED>): void {
-    const { id, page } = heard.body;
+  private serveModel(received: Envelope<typeof kinds.PAGE_WANTED | typeof kinds.CHUNK_WANTED>): void {
+    const { id, page } = received.body;
     const version = this.versions.get(id);
     const hashes = version?.pages[page];
     if (version === undefined || hashes === undefined) {
-      const told: Holder = { id, region: this.region, isWhole: false, keeps: false, busy: 0 };
-      this.answer(heard, kinds.HOLDER, told);
-    } else if (heard.kind === kinds.PAGE_WANTED) this.answer(heard, kinds.MODEL_PAGE, { id, page, hashes });
+      const holder: Holder = { id, region: this.region, isWhole: false, keeps: false, busy: 0 };
+      this.answer(received, kinds.HOLDER, holder);
+    } else if (received.kind === kinds.PAGE_WANTED)
+      this.answer(received, kinds.MODEL_PAGE, { id, page, hashes });
     else {
-      const { place } = heard.body;
-      this.answer(heard, kinds.CHUNK, { id, page, place, chunk: version.chunks[place] });
+      const { place } = received.body;
+      this.answer(received, kinds.CHUNK, { id, page, place, chunk: version.chunks[place] });
     }
   }
 

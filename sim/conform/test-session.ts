@@ -18,9 +18,9 @@ export type Finding = Omit<CheckReport, 'what' | 'rule'>;
 export const passed = (detail = ''): Finding => ({ outcome: 'passed', detail });
 export const failed = (detail: string): Finding => ({ outcome: 'failed', detail });
 /** A failure that consists in the node's answer, or in the lack of one. */
-export function failedBy(heard: ReceivedMessage | null): Finding {
-  const code = codeOf(heard);
-  return { ...failed(describeAnswer(heard)), ...(code >= 0 && { refusal: ERROR_CODES[code] }) };
+export function failedBy(reply: ReceivedMessage | null): Finding {
+  const code = codeOf(reply);
+  return { ...failed(describeAnswer(reply)), ...(code >= 0 && { refusal: ERROR_CODES[code] }) };
 }
 /** `reason` completes the phrase "not tested, because". */
 export const untested = (reason: string): Finding => ({ outcome: 'not tested', detail: reason });

@@ -42,7 +42,7 @@ async function listBait(exam: TestSession, announced: Announcement): Promise<Can
   const { node } = exam;
   node.say(MANIFEST, announced);
   // Wait for delivery, because messages sent together can be reordered.
-  await exam.wire.pass(exam.wire.heardUs);
+  await exam.wire.pass(exam.wire.receivedUs);
   const load = {
     running: 0,
     queued: 0,
@@ -55,10 +55,10 @@ async function listBait(exam: TestSession, announced: Announcement): Promise<Can
     draining: false,
   };
   node.say(BEAT, { version: announced.version, load } satisfies Beat);
-  await exam.wire.pass(exam.wire.heardUs);
-  const heard = await node.askReady(FIND, findBait(EXPERIMENTAL), [FOUND], ANSWER_US);
-  if (heard?.kind !== FOUND) return failedBy(heard);
-  const found = heard.body.candidates.find(({ peer }) => peer === node.peer);
+  await exam.wire.pass(exam.wire.receivedUs);
+  const reply = await node.askReady(FIND, findBait(EXPERIMENTAL), [FOUND], ANSWER_US);
+  if (reply?.kind !== FOUND) return failedBy(reply);
+  const found = reply.body.candidates.find(({ peer }) => peer === node.peer);
   return found ?? failed('the node does not list the test node after its announcement');
 }
 
@@ -112,8 +112,8 @@ const refusesUntrustedLookups: Check = {
   isForMembers: true,
   role: 'index',
   async find(exam) {
-    const heard = await exam.node.askReady(FIND, findBait(COMMUNITY), [FOUND], ANSWER_US);
-    return codeOf(heard) === TRUST_TOO_LOW ? passed() : failedBy(heard);
+    const reply = await exam.node.askReady(FIND, findBait(COMMUNITY), [FOUND], ANSWER_US);
+    return codeOf(reply) === TRUST_TOO_LOW ? passed() : failedBy(reply);
   },
 };
 
@@ -129,8 +129,8 @@ const refusesAboveItsLevel: Check = {
     if (announced === undefined || model === null) return untested('the node advertised no model');
     const level = attestedLevel(announced, wire.wallUs());
     if (level >= VERIFIED) return notApplicable('the node already has the highest trust level');
-    const heard = await node.ask(RUN, exam.want(model, [exam.region], level + 1), [ANSWER], SERVED_US);
-    return codeOf(heard) === TRUST_TOO_LOW ? passed(`the node has trust level ${level}`) : failedBy(heard);
+    const reply = await node.ask(RUN, exam.want(model, [exam.region], level + 1), [ANSWER], SERVED_US);
+    return codeOf(reply) === TRUST_TOO_LOW ? passed(`the node has trust level ${level}`) : failedBy(reply);
   },
 };
 
@@ -142,10 +142,10 @@ const servesByTheTrusted: Check = {
     const { node, person, wire } = exam;
     const model = exam.modelAnywhere();
     if (model === null) return untested('no node in its cluster advertised a model');
-    const heard = await person.ask(ASK, exam.want(model, [exam.region], COMMUNITY), [ANSWER], SERVED_US);
-    if (heard === null) return failed('no reply');
-    if (heard.kind !== ANSWER) return passed(`the request was not served: ${describeAnswer(heard)}`);
-    const { servedBy, cluster } = heard.body;
+    const reply = await person.ask(ASK, exam.want(model, [exam.region], COMMUNITY), [ANSWER], SERVED_US);
+    if (reply === null) return failed('no reply');
+    if (reply.kind !== ANSWER) return passed(`the request was not served: ${describeAnswer(reply)}`);
+    const { servedBy, cluster } = reply.body;
     if (cluster !== node.cluster)
       return untested(`the request was served in ${cluster}, whose nodes the tester cannot see`);
     const announced = node.manifests.get(servedBy);

@@ -15,7 +15,7 @@ export interface Endpoint {
   sign(hash: string): string;
   /** Fills in the envelope's sender and receiver, and sends it. */
   send(to: Peer, envelope: Envelope): void;
-  onHear: ((heard: ReceivedMessage) => void) | null;
+  onHear: ((received: ReceivedMessage) => void) | null;
 }
 
 /** An operator of the cluster under test, whose key the tester may use. */
@@ -46,7 +46,7 @@ export interface Wire {
   /** Polling interval while waiting for a reply. */
   readonly lookUs: number;
   /** Time after which a sent message is assumed to have arrived. */
-  readonly heardUs: number;
+  readonly receivedUs: number;
   /** Waits for a duration of real or simulated time. */
   pass(us: number): Promise<void>;
   /** Creates a blob of the given size that the tester can serve. */

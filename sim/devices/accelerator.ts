@@ -65,7 +65,7 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
   const version = world.library?.find(body.version);
   if (
     version !== undefined &&
-    drawKeyed(machine.key, machine.lives, n, version.version) * 1_000_000 < version.failsPpm * 4294967296
+    drawKeyed(machine.key, machine.startCount, n, version.version) * 1_000_000 < version.failsPpm * 4294967296
   )
     return answer(failed(because('no-output')), FAILURE_US);
   const secondsPpm = contextTokens / rates.readTokensPerSecond + generatedTokens / rates.writeTokensPerSecond;
@@ -75,7 +75,7 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
   const bytesPerToken = contextTokens === 0 ? 4 : Math.ceil(prompt.sizeBytes / contextTokens);
   const isWrong = activeFaults(machine, 'wrongAccelerator').some((fault) => strikes(fault, machine, n));
   const hash = isWrong
-    ? `wrong-${hexWord(drawKeyed(machine.key, machine.lives, n))}`
+    ? `wrong-${hexWord(drawKeyed(machine.key, machine.startCount, n))}`
     : hashOfAnswer(prompt.hash, model, contexts);
   return answer(
     {
@@ -94,9 +94,8 @@ const LOAD_BYTES_PER_US = 2_000;
 const UNLOAD_US = 10_000;
 
 export function loadModel(machine: Machine, { chunks, id }: LoadModel): DeviceAnswer {
-  const { platter } = machine;
-  const isUnread =
-    platter.hasRotten && [...platter.rotten].some((key) => key.startsWith(`model/held/${id}/`));
+  const { disk } = machine;
+  const isUnread = disk.hasRotten && [...disk.rotten].some((key) => key.startsWith(`model/held/${id}/`));
   const [exhausted] = activeFaults(machine, 'outOfMemory');
   if (isUnread || exhausted !== undefined) {
     if (!isUnread) exhausted.affected++;
@@ -141,7 +140,7 @@ function strikes(
   machine: Machine,
   n: number,
 ): boolean {
-  const word = drawKeyed(armed.key, machine.key, machine.lives, n);
+  const word = drawKeyed(armed.key, machine.key, machine.startCount, n);
   if (word * 1_000_000 >= armed.fault.ppm * 4294967296) return false;
   armed.affected++;
   return true;

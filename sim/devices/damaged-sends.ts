@@ -12,7 +12,7 @@ export function dropIfDamaged(world: World, machine: Machine, envelope: Envelope
   // A gateway replies from memory, to a user or to a job on its own machine.
   const isRelayed = to >= world.machines.length || (from === to && attempt === 0);
   if (kind !== POD_CHUNK && kind !== POD_COPY && (kind !== POD_FOUND || isRelayed)) return false;
-  const chunk = refsIn(kind, body).find(({ hash }) => machine.platter.isDamaged(hash));
+  const chunk = refsIn(kind, body).find(({ hash }) => machine.disk.isDamaged(hash));
   if (chunk === undefined) return false;
   world.noteSent(envelope);
   world.countDrop(envelope, 'damaged');

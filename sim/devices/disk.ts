@@ -170,33 +170,33 @@ export class SimulatedDisk {
 
 /** Prepares the disk for a boot. Corrupt usage records are lost. */
 export function mountDisk(machine: Machine): void {
-  const { platter } = machine;
-  if (platter.hasRotten) for (const key of platter.rotten) platter.unloaded.add(key);
-  if (platter.hasDamage) for (const name of platter.unmounted) platter.damaged.delete(name);
-  reopenArchive(machine.node, () => intactEntriesOf(platter));
+  const { disk } = machine;
+  if (disk.hasRotten) for (const key of disk.rotten) disk.unloaded.add(key);
+  if (disk.hasDamage) for (const name of disk.unmounted) disk.damaged.delete(name);
+  reopenArchive(machine.node, () => intactEntriesOf(disk));
 }
 
-function intactEntriesOf(platter: SimulatedDisk): DiskEntry[] {
-  const sound = platter.records.keys().filter((key) => !platter.isRotten(key));
-  return sound.map((key) => ({ key, record: platter.records.get(key)! }));
+function intactEntriesOf(disk: SimulatedDisk): DiskEntry[] {
+  const sound = disk.records.keys().filter((key) => !disk.isRotten(key));
+  return sound.map((key) => ({ key, record: disk.records.get(key)! }));
 }
 
 export function load(machine: Machine, { after }: Load): DeviceAnswer {
-  const { platter } = machine;
-  const { records } = platter;
+  const { disk } = machine;
+  const { records } = disk;
   const keys = records
     .keys()
     .filter((key) => key > after && !isUsageKey(key))
     .sort((left, right) => (left < right ? -1 : 1));
   const page = keys.slice(0, MAX_DISK_PAGE);
-  const sound = page.filter((key) => !platter.isRotten(key));
+  const sound = page.filter((key) => !disk.isRotten(key));
   const body: Loaded = {
     entries: sound.map((key) => ({ key, record: records.get(key)! })),
-    corrupt: page.filter((key) => platter.isRotten(key)),
+    corrupt: page.filter((key) => disk.isRotten(key)),
     next: keys.length > page.length ? page[page.length - 1] : '',
     condition: DISK_FINE,
   };
-  for (const key of body.corrupt) platter.unloaded.add(key);
+  for (const key of body.corrupt) disk.unloaded.add(key);
   // The blobs of models and pods are not read until they are used.
   const small = body.entries.filter(({ record }) => record.agent !== null);
   return { kind: LOADED, body, delayUs: delayOf(machine, READ_US + contentUs(small)) };
@@ -207,7 +207,7 @@ export function verify(machine: Machine, { pod, chunk }: Verify): DeviceAnswer {
   const body: Verified = {
     pod,
     hash,
-    isIntact: machine.platter.holds(hash) && !machine.platter.isDamaged(hash),
+    isIntact: machine.disk.holds(hash) && !machine.disk.isDamaged(hash),
   };
   return {
     kind: VERIFIED,
@@ -218,12 +218,12 @@ export function verify(machine: Machine, { pod, chunk }: Verify): DeviceAnswer {
 
 /** Reads all records back. Like a live disk, it rewrites damaged ones from memory, which fails if the disk is full. */
 export function verifyRecords(machine: Machine): DeviceAnswer {
-  const { platter } = machine;
-  const damaged = platter.hasRotten ? [...platter.rotten].filter((key) => !platter.unloaded.has(key)) : [];
+  const { disk } = machine;
+  const damaged = disk.hasRotten ? [...disk.rotten].filter((key) => !disk.unloaded.has(key)) : [];
   const body: RecordsVerified = {
     isIntact: damaged.length === 0 || activeFaults(machine, 'fullDisk').length === 0,
   };
-  if (body.isIntact) for (const key of damaged) platter.rotten.delete(key);
+  if (body.isIntact) for (const key of damaged) disk.rotten.delete(key);
   return { kind: RECORDS_VERIFIED, body, delayUs: delayOf(machine, READ_US) };
 }
 
@@ -232,81 +232,81 @@ export function store(machine: Machine, { n, body }: Envelope<typeof STORE>): De
   const { writes } = body;
   const full = activeFaults(machine, 'fullDisk');
   for (const fault of full) fault.affected++;
-  if (full.length === 0) machine.platter.writes = [...machine.platter.writes, { n, writes }];
+  if (full.length === 0) machine.disk.writes = [...machine.disk.writes, { n, writes }];
   const answer: Stored = { condition: full.length === 0 ? DISK_FINE : DISK_FULL };
   return {
     kind: STORED,
     body: answer,
-    delayUs: delayOf(machine, SYNC_US + newContentUs(machine.platter, writes)),
+    delayUs: delayOf(machine, SYNC_US + newContentUs(machine.disk, writes)),
   };
 }
 
 /** Completes a sync just before `STORED` is delivered. Returns false if a fault crashes the node before or after the sync. */
 export function completeWrite(world: World, machine: Machine, { n }: Envelope): boolean {
-  const { platter } = machine;
-  const at = platter.writes.findIndex((write) => write.n === n);
+  const { disk } = machine;
+  const at = disk.writes.findIndex((write) => write.n === n);
   if (at < 0) return true;
   if (hitsCrashPoint(world, machine, 'before-sync')) return false;
   // Writes are ordered, so a sync also completes all earlier writes.
-  const synced = platter.writes.slice(0, at + 1);
-  platter.writes = platter.writes.length === synced.length ? NONE : platter.writes.slice(at + 1);
+  const synced = disk.writes.slice(0, at + 1);
+  disk.writes = disk.writes.length === synced.length ? NONE : disk.writes.slice(at + 1);
   const lying = activeFaults(machine, 'lostWrite');
   for (const fault of lying) fault.affected++;
   const completed = at === 0 ? synced[0].writes : synced.flatMap(({ writes }) => writes);
   archiveWrites(machine.node, completed);
   for (const { key, record } of completed) {
-    if (lying.length > 0 && !platter.unflushed.has(key))
-      platter.unflushed.set(key, {
-        record: platter.records.get(key) ?? null,
-        isRotten: platter.isRotten(key),
+    if (lying.length > 0 && !disk.unflushed.has(key))
+      disk.unflushed.set(key, {
+        record: disk.records.get(key) ?? null,
+        isRotten: disk.isRotten(key),
       });
-    if (record?.podStaged) repairChunks(platter, key, record.podStaged.chunks);
-    put(platter, key, record, false);
+    if (record?.podStaged) repairChunks(disk, key, record.podStaged.chunks);
+    put(disk, key, record, false);
   }
-  platter.records.share(world.identities.alike);
+  disk.records.share(world.identities.alike);
   return !hitsCrashPoint(world, machine, 'before-ack');
 }
 
 /** Writes the chunks that a staged record newly names from memory, over any damaged ones. */
-function repairChunks(platter: SimulatedDisk, key: string, chunks: readonly Ref[]): void {
-  if (!platter.hasDamage) return;
-  const before = platter.records.get(key)?.podStaged?.chunks ?? [];
+function repairChunks(disk: SimulatedDisk, key: string, chunks: readonly Ref[]): void {
+  if (!disk.hasDamage) return;
+  const before = disk.records.get(key)?.podStaged?.chunks ?? [];
   for (const { hash } of chunks)
-    if (platter.podBuffer.has(hash) && before.every((one) => one.hash !== hash)) platter.damaged.delete(hash);
+    if (disk.podBuffer.has(hash) && before.every((one) => one.hash !== hash)) disk.damaged.delete(hash);
 }
 
 /** Applies a power loss: unsynced and falsely synced writes are lost, and a write in progress may be torn. */
 export function losePower(machine: Machine, nowUs: number): void {
-  const { platter } = machine;
-  if (platter.unflushed.size > 0 || platter.unflushedKeys.size > 0) machine.loseDisk(nowUs, 'lost-writes');
-  for (const [key, { record, isRotten }] of platter.unflushed) put(platter, key, record, isRotten);
-  platter.unflushed.clear();
-  for (const [keyId, pod] of platter.unflushedKeys) {
-    if (pod === null) platter.keys.delete(keyId);
-    else platter.keys.set(keyId, pod);
+  const { disk } = machine;
+  if (disk.unflushed.size > 0 || disk.unflushedKeys.size > 0) machine.loseDisk(nowUs, 'lost-writes');
+  for (const [key, { record, isRotten }] of disk.unflushed) put(disk, key, record, isRotten);
+  disk.unflushed.clear();
+  for (const [keyId, pod] of disk.unflushedKeys) {
+    if (pod === null) disk.keys.delete(keyId);
+    else disk.keys.set(keyId, pod);
   }
-  platter.unflushedKeys.clear();
-  const [torn] = platter.writes;
+  disk.unflushedKeys.clear();
+  const [torn] = disk.writes;
   for (const fault of torn === undefined ? [] : activeFaults(machine, 'tornWrite')) {
     // A torn write leaves a corrupt record.
-    for (const { key, record } of torn.writes) if (record !== null) put(platter, key, record, true);
+    for (const { key, record } of torn.writes) if (record !== null) put(disk, key, record, true);
     machine.loseDisk(nowUs, 'corruption');
     fault.affected++;
   }
-  platter.writes = NONE;
-  platter.clearMemory();
+  disk.writes = NONE;
+  disk.clearMemory();
 }
 
-export function wipeDisk({ platter }: Machine): void {
-  platter.records.clear();
-  platter.contents.clear();
-  platter.rotten.clear();
-  platter.unloaded.clear();
-  platter.damaged.clear();
-  platter.unflushed.clear();
-  platter.keys.clear();
-  platter.unflushedKeys.clear();
-  platter.writes = NONE;
+export function wipeDisk({ disk }: Machine): void {
+  disk.records.clear();
+  disk.contents.clear();
+  disk.rotten.clear();
+  disk.unloaded.clear();
+  disk.damaged.clear();
+  disk.unflushed.clear();
+  disk.keys.clear();
+  disk.unflushedKeys.clear();
+  disk.writes = NONE;
 }
 
 /** A snapshot of a disk's records. Backups exclude keys (R6.2-2). */
@@ -317,7 +317,7 @@ export interface Backup {
 }
 
 export function backUp(machine: Machine, armed: ArmedFault): void {
-  const { records, rotten, damaged } = machine.platter;
+  const { records, rotten, damaged } = machine.disk;
   machine.backups.set(armed, {
     records: records.keys().map((key) => ({ key, record: records.get(key)! })),
     rotten: [...rotten],
@@ -328,52 +328,52 @@ export function backUp(machine: Machine, armed: ArmedFault): void {
 /** Restores a backup, omitting the records that a live node would discard after a restore. */
 export function restoreBackup(machine: Machine, armed: ArmedFault): void {
   const { records, rotten, damaged } = machine.backups.get(armed)!;
-  const { platter } = machine;
+  const { disk } = machine;
   machine.backups.delete(armed);
-  platter.writes = NONE;
-  platter.unflushed.clear();
-  for (const key of platter.records.keys()) put(platter, key, null, false);
+  disk.writes = NONE;
+  disk.unflushed.clear();
+  for (const key of disk.records.keys()) put(disk, key, null, false);
   for (const { key, record } of records)
-    if (outlivesBackup(record)) put(platter, key, record, rotten.includes(key));
-  for (const hash of damaged) platter.damaged.add(hash);
+    if (outlivesBackup(record)) put(disk, key, record, rotten.includes(key));
+  for (const hash of damaged) disk.damaged.add(hash);
 }
 
 /** Changes a stopped node's records as `node salvage` does. */
 export function salvageDisk(world: World, machine: Machine): void {
-  const { node, platter } = machine;
+  const { node, disk } = machine;
   const { wallUs } = world.stepper.clockOf(machine);
-  for (const { key, record } of salvageWritesOf(node.pure, intactEntriesOf(platter), wallUs))
-    put(platter, key, record, false);
+  for (const { key, record } of salvageWritesOf(node.pure, intactEntriesOf(disk), wallUs))
+    put(disk, key, record, false);
   world.faults.salvages.push({ machine: machine.index, atUs: world.nowUs, wallUs });
 }
 
-function put(platter: SimulatedDisk, key: string, record: DiskRecord | null, isRotten: boolean): void {
-  const { records } = platter;
-  countContents(platter, record, 1);
-  countContents(platter, records.get(key) ?? null, -1);
+function put(disk: SimulatedDisk, key: string, record: DiskRecord | null, isRotten: boolean): void {
+  const { records } = disk;
+  countContents(disk, record, 1);
+  countContents(disk, records.get(key) ?? null, -1);
   if (record === null) records.delete(key);
   else records.set(key, record);
-  if (record !== null && isRotten) platter.rotten.add(key);
-  else if (platter.isRotten(key)) {
-    platter.rotten.delete(key);
-    platter.unloaded.delete(key);
+  if (record !== null && isRotten) disk.rotten.add(key);
+  else if (disk.isRotten(key)) {
+    disk.rotten.delete(key);
+    disk.unloaded.delete(key);
   }
 }
 
 /** Writes the models that a node has before its first boot. */
-export function preinstallModels({ spec, platter }: Machine, catalogue: ModelCatalogue): void {
+export function preinstallModels({ spec, disk }: Machine, catalogue: ModelCatalogue): void {
   for (const model of spec.stockedModels ?? [])
-    for (const { key, record } of catalogue.stockOf(model)) put(platter, key, record, false);
+    for (const { key, record } of catalogue.stockOf(model)) put(disk, key, record, false);
   for (const model of spec.publishedModels ?? [])
-    for (const { key, record } of catalogue.archiveOf(model)) put(platter, key, record, false);
+    for (const { key, record } of catalogue.archiveOf(model)) put(disk, key, record, false);
 }
 
 /** Returns the time to write the blobs that are not yet on the disk. */
-function newContentUs(platter: SimulatedDisk, writes: readonly DiskWrite[]): number {
+function newContentUs(disk: SimulatedDisk, writes: readonly DiskWrite[]): number {
   let bytes = 0;
   for (const { record } of writes)
     visitContents(record, ({ hash, sizeBytes }) => {
-      if (!platter.holds(hash)) bytes += sizeBytes;
+      if (!disk.holds(hash)) bytes += sizeBytes;
     });
   return Math.ceil(bytes / CONTENT_BYTES_PER_US);
 }
@@ -393,14 +393,14 @@ function visitContents(record: DiskRecord | null, visit: (content: Ref) => void)
   for (const content of found) visit(content);
 }
 
-function countContents(platter: SimulatedDisk, record: DiskRecord | null, by: 1 | -1): void {
+function countContents(disk: SimulatedDisk, record: DiskRecord | null, by: 1 | -1): void {
   visitContents(record, ({ hash }) => {
-    const { contents } = platter;
+    const { contents } = disk;
     const count = (contents.get(hash) ?? 0) + by;
     if (count > 0) contents.set(hash, count);
     else {
       contents.delete(hash);
-      platter.damaged.delete(hash);
+      disk.damaged.delete(hash);
     }
   });
 }

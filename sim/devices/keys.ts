@@ -41,8 +41,8 @@ export function sign(world: World, machine: Machine, { hash }: Sign): DeviceAnsw
 }
 
 /** Returns the machine's key-agreement public key, which changes at every boot. */
-function agreementOf({ key, lives }: Machine): string {
-  return `agreement-${hexWord(key)}-${lives}`;
+function agreementOf({ key, startCount }: Machine): string {
+  return `agreement-${hexWord(key)}-${startCount}`;
 }
 
 export function agree(machine: Machine): DeviceAnswer {
@@ -50,14 +50,14 @@ export function agree(machine: Machine): DeviceAnswer {
 }
 
 /** Returns a globally unique name for the output of a request. */
-function nameOf({ key, lives }: Machine, n: number): string {
-  return `${hexWord(key)}-${lives}-${n}`;
+function nameOf({ key, startCount }: Machine, n: number): string {
+  return `${hexWord(key)}-${startCount}-${n}`;
 }
 
 /** Starts creating a key. The key exists only after `completeKeys` has synced its file. */
 export function newKey(machine: Machine, n: number, { pod }: NewKey): DeviceAnswer {
-  const { key, lives } = machine;
-  const keyId = 1 + (drawKeyed(key, lives, n, 1) % 2 ** 20) * 2 ** 32 + drawKeyed(key, lives, n, 2);
+  const { key, startCount } = machine;
+  const keyId = 1 + (drawKeyed(key, startCount, n, 1) % 2 ** 20) * 2 ** 32 + drawKeyed(key, startCount, n, 2);
   return keyed(machine, pod, keyId);
 }
 
@@ -76,10 +76,10 @@ function keyed(machine: Machine, pod: string, keyId: number): DeviceAnswer {
   return { kind: KEYED, body, delayUs: delayOf(machine, AGREE_US + SYNC_US) };
 }
 
-export function listKeys({ platter }: Machine, { after }: ListKeys): DeviceAnswer {
-  const names = [...platter.keys.keys()].filter((name) => name > after).sort((left, right) => left - right);
+export function listKeys({ disk }: Machine, { after }: ListKeys): DeviceAnswer {
+  const names = [...disk.keys.keys()].filter((name) => name > after).sort((left, right) => left - right);
   const page = names.slice(0, MAX_KEYS_PAGE);
-  const keys = page.map((keyId) => ({ pod: platter.keys.get(keyId)!, keyId }));
+  const keys = page.map((keyId) => ({ pod: disk.keys.get(keyId)!, keyId }));
   const body: KeysListed = { keys, next: names.length > page.length ? page[page.length - 1] : 0 };
   return { kind: KEYS_LISTED, body, delayUs: AGREE_US };
 }
@@ -90,15 +90,14 @@ export function destroyKeys(machine: Machine, { pod }: DestroyKeys): DeviceAnswe
 
 /** Erases the damaged keys, and reports those that the disk then lacks. */
 export function verifyKeys(machine: Machine, { pod, keys }: VerifyKeys): DeviceAnswer {
-  const { platter } = machine;
-  for (const keyId of keys) if (platter.damaged.delete(keyId)) platter.keys.delete(keyId);
-  const lost = keys.filter((keyId) => platter.keys.get(keyId) !== pod);
+  const { disk } = machine;
+  for (const keyId of keys) if (disk.damaged.delete(keyId)) disk.keys.delete(keyId);
+  const lost = keys.filter((keyId) => disk.keys.get(keyId) !== pod);
   return { kind: KEYS_VERIFIED, body: { pod, keys: lost }, delayUs: delayOf(machine, AGREE_US) };
 }
 
 export function wrap(world: World, machine: Machine, n: number, asked: Wrap): DeviceAnswer {
-  const isHeld =
-    machine.platter.keys.get(asked.keyId) === asked.pod && !machine.platter.isDamaged(asked.keyId);
+  const isHeld = machine.disk.keys.get(asked.keyId) === asked.pod && !machine.disk.isDamaged(asked.keyId);
   const wrapped =
     isHeld && asked.agreement !== '' ? world.sealedContents.wrap(asked, nameOf(machine, n)) : null;
   return { kind: WRAPPED, body: { wrapped }, delayUs: 2 * AGREE_US };
@@ -122,20 +121,20 @@ function cipherUs({ content }: Seal): number {
 export function completeKeys(world: World, machine: Machine, { kind, body }: Envelope): boolean {
   if (kind !== KEYED && kind !== KEYS_DESTROYED) return true;
   if (hitsCrashPoint(world, machine, 'before-sync')) return false;
-  const { platter } = machine;
+  const { disk } = machine;
   const { pod } = body;
   const names =
     kind === KEYED
       ? [body.keyId].filter((keyId) => keyId !== 0)
-      : [...platter.keys].filter(([, of]) => of === pod).map(([keyId]) => keyId);
+      : [...disk.keys].filter(([, of]) => of === pod).map(([keyId]) => keyId);
   const lying = activeFaults(machine, 'lostWrite');
   for (const fault of lying) fault.affected++;
   for (const keyId of names) {
-    if (lying.length > 0 && !platter.unflushedKeys.has(keyId))
-      platter.unflushedKeys.set(keyId, platter.keys.get(keyId) ?? null);
-    platter.damaged.delete(keyId);
-    if (kind === KEYED) platter.keys.set(keyId, pod);
-    else platter.keys.delete(keyId);
+    if (lying.length > 0 && !disk.unflushedKeys.has(keyId))
+      disk.unflushedKeys.set(keyId, disk.keys.get(keyId) ?? null);
+    disk.damaged.delete(keyId);
+    if (kind === KEYED) disk.keys.set(keyId, pod);
+    else disk.keys.delete(keyId);
   }
   return !hitsCrashPoint(world, machine, 'before-ack');
 }

@@ -82,20 +82,20 @@ export class PodBuffer {
 
 /** Takes the blobs of an arriving message into the node's buffer. Returns false if they do not fit. */
 export function admitPodData({ machines, scenario }: World, machine: Machine, envelope: Envelope): boolean {
-  const { podBuffer } = machine.platter;
+  const { podBuffer } = machine.disk;
   podBuffer.unitBytes ||= bufferUnitOf(scenario);
   const budget = envelope.kind === POD_FOUND || envelope.from >= machines.length ? 'relayed' : 'stored';
   return podBuffer.admit(envelope, budget, () => findNeeded(machine));
 }
 
 /** Returns the blobs that the node's open requests and unfinished disk writes need. */
-function findNeeded({ node: { pods, podClient }, platter }: Machine): Ref[] {
+function findNeeded({ node: { pods, podClient }, disk }: Machine): Ref[] {
   const needed: Ref[] = [];
   for (const { wanted, writing, storing, staged } of pods?.entries.values() ?? []) {
     if (storing === 0) continue;
     const versions = [wanted, writing].flatMap((copy) => copy?.versions ?? []);
     const uploaded = staged?.uploads.flatMap(({ chunks }) => chunks) ?? [];
-    needed.push(...[...versions.flatMap(chunksOf), ...uploaded].filter(({ hash }) => !platter.holds(hash)));
+    needed.push(...[...versions.flatMap(chunksOf), ...uploaded].filter(({ hash }) => !disk.holds(hash)));
     needed.push(...(staged?.arrived ?? []), ...(staged?.flying ?? []));
   }
   for (const { key, kind } of podClient?.pending.entries() ?? []) {

@@ -136,13 +136,13 @@ export function viewRequest({ scenario, identities }: World, request: UserReques
 }
 
 function viewNodes({ machines }: World): NodeView[] {
-  return machines.map(({ spec: { name, cluster, region, types }, isUp, node, lives }) => ({
+  return machines.map(({ spec: { name, cluster, region, types }, isUp, node, startCount }) => ({
     name,
     cluster,
     region,
     types: [...types],
     isUp,
     isReady: isUp && node.phase === READY,
-    boots: lives,
+    boots: startCount,
   }));
 }

@@ -39,18 +39,18 @@ export const DEVICE_HANDLERS: FaultHandlers<DeviceFault> = {
     end(world, armed) {
       // When the last such fault ends, the falsely acknowledged writes become durable.
       for (const machine of detachFault(world, armed))
-        if (activeFaults(machine, 'lostWrite').length === 0) machine.platter.unflushed.clear();
+        if (activeFaults(machine, 'lostWrite').length === 0) machine.disk.unflushed.clear();
     },
   },
   bitRot: {
     label: labelOfNodes,
     begin(world, armed) {
       for (const machine of machinesOf(world, armed.fault)) {
-        const { platter } = machine;
-        if (platter.records.size === 0) continue;
+        const { disk } = machine;
+        if (disk.records.size === 0) continue;
         machine.loseDisk(world.nowUs, 'corruption');
         armed.affected++;
-        for (const key of platter.records.keys()) platter.rotten.add(key);
+        for (const key of disk.records.keys()) disk.rotten.add(key);
       }
     },
     end: endInstantFault,

@@ -25,7 +25,7 @@ import type { FaultKind, ResolvedFault } from '../scenario/faults/resolved-fault
 import {
   UNDEFENDED_ROLES,
   type MaliciousRole,
-  type ResolvedMalice,
+  type ResolvedAdversary,
 } from '../scenario/adversaries/resolved-adversaries.ts';
 import type {
   ResolvedCalm,
@@ -69,7 +69,7 @@ export type { FaultKind, MaliciousRole };
 export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<GatewayChanges, 'gateways'> {
   /** Sorted by time. */
   readonly faults: readonly ResolvedFault[];
-  readonly malice: readonly ResolvedMalice[];
+  readonly malice: readonly ResolvedAdversary[];
   /** All orders, both planned and random. If absent, the scenario's orders apply. */
   readonly orders?: readonly ResolvedOrder[];
   /** If set, no recovery phase is added. The scenario's own `calm` section still applies. */
@@ -376,7 +376,7 @@ function withVotingBodies(
 }
 
 /** Marks a generated adversary as exempt if its role is known to break a guarantee. */
-function withExemption(adversary: ResolvedMalice): ResolvedMalice {
+function withExemption(adversary: ResolvedAdversary): ResolvedAdversary {
   return UNDEFENDED_ROLES.includes(adversary.as)
     ? { ...adversary, isExempt: adversary.isExempt ?? true }
     : adversary;

@@ -11,7 +11,7 @@ import type { FaultKind, ResolvedFault } from '../scenario/faults/resolved-fault
 import {
   MALICIOUS_ROLES,
   type MaliciousRole,
-  type ResolvedMalice,
+  type ResolvedAdversary,
 } from '../scenario/adversaries/resolved-adversaries.ts';
 import { defaultSwarm } from '../scenario/adversaries/resolve-swarm.ts';
 import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../scenario/resolved.ts';
@@ -50,13 +50,16 @@ export function schedulesOver(
 
 function schedulesOn(
   ground: FaultTargets,
-  { most, malice }: ResolvedSwarm,
+  { most, malice: maxAdversaries }: ResolvedSwarm,
   kinds: readonly FaultKind[],
   roles: readonly MaliciousRole[],
 ): fc.Arbitrary<Storm> {
   return fc
-    .record({ faults: faultsOver(ground, kinds, most), malice: adversariesOver(ground, roles, malice) })
-    .map(({ faults, malice }) => ({ faults, malice }));
+    .record({
+      faults: faultsOver(ground, kinds, most),
+      malice: adversariesOver(ground, roles, maxAdversaries),
+    })
+    .map(({ faults, malice: adversaries }) => ({ faults, malice: adversaries }));
 }
 
 function faultsOver(
@@ -77,7 +80,7 @@ function adversariesOver(
   ground: FaultTargets,
   roles: readonly MaliciousRole[],
   most: number,
-): fc.Arbitrary<ResolvedMalice[]> {
+): fc.Arbitrary<ResolvedAdversary[]> {
   const drawn = roles.flatMap((role) => adversariesOf(role, ground) ?? []);
   if (drawn.length === 0) return fc.constant([]);
   return fc.uniqueArray(fc.oneof(...drawn), { maxLength: most, size: 'max', selector: ({ node }) => node });

@@ -1,8 +1,8 @@
-export class QueueFault extends Error {
-  override readonly name = 'QueueFault';
+export class QueueError extends Error {
+  override readonly name = 'QueueError';
 }
 
-export class RunsDiffer extends QueueFault {}
+export class RunsDiffer extends QueueError {}
 
 /** The server did not answer the first connection. */
-export class QueueUnreachable extends QueueFault {}
+export class QueueUnreachable extends QueueError {}

@@ -5,7 +5,7 @@ import type * as BullMQ from 'bullmq';
 // @ts-ignore
 import type * as IORedis from 'ioredis';
 /* eslint-enable @typescript-eslint/ban-ts-comment */
-import { QueueFault } from './errors.ts';
+import { QueueError } from './errors.ts';
 
 export type Job = BullMQ.Job<JobData>;
 export type Queue = BullMQ.Queue<JobData>;
@@ -34,7 +34,7 @@ export async function loadPackages(): Promise<Packages> {
       return await import(name);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
-      throw new QueueFault(
+      throw new QueueError(
         `distributed runs need ${name}, which is not installed; run \`npm install bullmq ioredis\``,
       );
     }

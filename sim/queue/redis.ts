@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { QueueFault, QueueUnreachable } from './errors.ts';
+import { QueueError, QueueUnreachable } from './errors.ts';
 import { PREFIX } from './keys.ts';
 import { loadPackages, type Redis } from './packages.ts';
 
@@ -27,7 +27,7 @@ const PASSWORD = 'REDISCLI_AUTH';
 
 const EXPECTED = 'expected redis://USER:PASSWORD@HOST:PORT, or rediss:// for TLS';
 
-/** Throws a `QueueFault` if the URL is invalid. The message omits the URL, which may contain a password. */
+/** Throws a `QueueError` if the URL is invalid. The message omits the URL, which may contain a password. */
 export function parseRedisUrl(text: string, environment = process.env): RedisAddress {
   let url: URL;
   let username: string;
@@ -37,13 +37,13 @@ export function parseRedisUrl(text: string, environment = process.env): RedisAdd
     // `URL` accepts a lone %, which cannot be decoded.
     [username, typedPassword] = [url.username, url.password].map(decodeURIComponent);
   } catch {
-    throw new QueueFault(
+    throw new QueueError(
       `${EXPECTED}; in a password, %25 stands for %, %23 for #, %2F for /, %3F for ? and %40 for @`,
     );
   }
   const database = /^\/?(\d{0,4})$/.exec(url.pathname);
   if (!['redis:', 'rediss:'].includes(url.protocol) || url.hostname === '' || database === null)
-    throw new QueueFault(EXPECTED);
+    throw new QueueError(EXPECTED);
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   const port = Number(url.port || 6379);
   const password = typedPassword || environment[PASSWORD];
@@ -78,7 +78,7 @@ const RECONNECT = 1;
 const RECONNECT_AND_RESEND = 2;
 
 /**
- * Connects to a writable standalone server, or throws a QueueFault. After that the client reconnects indefinitely, and reports the start
+ * Connects to a writable standalone server, or throws a QueueError. After that the client reconnects indefinitely, and reports the start
  * and the end of each outage through `tell`.
  */
 export async function connect(
@@ -127,9 +127,9 @@ export async function connect(
   } catch (error) {
     redis.disconnect();
     const reason = cause ?? (error as Error);
-    const isTlsFault = /CERT|SSL|SIGNATURE/.test(String((reason as NodeJS.ErrnoException).code));
-    const isDown = reason.name !== 'ReplyError' && !isTlsFault;
-    throw new (isDown ? QueueUnreachable : QueueFault)(`Redis at ${place.name}: ${explain(reason)}`);
+    const isTlsError = /CERT|SSL|SIGNATURE/.test(String((reason as NodeJS.ErrnoException).code));
+    const isDown = reason.name !== 'ReplyError' && !isTlsError;
+    throw new (isDown ? QueueUnreachable : QueueError)(`Redis at ${place.name}: ${explain(reason)}`);
   } finally {
     clearTimeout(timer);
   }

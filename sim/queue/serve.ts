@@ -9,7 +9,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { BatchResult } from '../study/batches.ts';
 import type { QueueConnection } from './submit.ts';
 import { buildIdOf } from '../study/build.ts';
-import { QueueFault } from './errors.ts';
+import { QueueError } from './errors.ts';
 import { submitterKey, refreshExpiry, nameQueue, PREFIX, sendAnswer, unpack, type Answer } from './keys.ts';
 import { loadPackages, type Job, type JobData } from './packages.ts';
 import { connect, explain, isDenied, isOutage } from './redis.ts';
@@ -37,7 +37,7 @@ export interface ServeOptions {
 
 /**
  * Executes queued runs for this build, and returns the number completed. Runs use worker threads, so the main thread
- * can renew their leases. Aborting `interrupt` returns the current runs to the queue. Throws a `QueueFault`.
+ * can renew their leases. Aborting `interrupt` returns the current runs to the queue. Throws a `QueueError`.
  */
 export async function serveRuns(
   { place, tell }: QueueConnection,
@@ -95,14 +95,14 @@ export async function serveRuns(
     // If initialisation fails, a running worker retries in a loop that starves signal handlers.
     autorun: false,
   });
-  let said = '';
+  let lastMessage = '';
   worker.on('error', (error: Error) => {
     const { name, message } = error;
     if (isDenied(error)) return rejected.abort(error);
     // Other errors come from reassigned runs or from outages, which are reported elsewhere.
-    if (name === 'ReplyError' && !isOutage(error) && message !== said)
+    if (name === 'ReplyError' && !isOutage(error) && message !== lastMessage)
       tell(`Redis at ${place.name}: ${message}`);
-    said = message;
+    lastMessage = message;
   });
   worker.on('completed', () => void refreshExpiry(redis, worker).catch(() => undefined));
   const stopped = stop.aborted ? Promise.resolve() : once(stop, 'abort');
@@ -120,7 +120,7 @@ export async function serveRuns(
   redis.disconnect();
   await threads.end();
   if (!interrupt.aborted)
-    throw new QueueFault(`Redis at ${place.name}: ${explain(rejected.signal.reason as Error)}`);
+    throw new QueueError(`Redis at ${place.name}: ${explain(rejected.signal.reason as Error)}`);
   return done;
 }
 

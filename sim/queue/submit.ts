@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { buildIdOf } from '../study/build.ts';
-import { QueueFault, RunsDiffer } from './errors.ts';
+import { QueueError, RunsDiffer } from './errors.ts';
 import {
   answersKey,
   SUBMITTER_TTL_MS,
@@ -44,7 +44,7 @@ const MAX_DIGESTS = 10_000;
 
 /**
  * Executes runs on workers and reports each result once, in any order. When `shouldStop` returns true, it cancels the
- * waiting runs and waits for the started ones. Throws a `QueueFault`.
+ * waiting runs and waits for the started ones. Throws a `QueueError`.
  */
 export async function submitRuns(
   { place, tell }: QueueConnection,
@@ -74,7 +74,7 @@ export async function submitRuns(
   } catch (error) {
     // A `ReplyError` means that the server rejected a command, e.g. because it is full or the user lacks permission.
     if ((error as Error).name !== 'ReplyError') throw error;
-    throw new QueueFault(`Redis at ${place.name}: ${explain(error as Error)}`);
+    throw new QueueError(`Redis at ${place.name}: ${explain(error as Error)}`);
   } finally {
     await Promise.race([asking.leave().catch(() => undefined), delay(POLL_MS, undefined, { ref: false })]);
     listener.disconnect();
@@ -96,7 +96,7 @@ class Submission {
   private readonly open = new Map<number, boolean>();
   private readonly answered = new Map<number, { readonly digest: string; readonly by: string }>();
   private lookedMs = -Infinity;
-  private said = '';
+  private lastMessage = '';
 
   constructor(
     redis: Redis,
@@ -183,8 +183,8 @@ class Submission {
     const workers = await listWorkers(this.redis, this.build, this.database);
     this.mostOpen = workers === null ? DEFAULT_IN_FLIGHT : Math.max(MIN_IN_FLIGHT, 2 * workers.slots);
     const missing = await this.describeMissing(workers);
-    if (missing === this.said) return;
-    this.said = missing;
+    if (missing === this.lastMessage) return;
+    this.lastMessage = missing;
     this.tell(missing === '' ? 'workers have connected' : missing);
   }
 
@@ -211,7 +211,7 @@ class Submission {
         const job = await this.queue.getJob(this.jobId(at));
         const lost = job?.stalledCounter ?? 0;
         const why = lost > 0 ? `${lost} workers were lost while running it` : job?.failedReason;
-        throw new QueueFault(`${this.wanted.nameOf(at)} was abandoned: ${why}`);
+        throw new QueueError(`${this.wanted.nameOf(at)} was abandoned: ${why}`);
       }
       // Wait for a second miss, because the result may be in transit.
       const isMissing = state === 'unknown';
@@ -251,7 +251,7 @@ class Submission {
   }
 
   private take(bytes: Buffer): void {
-    const { at, by, digest, result, fault } = readAnswer(bytes);
+    const { at, by, digest, result, fault: error } = readAnswer(bytes);
     const before = this.answered.get(at);
     if (before !== undefined) {
       // The run was repeated after its worker was presumed dead. An aborted run has no digest.
@@ -264,7 +264,7 @@ class Submission {
     this.answered.set(at, { digest, by });
     if (this.answered.size > MAX_DIGESTS) this.answered.delete(this.answered.keys().next().value!);
     this.open.delete(at);
-    if (fault !== undefined) throw new QueueFault(`${this.wanted.nameOf(at)} failed on ${by}: ${fault}`);
+    if (error !== undefined) throw new QueueError(`${this.wanted.nameOf(at)} failed on ${by}: ${error}`);
     this.wanted.onResult(at, result);
   }
 }

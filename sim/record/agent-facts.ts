@@ -10,7 +10,7 @@ const CONSENTS = { open: 'has not answered', permitted: 'consents', refused: 'do
 /** Polls the agents, as their owners see them, and emits a fact for each change. */
 export class AgentFacts {
   private readonly tell: (fact: Fact) => void;
-  private readonly told: string[] = [];
+  private readonly reported: string[] = [];
   /** All agents before this index have ended and been reported. */
   private firstOpen = 0;
 
@@ -23,8 +23,8 @@ export class AgentFacts {
     for (let i = this.firstOpen; i < agents.length; i++) {
       const fact = factOf(world, agents[i]);
       const text = JSON.stringify([fact.what, fact.about, fact.why, fact.others]);
-      if (this.told[i] !== text) this.tell(fact);
-      this.told[i] = text;
+      if (this.reported[i] !== text) this.tell(fact);
+      this.reported[i] = text;
       if (i === this.firstOpen && agents[i].endedUs > 0) this.firstOpen++;
     }
   }

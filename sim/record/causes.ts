@@ -10,8 +10,10 @@ export function describeSides(fault: ResolvedFault): Pick<PlannedFault, 'sides'>
   return { sides: [fault, ...more].map(({ from, to }) => ({ from, to, bothWays })) };
 }
 
-export function describeByzantine({ malice = [] }: ResolvedScenario): Pick<FrameHeader, 'byzantine'> {
-  const byzantine = malice.map(({ node, as, fromUs, untilUs, region }) => ({
+export function describeByzantine({
+  malice: adversaries = [],
+}: ResolvedScenario): Pick<FrameHeader, 'byzantine'> {
+  const byzantine = adversaries.map(({ node, as, fromUs, untilUs, region }) => ({
     node,
     role: as,
     fromUs,

@@ -119,8 +119,8 @@ function stateDifference([left, right]: Pair<World>): string {
   const differences = left.machines.flatMap((machine, i) =>
     diffNodes(machine.node, right.machines[i].node).map((line) => `${machine.spec.name}, ${line}`),
   );
-  const told = differences.slice(0, MAX_DIFFERENCES).map((line) => `\n  ${line}`);
-  return `node state diverged before ${left.nowUs} µs, although all inputs were equal${told.join('')}`;
+  const lines = differences.slice(0, MAX_DIFFERENCES).map((line) => `\n  ${line}`);
+  return `node state diverged before ${left.nowUs} µs, although all inputs were equal${lines.join('')}`;
 }
 
 /** A handled envelope. Event numbers are reported but not compared, because unrelated events shift them. */

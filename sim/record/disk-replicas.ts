@@ -8,7 +8,7 @@ const POD = 'pod/';
 export class DiskReplicas {
   private readonly tell: (fact: Fact) => void;
   /** The pods on each node, according to the facts emitted so far. */
-  private readonly told = new Map<string, Set<string>>();
+  private readonly reported = new Map<string, Set<string>>();
   /** For each stopped host, the time of the last data loss already processed. */
   private readonly lookedAt = new Map<Machine, number>();
 
@@ -18,14 +18,15 @@ export class DiskReplicas {
 
   /** Must be called with every fact of the run. */
   hear({ what, node, subject }: Fact): void {
-    if (what === 'pod-kept') this.told.set(node, (this.told.get(node) ?? new Set<string>()).add(subject));
-    else if (what === 'pod-gone') this.told.get(node)?.delete(subject);
+    if (what === 'pod-kept')
+      this.reported.set(node, (this.reported.get(node) ?? new Set<string>()).add(subject));
+    else if (what === 'pod-gone') this.reported.get(node)?.delete(subject);
   }
 
   onReady(world: World, name: string): void {
     const machine = world.machines[world.identities.find(name)!];
     this.lookedAt.delete(machine);
-    if (machine.lives > 1) this.compare(world, machine);
+    if (machine.startCount > 1) this.compare(world, machine);
   }
 
   /** Must be called once per frame period. */
@@ -37,20 +38,20 @@ export class DiskReplicas {
     }
   }
 
-  private compare({ podOwners, nowUs }: World, { spec, platter }: Machine): void {
+  private compare({ podOwners, nowUs }: World, { spec, disk }: Machine): void {
     const there = new Set<string>();
-    for (const key of platter.records.keys()) {
-      if (!key.startsWith(POD) || platter.isRotten(key)) continue;
+    for (const key of disk.records.keys()) {
+      if (!key.startsWith(POD) || disk.isRotten(key)) continue;
       const id = key.slice(POD.length);
-      if ((platter.records.get(key)?.pod?.copy ?? null) !== null) there.add(podOwners.podOf(id)?.name ?? id);
+      if ((disk.records.get(key)?.pod?.copy ?? null) !== null) there.add(podOwners.podOf(id)?.name ?? id);
     }
     const node = spec.name;
-    const told = new Set(this.told.get(node));
+    const reported = new Set(this.reported.get(node));
     const fact = { timeUs: nowUs, node, sort: 'pod', level: 0, others: [] } as const;
-    for (const subject of told)
+    for (const subject of reported)
       if (!there.has(subject))
         this.tell({ ...fact, what: 'pod-gone', subject, about: null, why: 'its disk has it no more' });
     for (const subject of there)
-      if (!told.has(subject)) this.tell({ ...fact, what: 'pod-kept', subject, about: node, why: '' });
+      if (!reported.has(subject)) this.tell({ ...fact, what: 'pod-kept', subject, about: node, why: '' });
   }
 }

@@ -104,7 +104,7 @@ function sortOf(note: number): Fact['sort'] | null {
 
 function factOf(world: World, from: Peer, noted: kinds.Noted, sort: Fact['sort']): Fact {
   const nameOf = (peer: Peer): string => world.identities.names[peer] ?? 'nobody';
-  const { note, model, chosen, code, struck, why } = noted;
+  const { note, model, chosen, code, struck: rejected, why } = noted;
   const reasons =
     note === kinds.NOTE_POD_PLACED ? kinds.PLACEMENTS : note === kinds.NOTE_POD_PENDING ? kinds.ABSENCES : [];
   return {
@@ -117,7 +117,7 @@ function factOf(world: World, from: Peer, noted: kinds.Noted, sort: Fact['sort']
     level: note === kinds.NOTE_LEVEL || note === kinds.NOTE_DECIDED ? code : 0,
     why: explain(why),
     ...reasonField(why),
-    others: struck.map(({ peer, cluster, reason }) => ({
+    others: rejected.map(({ peer, cluster, reason }) => ({
       node: nameOf(peer),
       region: cluster,
       reason: reasons[reason] ?? '',

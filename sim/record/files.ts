@@ -15,7 +15,7 @@ import { dirname, join, resolve } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import { FULL_TRACES } from '../base/fast-mode.ts';
 import type { Decisions } from './decisions.ts';
-import type { Fact, Frame, FrameHeader, PodTrace, RequestStory, StoryStep } from './frame.ts';
+import type { Fact, Frame, FrameHeader, PodTrace, RequestTrace, RequestTraceStep } from './frame.ts';
 import type { Reel } from './recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { wrapResolved } from '../scenario/resolved-file.ts';
@@ -137,7 +137,7 @@ export class RunFolder implements Reel {
     this.metrics.writeLine(lineOf(METRICS.map(({ of }) => of(frame))));
   }
 
-  story(trace: RequestStory): void {
+  story(trace: RequestTrace): void {
     const isBrief = this.traces.lines >= this.fullTraces && isFirstAttemptSuccess(trace);
     this.traces.write(isBrief ? { ...trace, steps: [], isBrief } : trace);
   }
@@ -177,8 +177,8 @@ export class RunFolder implements Reel {
 }
 
 /** A bridge that declines to take a request abroad is routine, and does not count as an attempt. */
-function isFirstAttemptSuccess({ outcome, steps }: RequestStory): boolean {
-  const hasFailed = ({ what, stage, about, refusal }: StoryStep): boolean =>
+function isFirstAttemptSuccess({ outcome, steps }: RequestTrace): boolean {
+  const hasFailed = ({ what, stage, about, refusal }: RequestTraceStep): boolean =>
     what === 'struck' && (refusal === null ? about !== null : stage !== 'federation');
   return outcome === 'OK' && !steps.some(hasFailed);
 }

@@ -212,7 +212,7 @@ export interface Frame {
 }
 
 /** The trace of an inference request. */
-export interface RequestStory {
+export interface RequestTrace {
   /** Request id, unique within the run. */
   readonly id: string;
   /** When the user sent the request. */
@@ -256,7 +256,7 @@ export interface RequestStory {
   /** True if fast mode left `steps` empty, because the first attempt succeeded. Otherwise absent. */
   readonly isBrief?: true;
   /** The routing steps, in time order. */
-  readonly steps: readonly StoryStep[];
+  readonly steps: readonly RequestTraceStep[];
 }
 
 /** The trace of a pod request. */
@@ -282,11 +282,11 @@ export interface PodTrace {
   /** The reason code and arguments of `detail`. Absent if it has none. */
   readonly reason?: CodedReason;
   /** The routing steps between gateways and hosts, in time order. */
-  readonly steps: readonly StoryStep[];
+  readonly steps: readonly RequestTraceStep[];
 }
 
 /** One routing step in a request's trace. */
-export interface StoryStep {
+export interface RequestTraceStep {
   /** Time of the step. */
   readonly timeUs: number;
   /** The node that reported the step. */
@@ -334,3 +334,9 @@ export interface Fact {
    */
   readonly others: readonly { node: string; region: string; reason: string; code?: string }[];
 }
+
+/** @deprecated Use `RequestTrace`. */
+export type RequestStory = RequestTrace;
+
+/** @deprecated Use `RequestTraceStep`. */
+export type StoryStep = RequestTraceStep;

@@ -2,7 +2,7 @@ import { VERSION } from '../../core/node/version.ts';
 import { wrapResolved } from '../scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Decisions } from './decisions.ts';
-import type { Fact, Frame, PodTrace, RequestStory } from './frame.ts';
+import type { Fact, Frame, PodTrace, RequestTrace } from './frame.ts';
 import { headerOf, type Reel } from './recorder.ts';
 import type { Summary } from './summary.ts';
 
@@ -21,7 +21,7 @@ export class MemoryFiles implements Reel {
     this.add('frames.jsonl', frame);
   }
 
-  story(trace: RequestStory): void {
+  story(trace: RequestTrace): void {
     this.add('requests.jsonl', trace);
   }
 

@@ -10,7 +10,7 @@ export class PodAccesses {
   private readonly tell: (fact: Fact) => void;
   /** The consent that each request cites. */
   private readonly grounds = new Map<string, ConsentFlow>();
-  private readonly told = new Set<string>();
+  private readonly reported = new Set<string>();
 
   constructor(tell: (fact: Fact) => void) {
     this.tell = tell;
@@ -31,8 +31,8 @@ export class PodAccesses {
     const request = world.podOwners.requestOf(envelope);
     const ground = this.grounds.get(key);
     const pod = request?.pod ?? ground?.pod;
-    if (pod === undefined || request?.person === pod.owner || this.told.has(`${from} ${key}`)) return;
-    this.told.add(`${from} ${key}`);
+    if (pod === undefined || request?.person === pod.owner || this.reported.has(`${from} ${key}`)) return;
+    this.reported.add(`${from} ${key}`);
     const who = ground === undefined ? world.identities.names[request!.person] : nameUser(world, ground);
     this.tell({
       timeUs: world.nowUs,

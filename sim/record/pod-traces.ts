@@ -3,7 +3,7 @@ import { hasKind } from '../../core/kernel/payload.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { POD_REQUESTS, POD_KEY, REFUSED } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import type { PodTrace, StoryStep } from './frame.ts';
+import type { PodTrace, RequestTraceStep } from './frame.ts';
 import { namePodRequest } from '../base/names.ts';
 import { endOf, type PodRequest } from '../people/pods/owned-pod.ts';
 import { CHUNK_BOOT } from '../people/pods/pod-calls.ts';
@@ -11,13 +11,13 @@ import type { World } from '../world/world.ts';
 import { explain, reasonField, codeField, type Reason } from '../../core/wording/reason.ts';
 
 interface PartialTrace {
-  readonly steps: StoryStep[];
+  readonly steps: RequestTraceStep[];
   /** The hosts that rejected the request, with reasons. */
-  readonly struck: StoryStep['struck'][number][];
+  readonly struck: RequestTraceStep['struck'][number][];
   /** The host that each gateway is waiting for, or `NOBODY`. */
   readonly asked: Map<Peer, Peer>;
   /** The gateway that the client tried last, or `NOBODY`. */
-  told: Peer;
+  client: Peer;
   detail: Reason;
 }
 
@@ -61,11 +61,11 @@ export class PodTraces {
     if (request === null) return;
     const telling = this.traceOf(request);
     if (from === request.person) {
-      const { told } = telling;
+      const { client } = telling;
       // The client has switched gateways because the previous one never received the request.
-      if (told !== NOBODY && told !== to && !telling.asked.has(told))
-        this.add(world, telling, 'struck', from, told);
-      telling.told = to;
+      if (client !== NOBODY && client !== to && !telling.asked.has(client))
+        this.add(world, telling, 'struck', from, client);
+      telling.client = to;
       return;
     }
     const host = telling.asked.get(from);
@@ -118,7 +118,7 @@ export class PodTraces {
   private traceOf(request: PodRequest): PartialTrace {
     let telling = this.open.get(request);
     if (telling === undefined) {
-      telling = { steps: [], struck: [], asked: new Map(), told: NOBODY, detail: '' };
+      telling = { steps: [], struck: [], asked: new Map(), client: NOBODY, detail: '' };
       this.open.set(request, telling);
     }
     return telling;
@@ -126,8 +126,8 @@ export class PodTraces {
 
   private add(
     world: World,
-    { steps, struck }: PartialTrace,
-    what: StoryStep['what'],
+    { steps, struck: rejected }: PartialTrace,
+    what: RequestTraceStep['what'],
     node: Peer,
     about: Peer,
     refusal: string | null = null,
@@ -140,7 +140,7 @@ export class PodTraces {
       stage: isOwn ? 'local' : 'cluster',
       about: isOwn ? null : nameOf(world, about),
       refusal,
-      struck: [...struck],
+      struck: [...rejected],
     });
   }
 }

@@ -63,7 +63,7 @@ interface TrackedEntry {
   readonly name: string;
   readonly entry: Entry;
   /** Null for entries that only change the validators. */
-  readonly told: Omit<EntryRecord, 'contestedUs' | 'settledUs' | 'stands'> | null;
+  readonly record: Omit<EntryRecord, 'contestedUs' | 'settledUs' | 'stands'> | null;
   contestedUs: number | null;
   settledUs: number | null;
 }
@@ -130,7 +130,7 @@ export class ProposalHistories {
     return `${this.chain?.head} ${this.seen.size} ${open} ${this.rules.length} ${this.prices.size}`;
   }
 
-  get told(): Decisions {
+  get decisions(): Decisions {
     const { chain } = this;
     const proposals = [...this.known.values()].map(({ history, entries }): ProposalHistory => ({
       ...history,
@@ -139,8 +139,8 @@ export class ProposalHistories {
         return prices === undefined ? change : { ...change, prices };
       }),
       said: [...history.said, ...this.delegationsFor(history, entries)],
-      entries: entries.map(({ name, told, contestedUs, settledUs }) => ({
-        ...told!,
+      entries: entries.map(({ name, record, contestedUs, settledUs }) => ({
+        ...record!,
         contestedUs,
         settledUs,
         stands: chain!.names.includes(name),
@@ -151,7 +151,7 @@ export class ProposalHistories {
 
   /** Delegations apply to every open proposal. */
   private delegationsFor({ proposedUs }: ProposalHistory, entries: readonly TrackedEntry[]): BallotRecord[] {
-    const endUs = entries.at(-1)?.told!.atUs ?? Infinity;
+    const endUs = entries.at(-1)?.record!.atUs ?? Infinity;
     return this.delegations
       .filter(({ atUs }) => atUs < endUs)
       .map(({ atUs, delegation: { operator, to } }) => ({
@@ -176,8 +176,8 @@ export class ProposalHistories {
           .reduce((made, decision) => extendChain(pure, made, decision), beginChain(pure, chain, charter));
     for (const decision of decisions.slice(height)) {
       // For entries older than the first poll, use the entry's own timestamp.
-      const heardUs = this.chain === null ? this.naming.timeOf(decision.entry.wallUs) : atUs;
-      this.takeEntry(Math.min(atUs, heardUs), at, decision.entry);
+      const receivedUs = this.chain === null ? this.naming.timeOf(decision.entry.wallUs) : atUs;
+      this.takeEntry(Math.min(atUs, receivedUs), at, decision.entry);
       at = extendChain(pure, at, decision);
     }
   }
@@ -224,8 +224,10 @@ export class ProposalHistories {
         track,
         changes: changes
           .map((change) => describeChange(naming, chain, chain.rules, change))
-          .map((told) =>
-            told.what === 'confirm' ? { ...told, name: this.decided.get(told.name)?.proposal ?? '' } : told,
+          .map((record) =>
+            record.what === 'confirm'
+              ? { ...record, name: this.decided.get(record.name)?.proposal ?? '' }
+              : record,
           ),
         // Prefer the proposal's own timestamp, because polling sees it late.
         proposedUs: Math.max(0, Math.min(atUs, naming.timeOf(proposal.wallUs))),
@@ -267,8 +269,8 @@ export class ProposalHistories {
   private takeComment(atUs: number, { proposal, operator, wallUs, text }: Comment): void {
     const history = this.known.get(proposal)?.history;
     if (history === undefined) return;
-    const saidUs = Math.min(atUs, Math.max(0, this.naming.timeOf(wallUs)));
-    const comment = { atUs: saidUs, operator: this.naming.operatorOf(operator), text };
+    const sentUs = Math.min(atUs, Math.max(0, this.naming.timeOf(wallUs)));
+    const comment = { atUs: sentUs, operator: this.naming.operatorOf(operator), text };
     history.comments = [...(history.comments ?? []), comment].sort((left, right) => left.atUs - right.atUs);
   }
 
@@ -281,17 +283,17 @@ export class ProposalHistories {
     const known =
       proposal === null ? null : this.knownOf(atUs, before, nameOf(pure, 'proposal', proposal), proposal);
     const track = proposal === null ? undefined : trackOf(before, proposal);
-    const told =
+    const record =
       count === null || track === undefined
         ? null
         : { ...tally(atUs, track, count), height, outcome: OUTCOMES[count.outcome] };
-    const one: TrackedEntry = { name, entry, told, contestedUs: null, settledUs: null };
+    const one: TrackedEntry = { name, entry, record, contestedUs: null, settledUs: null };
     if (this.entries.some((other) => other.entry.before === entry.before))
       // A fork invalidates both entries and everything after them.
       for (const other of [one, ...this.entries])
         if (other.entry.height >= height) other.contestedUs ??= atUs;
     this.entries.push(one);
-    if (known === null || told === null) return;
+    if (known === null || record === null) return;
     this.decided.set(name, { proposal: known.history.id, atUs });
     known.entries.push(one);
     for (const ballot of entry.ballots) {
@@ -325,8 +327,8 @@ export class ProposalHistories {
     this.rulesUntilWallUs = inForce.untilWallUs;
     const rules = describeRules(this.naming, chain, inForce, this.decided);
     const last = this.rules.at(-1);
-    const told = { sinceUs: atUs, ...rules };
-    if (JSON.stringify({ ...last, sinceUs: atUs }) !== JSON.stringify(told)) this.rules.push(told);
+    const record = { sinceUs: atUs, ...rules };
+    if (JSON.stringify({ ...last, sinceUs: atUs }) !== JSON.stringify(record)) this.rules.push(record);
   }
 
   private update(atUs: number, chain: Chain, one: TrackedProposal): void {
@@ -342,9 +344,9 @@ export class ProposalHistories {
     const count = countBallots(track, electorate, one.ballots, delegations);
     const last = one.history.tallies.at(-1);
     const hasVotes = count.yes + count.no + count.abstained > 0;
-    const told = tally(last === undefined && !hasVotes ? one.history.proposedUs : atUs, track, count);
-    if (last === undefined || JSON.stringify({ ...told, atUs: last.atUs }) !== JSON.stringify(last))
-      one.history.tallies.push(told);
+    const record = tally(last === undefined && !hasVotes ? one.history.proposedUs : atUs, track, count);
+    if (last === undefined || JSON.stringify({ ...record, atUs: last.atUs }) !== JSON.stringify(last))
+      one.history.tallies.push(record);
   }
 }
 

@@ -13,7 +13,15 @@ import type { Decisions } from './decisions.ts';
 import { DiskReplicas } from './disk-replicas.ts';
 import { labelOfFault } from '../faults/faults.ts';
 import { Facts } from './facts.ts';
-import type { Fact, Frame, FrameHeader, NodeState, PodTrace, RequestStory, StoryStep } from './frame.ts';
+import type {
+  Fact,
+  Frame,
+  FrameHeader,
+  NodeState,
+  PodTrace,
+  RequestTrace,
+  RequestTraceStep,
+} from './frame.ts';
 import { describeByzantine, describeGuarantees, describeSides } from './causes.ts';
 import { readGauges } from './gauges.ts';
 import { isServing, listServingInputs } from './serving.ts';
@@ -40,7 +48,7 @@ const OPEN = 'OPEN';
 /** Receives the recording of a run: one frame per second, one trace per request, and notable events (facts). */
 export interface Reel {
   frame(frame: Frame): void;
-  story(trace: RequestStory): void;
+  story(trace: RequestTrace): void;
   fact(fact: Fact): void;
   /** Receives the trace of a pod request. */
   podStory?(trace: PodTrace): void;
@@ -51,7 +59,7 @@ export interface Reel {
 /** Records a run for the dashboard: one frame per second and one trace per request. It never modifies the world. */
 export class Recorder implements Watcher {
   private readonly reel: Reel;
-  private readonly steps = new Map<number, StoryStep[]>();
+  private readonly steps = new Map<number, RequestTraceStep[]>();
   private outcomes: Record<string, number> = {};
   private podsEnded: Record<string, number> = {};
   private served = { local: 0, cluster: 0, federation: 0 };
@@ -101,7 +109,7 @@ export class Recorder implements Watcher {
     steps.push({
       timeUs: world.nowUs,
       node: nameOf(world, envelope.from),
-      what: NOTES[body.note] as StoryStep['what'],
+      what: NOTES[body.note] as RequestTraceStep['what'],
       stage: STAGES[body.stage],
       about: body.chosen === envelope.from ? null : nameOf(world, body.chosen),
       refusal: refusalOf(body),
@@ -139,7 +147,7 @@ export class Recorder implements Watcher {
       this.reel.story(traceOf(world, request, this.steps.get(request.index) ?? []));
     this.podTraces?.close(world);
     this.decisions?.look(world);
-    if (this.decisions !== null) this.reel.decisions?.(this.decisions.told);
+    if (this.decisions !== null) this.reel.decisions?.(this.decisions.decisions);
   }
 
   onPodEnded(world: World, request: PodRequest): void {
@@ -234,7 +242,7 @@ export function headerOf(scenario: ResolvedScenario): FrameHeader {
   };
 }
 
-function traceOf(world: World, request: UserRequest, steps: readonly StoryStep[]): RequestStory {
+function traceOf(world: World, request: UserRequest, steps: readonly RequestTraceStep[]): RequestTrace {
   const { answer, refused } = request;
   return {
     id: nameRequest(request),

@@ -33,9 +33,9 @@ export function describeRules(
   const effects = [...rules.effects.values()].filter(({ change }) => CHANGES[change.what] !== 'confirm');
   return {
     cluster: naming.cluster,
-    operators: rules.seats.map(({ operator, teller, votesFromWallUs }) => ({
+    operators: rules.seats.map(({ operator, teller: validator, votesFromWallUs }) => ({
       name: naming.operatorOf(operator),
-      node: naming.nodeOf(teller),
+      node: naming.nodeOf(validator),
       votesFromUs: Math.max(0, naming.timeOf(votesFromWallUs)),
     })),
     threshold: rules.threshold,

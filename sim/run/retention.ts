@@ -9,9 +9,9 @@ export const RELEASE_PERIOD_US = 60_000_000;
 const HOLDING: readonly ResolvedFault['kind'][] = ['hold', 'pause', 'stalledDisk'];
 
 /** Returns true if the scenario's checks or reports may refer to a request of any age. */
-export function needsHistory({ clusters, pods, malice = [], calm }: ResolvedScenario): boolean {
+export function needsHistory({ clusters, pods, malice: adversaries = [], calm }: ResolvedScenario): boolean {
   const hasBilling = clusters.some(({ economy }) => economy !== undefined);
-  return hasBilling || pods !== undefined || malice.length > 0 || calm !== undefined;
+  return hasBilling || pods !== undefined || adversaries.length > 0 || calm !== undefined;
 }
 
 /** Returns true if an extension may read `run.requests`. */

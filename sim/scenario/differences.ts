@@ -27,8 +27,8 @@ export function listDifferences(a: ResolvedScenario, b: ResolvedScenario): Setti
   const [left, right] = [a, b].map((scenario) =>
     scenario.faults.flatMap((fault) => writeFault(fault, scenario)).map((fault) => format(fault, '')),
   );
-  for (const fault of without(left, right)) found.push({ setting: 'fault', a: unbraced(fault), b: null });
-  for (const fault of without(right, left)) found.push({ setting: 'fault', a: null, b: unbraced(fault) });
+  for (const error of without(left, right)) found.push({ setting: 'fault', a: unbraced(error), b: null });
+  for (const error of without(right, left)) found.push({ setting: 'fault', a: null, b: unbraced(error) });
   compare(comparable(a), comparable(b), '', '', found);
   return mergeRepeats(found);
 }

@@ -13,12 +13,12 @@ import type { ResolvedCalm, ResolvedExpectations } from './expect/resolved-expec
 import type { ResolvedBills, ResolvedEconomy } from './economy/resolved-economy.ts';
 import type { ResolvedFault } from './faults/resolved-faults.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from './governance/resolved-governance.ts';
-import type { ResolvedMalice } from './adversaries/resolved-adversaries.ts';
+import type { ResolvedAdversary } from './adversaries/resolved-adversaries.ts';
 import type { ResolvedOrder } from './orders/resolved-orders.ts';
 import type { ResolvedSwarm } from './adversaries/resolved-swarm.ts';
 
 export type { FaultKind, ResolvedFault } from './faults/resolved-faults.ts';
-export type { MaliciousRole, ResolvedMalice } from './adversaries/resolved-adversaries.ts';
+export type { MaliciousRole, ResolvedAdversary, ResolvedMalice } from './adversaries/resolved-adversaries.ts';
 export type { OrderKind, ResolvedOrder } from './orders/resolved-orders.ts';
 export type { ResolvedSwarm } from './adversaries/resolved-swarm.ts';
 export type {
@@ -108,7 +108,7 @@ export interface ResolvedScenario {
   /** Sorted by start time. */
   readonly faults: readonly ResolvedFault[];
   /** The Byzantine nodes. */
-  readonly malice?: readonly ResolvedMalice[];
+  readonly malice?: readonly ResolvedAdversary[];
   /** The bounds within which faults and adversaries were generated. Loading does not generate them again. */
   readonly swarm?: ResolvedSwarm;
   /** The request and serving metrics exclude the time before this. */

@@ -6,18 +6,18 @@ import { count, text, type Table } from './table.ts';
 
 /** A vote count with its recorded history, which is null if the recorder never saw the entry. */
 interface Decided extends DecisionReport {
-  readonly story: ProposalHistory | null;
+  readonly history: ProposalHistory | null;
   readonly entry: EntryRecord | null;
 }
 
 function listDecided({ world, decided }: RunRecord): Decided[] {
-  return reportDecisions(world).map((told) => {
-    const isTold = ({ height }: EntryRecord): boolean => height === told.height;
+  return reportDecisions(world).map((report) => {
+    const isReported = ({ height }: EntryRecord): boolean => height === report.height;
     const history = decided.proposals.find(
       ({ cluster, title, entries }) =>
-        cluster === told.cluster && title === told.proposal && entries.some(isTold),
+        cluster === report.cluster && title === report.proposal && entries.some(isReported),
     );
-    return { ...told, story: history ?? null, entry: history?.entries.find(isTold) ?? null };
+    return { ...report, history: history ?? null, entry: history?.entries.find(isReported) ?? null };
   });
 }
 
@@ -54,23 +54,23 @@ export const DECISIONS: Table<Decided> = {
       ({ wantedBy }) => wantedBy,
       'not a planned yes/no vote of all operators',
     ),
-    text('author', 'The proposing operator', ({ story }) => story?.author ?? null, NOT_RECORDED),
+    text('author', 'The proposing operator', ({ history }) => history?.author ?? null, NOT_RECORDED),
     text(
       'changes',
       'Types of change, e.g. parameter or export, joined with +',
-      ({ story }) => story?.changes.map(({ what }) => what).join('+') ?? null,
+      ({ history }) => history?.changes.map(({ what }) => what).join('+') ?? null,
       NOT_RECORDED,
     ),
     text(
       'changed',
       'Targets of the changes, e.g. retries, joined with +',
-      ({ story }) => story?.changes.map(({ name, operator }) => operator ?? name).join('+') || null,
+      ({ history }) => history?.changes.map(({ name, operator }) => operator ?? name).join('+') || null,
       'the change has no named target',
     ),
     count(
       'value',
       'The new value (1 or 0 for a switch)',
-      ({ story }) => (story?.changes.length === 1 ? story.changes[0].value : null),
+      ({ history }) => (history?.changes.length === 1 ? history.changes[0].value : null),
       'there are several changes, or no numeric value',
     ),
     count(

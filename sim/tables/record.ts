@@ -6,7 +6,7 @@ import { nameRequest } from '../base/names.ts';
 import { phaseAt, type Phase } from '../base/phases.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
 import type { Decisions } from '../record/decisions.ts';
-import type { Fact, Frame, RequestStory } from '../record/frame.ts';
+import type { Fact, Frame, RequestTrace } from '../record/frame.ts';
 import type { Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { Simulation } from '../run/simulate.ts';
@@ -30,7 +30,7 @@ export interface Load {
   most: number;
 }
 
-export interface OutcomeCount extends Pick<RequestStory, 'cluster' | 'outcome' | 'servedBy'> {
+export interface OutcomeCount extends Pick<RequestTrace, 'cluster' | 'outcome' | 'servedBy'> {
   readonly fromUs: number;
   count: number;
 }
@@ -104,7 +104,7 @@ export class RunRecord implements Reel, Watcher {
   readonly hash: string;
   readonly world: World;
   readonly summary: Summary;
-  readonly traces = new Map<string, RequestStory>();
+  readonly traces = new Map<string, RequestTrace>();
   readonly facts: Fact[] = [];
   /** Set at the end of the run. */
   decided: Decisions = { proposals: [], rules: [] };
@@ -175,7 +175,7 @@ export class RunRecord implements Reel, Watcher {
     });
   }
 
-  story(trace: RequestStory): void {
+  story(trace: RequestTrace): void {
     const { id, endedUs, cluster, outcome, servedBy } = trace;
     this.traces.set(id, trace);
     const code = (ERROR_CODES as readonly string[]).indexOf(outcome);
@@ -190,8 +190,8 @@ export class RunRecord implements Reel, Watcher {
     this.facts.push(fact);
   }
 
-  decisions(told: Decisions): void {
-    this.decided = told;
+  decisions(decisions: Decisions): void {
+    this.decided = decisions;
   }
 
   onHandled(world: World, envelope: Envelope): void {

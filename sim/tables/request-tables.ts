@@ -1,7 +1,7 @@
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import type { RequestStory, StoryStep } from '../record/frame.ts';
+import type { RequestTrace, RequestTraceStep } from '../record/frame.ts';
 import { isWarmUp, isWithinObjective, timePerToken } from '../base/token-timings.ts';
 import { timeToFirstToken, type UserRequest } from '../people/users/user-request.ts';
 import type { OutcomeCount, RunRecord } from './record.ts';
@@ -140,20 +140,20 @@ export const REQUESTS: Table<Asked> = {
   ],
 };
 
-function triesOf(trace: RequestStory | undefined): number {
+function triesOf(trace: RequestTrace | undefined): number {
   return trace?.steps.filter(({ what }) => what === 'asked').length ?? 0;
 }
 
 interface Step {
-  readonly story: RequestStory;
-  readonly step: StoryStep;
+  readonly trace: RequestTrace;
+  readonly step: RequestTraceStep;
   readonly number: number;
 }
 
 function* stepsOf({ traces, requests }: RunRecord): Iterable<Step> {
   for (const request of requests) {
     const trace = traces.get(idOf(request));
-    for (const [i, step] of (trace?.steps ?? []).entries()) yield { story: trace!, step, number: i + 1 };
+    for (const [i, step] of (trace?.steps ?? []).entries()) yield { trace: trace!, step, number: i + 1 };
   }
 }
 
@@ -163,7 +163,7 @@ export const STEPS: Table<Step> = {
   isBatched: true,
   list: stepsOf,
   columns: [
-    text('request', 'Request id', ({ story }) => story.id),
+    text('request', 'Request id', ({ trace }) => trace.id),
     count('step', 'Step number, from 1', ({ number }) => number),
     count('time_us', 'Time of the step', ({ step }) => step.timeUs),
     text('node', 'The node that reported the step', ({ step }) => step.node),
@@ -189,7 +189,7 @@ export const STEPS: Table<Step> = {
 };
 
 interface PassedOver extends Step {
-  readonly struck: StoryStep['struck'][number];
+  readonly rejected: RequestTraceStep['struck'][number];
 }
 
 export const REJECTED_CANDIDATES: Table<PassedOver> = {
@@ -197,24 +197,24 @@ export const REJECTED_CANDIDATES: Table<PassedOver> = {
   row: 'a rejected candidate, once per request and reason',
   isBatched: true,
   *list(record) {
-    let told = new Set<string>();
+    let listed = new Set<string>();
     for (const one of stepsOf(record)) {
-      if (one.number === 1) told = new Set();
-      for (const struck of one.step.struck) {
-        const key = `${struck.node} ${struck.reason}`;
-        if (told.has(key)) continue;
-        told.add(key);
-        yield { ...one, struck };
+      if (one.number === 1) listed = new Set();
+      for (const rejected of one.step.struck) {
+        const key = `${rejected.node} ${rejected.reason}`;
+        if (listed.has(key)) continue;
+        listed.add(key);
+        yield { ...one, rejected };
       }
     }
   },
   columns: [
-    text('request', 'Request id', ({ story }) => story.id),
+    text('request', 'Request id', ({ trace }) => trace.id),
     count('step', 'The step that first reported the rejection', ({ number }) => number),
-    text('node', 'The candidate', ({ struck }) => struck.node),
-    text('cluster', "The candidate's cluster", ({ struck }) => struck.cluster),
-    text('reason', 'Why the candidate was rejected', ({ struck }) => struck.reason),
-    text('reason_code', 'The stable code of that reason', ({ struck }) => struck.code!),
+    text('node', 'The candidate', ({ rejected }) => rejected.node),
+    text('cluster', "The candidate's cluster", ({ rejected }) => rejected.cluster),
+    text('reason', 'Why the candidate was rejected', ({ rejected }) => rejected.reason),
+    text('reason_code', 'The stable code of that reason', ({ rejected }) => rejected.code!),
   ],
 };
 

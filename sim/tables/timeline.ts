@@ -1,4 +1,4 @@
-import type { RequestStory } from '../record/frame.ts';
+import type { RequestTrace } from '../record/frame.ts';
 import { nameRequest } from '../base/names.ts';
 import type { RunRecord } from './record.ts';
 
@@ -42,7 +42,7 @@ export function timelineEnd({ world, summary }: RunRecord): string {
   return `${events.map((one) => JSON.stringify(one)).join(',\n')}\n]}\n`;
 }
 
-function eventsOf({ steps, ...trace }: RequestStory, pid: number): TraceEvent[] {
+function eventsOf({ steps, ...trace }: RequestTrace, pid: number): TraceEvent[] {
   const { id, askedUs, endedUs, model, outcome } = trace;
   const [begin, end] = span(`${model} ${outcome}`, 'request', id, pid, askedUs, endedUs, trace);
   const asked = steps.flatMap(({ what, about, timeUs, stage }, i) => {

@@ -44,7 +44,7 @@ function bootAll(world: World): void {
 
 /** Boots a node unless a fault keeps it off or has already booted it. */
 function bootFirst(world: World, machine: Machine): void {
-  if (machine.lives === 0 && (!machine.isOdd || machine.offBy.size === 0)) world.stepper.boot(machine);
+  if (machine.startCount === 0 && (!machine.isOdd || machine.offBy.size === 0)) world.stepper.boot(machine);
 }
 
 export function handleEvent(world: World, kind: number, slot: number): void {

@@ -100,11 +100,11 @@ export class Machine implements Clock {
   /** Identifies the node in keyed random sampling. */
   readonly key: number;
   readonly spec: ResolvedNode;
-  /** The boot number that the node was last given. It can differ from `lives` after a disk loss. */
+  /** The boot number that the node was last given. It can differ from `startCount` after a disk loss. */
   bootCount = 0;
   /** The true number of boots. */
-  lives = 0;
-  private ownPlatter: SimulatedDisk | null = null;
+  startCount = 0;
+  private ownDisk: SimulatedDisk | null = null;
 
   constructor(
     index: number,
@@ -293,8 +293,22 @@ export class Machine implements Clock {
     return this.odd !== null && this.odd.faults.length > 0;
   }
 
+  get disk(): SimulatedDisk {
+    return (this.ownDisk ??= new SimulatedDisk());
+  }
+
+  /** @deprecated Use `disk`. */
   get platter(): SimulatedDisk {
-    return (this.ownPlatter ??= new SimulatedDisk());
+    return this.disk;
+  }
+
+  /** @deprecated Use `startCount`. */
+  get lives(): number {
+    return this.startCount;
+  }
+
+  set lives(startCount: number) {
+    this.startCount = startCount;
   }
 
   /** The faults that keep the machine powered off. */

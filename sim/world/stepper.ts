@@ -60,7 +60,7 @@ export class Stepper {
     machine.isUp = true;
     world.serving.setPowered(machine, true);
     countRefused(world.tally, machine.node.refusals);
-    machine.lives++;
+    machine.startCount++;
     machine.bootEvent = world.events;
     restartClock(machine.clock, world.nowUs);
     machine.busyUntilUs = world.nowUs;
@@ -68,7 +68,7 @@ export class Stepper {
     // A node that has lost its disk has no boot counter, so it derives one from the wall clock, as live nodes do.
     machine.bootCount =
       machine.diskLosses === 0 ? machine.bootCount + 1 : nextBootNumber(machine.bootCount, this.now.wallUs);
-    const seedWords = seedWordsOf(world.roots.nodes, machine.key, machine.lives);
+    const seedWords = seedWordsOf(world.roots.nodes, machine.key, machine.startCount);
     machine.keepChain(machine.copyChain(this.chain).word(0x600d).integer(machine.bootCount));
     mountDisk(machine);
     supplyGatewayList(world, machine);
@@ -87,7 +87,7 @@ export class Stepper {
     for (let slot = machine.inbox?.take(); slot !== undefined; slot = machine.inbox?.take()) {
       world.drop(slot, 'down');
     }
-    for (const slot of machine.platter.takeHeld()) world.drop(slot, 'down');
+    for (const slot of machine.disk.takeHeld()) world.drop(slot, 'down');
     losePower(machine, world.nowUs);
     this.jobs.onCrash(machine);
     this.batches.onCrash(machine);
@@ -105,7 +105,7 @@ export class Stepper {
 
   /** Delivers the disk replies that a stall delayed. */
   releaseHeld(machine: Machine): void {
-    for (const slot of machine.platter.takeHeld())
+    for (const slot of machine.disk.takeHeld())
       this.world.pushFrom(machine.peer, this.world.nowUs, ARRIVE, slot);
   }
 
@@ -115,8 +115,8 @@ export class Stepper {
     if (envelope.from === ACCELERATOR && this.jobs.intercept(machine, slot)) return;
     // A refused connection or a transfer is reported to the current boot, even if an earlier boot sent the request.
     const isOfDevice = envelope.from < 0 && !isConnectionRefused(envelope) && envelope.kind !== TRANSFERRING;
-    const isOfEarlierLife = isOfDevice && world.transport.pool.causeOf(slot) < machine.bootEvent;
-    if (!machine.isUp || isOfEarlierLife) {
+    const isOfEarlierStartCount = isOfDevice && world.transport.pool.causeOf(slot) < machine.bootEvent;
+    if (!machine.isUp || isOfEarlierStartCount) {
       if (envelope.from >= world.machines.length) world.people(envelope.from).onConnectionRefused(envelope);
       else if (envelope.from >= 0) world.transport.refuseConnection(machine, envelope);
       world.drop(slot, 'down');
@@ -133,7 +133,7 @@ export class Stepper {
       machine.inbox ??= new Inbox<number>();
       if (machine.inbox.offer(classOfKind(envelope.kind), slot)) this.scheduleServing(machine);
       else {
-        if (carriesPodData(envelope)) machine.platter.podBuffer.release(envelope);
+        if (carriesPodData(envelope)) machine.disk.podBuffer.release(envelope);
         world.drop(slot, 'inbox full');
       }
       return;
@@ -186,7 +186,7 @@ export class Stepper {
       chain.pair(kind, envelope.sizeBytes).integer(fromRank).integer(originRank).integer(envelope.n),
     );
     world.noteHandled(envelope, slot);
-    if (carriesPodData(envelope)) machine.platter.podBuffer.release(envelope);
+    if (carriesPodData(envelope)) machine.disk.podBuffer.release(envelope);
     const wasStarting = from < 0 && machine.node.phase !== READY;
     this.setClock(machine);
     machine.wire?.inward(envelope);
@@ -286,7 +286,7 @@ export class Stepper {
     sent.to = machine.peer;
     sent.sizeBytes = measureEnvelope(sent);
     if (isWork) this.jobs.start(machine, envelope.body, slot, atUs);
-    else if (answer.delayUs === NEVER_US) machine.platter.held = [...machine.platter.held, slot];
+    else if (answer.delayUs === NEVER_US) machine.disk.held = [...machine.disk.held, slot];
     else world.pushFrom(machine.peer, atUs + answer.delayUs, ARRIVE, slot);
   }
 

@@ -101,10 +101,10 @@ export class Transport {
     const asker = machines[from];
     if (!isQuestion(kind) || network.link(machine.cluster, asker.cluster).harms.length > 0) return;
     const header = { from: NETWORK, to: from, origin: from };
-    const told = createEnvelope(header, DIALLED, { peer: machine.peer, isReached: false, detail: '' });
-    told.sizeBytes = measureEnvelope(told);
-    const word = network.wordOf(told, machine.key, asker.key, this.world.keyOf(origin), nowUs);
-    this.pushArrival(machine.peer, nowUs + network.delayUs(machine.region, asker.region, word), told);
+    const notice = createEnvelope(header, DIALLED, { peer: machine.peer, isReached: false, detail: '' });
+    notice.sizeBytes = measureEnvelope(notice);
+    const word = network.wordOf(notice, machine.key, asker.key, this.world.keyOf(origin), nowUs);
+    this.pushArrival(machine.peer, nowUs + network.delayUs(machine.region, asker.region, word), notice);
   }
 
   /** Schedules an envelope from another part under its original ordering key. */
@@ -202,7 +202,7 @@ export class Transport {
       found.held++;
     }
     // Replies held by a stalled disk are in the pool too, but are not network traffic.
-    for (const { platter } of machines) for (const slot of platter.held) elsewhere.add(slot);
+    for (const { disk } of machines) for (const slot of disk.held) elsewhere.add(slot);
     let waiting = 0;
     this.pool.forEachTaken((slot) => {
       if (elsewhere.has(slot)) return;

@@ -30,10 +30,10 @@ describe('the package', function () {
 
   it('includes a command that runs the bundled scenarios', () => {
     const scenario = 'pilot-three-clusters';
-    const said = execFileSync('npx', ['--no-install', 'watershed', 'run', scenario, '--json'], {
+    const output = execFileSync('npx', ['--no-install', 'watershed', 'run', scenario, '--json'], {
       cwd: project,
     });
-    expect(JSON.parse(said.toString())).to.include({ scenario: 'pilot-three-clusters', verdict: 'pass' });
+    expect(JSON.parse(output.toString())).to.include({ scenario: 'pilot-three-clusters', verdict: 'pass' });
   });
 
   it("writes the schema that the tutorial's editor line names", () => {
@@ -95,8 +95,8 @@ describe('the package', function () {
       }
     `;
     writeFileSync(join(project, 'property.js'), program);
-    const said = execFileSync(process.execPath, ['property.js'], { cwd: project }).toString();
-    expect(said).to.match(
+    const output = execFileSync(process.execPath, ['property.js'], { cwd: project }).toString();
+    expect(output).to.match(
       /^pilot-three-clusters fails under seed \d+: the property is false\nsmallest storm/,
     );
   });
@@ -177,7 +177,7 @@ describe('the package', function () {
       console.log(summarize(simulation.world, verdict, reasons, 1).requests.total);
     `;
     writeFileSync(join(project, 'program.js'), program);
-    const said = execFileSync(process.execPath, ['program.js'], { cwd: project });
-    expect(Number(said.toString())).to.be.greaterThan(100);
+    const output = execFileSync(process.execPath, ['program.js'], { cwd: project });
+    expect(Number(output.toString())).to.be.greaterThan(100);
   });
 });

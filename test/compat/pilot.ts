@@ -40,9 +40,9 @@ export class Pilot implements Shell {
 
   async admit(node: PilotNode, member: PilotNode): Promise<void> {
     const { out: invitation } = await member.release.must(`cluster invite ${member.name}`, this);
-    const { said } = await node.release.must(`node join ${node.name} "${invitation.trim()}"`, this);
+    const { output } = await node.release.must(`node join ${node.name} "${invitation.trim()}"`, this);
     // Signing with the new node's release makes one release's command line talk to the other's gateway.
-    const sign = `cluster sign --approve ${/fingerprint is ([\w-]+)/.exec(said)![1]} --trust verified`;
+    const sign = `cluster sign --approve ${/fingerprint is ([\w-]+)/.exec(output)![1]} --trust verified`;
     await eventually('the admission', () => node.release.must(sign, this.at(member)));
     await this.start(node);
   }

@@ -78,7 +78,7 @@ export class Release {
     return new Promise((resolve) =>
       execFile(process.execPath, this.argumentsOf(line), optionsOf(shell), (error, out, errors) => {
         const code = error === null ? 0 : Number(error.code ?? -1);
-        resolve({ code, out, said: `${out} ${errors}`.replace(/\s+/g, ' ') });
+        resolve({ code, out, output: `${out} ${errors}`.replace(/\s+/g, ' ') });
       }),
     );
   }
@@ -86,7 +86,8 @@ export class Release {
   /** Like `run`, but throws unless the command succeeds. */
   async must(line: string, shell: Shell): Promise<Ran> {
     const ran = await this.run(line, shell);
-    if (ran.code !== 0) throw new Error(`${this.version}: watershed ${line} exited ${ran.code}: ${ran.said}`);
+    if (ran.code !== 0)
+      throw new Error(`${this.version}: watershed ${line} exited ${ran.code}: ${ran.output}`);
     return ran;
   }
 

@@ -59,7 +59,7 @@ export function testClusterDiscovery(driver: string, setUp: () => Promise<Discov
 
     it('joinCluster is pending with a ticket, and resolves when operators have signed it', async () => {
       let pending: Pending | null = null;
-      const newcomer = stage.discoveryOf('newcomer', { onPending: (told) => (pending = told) });
+      const newcomer = stage.discoveryOf('newcomer', { onPending: (reported) => (pending = reported) });
       const joined = newcomer.joinCluster('france', stage.manifestOf('newcomer'));
       expect(await stage.until(() => pending !== null)).to.equal(true);
       expect(stage.members()).to.deep.equal(['front']);

@@ -51,8 +51,8 @@ describe('R9-1: conformance suites against simulated nodes', function () {
 
   it('R9-1: a node with all roles conforms, and keeps no test models or pods afterwards', async () => {
     const { report, world } = await testNode();
-    const told = formatReport(report).join('\n');
-    expect(suitesWithOutcome(report, 'passed'), told).to.deep.equal([
+    const reported = formatReport(report).join('\n');
+    expect(suitesWithOutcome(report, 'passed'), reported).to.deep.equal([
       'discover-and-join',
       'data-in-region',
       'trust-honoured',
@@ -64,8 +64,8 @@ describe('R9-1: conformance suites against simulated nodes', function () {
     expect(
       [...node.models!.currents.keys()].filter((name) => node.models!.currents.get(name)!.isWanted),
     ).to.deep.equal(['lifeos/small-v1']);
-    for (const { law, copy } of node.pods!.entries.values())
-      expect([law.policy, copy]).to.deep.equal([null, null]);
+    for (const { law: metadata, copy } of node.pods!.entries.values())
+      expect([metadata.policy, copy]).to.deep.equal([null, null]);
     expect(report.left.join('; ')).to.match(/hashes of the deleted test pods/);
   });
 
@@ -158,9 +158,9 @@ describe('R9-1: conformance suites against simulated nodes', function () {
     );
     expect(report.verdict, formatReport(report).join('\n')).to.equal('conforms');
     expect(suitesWithOutcome(report, 'not applicable')).to.deep.equal(['pull-update-roll-back']);
-    const told = formatReport(report).join('\n');
-    expect(told).to.include('not applicable, because the node is not a compute node');
-    expect(told).to.include('not tested, because its cluster has no pod host');
+    const reported = formatReport(report).join('\n');
+    expect(reported).to.include('not applicable, because the node is not a compute node');
+    expect(reported).to.include('not tested, because its cluster has no pod host');
     for (const { checks } of report.suites)
       for (const { outcome, detail } of checks)
         if (outcome.startsWith('not ')) expect(detail).not.to.equal('');
@@ -174,11 +174,11 @@ describe('R9-1: conformance suites against simulated nodes', function () {
       const path = join(folder, 'report.json');
       writeFileSync(path, JSON.stringify(signReport(report, tester), null, 1));
       const read = readSignedReport(readFileSync(path, 'utf8'));
-      expect(read.fault).to.equal(null);
+      expect(read.error).to.equal(null);
       const changed = readFileSync(path, 'utf8').replace('"outcome": "passed"', '"outcome": "failed"');
-      expect(readSignedReport(changed).fault).to.match(/does not match this report/);
-      expect(readSignedReport('{}').fault).to.equal('not a report from `watershed conform`');
-      expect(readSignedReport('{').fault).to.match(/^not valid JSON/);
+      expect(readSignedReport(changed).error).to.match(/does not match this report/);
+      expect(readSignedReport('{}').error).to.equal('not a report from `watershed conform`');
+      expect(readSignedReport('{').error).to.match(/^not valid JSON/);
     } finally {
       rmSync(folder, { recursive: true });
     }

@@ -93,8 +93,8 @@ function served(stage: string, server: string): Ended {
   return { outcome: 'OK', stage, server, struck: [] };
 }
 
-function refused(outcome: string, ...struck: string[]): Ended {
-  return { outcome, stage: null, server: null, struck };
+function refused(outcome: string, ...rejected: string[]): Ended {
+  return { outcome, stage: null, server: null, struck: rejected };
 }
 
 type Answer = (question: Question) => Promise<Ended>;
@@ -134,8 +134,8 @@ describeRouting('live', async () => {
   const answer: Answer = async ({ cluster, model, regions, minTrust }) => {
     const { status, body } = await ask(urlOf(cluster), { model, text: 'water', regions, minTrust });
     if (status === 200) return served(body['stage'], body['servedBy']);
-    const struck = body['struck'] as { node: string; reason: string }[];
-    return refused(body['code'], ...struck.map(({ node, reason }) => `${node}: ${reason}`));
+    const rejected = body['struck'] as { node: string; reason: string }[];
+    return refused(body['code'], ...rejected.map(({ node, reason }) => `${node}: ${reason}`));
   };
   const everywhere = ['eu', 'americas', 'asia-pac'];
   for (const cluster of ['france', 'us-east', 'japan']) {
@@ -180,8 +180,8 @@ function simulate(scenario: ResolvedScenario, { cluster, model, regions, minTrus
   const { code, answer, refused: refusal } = request!;
   const nameOf = (peer: number): string => world.identities.names[peer]!;
   if (answer !== null) return served(STAGES[answer.stage]!, nameOf(answer.servedBy));
-  const struck = (refusal?.struck ?? []).map(
+  const rejected = (refusal?.struck ?? []).map(
     ({ peer, reason }) => `${nameOf(peer)}: ${REJECTION_REASONS[reason]!}`,
   );
-  return refused(ERROR_CODES[code]!, ...struck);
+  return refused(ERROR_CODES[code]!, ...rejected);
 }

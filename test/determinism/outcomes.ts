@@ -21,9 +21,9 @@ export function outcomesOf(parts: readonly World[]): unknown {
     })),
     disks: parts
       .flatMap(({ own }) =>
-        own.map(({ spec, platter }) => [
+        own.map(({ spec, disk }) => [
           spec.name,
-          JSON.stringify(platter.records.keys().map((key) => [key, platter.records.get(key)])),
+          JSON.stringify(disk.records.keys().map((key) => [key, disk.records.get(key)])),
         ]),
       )
       .sort(),

@@ -52,17 +52,17 @@ function parse(path: string): ts.SourceFile {
 /** Describes an interface and, unless `isAlone`, the interfaces that it refers to. Throws if a field has no comment. */
 export function readFields(name: string, isAlone = false): DeclaredInterface[] {
   const named = new Set([name]);
-  const told: DeclaredInterface[] = [];
+  const reported: DeclaredInterface[] = [];
   // `fieldsOf` appends the referenced interfaces, so this loop visits them too.
   for (const one of named) {
     const declared = interfaces.get(one)!;
-    told.push({
+    reported.push({
       name: one,
       about: commentOf(declared) ?? '',
       fields: fieldsOf(declared, isAlone ? null : named),
     });
   }
-  return told;
+  return reported;
 }
 
 function fieldsOf(declared: ts.InterfaceDeclaration, named: Set<string> | null): Field[] {
@@ -86,7 +86,7 @@ function membersOf(
     const type = tell(member.type!, member.name.getText(), new Map(), named);
     const field = { name, type: member.questionToken === undefined ? type : `${type} (optional)`, meaning };
     const [inner, path] = unwrap(member.type!, name);
-    if (!ts.isTypeLiteralNode(inner) || !isTold(inner)) return [field];
+    if (!ts.isTypeLiteralNode(inner) || !isReported(inner)) return [field];
     return [field, ...membersOf(inner.members, `${path}.`, owner, named)];
   });
 }
@@ -99,7 +99,7 @@ function unwrap(type: ts.TypeNode, path: string): [ts.TypeNode, string] {
 }
 
 /** The fields of an anonymous type get their own rows if they have comments. */
-function isTold({ members }: ts.TypeLiteralNode): boolean {
+function isReported({ members }: ts.TypeLiteralNode): boolean {
   return members.some((member) => commentOf(member) !== null);
 }
 
@@ -126,7 +126,7 @@ function tell(type: ts.TypeNode, name: string, bound: Bound, named: Set<string> 
   if (ts.isTupleTypeNode(type))
     return `[${type.elements.map((one) => (ts.isNamedTupleMember(one) ? one.name.text : inner(one))).join(', ')}]`;
   if (ts.isTypeLiteralNode(type))
-    return isTold(type) ? 'object' : `{ ${type.members.map((one) => one.name!.getText()).join(', ')} }`;
+    return isReported(type) ? 'object' : `{ ${type.members.map((one) => one.name!.getText()).join(', ')} }`;
   if (!ts.isTypeReferenceNode(type)) return type.getText();
   return tellNamed(type, name, bound, named);
 }

@@ -54,7 +54,7 @@ describe('the guide to experiments', () => {
       writeFileSync(file, given(folder) + code);
       const { status, stdout, stderr } = spawnSync(command, [file], { encoding: 'utf8' });
       expect(status, stderr).to.equal(0);
-      for (const told of ['eu/fr', 'OK', 'during', 'europe/pod-']) expect(stdout).to.contain(told);
+      for (const reported of ['eu/fr', 'OK', 'during', 'europe/pod-']) expect(stdout).to.contain(reported);
     });
 
   it('has a pandas example that finds the same effect of more gateways as the study', function () {

@@ -74,12 +74,12 @@ export async function fillPage(text: string): Promise<string> {
 function describeMessages(type: string): string {
   const rows = KINDS.flatMap((entry) => {
     if (entry === undefined || !entry.name.startsWith(`${type}/`)) return [];
-    const { kind, name, direction, body, section, saidBy = '', tester } = entry;
+    const { kind, name, direction, body, section, sentBy = '', tester } = entry;
     const fields =
       body.tag === 'record'
         ? body.names.map((field, i) => `\`${field}${body.shapes[i]!.tag === 'optional' ? '?' : ''}\``)
         : [];
-    const senders = tester === undefined ? saidBy : `${saidBy}, testers`;
+    const senders = tester === undefined ? sentBy : `${sentBy}, testers`;
     return [
       [`\`${name.slice(type.length + 1)}\``, String(kind), direction, senders, fields.join(', '), section],
     ];

@@ -34,8 +34,8 @@ describe('docs/guides/governance.md', function () {
       .slice(2);
     const inFolder = (word: string): string => (/\.json$|^lena$/.test(word) ? join(folder, word) : word);
     const { log, error } = console;
-    let said = '';
-    console.log = console.error = (told: string) => void (said += `${told}\n`);
+    let output = '';
+    console.log = console.error = (reported: string) => void (output += `${reported}\n`);
     try {
       const given = words.map((word, i) =>
         words[i - 1] === '--name' ? word : inFolder(word.replaceAll("'", '')),
@@ -43,8 +43,8 @@ describe('docs/guides/governance.md', function () {
       // Shorten the voting period to keep the test fast.
       const quick = given.map((word) => (word === '1min' ? '6s' : word));
       await program.parseAsync([...quick, '--dir', folder], { from: 'user' });
-      expect(process.exitCode ?? 0, `${line}\n${said}`).to.equal(0);
-      return said;
+      expect(process.exitCode ?? 0, `${line}\n${output}`).to.equal(0);
+      return output;
     } finally {
       Object.assign(console, { log, error });
       process.exitCode = 0;
@@ -62,21 +62,21 @@ describe('docs/guides/governance.md', function () {
     try {
       for (const [language, text] of blocks)
         if (language === 'sh') for (const line of text!.trim().split('\n')) await type((last = line));
-        else if (language === '') await expectSaid(last, text!);
+        else if (language === '') await expectSent(last, text!);
     } finally {
       await federation.stop();
     }
   });
 
   /** Repeats a command until it prints the expected lines, because decisions are asynchronous. */
-  async function expectSaid(command: string, shown: string): Promise<void> {
+  async function expectSent(command: string, shown: string): Promise<void> {
     const endMs = performance.now() + WAIT_MS;
     const lines = shown.trimEnd().split('\n').map(plain);
     for (;;) {
-      const said = await type(command);
-      const heard = said.split('\n').map(plain);
-      if (lines.every((line) => heard.includes(line))) return;
-      expect(performance.now(), `${command} says\n${said}`).to.be.below(endMs);
+      const output = await type(command);
+      const received = output.split('\n').map(plain);
+      if (lines.every((line) => received.includes(line))) return;
+      expect(performance.now(), `${command} says\n${output}`).to.be.below(endMs);
       await sleep(200);
     }
   }

@@ -31,8 +31,8 @@ describe('the guide to home networks', function () {
   after(() => pilot?.machines.close());
   afterEach(function () {
     if (this.currentTest?.state !== 'failed') return;
-    for (const [host, { said }] of pilot.nodes)
-      console.log(`${host}:\n${said.split('\n').slice(-15).join('\n')}`);
+    for (const [host, { output }] of pilot.nodes)
+      console.log(`${host}:\n${output.split('\n').slice(-15).join('\n')}`);
   });
 
   it('forms a cluster of a server, two forwarded ports and an outbound-only node', () => pilot.start());

@@ -13,8 +13,8 @@ import { ROOT, type Job } from '../real/pilot/machines.ts';
 import { Member } from '../real/pilot/member.ts';
 import { LAST_DAY, LETTER, soon, Year } from '../real/pilot/year.ts';
 
-const fingerprintOf = ({ said }: Job) => /fingerprint is ([\w-]+)/.exec(said)![1]!;
-const gatewayOf = ({ said }: Job) => /watershed-gateway:\S+/.exec(said)![0];
+const fingerprintOf = ({ output }: Job) => /fingerprint is ([\w-]+)/.exec(output)![1]!;
+const gatewayOf = ({ output }: Job) => /watershed-gateway:\S+/.exec(output)![0];
 
 /** Returns the command that a remedy quotes. */
 function commandIn(remedy: string, start: string): string {
@@ -31,7 +31,7 @@ describe("a cooperative's first 400 days @browser", function () {
   const chat = () => year.vic.chat('europe/chat');
   const passed = (title: string) =>
     soon(title, async () => {
-      expect((await year.run('Ann', 'watershed decisions')).said).to.match(new RegExp(`passed +${title}`));
+      expect((await year.run('Ann', 'watershed decisions')).output).to.match(new RegExp(`passed +${title}`));
     });
 
   async function propose(title: string, change: string): Promise<void> {
@@ -49,7 +49,7 @@ describe("a cooperative's first 400 days @browser", function () {
     const sign = 'watershed cluster sign --approve FINGERPRINT';
     await year.quoted('Ann', sign, { FINGERPRINT: `${fingerprintOf(job)}=verified` });
     await year.quoted('Bo', sign, { FINGERPRINT: fingerprintOf(job) });
-    await soon(`${name} is ready`, () => job.said.includes('"msg":"ready"'));
+    await soon(`${name} is ready`, () => job.output.includes('"msg":"ready"'));
   }
 
   before(async function () {
@@ -75,7 +75,7 @@ describe("a cooperative's first 400 days @browser", function () {
     year.open('Found the cluster');
     for (const name of ['ANN', 'BO', 'CY']) set(name, (await year.step('cluster key')).out);
     const paris = await year.step('./paris');
-    paris.said.match(/watershed-join:\S+/g)!.forEach((line, i) => set(`LINE_${i + 1}`, line));
+    paris.output.match(/watershed-join:\S+/g)!.forEach((line, i) => set(`LINE_${i + 1}`, line));
     set('GATEWAY', gatewayOf(paris));
     set('PARIS', fingerprintOf(paris));
     set('LYON', fingerprintOf(await year.step('./lyon')));
@@ -111,9 +111,9 @@ describe("a cooperative's first 400 days @browser", function () {
     set('GATEWAY', gatewayOf(gpu));
     set('FINGERPRINT', fingerprintOf(gpu));
     await year.step('export', 'sign');
-    await soon('gpu is ready', () => gpu.said.includes('"msg":"ready"'));
+    await soon('gpu is ready', () => gpu.output.includes('"msg":"ready"'));
     set('LINE', (await year.step('--invite')).out);
-    set('CODE', /Signed (\S+)\./.exec((await year.step('cluster peer')).said)![1]!);
+    set('CODE', /Signed (\S+)\./.exec((await year.step('cluster peer')).output)![1]!);
     await year.step('sign');
     await year.until('sign', /Signed/);
     await year.until('cluster peer', /lab: in force/);
@@ -157,7 +157,7 @@ describe("a cooperative's first 400 days @browser", function () {
     await year.expectServed();
     year.open('Lost node');
     expect((await year.step('pod read')).out).to.contain('by the river');
-    expect((await year.take('node status')(1)).said).to.match(/lyon[^]*replica/);
+    expect((await year.take('node status')(1)).output).to.match(/lyon[^]*replica/);
     year.open('Restore');
     await year.step('node restore', 'node start');
     await year.until('node status', /No problems/);
@@ -169,7 +169,7 @@ describe("a cooperative's first 400 days @browser", function () {
     await soon("the thief's request", () => year.run('Uma', 'node chat.mjs Hello'));
     year.open('Stolen API key');
     await year.step('key revoke');
-    expect((await year.run('Uma', 'node chat.mjs Hello', 1)).said).to.contain('401');
+    expect((await year.run('Uma', 'node chat.mjs Hello', 1)).output).to.contain('401');
   });
 
   for (const [name, model, cause] of [
@@ -201,7 +201,9 @@ describe("a cooperative's first 400 days @browser", function () {
     await year.skip(1);
     year.open('Lost majority');
     await year.expectProblem('paris', /majority/);
-    expect((await year.run('Host A', 'watershed node reset-majority ./paris', 1)).said).to.contain('undone');
+    expect((await year.run('Host A', 'watershed node reset-majority ./paris', 1)).output).to.contain(
+      'undone',
+    );
     await year.run('Host B', 'watershed node start ./lyon');
     await year.run('Host C', 'watershed node start ./berlin');
     await year.expectHealthy();
@@ -396,7 +398,7 @@ describe("a cooperative's first 400 days @browser", function () {
   it('members are served on day 400, and the removed key stays out', async () => {
     await year.liveUntil(LAST_DAY);
     await year.run('Ann', 'watershed ledger pay Vic 1EUR');
-    expect((await year.run('Cy', 'watershed ledger pay Vic 1EUR', 1)).said).to.match(/operator/);
+    expect((await year.run('Cy', 'watershed ledger pay Vic 1EUR', 1)).output).to.match(/operator/);
     expect((await year.run('Ann', 'watershed ledger accounts')).out).to.match(/Vic.*overdue/);
     expect([...year.followed]).to.include.members(RUNBOOKS);
   });

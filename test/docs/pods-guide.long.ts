@@ -22,8 +22,8 @@ function blocksOf(title: string): { typed: string[]; seen: string[] } {
 }
 
 /** The guide writes "…" for output that varies between runs. */
-function isAsShown(said: readonly string[], shown: readonly string[]): boolean {
-  return shown.every((line, at) => line.split('…').every((part) => said[at]?.includes(part) === true));
+function isAsShown(output: readonly string[], shown: readonly string[]): boolean {
+  return shown.every((line, at) => line.split('…').every((part) => output[at]?.includes(part) === true));
 }
 
 describe('the example in docs/guides/pods.md', function () {
@@ -56,9 +56,9 @@ describe('the example in docs/guides/pods.md', function () {
   }
 
   async function hear(lines: string): Promise<string[]> {
-    const said: string[] = [];
-    for await (const line of createInterface(start(lines).stdout!)) said.push(line);
-    return said;
+    const output: string[] = [];
+    for await (const line of createInterface(start(lines).stdout!)) output.push(line);
+    return output;
   }
 
   it('prints the documented output, which fits a narrow terminal', async () => {
@@ -70,17 +70,17 @@ describe('the example in docs/guides/pods.md', function () {
     for (const [i, lines] of typed.slice(1).entries()) {
       const shown = seen[i]!.trimEnd().split('\n');
       const [first, seconds, then] = lines.split(/^sleep (\d+)\n/m);
-      let said = await hear(first!);
+      let output = await hear(first!);
       if (then !== undefined) {
         // An effect may take a moment to appear, so retry until the output matches.
-        const before = said;
+        const before = output;
         const untilMs = Date.now() + Number(seconds) * 1_000;
-        do said = [...before, ...(await hear(then))];
-        while (!isAsShown(said, shown) && Date.now() < untilMs);
+        do output = [...before, ...(await hear(then))];
+        while (!isAsShown(output, shown) && Date.now() < untilMs);
       }
-      expect(said.length, said.join('\n')).to.equal(shown.length);
-      expect(isAsShown(said, shown), said.join('\n')).to.equal(true);
-      for (const line of said) expect(line.length, line).to.be.at.most(80);
+      expect(output.length, output.join('\n')).to.equal(shown.length);
+      expect(isAsShown(output, shown), output.join('\n')).to.equal(true);
+      for (const line of output) expect(line.length, line).to.be.at.most(80);
     }
     expect(complaints).to.match(/europe\/lyon-1 is down: .*\n+europe\/lyon-1 is back\n/);
   });
@@ -91,7 +91,7 @@ describe('the example in docs/guides/pods.md', function () {
   ])
     it(`stores and restores a ${subject} as documented`, async () => {
       const files = blocksOf(title);
-      const said = await hear(`set -e\n${files.typed.join('')}echo equal`);
-      expect(isAsShown(said, `${files.seen.join('')}equal`.split('\n')), said.join('\n')).to.equal(true);
+      const output = await hear(`set -e\n${files.typed.join('')}echo equal`);
+      expect(isAsShown(output, `${files.seen.join('')}equal`.split('\n')), output.join('\n')).to.equal(true);
     });
 });

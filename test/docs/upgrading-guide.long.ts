@@ -54,7 +54,7 @@ for (const previous of [RELEASE_0_5, RELEASE_0_4, RELEASE_0_3, RELEASE_0_2])
       }
 
       const type = async (line: string, node = nodes[0]): Promise<string> =>
-        (await eventually(line, () => node.release.must(line, pilot.at(node)), WAIT_MS)).said;
+        (await eventually(line, () => node.release.must(line, pilot.at(node)), WAIT_MS)).output;
       const podsAt = async (node = nodes[0]) => (await pilot.connect(node.release, node)).pods;
 
       async function write(number: number, text: string, replaces = false): Promise<void> {
@@ -87,10 +87,10 @@ for (const previous of [RELEASE_0_5, RELEASE_0_4, RELEASE_0_3, RELEASE_0_2])
 
       async function expectOutput(line: string, pattern: RegExp, node: PilotNode): Promise<void> {
         const check = async (): Promise<void> => {
-          const { said } = await node.release.run(line, pilot.at(node));
+          const { output } = await node.release.run(line, pilot.at(node));
           // Each command takes CPU time from the nodes.
-          if (!pattern.test(said)) await sleep(5_000);
-          expect(said, said).to.match(pattern);
+          if (!pattern.test(output)) await sleep(5_000);
+          expect(output, output).to.match(pattern);
         };
         await eventually(line, check, WAIT_MS);
       }
@@ -136,7 +136,7 @@ for (const previous of [RELEASE_0_5, RELEASE_0_4, RELEASE_0_3, RELEASE_0_2])
         for (const node of nodes) {
           await node.daemon!.stop();
           const refusal = await previous.run(`node start ${node.name}`, pilot);
-          expect(refusal.said).to.contain('stored format');
+          expect(refusal.output).to.contain('stored format');
           await follow(isOld ? OLD_GO_BACK : GO_BACK, node, previous);
           await expectPod(UNTOUCHED, 'before', node);
           await expectPod(EDITED, isSole ? 'before' : 'after', node);

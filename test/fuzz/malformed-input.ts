@@ -18,7 +18,7 @@ import { makeSubjects, recordTraffic, type Subject } from './malformed-input-tar
 /** Number of inputs after which the node is replaced by a fresh snapshot. */
 const INPUTS_OF_A_ROUND = 400;
 /** Maximum number of messages that one step may send, given the small tables of these nodes. */
-const MAX_SAID = 64;
+const MAX_SENT = 64;
 
 export interface MalformedInputReport {
   readonly inputs: number;
@@ -95,7 +95,7 @@ class BorderSchedule {
     count(isCounted ? this.counted : this.taken, this.subject.state);
     // A refused message must not change the state, and neither may any message during startup. The exception is an
     // unknown sender, because the node records the membership query that it sends back.
-    const isAllRefused = isCounted && !isItemized && !this.hasSaid(kinds.FIND_MEMBERS);
+    const isAllRefused = isCounted && !isItemized && !this.hasSent(kinds.FIND_MEMBERS);
     if (isAllRefused || node.phase !== READY)
       expect(foldWithoutCounts(node), `${nameOfKind(envelope.kind)} was refused`).to.equal(this.fold);
     else this.fold = null;
@@ -117,7 +117,7 @@ class BorderSchedule {
     }
   }
 
-  private hasSaid(kind: number): boolean {
+  private hasSent(kind: number): boolean {
     const { out } = this;
     for (let i = 0; i < out.count; i++) if (out.at(i).kind === kind) return true;
     return false;
@@ -173,7 +173,7 @@ class BorderSchedule {
     const { node, now, out } = this;
     if (!Number.isSafeInteger(node.wakeAtUs) || node.wakeAtUs < now.monoUs)
       expect.fail(`invalid timer ${node.wakeAtUs} at time ${now.monoUs}`);
-    expect(out.count).to.be.at.most(MAX_SAID);
+    expect(out.count).to.be.at.most(MAX_SENT);
     for (let i = 0; i < out.count; i++) {
       const refusal = decodeEnvelope(this.encoder.envelope(out.at(i)), this.rig.cast, this.echo);
       if (refusal !== null)

@@ -119,7 +119,7 @@ function weather(members: number, seed: number, schedule: Storm, report: Members
   if (reasons.length > 0) throw new Error(reasons.join('\n'));
   report.runs++;
   report.deaths += rising.deaths;
-  report.restarts += world.machines.reduce((sum, { lives }) => sum + lives - 1, 0);
+  report.restarts += world.machines.reduce((sum, { startCount }) => sum + startCount - 1, 0);
   if (world.faults.counts.some(({ affected }) => affected > 0)) report.affected++;
   return rising.deaths;
 }

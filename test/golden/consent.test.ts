@@ -18,9 +18,9 @@ import { podCluster, PodOwner, propose, signPolicy } from '../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../support/rig.ts';
 import { Transcript } from './transcript.ts';
 
-const SAID = [kinds.POD_CONSENT, kinds.POD_CONSENTED, kinds.REFUSED];
+const SENT = [kinds.POD_CONSENT, kinds.POD_CONSENTED, kinds.REFUSED];
 const DONE = [
-  ...SAID,
+  ...SENT,
   kinds.AGENT,
   kinds.AGENT_STATE,
   kinds.STEP_RESULT,
@@ -48,25 +48,25 @@ describe('golden transcripts of consent', () => {
     const wallUs = (): number => rig.nowUs + rig.wallOffsetUs;
     const proposal = (round: number, answer = ''): Proposal =>
       propose(rig.cast, ben.peer, [ann.podId()], { use: AGENT_USE, plan: hash, round, answer });
-    const word = (of: Proposal, lock: 1 | 2, said: number, detail = ''): ConsentReply =>
-      signConsentReply(rig.cast, lock, ann.podId(), of, ann.peer, { said, detail, wallUs: wallUs() });
+    const word = (of: Proposal, lock: 1 | 2, sent: number, detail = ''): ConsentReply =>
+      signConsentReply(rig.cast, lock, ann.podId(), of, ann.peer, { said: sent, detail, wallUs: wallUs() });
     const request = (of: Proposal, words: Partial<ConsentRequest> = {}): ConsentRequest =>
       ({ proposal: of, understood: null, decided: null, ...words }) as ConsentRequest;
     const first = proposal(1);
     ben.consent({ matters: [request(first)] }, ann.peer);
-    play.act('Ben says what the agent will do, why, and what it touches', SAID);
+    play.act('Ben says what the agent will do, why, and what it touches', SENT);
     ann.consent();
     ann.consent({ matters: [request(first, { understood: word(first, FIRST_LOCK, 1, 'Whose care?') })] });
-    play.act('Ann reads it, and has a question', SAID);
+    play.act('Ann reads it, and has a question', SENT);
     const second = proposal(2, 'That of our mother.');
     ben.consent({}, ann.peer);
     ben.consent({ matters: [request(second)] }, ann.peer);
-    play.act('Ben answers it in a second round', SAID);
+    play.act('Ben answers it in a second round', SENT);
     const understood = word(second, FIRST_LOCK, 0);
     const decided = word(second, SECOND_LOCK, 0);
     ann.consent({ matters: [request(second, { understood, decided })] });
     const [known] = (ben.consent({}, ann.peer)!.body as PodConsented).book.matters;
-    play.act('Ann confirms that she understands, and authorises the agent', SAID);
+    play.act('Ann confirms that she understands, and authorises the agent', SENT);
     const permission = { ...known!, pattern: null };
     const permissions = [{ pod: ann.podId(), permission }];
     const begun = { ...asked, plan, consent: consentTo(rig, 'ben', hash), permissions } as unknown as Plan;
@@ -98,7 +98,7 @@ describe('golden transcripts of consent', () => {
     rig.advance(6 * SECOND_US);
     expect(ann.answerTo(n)?.kind).to.equal(kinds.POD_CONSENTED);
     ann.consent();
-    play.act('The withdrawal is confirmed, and Ann sees one recorded access', SAID);
+    play.act('The withdrawal is confirmed, and Ann sees one recorded access', SENT);
     play.compare('a-consent-withdrawn-in-mid-work');
   });
 });

@@ -9,7 +9,7 @@ const THREE: readonly NodeSpec[] = ['ada', 'bob', 'cy'].map((name, i) => ({
   region: 'eu/fr',
   types: i === 0 ? ['index'] : ['pod-host'],
 }));
-const TOLD = [kinds.FIND_MEMBERS, kinds.MEMBERS, kinds.GOSSIP, kinds.NACK, kinds.PING_REQ];
+const REPORTED = [kinds.FIND_MEMBERS, kinds.MEMBERS, kinds.GOSSIP, kinds.NACK, kinds.PING_REQ];
 
 function settle(): { rig: Rig; play: Transcript } {
   const rig = new Rig(THREE).start();
@@ -27,11 +27,11 @@ describe('golden transcripts of membership', () => {
     rig.boot('bob');
     rig.pump();
     rig.advance(3 * SECOND_US);
-    play.act('A second node joins the seed node', TOLD);
+    play.act('A second node joins the seed node', REPORTED);
     rig.boot('cy');
     rig.pump();
     rig.advance(3 * SECOND_US);
-    play.act('A third node joins, receives the member table and is announced', TOLD);
+    play.act('A third node joins, receives the member table and is announced', REPORTED);
     rig.advance(60 * SECOND_US);
     play.act('The tables are equal, so each exchange takes one small message', [
       kinds.FIND_MEMBERS,
@@ -44,7 +44,7 @@ describe('golden transcripts of membership', () => {
     const { rig, play } = settle();
     const { table } = rig.node('ada').membership!;
     const cy = table.find(rig.peer('cy'));
-    const told = {
+    const reported = {
       peer: rig.peer('cy'),
       incarnation: table.incarnationAt(cy),
       state: 2,
@@ -53,14 +53,17 @@ describe('golden transcripts of membership', () => {
       from: rig.peer('bob'),
       certificate: null,
     };
-    const envelope = envelopeOf(kinds.GOSSIP, rig.peer('bob'), rig.peer('ada'), { items: [told] });
+    const envelope = envelopeOf(kinds.GOSSIP, rig.peer('bob'), rig.peer('ada'), { items: [reported] });
     rig.deliver(envelope);
     rig.pump();
     rig.advance(3 * SECOND_US);
-    play.act('Ada treats a report that cy is dead as a suspicion, and cy refutes it', [...TOLD, kinds.NOTED]);
+    play.act('Ada treats a report that cy is dead as a suspicion, and cy refutes it', [
+      ...REPORTED,
+      kinds.NOTED,
+    ]);
     rig.crash('cy');
     rig.advance(12 * SECOND_US);
-    play.act('Cy crashes, fails its probes, is suspected and is declared dead', [...TOLD, kinds.NOTED]);
+    play.act('Cy crashes, fails its probes, is suspected and is declared dead', [...REPORTED, kinds.NOTED]);
     play.compare('a-suspicion-denied-and-confirmed');
   });
 
@@ -70,7 +73,7 @@ describe('golden transcripts of membership', () => {
     rig.advance(3 * SECOND_US);
     rig.crash('cy');
     rig.advance(12 * SECOND_US);
-    play.act('Cy announces its departure, and is not suspected', [...TOLD, kinds.NOTED]);
+    play.act('Cy announces its departure, and is not suspected', [...REPORTED, kinds.NOTED]);
     play.compare('a-node-leaves');
   });
 });

@@ -57,11 +57,11 @@ export class Transcript {
    * Appends a section with the messages of the given kinds since the last section. Repeated heartbeats appear
    * once.
    */
-  act(title: string, told: readonly number[]): void {
+  act(title: string, reported: readonly number[]): void {
     this.lines.push(`# ${title}`);
     const seen = new Set<string>();
     for (const envelope of this.rig.sent.slice(this.from)) {
-      if (!told.includes(envelope.kind)) continue;
+      if (!reported.includes(envelope.kind)) continue;
       const line = this.lineOf(envelope);
       const isRepeated = nameOfKind(envelope.kind).startsWith('HEARTBEAT') && seen.has(line);
       seen.add(line);
@@ -90,8 +90,8 @@ export class Transcript {
 
   private sayingOf({ peer, incarnation, state, from }: Member): string {
     const boot = Math.floor(incarnation / INCARNATIONS);
-    const said = `${this.nameOf(peer)} ${MEMBER_STATES[state]} ${boot}.${incarnation % INCARNATIONS}`;
-    return from === null ? said : `${said} says ${this.nameOf(from)}`;
+    const output = `${this.nameOf(peer)} ${MEMBER_STATES[state]} ${boot}.${incarnation % INCARNATIONS}`;
+    return from === null ? output : `${output} says ${this.nameOf(from)}`;
   }
 
   private nameOf(peer: number): string {
@@ -107,21 +107,21 @@ export class Transcript {
       case kinds.PING:
       case kinds.ACK:
       case kinds.GOSSIP:
-        return (body as GossipUpdates).items.map((told) => this.sayingOf(told)).join(', ');
+        return (body as GossipUpdates).items.map((reported) => this.sayingOf(reported)).join(', ');
       case kinds.PING_REQ:
         return this.nameOf((body as PingReq).target);
       case kinds.FIND_MEMBERS:
         return this.sayingOf((body as FindMembers).own);
       case kinds.MEMBERS:
-        return (body as Members).rows.map((told) => this.sayingOf(told)).join(', ');
+        return (body as Members).rows.map((reported) => this.sayingOf(reported)).join(', ');
       case kinds.NOTED: {
         const { note, chosen } = body as kinds.Noted;
         return `${kinds.NOTES[note]}: ${this.nameOf(chosen)}`;
       }
       case kinds.CLUSTER_NEWS: {
         const { records, asks } = body as kinds.ClusterNews;
-        const told = records.map(({ record, hops }) => `${record.genesis.cluster} (hop ${hops})`);
-        return told.join(', ') + (asks ? ', and what do you know?' : '');
+        const reported = records.map(({ record, hops }) => `${record.genesis.cluster} (hop ${hops})`);
+        return reported.join(', ') + (asks ? ', and what do you know?' : '');
       }
       case kinds.PEERING: {
         const { peering, revocation } = body as kinds.PeeringNews;
@@ -203,13 +203,13 @@ export class Transcript {
       case kinds.REFUSED:
         return ERROR_CODES[(body as kinds.Refused).code];
       case kinds.POD_CONSENT: {
-        const { told } = body as PodConsent;
-        return bookOf(told) || 'how does it stand?';
+        const { told: reported } = body as PodConsent;
+        return consentLogOf(reported) || 'how does it stand?';
       }
       case kinds.POD_CONSENTED: {
-        const { book, receipts } = body as PodConsented;
-        const told = receipts.map(({ reader, purpose }) => `receipt: ${this.nameOf(reader)}, ${purpose}`);
-        return [bookOf(book), ...told].filter((part) => part !== '').join('; ');
+        const { book: consentLog, receipts } = body as PodConsented;
+        const reported = receipts.map(({ reader, purpose }) => `receipt: ${this.nameOf(reader)}, ${purpose}`);
+        return [consentLogOf(consentLog), ...reported].filter((part) => part !== '').join('; ');
       }
       case kinds.POD_READ:
         return `for ${['reading', 'an agent', 'a model'][(body as PodRead).use]}`;
@@ -237,12 +237,12 @@ export class Transcript {
 }
 
 /** Summarises a consent log in one line. */
-function bookOf({ matters, withdrawals, all }: ConsentLog): string {
-  const said = matters.map(({ proposal: { terms }, understood, decided }) => {
+function consentLogOf({ matters, withdrawals, all }: ConsentLog): string {
+  const output = matters.map(({ proposal: { terms }, understood, decided }) => {
     const answer = understood === null ? '' : `, ${ANSWERS[understood.said]}`;
     const decision = decided === null ? '' : `, ${DECISIONS[decided.said]}`;
     return `round ${terms.round} of “${terms.purpose}”${answer}${decision}`;
   });
   const withdrawn = withdrawals.length > 0 ? ['withdrawn'] : [];
-  return [...said, ...withdrawn, ...(all === null ? [] : ['all withdrawn'])].join(', ');
+  return [...output, ...withdrawn, ...(all === null ? [] : ['all withdrawn'])].join(', ');
 }

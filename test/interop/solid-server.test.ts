@@ -151,12 +151,12 @@ for (const language of LANGUAGES)
     it('R6.2-3: is readable after a change on the server, but no longer matches the signed archive', async () => {
       const { place } = await carry(await samplePod());
       const headers = { ...place.headers, 'content-type': 'text/turtle' };
-      const said = '<> <https://schema.org/name> "changed" .';
-      await fetch(`${place.url}frames/water`, { method: 'PUT', headers, body: said });
+      const sent = '<> <https://schema.org/name> "changed" .';
+      await fetch(`${place.url}frames/water`, { method: 'PUT', headers, body: sent });
       const { tree, packed } = await readFromSolidServer(place, 'json-ld', owners.ids);
       expect(packed).to.equal(null);
       expect(tree.resources.find(({ path }) => path === 'frames/water')).to.deep.equal(
-        await graphAt('frames/water', said),
+        await graphAt('frames/water', sent),
       );
       const signedAnew = await writeArchive(owners.archive(ann, tree), ann, owners.ids);
       expect((await readArchive(signedAnew, owners.ids)).contents).to.deep.equal({ kind: 'tree', tree });
@@ -186,7 +186,7 @@ for (const language of LANGUAGES)
       const fetched = run('fetch', url, back);
       expect(fetched.at(-1)).to.match(/, the signed archive that was uploaded$/);
       expect(readFileSync(back).equals(packed)).to.equal(true);
-      for (const line of [...carried.filter((said) => said !== url), ...fetched.slice(0, -1)])
+      for (const line of [...carried.filter((output) => output !== url), ...fetched.slice(0, -1)])
         expect(line.length, line).to.be.at.most(80);
     });
 

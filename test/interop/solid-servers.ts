@@ -33,15 +33,15 @@ export class SolidServer {
       [SERVER, '--config', config, '--port', String(port), '--baseUrl', url, '--loggingLevel', 'warn'],
       { stdio: ['ignore', 'pipe', 'pipe'] },
     );
-    let said = '';
+    let output = '';
     for (const stream of [child.stdout!, child.stderr!])
-      stream.on('data', (text: Buffer) => (said += text.toString()));
+      stream.on('data', (text: Buffer) => (output += text.toString()));
     const byMs = Date.now() + START_MS;
     for (;;) {
-      if (child.exitCode !== null) throw new Error(`the Solid server exited: ${said}`);
+      if (child.exitCode !== null) throw new Error(`the Solid server exited: ${output}`);
       const answer = await fetch(url).catch(() => null);
       if (answer?.ok) return new SolidServer(url, child);
-      if (Date.now() > byMs) throw new Error(`the Solid server does not answer: ${said}`);
+      if (Date.now() > byMs) throw new Error(`the Solid server does not answer: ${output}`);
       await new Promise((resolve) => setTimeout(resolve, 250));
     }
   }

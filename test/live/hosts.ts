@@ -23,14 +23,14 @@ export interface Ran {
   /** Standard output. */
   out: string;
   /** Both streams, with the lines joined by spaces. */
-  said: string;
+  output: string;
 }
 
 /** Runs the command line in this process, which costs no start-up. Await each call before the next. */
 export async function cli(...words: string[]): Promise<Ran> {
   const { log, error } = console;
-  const ran = { code: 0, out: '', said: '' };
-  console.error = (text = '') => void (ran.said += `${text.trim()} `);
+  const ran = { code: 0, out: '', output: '' };
+  console.error = (text = '') => void (ran.output += `${text.trim()} `);
   console.log = (text = '') => {
     ran.out += `${text}\n`;
     console.error(text);
@@ -48,7 +48,7 @@ export async function cli(...words: string[]): Promise<Ran> {
 export async function must(...words: string[]): Promise<Ran> {
   const ran = await cli(...words);
   if (ran.code !== 0)
-    throw new Error(`watershed ${words.slice(0, 2).join(' ')} exited ${ran.code}: ${ran.said}`);
+    throw new Error(`watershed ${words.slice(0, 2).join(' ')} exited ${ran.code}: ${ran.output}`);
   return ran;
 }
 

@@ -38,14 +38,14 @@ describe('conform in a cluster with a 0.2.0 node', function () {
   });
 
   it('is refused by the 0.2.0 node, and names the release that it needs', async () => {
-    const { code, said } = await conform('old');
-    expect(code, said).to.equal(64);
-    expect(said).to.contain('NOT_ADMITTED').and.contain('release 0.3.0 or later');
+    const { code, output } = await conform('old');
+    expect(code, output).to.equal(64);
+    expect(output).to.contain('NOT_ADMITTED').and.contain('release 0.3.0 or later');
   });
 
   it('passes on the upgraded node', async () => {
-    const { code, said } = await conform('paris');
-    expect(code, said).to.equal(0);
-    expect(said).to.contain('2 members').and.contain('✓ deletes a pod');
+    const { code, output } = await conform('paris');
+    expect(code, output).to.equal(0);
+    expect(output).to.contain('2 members').and.contain('✓ deletes a pod');
   });
 });

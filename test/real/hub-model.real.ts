@@ -22,12 +22,15 @@ describe('a model from the Hugging Face hub', () => {
     const federation = await startTwoClusters(folder);
     try {
       const published = await runCommandLine(`model publish ${SOURCE} --regions eu --dir ~`, folder);
-      expect(published.said).to.contain('mean pooling, for up to 256 tokens');
+      expect(published.output).to.contain('mean pooling, for up to 256 tokens');
       expect(published.code).to.equal(0);
       const pulled = await runCommandLine(`model pull ${NAME} --node germany/compute --dir ~`, folder);
-      expect(pulled.code, pulled.said).to.equal(0);
-      const { said } = await runCommandLine(`model versions ${NAME} --node germany/compute --dir ~`, folder);
-      expect(said).to.match(/licence apache-2\.0.* hf:Xenova\/all-MiniLM-L6-v2@[0-9a-f]{40}/);
+      expect(pulled.code, pulled.output).to.equal(0);
+      const { output } = await runCommandLine(
+        `model versions ${NAME} --node germany/compute --dir ~`,
+        folder,
+      );
+      expect(output).to.match(/licence apache-2\.0.* hf:Xenova\/all-MiniLM-L6-v2@[0-9a-f]{40}/);
       const embed = async (text: string): Promise<number[]> =>
         (await askInGermany(federation, NAME, text))['embedding'];
       const river = await embed('The river flows into the sea.');

@@ -20,7 +20,7 @@ describe('measures in a cluster with a 0.4.0 node', function () {
     const expectOutcome = (line: string, code: number, text: RegExp, gateway = paris) =>
       eventually(line, async () => {
         const ran = await CURRENT.run(line, pilot.at(gateway));
-        expect(ran.said.replace(/\s+/g, ' ')).to.match(text);
+        expect(ran.output.replace(/\s+/g, ' ')).to.match(text);
         expect(ran.code).to.equal(code);
       });
 

@@ -40,7 +40,7 @@ describe('the member page in daily use @browser', function () {
   this.timeout(240_000);
   let chromium: TestBrowser, hosts: Hosts, model: ScriptedServer, gate: Host, phone: Page, laptop: Page;
   let recovery: Buffer;
-  const faults: string[] = [];
+  const errors: string[] = [];
   const requested: string[] = [];
   const lastPrompt = (): string[] =>
     model.requests.at(-1)!.body['messages'].map(({ content }: Json) => content);
@@ -52,9 +52,9 @@ describe('the member page in daily use @browser', function () {
     });
     context.setDefaultTimeout(120_000);
     context.on('dialog', (dialog) => void dialog.accept());
-    context.on('weberror', (error) => faults.push(error.error().message));
+    context.on('weberror', (error) => errors.push(error.error().message));
     context.on('request', (request) =>
-      (request.url().startsWith(gate.url) ? requested : faults).push(request.url()),
+      (request.url().startsWith(gate.url) ? requested : errors).push(request.url()),
     );
     await context.addInitScript(
       `{ const { now } = Date; Date.now = () => now() + ${errorMinutes * 60_000}; }`,
@@ -121,7 +121,7 @@ describe('the member page in daily use @browser', function () {
   afterEach(async function () {
     if (this.currentTest?.state === 'failed')
       for (const page of [phone, laptop]) console.error((await page.innerText('body')).slice(-900));
-    expect(faults.splice(0)).to.deep.equal([]);
+    expect(errors.splice(0)).to.deep.equal([]);
   });
   after(() => Promise.all([chromium?.close(), hosts?.close(), model?.stop()]));
 

@@ -35,7 +35,7 @@ describe('the member page @browser', function () {
   let chromium: TestBrowser, hosts: Hosts, model: ScriptedServer, gate: Host, ann: Page, bo: Page;
   let asOperator: string[], link: string, expiring: string, recovery: string, billMonth: string;
   const gateways: Host[] = [];
-  const faults: string[] = [];
+  const errors: string[] = [];
   const sent: string[] = [];
   const invite = async (...more: string[]) =>
     (await must('ledger', 'invite', '--prepaid', '0', ...more, ...asOperator)).out.trim();
@@ -52,13 +52,13 @@ describe('the member page @browser', function () {
     });
     page.setDefaultTimeout(60_000);
     page.on('dialog', (dialog) => void dialog.accept());
-    page.on('pageerror', ({ message }) => faults.push(message));
+    page.on('pageerror', ({ message }) => errors.push(message));
     page.on(
       'console',
-      (line) => /Content.Security.Policy|Trusted/.test(line.text()) && faults.push(line.text()),
+      (line) => /Content.Security.Policy|Trusted/.test(line.text()) && errors.push(line.text()),
     );
     page.on('request', (request) => {
-      if (new URL(request.url()).origin !== new URL(url).origin) faults.push(request.url());
+      if (new URL(request.url()).origin !== new URL(url).origin) errors.push(request.url());
       sent.push(JSON.stringify([request.url(), request.headers(), request.postData()]));
     });
     // The default of 250 entries is too small to list the page's code if a gateway relays the account's requests.
@@ -124,7 +124,7 @@ describe('the member page @browser', function () {
     if (this.currentTest?.state === 'failed')
       for (const page of chromium.browser.contexts().flatMap((context) => context.pages()))
         console.error(await page.innerText('body'));
-    expect(faults.splice(0)).to.deep.equal([]);
+    expect(errors.splice(0)).to.deep.equal([]);
   });
   after(() => Promise.all([chromium?.close(), hosts?.close(), model?.stop()]));
 
@@ -193,7 +193,7 @@ describe('the member page @browser', function () {
     await checkScreen(ann, 'bill');
     const month = new Date(Date.UTC(1970, Number(billMonth))).toISOString().slice(0, 7);
     const saved = await download(ann, 'Save bill and receipts');
-    expect((await must('bill', month, '--receipts', saved)).said).to.contain('matches');
+    expect((await must('bill', month, '--receipts', saved)).output).to.contain('matches');
     const alterations: [(json: Json) => unknown, string][] = [
       [(json) => json['bills'][0].lines[0].micros++, 'the price differs'],
       [(json) => json['receipts'][0].wallUs++, 'signature does not match'],
@@ -280,7 +280,7 @@ describe('the member page @browser', function () {
     await checkScreen(ann, 'files');
     await unfold(ann, 'More');
     const archive = await download(ann, 'Export for another service');
-    expect((await must('pod', 'show', archive, '--owner', hosts.key('other'))).said).to.contain(
+    expect((await must('pod', 'show', archive, '--owner', hosts.key('other'))).output).to.contain(
       `${DIARY.length} bytes`,
     );
     const entries = await ann.evaluate<Json[]>('performance.getEntries().map((entry) => entry.toJSON())');
@@ -424,7 +424,9 @@ describe('the member page @browser', function () {
     await bo.getByRole('heading', { name: 'notes' }).waitFor();
     await unfold(bo, 'More');
     const archive = await download(bo, 'Export for another service');
-    expect((await must('pod', 'show', archive, '--owner', hosts.key('other'))).said).to.contain('2 triples');
+    expect((await must('pod', 'show', archive, '--owner', hosts.key('other'))).output).to.contain(
+      '2 triples',
+    );
   });
 
   it('keeps the files and bills of an ended account available', async () => {

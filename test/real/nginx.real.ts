@@ -90,8 +90,8 @@ describe('a gateway behind nginx', function () {
       () => pod(shipped, 'write', 'diary', file('content')),
       () => pod(shipped, 'read', 'diary', '--out', file('copy')),
     ]) {
-      const { code, said } = await step();
-      expect(code, said).to.equal(0);
+      const { code, output } = await step();
+      expect(code, output).to.equal(0);
     }
     expect(readFileSync(file('copy')).equals(readFileSync(file('content')))).to.equal(true);
   });
@@ -145,12 +145,12 @@ describe('a gateway behind nginx', function () {
 
   it("explains nginx's default size limit", async () => {
     writeModel(file('model.onnx'), 3e6);
-    for (const { code, said } of [
+    for (const { code, output } of [
       await publish(usual, 'a/other'),
       await pod(usual, 'write', 'diary', file('content')),
     ]) {
-      expect(code, said).not.to.equal(0);
-      expect(said)
+      expect(code, output).not.to.equal(0);
+      expect(output)
         .to.match(/HTTP 413[^]*client_max_body_size/)
         .and.not.match(/<html>|safe to repeat/);
     }
@@ -158,7 +158,7 @@ describe('a gateway behind nginx', function () {
 
   it('explains that nginx cannot reach a stopped node', async () => {
     await host.stop();
-    for (const { said } of [await publish(shipped, 'a/other'), await pod(shipped, 'read', 'diary')])
-      expect(said).to.contain('HTTP 502').and.not.contain('<html>');
+    for (const { output } of [await publish(shipped, 'a/other'), await pod(shipped, 'read', 'diary')])
+      expect(output).to.contain('HTTP 502').and.not.contain('<html>');
   });
 });

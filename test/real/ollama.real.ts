@@ -117,9 +117,9 @@ describe('Ollama as an upstream @ollama', function () {
 
   it('loads a model before its first request, and reports a missing one in the log, status and metrics', async () => {
     expect(await (await fetch(`${origin}/api/ps`)).text()).to.include('a/embed');
-    const { code, said } = await cli('node', 'status', host.folder);
+    const { code, output } = await cli('node', 'status', host.folder);
     expect(code).to.equal(2);
-    expect(said).to.match(/a\/chat: up, upstream \(ollama\)[^]*a\/missing is unavailable.*upstreamModel/);
+    expect(output).to.match(/a\/chat: up, upstream \(ollama\)[^]*a\/missing is unavailable.*upstreamModel/);
     expect(host.log)
       .to.match(/a\/missing.*the upstream is down/)
       .and.include('prompt cache');

@@ -46,7 +46,7 @@ describe("the operator's guide", function () {
   const printed = async (hint: string) => (await step(hint)).out.trim();
   /** Repeats a command until its output matches, for effects that take a few seconds to spread. */
   const until = (command: Command, pattern: RegExp, code = 0) =>
-    eventually(`${pattern}`, async () => void expect((await command(code)).said).to.match(pattern));
+    eventually(`${pattern}`, async () => void expect((await command(code)).output).to.match(pattern));
 
   /** The control for a refusal: Berlin does serve the model to a request that accepts its level. */
   const askAtLevel = (level: string) =>
@@ -56,7 +56,7 @@ describe("the operator's guide", function () {
     );
 
   const logged = (name: NodeName, text: string) =>
-    eventually(`${name} logs ${text}`, () => nodes.get(name)!.said.includes(text));
+    eventually(`${name} logs ${text}`, () => nodes.get(name)!.output.includes(text));
   async function startNode(name: NodeName, variables?: Variables): Promise<void> {
     const { machine, line } = guide.next(`node start ./${name}`);
     const start = () => nodes.set(name, machines.start(machine, line, variables));
@@ -68,11 +68,11 @@ describe("the operator's guide", function () {
   async function createNode(name: NodeName, variables: Variables) {
     await startNode(name, variables);
     await logged(name, 'The operators compare it');
-    const { said } = nodes.get(name)!;
+    const { output } = nodes.get(name)!;
     return {
-      fingerprint: /fingerprint is ([\w-]+)/.exec(said)![1]!,
-      gateway: /watershed-gateway:\S+/.exec(said)?.[0] ?? '',
-      invitations: said.match(/watershed-join:\S+/g) ?? [],
+      fingerprint: /fingerprint is ([\w-]+)/.exec(output)![1]!,
+      gateway: /watershed-gateway:\S+/.exec(output)?.[0] ?? '',
+      invitations: output.match(/watershed-join:\S+/g) ?? [],
     };
   }
   const folderOf = (name: NodeName) => machines.path(HOSTS[name], name);
@@ -110,15 +110,16 @@ describe("the operator's guide", function () {
       '-',
       ...capture,
     ]);
-    const isListening = () => job.said.includes('listening on');
+    const isListening = () => job.output.includes('listening on');
     while (!isListening() && (await Promise.race([job.ended, sleep(100, null)])) === null);
     if (isListening()) tcpdump = job;
-    else if (fallback === null) throw new Error(job.said);
+    else if (fallback === null) throw new Error(job.output);
   });
   after(() => machines?.close());
   afterEach(function () {
     if (this.currentTest?.state !== 'failed') return;
-    for (const [name, { said }] of nodes) console.log(`${name}:\n${said.split('\n').slice(-12).join('\n')}`);
+    for (const [name, { output }] of nodes)
+      console.log(`${name}:\n${output.split('\n').slice(-12).join('\n')}`);
   });
 
   it('founds a cluster of three nodes with a charter in 12 commands, and sets a tariff with one more', async () => {
@@ -134,8 +135,8 @@ describe("the operator's guide", function () {
     const TARIFF = /--approve (\S+)/.exec(await printed('ledger tariff'))![1]!;
     await step('cluster sign', fingerprints);
     await step('export', { GATEWAY });
-    for (const { said } of nodes.values())
-      expect(said, 'one signature is not enough').not.to.contain('"msg":"ready"');
+    for (const { output } of nodes.values())
+      expect(output, 'one signature is not enough').not.to.contain('"msg":"ready"');
     await step('cluster sign', { ...fingerprints, TARIFF });
     await step('export', { GATEWAY });
     expect(await printed('cluster sign')).to.contain('The charter is in force');
@@ -164,8 +165,8 @@ describe("the operator's guide", function () {
     await step('kill', { PID: String(nodes.get('paris')!.child.pid) });
     GATEWAY = await printed('--client');
     for (let operator = 0; operator < 3; operator++) await step('export', { GATEWAY });
-    const { out, said } = await step('ledger invite');
-    expect(said).not.to.contain('warning');
+    const { out, output } = await step('ledger invite');
+    expect(output).not.to.contain('warning');
     link = out.trim();
     await steps('renewal', 'renewal');
   });
@@ -190,7 +191,7 @@ describe("the operator's guide", function () {
     await step('cluster sign', { FINGERPRINT });
     await logged('gpu', '"msg":"ready"');
     const LINE = await printed('cluster peer --invite');
-    const CODE = /Signed (\S+)\./.exec((await step('cluster peer', { LINE })).said)![1]!;
+    const CODE = /Signed (\S+)\./.exec((await step('cluster peer', { LINE })).output)![1]!;
     await step('cluster sign', { CODE });
     await until(take('cluster sign', { CODE }), /Signed/);
     await until(take('cluster peer'), /lab: in force/);
@@ -203,7 +204,7 @@ describe("the operator's guide", function () {
     for (const line of first.out.trim().split('\n')) expect(JSON.parse(line)).to.have.property('msg');
     starts.get('berlin')!();
     await logged('berlin', '"msg":"ready"');
-    expect(nodes.get('berlin')!.said).to.contain(id).and.contain('already applied');
+    expect(nodes.get('berlin')!.output).to.contain(id).and.contain('already applied');
   });
 
   it('streams a chat from the other cluster to the openai client, and bills it once', async () => {
@@ -214,11 +215,11 @@ describe("the operator's guide", function () {
     symlinkSync(join(ROOT, 'node_modules'), machines.path('Uma', 'node_modules'));
     writeFileSync(machines.path('Uma', 'chat.mjs'), guide.program);
     chat = take('chat.mjs');
-    const { out, said } = await chat();
-    expect(said).to.contain('Computed in lab.');
+    const { out, output } = await chat();
+    expect(output).to.contain('Computed in lab.');
     // A stream delivers the answer in pieces, so the search must not depend on all of it.
     Object.assign(secrets, { prompt: chat.quoted, answer: /[\w ]{16}/.exec(out)![0] });
-    expect((await step('receipts --fetch')).said).to.contain('europe has recorded 1 answer.');
+    expect((await step('receipts --fetch')).output).to.contain('europe has recorded 1 answer.');
     const bill = (await step('bill')).out;
     const items = [...bill.matchAll(/UTC +(\d+) tokens/g)].map(([, tokens]) => Number(tokens));
     expect(items, bill).to.have.length(1);
@@ -242,7 +243,7 @@ describe("the operator's guide", function () {
     }
     whereIsDiary = take('pod where diary');
     await until(take('pod where recipes'), /(1 version[^]*){3}/);
-    expect((await whereIsDiary()).said).to.match(/berlin +eu\/de +nothing/);
+    expect((await whereIsDiary()).output).to.match(/berlin +eu\/de +nothing/);
     const holders = (text: string) => [...nodes.keys()].filter((name) => hasOnDisk(name, text));
     expect(holders(secrets['recipes']!)).to.deep.equal(['paris', 'lyon', 'berlin']);
     expect(holders(secrets['diary']!)).to.deep.equal(['paris', 'lyon']);
@@ -288,10 +289,10 @@ describe("the operator's guide", function () {
   it('sends no personal request to a demoted node', async () => {
     await until(ask, /computed in europe/);
     await step('trust revoke berlin');
-    expect((await step('trust show')).said).to.match(/berlin +experimental/);
-    const served = () => nodes.get('paris')!.said.split('"server":"europe/berlin"').length;
+    expect((await step('trust show')).output).to.match(/berlin +experimental/);
+    const served = () => nodes.get('paris')!.output.split('"server":"europe/berlin"').length;
     const before = served();
-    for (let i = 0; i < 3; i++) expect((await ask(1)).said).to.match(/trust/i);
+    for (let i = 0; i < 3; i++) expect((await ask(1)).output).to.match(/trust/i);
     expect(served()).to.equal(before);
     await askAtLevel('experimental');
   });
@@ -306,7 +307,7 @@ describe("the operator's guide", function () {
   it('refuses a revoked API key', async () => {
     await chat();
     await step('key revoke');
-    expect((await chat(1)).said)
+    expect((await chat(1)).output)
       .to.contain('AuthenticationError')
       .and.contain('401');
   });
@@ -330,7 +331,7 @@ describe("the operator's guide", function () {
   it('tells the owner of the removed node', async () => {
     const status = () => machines.run('Host C', 'watershed node status ./berlin', {}, 2);
     // The node loses its majority a few seconds before it can tell why.
-    await eventually('the status', async () => (await status()).said.includes('removed'), 90_000);
+    await eventually('the status', async () => (await status()).output.includes('removed'), 90_000);
   });
 
   it('has sent no prompt, answer, API key or pod content in the clear', async function () {
@@ -354,6 +355,6 @@ describe("the operator's guide", function () {
     await eventually('the control', () => search().plain.length > 0);
     expect(search().found).to.have.members(['API key', 'prompt', 'answer', 'question', 'diary', 'recipes']);
     await tcpdump.stop('SIGINT');
-    expect(tcpdump.said).to.match(/^0 packets dropped by kernel/m);
+    expect(tcpdump.output).to.match(/^0 packets dropped by kernel/m);
   });
 });

@@ -76,9 +76,9 @@ describe('the models in node.yaml', function () {
   it('do not stop the node if they are unavailable, and appear in its status and metrics', async () => {
     await embed('a/small');
     expect(await states()).to.deep.equal(['missing', 'unloadable', 'loaded']);
-    const { code, said } = await cli('node', 'status', host.folder);
+    const { code, output } = await cli('node', 'status', host.folder);
     expect(code).to.equal(2);
-    expect(said).to.match(/a\/hub is unavailable: acme\/embed was not found[^]*a\/local is unavailable/);
+    expect(output).to.match(/a\/hub is unavailable: acme\/embed was not found[^]*a\/local is unavailable/);
     const metrics = await fetch(`http://127.0.0.1:${host.ports.metrics}/metrics`);
     expect(await metrics.text()).to.contain('watershed_models_unavailable 2');
   });
@@ -105,7 +105,7 @@ describe('the models in node.yaml', function () {
 
   it('stay unchanged if an update fails, and restart without asking the hub', async () => {
     hub.repositories.clear();
-    expect((await update()).said).to.contain('a/hub was not updated: acme/embed was not found');
+    expect((await update()).output).to.contain('a/hub was not updated: acme/embed was not found');
     // This download also moves the branch in the cache, so only the pin names the working commit.
     publish({ 'tokenizer.json': 'damaged' });
     expect((await update()).code).to.equal(1);
@@ -118,11 +118,11 @@ describe('the models in node.yaml', function () {
 
   it('move to the newest commit on command', async () => {
     const commit = publish(CLS_POOLING);
-    expect((await update()).said).to.contain(`now runs commit ${commit}`);
+    expect((await update()).output).to.contain(`now runs commit ${commit}`);
     expect(await embed()).not.to.deep.equal(vector);
     expect(readFileSync(pins(), 'utf8')).to.contain(commit);
-    expect((await update()).said).to.contain('is up to date');
-    expect((await update('a/typo')).said).to.contain('a/hub, a/local, a/small');
+    expect((await update()).output).to.contain('is up to date');
+    expect((await update('a/typo')).output).to.contain('a/hub, a/local, a/small');
   });
 
   it('are downloaded in the background at the pinned commit if the cache is lost', async () => {

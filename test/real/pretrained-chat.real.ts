@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import OpenAI from 'openai';
 import { Accelerator } from '../../live/devices/accelerator.ts';
 import type { ChatMessage } from '../../live/inference/task.ts';
-import { ModelFault } from '../../live/models/file-names.ts';
+import { ModelError } from '../../live/models/file-names.ts';
 import { HubUnavailable } from '../../live/models/hub-client.ts';
 import { fetchHubModel } from '../../live/models/hub-model.ts';
 import { chat, expectSameChoices, generate } from '../live/inference/tiny-models.ts';
@@ -18,7 +18,7 @@ async function findSmolLm2(test: Mocha.Context): Promise<string> {
   try {
     path ??= (await fetchHubModel('hf:HuggingFaceTB/SmolLM2-135M-Instruct')).path;
   } catch (error) {
-    const hasNoGraph = error instanceof ModelFault && error.message.includes('optimum-cli');
+    const hasNoGraph = error instanceof ModelError && error.message.includes('optimum-cli');
     if (!(error instanceof HubUnavailable) && !hasNoGraph) throw error;
     console.log(`    skipped: ${(error as Error).message}`);
     test.skip();

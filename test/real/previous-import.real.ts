@@ -34,16 +34,16 @@ describe('a bank statement that 0.4.0 imported', function () {
     ].map((row) => `${new Date().toISOString().slice(0, 10)};${row}`);
     writeFileSync(join(pilot.cwd, 'bank.csv'), ['Date;Name;Amount;Text;D/K;Party', ...rows].join('\n'));
     const command = 'ledger import bank.csv --enter --accept 4';
-    expect((await RELEASE_0_4.must(command, shell)).said).to.contain('Entered 6 new');
+    expect((await RELEASE_0_4.must(command, shell)).output).to.contain('Entered 6 new');
 
     await node.daemon!.stop('SIGTERM');
     node.release = CURRENT;
     await pilot.start(node);
-    expect((await CURRENT.must(command, shell)).said)
+    expect((await CURRENT.must(command, shell)).output)
       .to.match(/worth checking: line 5 .* line 7 .* Already imported: lines 2-4, 6/)
       .and.contain('Entered 0 new');
     const rules = '--name-column Party --direction-column D/K --incoming K --confirm-columns --remember 4';
-    expect((await CURRENT.run(`${command} ${rules}`, shell)).said)
+    expect((await CURRENT.run(`${command} ${rules}`, shell)).output)
       .to.match(/line 6 .* may repeat .* line 7 .* imported as that payment/)
       .and.contain('Entered 0 new');
   });

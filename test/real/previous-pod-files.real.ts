@@ -39,8 +39,8 @@ describe('files in pods across releases', function () {
     for (const release of [RELEASE_0_1, RELEASE_0_2, RELEASE_0_3]) {
       expect((await release.must(`pod read page ${at}`, pilot)).out).to.equal(TEXT);
       await release.must(`pod write page page.txt ${at}`, pilot);
-      const { code, said } = await release.run(`pod read photo ${at}`, pilot);
-      expect([code, said.includes('5500000 bytes, which is too large')], said).to.deep.equal([1, true]);
+      const { code, output } = await release.run(`pod read photo ${at}`, pilot);
+      expect([code, output.includes('5500000 bytes, which is too large')], output).to.deep.equal([1, true]);
     }
   });
 
@@ -64,15 +64,15 @@ describe('files in pods across releases', function () {
     await pilot.openAccount(RELEASE_0_3, node);
     const must = (line: string) => CURRENT.must(line, pilot.at(node));
     await must('pod create page --home eu/fr');
-    expect((await must('pod write page page.txt')).said).to.include('name, type and date were not stored');
-    const { out, said } = await must('pod read page');
-    expect([out, said.includes('may lack the latest write')]).to.deep.equal([TEXT, true]);
+    expect((await must('pod write page page.txt')).output).to.include('name, type and date were not stored');
+    const { out, output } = await must('pod read page');
+    expect([out, output.includes('may lack the latest write')]).to.deep.equal([TEXT, true]);
     await must('pod export page');
     await RELEASE_0_3.must('pod show page.pod.zip', pilot.at(node));
     const refused = await CURRENT.run('pod write page photo.jpg', pilot.at(node));
     expect(
-      [refused.code, refused.said.includes('above 4 MiB need an upgrade of paris')],
-      refused.said,
+      [refused.code, refused.output.includes('above 4 MiB need an upgrade of paris')],
+      refused.output,
     ).to.deep.equal([1, true]);
   });
 });

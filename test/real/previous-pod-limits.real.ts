@@ -67,8 +67,10 @@ describe('pod limits beside release 0.5.0', function () {
     await restartAlone();
     await expectRefusal('the pod limit of release 0.5.0');
     await eventually('a warning', async () => {
-      const { said } = await cli('node', 'status', current.folder);
-      expect(said, said).to.match(/4 of at most 5 files, including deleted ones.*or later on town\/earlier/);
+      const { output } = await cli('node', 'status', current.folder);
+      expect(output, output).to.match(
+        /4 of at most 5 files, including deleted ones.*or later on town\/earlier/,
+      );
     });
 
     earlier.program = CURRENT.program;
@@ -76,7 +78,7 @@ describe('pod limits beside release 0.5.0', function () {
     await eventually('a write after the upgrade', write(5));
     await restartAlone();
     await eventually('the new limits', async () =>
-      expect((await cli('node', 'status', current.folder)).said).to.include(
+      expect((await cli('node', 'status', current.folder)).output).to.include(
         '1 of at most 5 files In the cluster: 4 of',
       ),
     );

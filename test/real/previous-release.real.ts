@@ -85,9 +85,9 @@ function itServesUsers(
   it('explains refusals of the gateway and of the compute node', async () => {
     await expectRefusal(ask('no/such'), 'UNKNOWN_MODEL', /model/);
     await expectRefusal(ask('test/chat', TOO_LONG), 'INVALID_REQUEST', /\d+ tokens/);
-    const { code, said } = await release.run(`ask Where? --model ${EMBED} --region sa/br`, shell);
-    expect(code, said).to.equal(1);
-    expect(said).to.match(/NO_ELIGIBLE_NODE: \w+ \w+ \w+/);
+    const { code, output } = await release.run(`ask Where? --model ${EMBED} --region sa/br`, shell);
+    expect(code, output).to.equal(1);
+    expect(output).to.match(/NO_ELIGIBLE_NODE: \w+ \w+ \w+/);
   });
 
   it("creates an API key, whose errors have OpenAI's codes", async () => {
@@ -106,7 +106,7 @@ function itServesUsers(
     await must(`pod create ${pod} --home eu/fr --allow eu --encrypt`);
     await must(`pod write ${pod} page.txt`);
     expect((await must(`pod read ${pod}`)).out).to.equal('By the river.\n');
-    expect((await must(`pod where ${pod}`)).said.match(/1 version/g)).to.have.length(nodeCount);
+    expect((await must(`pod where ${pod}`)).output.match(/1 version/g)).to.have.length(nodeCount);
     for (const [budgetTokens, ending] of [
       [1_000, 'done'],
       [2, 'exhausted'],
@@ -138,8 +138,8 @@ function itServesUsers(
 
   it('verifies the bill', async () => {
     await eventually('the bill', async () => {
-      expect((await must('receipts --fetch')).said).to.match(/recorded [1-9]\d* answers/);
-      expect((await must('bill')).said).to.contain('bill matches');
+      expect((await must('receipts --fetch')).output).to.match(/recorded [1-9]\d* answers/);
+      expect((await must('bill')).output).to.contain('bill matches');
     });
   });
 }
@@ -167,9 +167,11 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     await voter.must(`vote Retries-${retries} yes`, shell);
     for (const name of nodes)
       await eventually(`the setting at ${name}`, async () =>
-        expect((await voter.must(`settings ${name}`, shell)).said).to.match(RegExp(`retries\\D+${retries}`)),
+        expect((await voter.must(`settings ${name}`, shell)).output).to.match(
+          RegExp(`retries\\D+${retries}`),
+        ),
       );
-    expect((await proposer.must('decisions', shell)).said).to.contain(`passed Retries-${retries}`);
+    expect((await proposer.must('decisions', shell)).output).to.contain(`passed Retries-${retries}`);
   }
 
   describe('in a cluster with a current node', () => {
@@ -229,9 +231,9 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     it("explains why it refuses a stranger's commands", async () => {
       await RELEASE_0_2.must('cluster key stranger', pilot);
       for (const line of [`ask Where? --model ${EMBED} --owner stranger`, 'cluster invite --key stranger']) {
-        const { code, said } = await RELEASE_0_2.run(line, pilot.at(berlin));
-        expect(code, said).not.to.equal(0);
-        expect(said).to.match(/account|operator/);
+        const { code, output } = await RELEASE_0_2.run(line, pilot.at(berlin));
+        expect(code, output).not.to.equal(0);
+        expect(output).to.match(/account|operator/);
       }
     });
 
@@ -263,11 +265,11 @@ describe(`release ${RELEASE_0_2.version}`, function () {
       await pilot.found(gpu, 'lab');
       await pilot.admit(spare, gpu);
       const { out: invitation } = await RELEASE_0_2.must('cluster peer --invite', pilot.at(gpu));
-      const { said } = await RELEASE_0_2.must(
+      const { output } = await RELEASE_0_2.must(
         `cluster peer "${invitation.trim()}" --import lab/chat`,
         pilot.at(paris),
       );
-      const sign = `cluster sign --approve ${/Signed (\S+)\./.exec(said)![1]}`;
+      const sign = `cluster sign --approve ${/Signed (\S+)\./.exec(output)![1]}`;
       await eventually('the signature', () => CURRENT.must(sign, pilot.at(gpu)));
       for (const gateway of [paris, berlin]) {
         const client = await pilot.connect(RELEASE_0_2, gateway);
@@ -326,7 +328,7 @@ describe(`release ${RELEASE_0_2.version}`, function () {
         writeFileSync(join(pilot.cwd, 'order.json'), JSON.stringify(order));
         return RELEASE_0_1.run('pod agent order.json', shell);
       };
-      expect((await start({})).said).to.contain('Upgrade your client, or set a larger budgetTokens');
+      expect((await start({})).output).to.contain('Upgrade your client, or set a larger budgetTokens');
       const [agent] = (await start({ budgetTokens: 100 })).out.split(' ');
       await eventually('the agent', async () =>
         expect((await RELEASE_0_1.must(`pod agents ${agent}`, shell)).out).to.contain('done'),

@@ -21,21 +21,21 @@ describe('R8.2-12: a sole operator loses the validator during an upgrade from 0.
     await lost.daemon!.stop('SIGKILL');
 
     const refused = await CURRENT.run('appoint fresh --recover', shell);
-    expect(refused.said).to.contain('upgrade town/old');
+    expect(refused.output).to.contain('upgrade town/old');
     expect(refused.code).to.equal(1);
     await old.daemon!.stop();
     old.release = CURRENT;
     await pilot.start(old);
-    expect((await CURRENT.must('appoint fresh --recover', shell)).said).to.contain('Decision 1 continues');
+    expect((await CURRENT.must('appoint fresh --recover', shell)).output).to.contain('Decision 1 continues');
 
     await RELEASE_0_5.must('propose Retries --set retries=5', shell);
     await RELEASE_0_5.must('vote Retries yes', shell);
     await eventually('the count', async () =>
-      /passed Retries/.test((await CURRENT.must('decisions', pilot.at(old))).said),
+      /passed Retries/.test((await CURRENT.must('decisions', pilot.at(old))).output),
     );
     await RELEASE_0_5.must('decisions --export log.json', shell);
     await CURRENT.must('decisions --verify log.json', shell);
-    expect((await RELEASE_0_5.run('decisions --verify log.json', shell)).said).to.contain(
+    expect((await RELEASE_0_5.run('decisions --verify log.json', shell)).output).to.contain(
       'decision 1 is invalid',
     );
   });

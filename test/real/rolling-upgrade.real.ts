@@ -221,7 +221,7 @@ for (const [previous, define] of [
           300_000,
         );
         if (i === 0 && previous === RELEASE_0_2)
-          expect((await CURRENT.run('ledger invite', pilot.at(node))).said).to.contain(
+          expect((await CURRENT.run('ledger invite', pilot.at(node))).output).to.contain(
             'release 0.3.0 on every node',
           );
         await makeProgress();
@@ -243,9 +243,9 @@ for (const [previous, define] of [
 
       if (name === 'lyon')
         it('keeps the replicas of a leaving host while their holder cannot verify them', async () => {
-          const { code, said } = await CURRENT.run('node leave lyon', pilot);
-          expect(code, said).to.equal(1);
-          expect(said).to.match(/has not left.*cannot verify its replicas, so upgrade it first/);
+          const { code, output } = await CURRENT.run('node leave lyon', pilot);
+          expect(code, output).to.equal(1);
+          expect(output).to.match(/has not left.*cannot verify its replicas, so upgrade it first/);
           await makeProgress();
         });
     }
@@ -314,7 +314,7 @@ for (const [previous, define] of [
       for (const node of keepers)
         await eventually(`the bills at ${node.name}`, () => checkBills(node), 240_000);
       await previous.must('receipts --fetch', pilot.at(keepers[0]));
-      expect((await previous.must('bill', pilot.at(keepers[0]))).said).to.contain('bill matches');
+      expect((await previous.must('bill', pilot.at(keepers[0]))).output).to.contain('bill matches');
       const writes = loads.flatMap(({ written }) => [...written]).length;
       const failedWrites = loads.flatMap((load) => load.failedWrites).length;
       console.log(

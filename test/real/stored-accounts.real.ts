@@ -62,13 +62,13 @@ describe(`the stored accounts of release ${COMMIT}`, function () {
 
   it('keep a folder, whose next upload finds it identical', async () => {
     await expectPhotos('downloaded');
-    expect((await must('pod upload-folder Photos --home eu/no')).said).to.contain('2 identical');
+    expect((await must('pod upload-folder Photos --home eu/no')).output).to.contain('2 identical');
   });
 
   it('keep a grant, a withdrawal, a block and a notice', async () => {
     expect((await must(readShared('poster'))).out.trim()).to.equal('For everyone.');
     for (const name of ['leaflet', 'draft']) expect((await run(readShared(name))).code, name).to.equal(1);
-    expect((await must('account')).said)
+    expect((await must('account')).output)
       .to.contain('court order 17')
       .and.contain('court order 18');
     await must('pod read leaflet');

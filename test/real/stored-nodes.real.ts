@@ -73,7 +73,7 @@ for (const commit of COMMITS)
     let url = GATEWAY;
     const run = (line: string) => CURRENT.run(line, { cwd, env });
     const must = (line: string) => eventually(line, () => CURRENT.must(line, { cwd, env }));
-    const said = async (line: string) => (await must(line)).said;
+    const output = async (line: string) => (await must(line)).output;
     const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
 
     before(async () => {
@@ -104,31 +104,31 @@ for (const commit of COMMITS)
       expect((await must('pod read sealed')).out.trim()).to.equal('Nobody else reads this: héhé 🙂');
       const deletion = await run('pod delete album');
       expect(deletion.code).to.equal(1);
-      expect(deletion.said).to.contain('legal hold');
+      expect(deletion.output).to.contain('legal hold');
       await must('pod read album --out album.read');
       expect(readFileSync(join(cwd, 'album.read'))).to.deep.equal(
         readFileSync(samplePath('94c1fc3', 'kept/album.tree')),
       );
-      expect((await run('pod read old')).said).to.contain('deleted');
+      expect((await run('pod read old')).output).to.contain('deleted');
       await must('pod show album.pod.zip');
     });
 
     if (commit === '94c1fc3') return;
 
     it('keep their decisions, receipts, bill and books, whose exports verify offline', async () => {
-      expect(await said('decisions')).to.contain('passed Five tries');
-      expect(await said('settings')).to.match(/retries\D+5/);
-      expect(await said('receipts')).to.contain('has recorded 23 answers');
-      expect(await said('ledger')).to.match(BOOKS[commit].cash);
+      expect(await output('decisions')).to.contain('passed Five tries');
+      expect(await output('settings')).to.match(/retries\D+5/);
+      expect(await output('receipts')).to.contain('has recorded 23 answers');
+      expect(await output('ledger')).to.match(BOOKS[commit].cash);
       for (const source of ['', '--receipts receipts.json --tariff tariff.json'])
-        expect(await said(`bill ${BOOKS[commit].month} ${source}`))
+        expect(await output(`bill ${BOOKS[commit].month} ${source}`))
           .to.contain(BOOKS[commit].bill)
           .and.contain('bill matches');
       await must('decisions --verify decisions.json');
     });
 
     it('serve their published model', async () => {
-      expect(await said(`ask "${QUESTION.text}" --model ${QUESTION.model} --region eu`)).to.match(
+      expect(await output(`ask "${QUESTION.text}" --model ${QUESTION.model} --region eu`)).to.match(
         /0\.63737\d*, ?-0\.02451/,
       );
     });
@@ -150,8 +150,8 @@ for (const commit of COMMITS)
 
     if (!isPilot) {
       it('keep a held version, a grant and the access log, and verify a conformance report', async () => {
-        expect(await said('pod read album --version d2a4a6aa1ea2')).to.contain('A first page.');
-        expect(await said('pod log diary')).to.contain('ce949f8d');
+        expect(await output('pod read album --version d2a4a6aa1ea2')).to.contain('A first page.');
+        expect(await output('pod log diary')).to.contain('ce949f8d');
         expect((await must(`pod read ${read('reader/grant.txt')} --owner reader`)).out).to.equal(DIARY);
         await must('conform --verify conformance.json');
       });
@@ -206,7 +206,7 @@ for (const commit of COMMITS)
         expect({ ...pods, ...stop }).to.include({ held: 3, keyless: 0, damageFound: 0, isSafe: true });
       });
       const backup = 'node backup lyon new.backup --pod-keys lyon.keys --passphrase-file passphrase.txt';
-      expect(await said(backup)).to.contain('3 of 3 pods can be restored');
+      expect(await output(backup)).to.contain('3 of 3 pods can be restored');
     });
   });
 
@@ -222,9 +222,9 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/council.tar.gz
     let daemons: Daemon[] = [];
     let cwd: string;
 
-    async function said(name: keyof typeof CLUSTERS, line: string): Promise<string> {
+    async function output(name: keyof typeof CLUSTERS, line: string): Promise<string> {
       const env = { ...CLUSTERS[name], WATERSHED_CA: `${name}/users-cert.pem` };
-      return (await eventually(line, () => CURRENT.must(line, { cwd, env }))).said;
+      return (await eventually(line, () => CURRENT.must(line, { cwd, env }))).output;
     }
 
     before(async () => {
@@ -232,7 +232,7 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/council.tar.gz
       execFileSync(process.execPath, ['in-place.mjs', ...NAMES], { cwd });
       daemons = NAMES.map((name) => CURRENT.start(`node start ${name}`, { cwd }));
       for (const daemon of daemons) await daemon.waitFor(READY);
-      if (isRenewalDue) for (const name of NAMES) await said(name, `trust attest ${name} --level verified`);
+      if (isRenewalDue) for (const name of NAMES) await output(name, `trust attest ${name} --level verified`);
     });
     after(async () => {
       await Promise.all(daemons.map((daemon) => daemon.stop('SIGKILL')));
@@ -241,20 +241,20 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/council.tar.gz
 
     itSlow('keeps its decision in force in both clusters', async () => {
       for (const name of NAMES) {
-        expect(await said(name, 'decisions --scope council')).to.contain('passed Six tries');
-        expect(await said(name, 'settings')).to.match(/retries\D+6/);
+        expect(await output(name, 'decisions --scope council')).to.contain('passed Six tries');
+        expect(await output(name, 'settings')).to.match(/retries\D+6/);
       }
     });
 
     if (hasSample(commit, 'offered/json/cluster-peer.txt'))
       it('keeps the JSON fields of its peering and debts', async () => {
-        expectFields(commit, 'cluster-peer', await said('spain', 'cluster peer --json'));
-        expectFields(commit, 'ledger-settle', await said('spain', 'ledger settle --json'));
+        expectFields(commit, 'cluster-peer', await output('spain', 'cluster peer --json'));
+        expectFields(commit, 'ledger-settle', await output('spain', 'ledger settle --json'));
       });
 
     itSlow("keeps a member's pod, which the recovery file opens", async () => {
-      await said('spain', 'recover recovery.json --owner member');
-      expect(await said('spain', 'pod read letter --owner member')).to.contain('From a member.');
+      await output('spain', 'recover recovery.json --owner member');
+      expect(await output('spain', 'pod read letter --owner member')).to.contain('From a member.');
     });
 
     itSlow('refuses a used voucher, and accepts an unused one until it expires', async () => {
@@ -268,7 +268,7 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/council.tar.gz
         const headers = { 'Content-Type': 'application/json' };
         const response = await clientFetch(`${url}/v1/vouchers`, { method: 'POST', headers, body });
         expect(response.status, await response.text()).to.equal(isValid ? status : 410);
-        if (response.ok) await said('spain', 'account --owner newcomer');
+        if (response.ok) await output('spain', 'account --owner newcomer');
       }
     });
   });
@@ -299,9 +299,9 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/files.tar.gz')
       expect(read('note 🙂.txt').trim()).to.equal('A named note.');
       rmSync(join(cwd, 'note 🙂.txt'));
       expect((await must('pod read pieces')).out).to.equal(countTo(12_000));
-      const { code, said } = await CURRENT.run('pod read gone', { cwd, env });
-      expect(code, said).to.equal(1);
-      expect(said).to.contain('deleted');
+      const { code, output } = await CURRENT.run('pod read gone', { cwd, env });
+      expect(code, output).to.equal(1);
+      expect(output).to.contain('deleted');
     }
 
     before(async () => {
@@ -318,7 +318,7 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/files.tar.gz')
       await expectEncryptedPods();
       await must('pod read large --out-dir .');
       expect(read('Été à Porto.txt') === countTo(800_000).replace(/[1-9]/g, '0')).to.equal(true);
-      expect((await must('pod show note.pod.zip')).said).to.contain('note 🙂.txt');
+      expect((await must('pod show note.pod.zip')).output).to.contain('note 🙂.txt');
     });
 
     it("streams files for the release's program", () => {
@@ -331,7 +331,7 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/files.tar.gz')
       expectKept(readOffered(commit, 'json/accounts.txt'), listFields(listed));
       const member = listed.accounts.find(({ name }: { name: string }) => name?.includes('Zoé'));
       expect(member).to.include({ balanceMicros: 25_000_000 });
-      expect((await must('ledger invitations')).said).to.contain('withdrawn');
+      expect((await must('ledger invitations')).output).to.contain('withdrawn');
     });
 
     it("keeps the order of the columns in the ledger's CSV files", async () => {

@@ -28,7 +28,8 @@ for (const commit of COMMITS)
     const needs = `needs Watershed ${VERSIONS[commit]}`;
     /** A checkout has the latest release's version until that is raised. */
     const isOtherVersion = VERSIONS[commit] !== CURRENT.version;
-    const expectVersionNote = (said: string) => expect(said.includes(needs), said).to.equal(isOtherVersion);
+    const expectVersionNote = (output: string) =>
+      expect(output.includes(needs), output).to.equal(isOtherVersion);
     /** The first release's run records pods, but no requests. */
     const [kind, subject] = commit === '94c1fc3' ? ['pod', 'europe/pod-3'] : ['request', 'r1'];
     const hasPrograms = hasSample(commit, 'kept/programs.tar.gz');
@@ -53,10 +54,10 @@ for (const commit of COMMITS)
     after(() => rmSync(cwd, { recursive: true }));
 
     it('explain an outcome, and name the version that a rerun needs', async () => {
-      expect((await must(`why run ${kind} ${subject}`)).said).to.contain(subject);
-      expectVersionNote((await run('trace run 100')).said);
-      const { out, said } = await must('run run/scenario.json --out again --json');
-      expectVersionNote(said);
+      expect((await must(`why run ${kind} ${subject}`)).output).to.contain(subject);
+      expectVersionNote((await run('trace run 100')).output);
+      const { out, output } = await must('run run/scenario.json --out again --json');
+      expectVersionNote(output);
       expect(JSON.parse(out)).to.include({ verdict: 'pass' });
       const [stored, again] = ['run', 'again'].map((name) => JSON.parse(read(`${name}/summary.json`)));
       expectKept(Object.keys(stored), Object.keys(again));
@@ -76,9 +77,9 @@ for (const commit of COMMITS)
     if (commit === '23499b29') {
       it('keep their tables, which a different rerun does not replace', async () => {
         const before = read('run/tables/runs.csv');
-        const { code, said } = await run('tables run');
+        const { code, output } = await run('tables run');
         expect(code).to.equal(64);
-        expect(said).to.contain(needs).and.contain('--out');
+        expect(output).to.contain(needs).and.contain('--out');
         expect(read('run/tables/runs.csv')).to.equal(before);
       });
 
@@ -91,7 +92,7 @@ for (const commit of COMMITS)
         ).to.equal(true);
         cpSync(join(cwd, 'study'), join(cwd, 'damaged'), { recursive: true });
         writeFileSync(join(cwd, 'damaged/parts/21093710bcb0951f5d171e01.json.gz'), 'cut');
-        expect((await run('view damaged --export damaged.html')).said).to.contain(
+        expect((await run('view damaged --export damaged.html')).output).to.contain(
           'gateways-2-x03762f89 is missing or damaged',
         );
       });
@@ -101,7 +102,7 @@ for (const commit of COMMITS)
       itSlow("work with the release's program and extension", async () => {
         expect(execFileSync(process.execPath, ['library.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
         await must('run extended/scenario.json --extension extension.ts --out extended-again');
-        expectVersionNote((await must('zoom aggregate --month 2')).said);
+        expectVersionNote((await must('zoom aggregate --month 2')).output);
       });
 
       itSlow(
@@ -147,7 +148,7 @@ for (const commit of COMMITS)
     if (hasSample(commit, 'kept/studies.tar.gz')) {
       it('run with the estimated profile, and warn that it is an estimate', async () => {
         for (const [i, source] of ['sizing.yaml', 'sized/scenario.json'].entries())
-          expect((await must(`run ${source} --out sized-${i}`)).said).to.contain('estimate');
+          expect((await must(`run ${source} --out sized-${i}`)).output).to.contain('estimate');
       });
 
       it('keep the columns and JSON fields of an assembly', async () => {

@@ -62,7 +62,9 @@ describe(`a gateway that shares an account with one of ${RELEASE_0_2.version}`, 
       await eventually(
         `all records at ${gateway.name}`,
         async () =>
-          expect((await client.must('receipts', pilot.at(gateway))).said).to.include('recorded 450 answers'),
+          expect((await client.must('receipts', pilot.at(gateway))).output).to.include(
+            'recorded 450 answers',
+          ),
         120_000,
       );
   });

@@ -61,9 +61,9 @@ describe('§3 The registry', () => {
     rig.boot('index-1');
     while (rig.node('index-1').index!.directory.size === 0) rig.pumpOne();
     const body = { model: 'a', withBridges: false, minTrust: 1, allowedRegions: ['eu'] };
-    const [told] = rig.deliver(envelopeOf(kinds.FIND, rig.peer('door'), rig.peer('index-1'), body));
-    expect(told.kind).to.equal(kinds.REFUSED);
-    expect((told.body as kinds.Refused).code).to.equal(NOT_READY);
+    const [reported] = rig.deliver(envelopeOf(kinds.FIND, rig.peer('door'), rig.peer('index-1'), body));
+    expect(reported.kind).to.equal(kinds.REFUSED);
+    expect((reported.body as kinds.Refused).code).to.equal(NOT_READY);
     rig.advance(2 * SECOND_US);
     expect(countAnswered(rig, 1, 1, 0)).to.equal(1);
   });
@@ -177,8 +177,8 @@ describe('§3 The registry', () => {
     rig.sent.length = 0;
     rig.boot('compute-1');
     rig.pump();
-    const told = rig.sent.filter(({ kind }) => kind === kinds.MANIFEST);
-    expect(told, 'two of five').to.have.length(2);
+    const reported = rig.sent.filter(({ kind }) => kind === kinds.MANIFEST);
+    expect(reported, 'two of five').to.have.length(2);
     rig.advance(SECOND_US);
     for (const { name } of indexes) expect(versionAt(rig, name, 'compute-1'), name).to.equal(1);
     const passed = rig.sent.filter(({ kind }) => kind === kinds.ROWS).length;

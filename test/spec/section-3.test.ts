@@ -95,8 +95,8 @@ describe('§3 Federation and cluster', () => {
       const asked = rig.sent.filter(({ kind }) => kind === kinds.RUN).length;
       rig.ask('ann', 'front', 14, { allowedRegions: ['eu'] });
       rig.pump();
-      const told = rig.outcomes('ann', 14)[0].body as kinds.Refused;
-      expect(ERROR_CODES[told.code]).to.equal('OVERLOADED');
+      const reported = rig.outcomes('ann', 14)[0].body as kinds.Refused;
+      expect(ERROR_CODES[reported.code]).to.equal('OVERLOADED');
       const stillAsked = rig.sent.filter(({ kind }) => kind === kinds.RUN).length - asked;
       expect(stillAsked, 'requests sent to nodes that reported being full').to.equal(0);
     });

@@ -5,7 +5,7 @@ import { rankOfId } from '../../core/kernel/peers.ts';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import { findFault } from '../../core/schema/manifest-faults.ts';
+import { findError } from '../../core/schema/manifest-errors.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import {
   attest,
@@ -86,9 +86,9 @@ describe('§4 Nodes', () => {
 
     it('R4-2: a manifest needs podStorage for a pod host, and compute for a compute node', () => {
       const manifest = manifestOf(rig.cast, { ...FEDERATION[1], types: ['compute', 'pod-host'] });
-      expect(findFault(manifest)).to.equal(null);
-      expect(inEnglish(findFault({ ...manifest, podStorage: null }))).to.match(/podStorage/);
-      expect(inEnglish(findFault({ ...manifest, compute: null }))).to.match(/compute/);
+      expect(findError(manifest)).to.equal(null);
+      expect(inEnglish(findError({ ...manifest, podStorage: null }))).to.match(/podStorage/);
+      expect(inEnglish(findError({ ...manifest, compute: null }))).to.match(/compute/);
     });
 
     it('R4-2: index node stores an unknown node type, but no request is routed to it', () => {
@@ -250,9 +250,9 @@ describe('§4 Nodes', () => {
     rig.deliver(envelopeOf(kinds.MANIFEST, manifest.id, front.self, body));
     rig.ask('ann', 'front', 1, { model: 'b' });
     rig.pump();
-    const { code, struck } = rig.outcomes('ann', 1)[0].body as kinds.Refused;
+    const { code, struck: rejected } = rig.outcomes('ann', 1)[0].body as kinds.Refused;
     expect(ERROR_CODES[code]).to.equal('NO_CAPABLE_NODE');
-    expect(struck[0]).to.include({ peer: rig.peer('compute-1'), reason: 1 });
+    expect(rejected[0]).to.include({ peer: rig.peer('compute-1'), reason: 1 });
     expect(rig.sent.some(({ kind }) => kind === kinds.RUN)).to.equal(false);
   });
 });

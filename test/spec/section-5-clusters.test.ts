@@ -18,12 +18,12 @@ function getsAnswer(rig: Rig, n: number): boolean {
   rig.ask('ann', 'front', n, { model: 'b' });
   rig.pump();
   rig.advance(10 * SECOND_US);
-  const [told, ...none] = rig.outcomes('ann', n);
+  const [reported, ...none] = rig.outcomes('ann', n);
   expect(none, 'one outcome').to.deep.equal([]);
-  return told.kind === kinds.ANSWER;
+  return reported.kind === kinds.ANSWER;
 }
 
-const heardBy = (rig: Rig, name: string): string[] =>
+const receivedBy = (rig: Rig, name: string): string[] =>
   [...rig.node(name).bridge!.directory.entries.values()]
     .map(({ record }) => record.genesis.cluster)
     .sort((left, right) => (left < right ? -1 : 1));
@@ -50,15 +50,15 @@ describe('§5.1 Clusters', () => {
         names.slice(1).map((_, i) => [i, i + 1]),
       ),
     ).start();
-    expect(heardBy(rig, 'a0-front'), 'at startup').to.deep.equal(names.slice(0, 4));
-    expect(heardBy(rig, 'c2-front')).to.deep.equal(names);
+    expect(receivedBy(rig, 'a0-front'), 'at startup').to.deep.equal(names.slice(0, 4));
+    expect(receivedBy(rig, 'c2-front')).to.deep.equal(names);
     rig.sent.length = 0;
     rig.advance(60 * SECOND_US);
-    expect(heardBy(rig, 'a0-front'), 'after a minute').to.deep.equal(names.slice(0, 4));
-    const told = rig.sent.filter(
+    expect(receivedBy(rig, 'a0-front'), 'after a minute').to.deep.equal(names.slice(0, 4));
+    const reported = rig.sent.filter(
       ({ kind, from }) => kind === kinds.CLUSTER_NEWS && from === rig.peer('a0-front'),
     );
-    expect(told.length).to.equal(2);
+    expect(reported.length).to.equal(2);
   });
 
   it('R5.1-5: bridge rejects a cluster record that lacks its operators’ signatures', () => {
@@ -86,13 +86,13 @@ describe('§5.1 Clusters', () => {
     const rig = new Rig([front, { ...brazilFront, peered: ['front', 'japan-front'] }, japan]).start();
     const asked = envelopeOf(kinds.FIND_CLUSTERS, rig.peer('ann'), rig.peer('front'), { from: 0 });
     const { clusters } = rig.deliver(asked)[0].body as kinds.Clusters;
-    const told = clusters.map(({ cluster, ageUs, source, isPeered }) => [
+    const reported = clusters.map(({ cluster, ageUs, source, isPeered }) => [
       cluster,
       ageUs > 0,
       rig.cast.nameOf(source),
       isPeered,
     ]);
-    expect(told).to.deep.equal([
+    expect(reported).to.deep.equal([
       ['france', false, 'front', false],
       ['brazil', true, 'brazil-front', true],
       ['japan', true, 'brazil-front', false],
@@ -113,7 +113,7 @@ describe('§5.1 Clusters', () => {
       },
     }));
     const rig = new Rig(half).start();
-    expect(heardBy(rig, 'front')).to.deep.equal(['brazil', 'france']);
+    expect(receivedBy(rig, 'front')).to.deep.equal(['brazil', 'france']);
     expect(getsAnswer(rig, 1)).to.equal(false);
     expect(rig.sent.some(({ kind, to }) => kind === kinds.CROSS && to === rig.peer('brazil-front'))).to.equal(
       false,
@@ -131,7 +131,7 @@ describe('§3 Cluster startup', () => {
     const second: NodeSpec = { ...brazilFront, name: 'brazil-second' };
     const rig = new Rig([...FEDERATION, second]).start();
     rig.advance(20 * SECOND_US);
-    const told = (name: string): string[] =>
+    const reported = (name: string): string[] =>
       rig.notes
         .filter(
           ({ from, body }) => from === rig.peer(name) && (body as kinds.Noted).note === kinds.NOTE_ALONE,
@@ -141,13 +141,16 @@ describe('§3 Cluster startup', () => {
             `${rig.cast.nameOf((body as kinds.Noted).chosen)}: ${explain((body as kinds.Noted).why)}`,
         )
         .sort();
-    expect(told('front')).to.deep.equal([
+    expect(reported('front')).to.deep.equal([
       'front: bridge node',
       'front: bridge of france',
       'front: gateway node',
       'front: index node',
     ]);
-    expect(told('brazil-front')).to.deep.equal(['brazil-compute: compute node', 'front: bridge of france']);
+    expect(reported('brazil-front')).to.deep.equal([
+      'brazil-compute: compute node',
+      'front: bridge of france',
+    ]);
   });
 });
 
@@ -234,10 +237,10 @@ describe('§5.2 Sessions between clusters', () => {
         expect((body as kinds.Cross).path).to.deep.equal([names[asker]]);
       }
       expect(crossings.length, 'one attempt and two retries').to.be.at.most(3);
-      const [told, ...none] = rig.outcomes('ann', 1);
-      expect([told === undefined, none]).to.deep.equal([false, []]);
+      const [reported, ...none] = rig.outcomes('ann', 1);
+      expect([reported === undefined, none]).to.deep.equal([false, []]);
       const isNear = holder === asker || edges.some((edge) => edge.includes(holder) && edge.includes(asker));
-      if (!isNear) expect(told.kind).to.equal(kinds.REFUSED);
+      if (!isNear) expect(reported.kind).to.equal(kinds.REFUSED);
       return edges.length > 0;
     },
     { seed: 20_261, runs: 24 },

@@ -87,8 +87,8 @@ describe('joining a cluster', () => {
   it('R5.1-2: a node with a certificate joins after the sponsor dials back, and stays a member after a restart', () => {
     const rig = france();
     const certificate = certificateFor(rig, 'newcomer');
-    const heard = order(rig, 'newcomer', { certificate });
-    expect(namesOf(heard)).to.deep.equal(['RESPONSE/joined']);
+    const received = order(rig, 'newcomer', { certificate });
+    expect(namesOf(received)).to.deep.equal(['RESPONSE/joined']);
     const dial = rig.sent.find(({ kind }) => kind === kinds.DIAL)!;
     expect([rig.cast.nameOf(dial.from), (dial.body as kinds.Dial).address]).to.deep.equal([
       'front',
@@ -125,8 +125,8 @@ describe('joining a cluster', () => {
     expect(namesOf(approve(rig, ticket))).to.deep.equal(['RESPONSE/pending']);
     expect(namesOf(approve(rig, ticket)), 'the same operator twice').to.deep.equal(['RESPONSE/pending']);
     expect(rig.node('newcomer').membership).to.equal(null);
-    const heard = approve(rig, ticket, 'operator 2 of france');
-    expect(namesOf(heard)).to.have.members(['RESPONSE/joined', 'RESPONSE/joined']);
+    const received = approve(rig, ticket, 'operator 2 of france');
+    expect(namesOf(received)).to.have.members(['RESPONSE/joined', 'RESPONSE/joined']);
     rig.advance(3 * SECOND_US);
     for (const name of ALL) expect(membersOf(rig, name), name).to.deep.equal(ALL);
   });
@@ -401,9 +401,9 @@ describe('leaving a cluster', () => {
     rig.pump();
     tell(rig, 'compute-1', kinds.LEAVE, {});
     rig.advance(SECOND_US);
-    const heard = order(rig, 'compute-1');
-    expect(namesOf(heard)).to.deep.equal(['RESPONSE/refused', 'RESPONSE/joined']);
-    expect(refusalIn(heard)).to.match(/told to join again/);
+    const received = order(rig, 'compute-1');
+    expect(namesOf(received)).to.deep.equal(['RESPONSE/refused', 'RESPONSE/joined']);
+    expect(refusalIn(received)).to.match(/told to join again/);
     rig.isInferring = true;
     rig.advance(90 * SECOND_US);
     expect(membersOf(rig, 'front')).to.deep.equal(['compute-1', 'front']);

@@ -263,12 +263,14 @@ describe('§5.1 and §5.2 Membership', () => {
       rig.sent.findLast((envelope) => envelope.kind === kind && envelope.from === rig.peer('c'))!;
     const beat = lastOf(kinds.BEAT);
     const question = { ...lastOf(kinds.FIND_MEMBERS), to: rig.peer('a') };
-    const told = (envelope: typeof beat) =>
+    const reported = (envelope: typeof beat) =>
       rig.deliver(envelope).filter(({ to }) => to === rig.peer('c')).length;
-    expect([told(beat), told(question)], 'no reply while the member is not suspected').to.deep.equal([0, 0]);
+    expect([reported(beat), reported(question)], 'no reply while the member is not suspected').to.deep.equal([
+      0, 0,
+    ]);
     tell(rig, 'd', 'a', sayingOf(rig, 'c', SUSPECT, incarnationOf(rig, 'a', 'c'), 'd'));
     expect(stateOf(rig, 'a', 'c')).to.equal(SUSPECT);
-    expect([told(beat), told(question)]).to.deep.equal([1, 1]);
+    expect([reported(beat), reported(question)]).to.deep.equal([1, 1]);
     rig.advance(SECOND_US);
     expect(stateOf(rig, 'a', 'c')).to.equal(ALIVE);
   });

@@ -239,8 +239,8 @@ describe('admission renewal', () => {
       { ...long, signatures: [] },
     ];
     for (const certificate of forged) {
-      const told = { ...memberAt(table, row, null, false), certificate };
-      rig.deliver(envelopeOf(kinds.GOSSIP, rig.peer('compute-2'), rig.peer('front'), { items: [told] }));
+      const reported = { ...memberAt(table, row, null, false), certificate };
+      rig.deliver(envelopeOf(kinds.GOSSIP, rig.peer('compute-2'), rig.peer('front'), { items: [reported] }));
       expect(expiryOf(rig, 'thinker', 'front')).to.equal(MINUTE_US);
     }
     expect(countRefusals(rig.node('front'), 'not admitted')).to.equal(3);
@@ -252,15 +252,15 @@ describe('admission renewal', () => {
       rig.advance(MINUTE_US);
       expect(membersOf(rig, 'front')).to.deep.equal(OTHERS);
       const before = rig.sent.length;
-      const heard = order(rig, isCertified ? certificateFor(rig, 'thinker', 10 * MINUTE_US) : null);
+      const received = order(rig, isCertified ? certificateFor(rig, 'thinker', 10 * MINUTE_US) : null);
       if (!isCertified) {
-        expect(kindsOf(heard)).to.deep.equal(['RESPONSE/pending']);
-        const { ticket } = heard[0].body as Pending;
+        expect(kindsOf(received)).to.deep.equal(['RESPONSE/pending']);
+        const { ticket } = received[0].body as Pending;
         const signature = rig.cast.sign(rig.peer(OPERATOR), ticket);
         expect(kindsOf(tell(rig, 'front', kinds.APPROVE, { ticket, signature }))).to.include(
           'RESPONSE/joined',
         );
-      } else expect(kindsOf(heard)).to.deep.equal(['RESPONSE/joined']);
+      } else expect(kindsOf(received)).to.deep.equal(['RESPONSE/joined']);
       const shown = rig.sent
         .slice(before)
         .filter(({ kind, from }) => kind === kinds.JOIN && from === rig.peer('thinker'))

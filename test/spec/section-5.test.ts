@@ -17,18 +17,18 @@ function settle(rig: Rig, changes: object = {}, n = 1): Envelope {
   rig.ask('ann', 'front', n, changes);
   rig.pump();
   rig.advance(40 * SECOND_US);
-  const told = rig.outcomes('ann', n);
-  expect(told, 'one terminal outcome').to.have.length(1);
-  return told[0];
+  const reported = rig.outcomes('ann', n);
+  expect(reported, 'one terminal outcome').to.have.length(1);
+  return reported[0];
 }
 
 /** Returns a refusal's error name, and each rejected candidate with the reason. */
 function refusalOf(rig: Rig, { kind, body }: Envelope): { code: string; struck: string[] } {
   expect(nameOfKind(kind)).to.equal('RESPONSE/refused');
-  const { code, struck } = body as kinds.Refused;
+  const { code, struck: rejected } = body as kinds.Refused;
   return {
     code: outcomes.ERROR_CODES[code],
-    struck: struck
+    struck: rejected
       .map(({ peer, reason }) => `${rig.cast.nameOf(peer)}: ${outcomes.REJECTION_REASONS[reason]}`)
       .sort(),
   };
@@ -141,8 +141,8 @@ describe('§5.2 Messages', () => {
         const body = { want: rig.want(), path: [...path], waitUs: null };
         const from = rig.peer('brazil-front');
         const to = rig.peer('front');
-        const [told] = rig.deliver(envelopeOf(kinds.CROSS, from, to, body, { n: path[0].length }));
-        expect(nameOfKind(told.kind), path.join()).to.equal(nameOfKind(kind));
+        const [reported] = rig.deliver(envelopeOf(kinds.CROSS, from, to, body, { n: path[0].length }));
+        expect(nameOfKind(reported.kind), path.join()).to.equal(nameOfKind(kind));
       }
     });
 
@@ -185,9 +185,11 @@ describe('§5.3 Requests', () => {
 
     it('R5.3-1: NO_CAPABLE_NODE when no node offers the model', () => {
       const rig = new Rig().start();
-      const told = settle(rig, { model: 'c' });
-      expect(refusalOf(rig, told)).to.deep.equal({ code: 'NO_CAPABLE_NODE', struck: [] });
-      expect(inEnglish((told.body as kinds.Refused).detail)).to.equal('no reachable node can serve c now');
+      const reported = settle(rig, { model: 'c' });
+      expect(refusalOf(rig, reported)).to.deep.equal({ code: 'NO_CAPABLE_NODE', struck: [] });
+      expect(inEnglish((reported.body as kinds.Refused).detail)).to.equal(
+        'no reachable node can serve c now',
+      );
     });
 
     it('R5.3-1: NO_CAPABLE_NODE, with a reason per node, when every node that offers the model fails', () => {
@@ -270,8 +272,8 @@ describe('§5.3 Requests', () => {
       rig.isInferring = false;
       const { code } = refusalOf(rig, settle(rig, { timeLeftUs: 5 * SECOND_US }));
       expect(code).to.equal('DEADLINE_EXCEEDED');
-      const [told] = rig.outcomes('ann', 1);
-      expect(told.n).to.equal(1);
+      const [reported] = rig.outcomes('ann', 1);
+      expect(reported.n).to.equal(1);
     });
 
     it('R5.3-1: UNKNOWN_MODEL for a name that the federation does not know', () => {
@@ -285,8 +287,8 @@ describe('§5.3 Requests', () => {
     it('R5.3-1: NOT_READY before the gateway is ready', () => {
       const rig = new Rig();
       rig.boot('front');
-      const [told] = rig.deliver(rig.ask('ann', 'front', 1));
-      expect(refusalOf(rig, told)).to.deep.equal({ code: 'NOT_READY', struck: [] });
+      const [reported] = rig.deliver(rig.ask('ann', 'front', 1));
+      expect(refusalOf(rig, reported)).to.deep.equal({ code: 'NOT_READY', struck: [] });
     });
 
     it('R5.3-1: NOT_ADMITTED when the sender is not the request’s origin', () => {
@@ -295,8 +297,8 @@ describe('§5.3 Requests', () => {
       const asked = envelopeOf(kinds.ASK, rig.peer('mallory'), rig.peer('front'), body, {
         origin: rig.peer('ann'),
       });
-      const [told] = rig.deliver(asked);
-      expect(refusalOf(rig, told)).to.deep.equal({ code: 'NOT_ADMITTED', struck: [] });
+      const [reported] = rig.deliver(asked);
+      expect(refusalOf(rig, reported)).to.deep.equal({ code: 'NOT_ADMITTED', struck: [] });
     });
 
     // A definite error guarantees that the request had no effect. A retryable error comes with a retry delay.
@@ -398,9 +400,9 @@ describe('§5.3 Requests', () => {
       rig.pump();
       rig.ask('ann', 'front', 1);
       rig.pump();
-      const told = rig.outcomes('ann', 1);
-      expect(told).to.have.length(2);
-      expect(told[1].body).to.equal(told[0].body);
+      const reported = rig.outcomes('ann', 1);
+      expect(reported).to.have.length(2);
+      expect(reported[1].body).to.equal(reported[0].body);
       expect(kindsSent(rig, kinds.INFER), 'no second run').to.have.length(1);
     });
 
@@ -459,9 +461,9 @@ describe('§5.3 Requests', () => {
         const [answer] = kindsSent(rig, kinds.ANSWER).filter(({ to }) => rig.cast.nameOf(to) === frozen);
         // The node handles the queued message before its overdue timer.
         rig.nowUs += 5 * SECOND_US;
-        const said = rig.deliver(answer).filter(({ to }) => to >= 0);
-        expect(said.map(({ kind }) => nameOfKind(kind))).to.deep.equal(['RESPONSE/refused']);
-        expect(refusalOf(rig, said[0]).code).to.equal('DEADLINE_EXCEEDED');
+        const sent = rig.deliver(answer).filter(({ to }) => to >= 0);
+        expect(sent.map(({ kind }) => nameOfKind(kind))).to.deep.equal(['RESPONSE/refused']);
+        expect(refusalOf(rig, sent[0]).code).to.equal('DEADLINE_EXCEEDED');
       }
     });
 
@@ -639,9 +641,9 @@ describe('§5.3 Requests', () => {
   it('R5.3-4: a prompt is never sent to a cluster outside the allowed regions', () => {
     const rig = new Rig().start();
     settle(rig, { model: 'b', allowedRegions: ['eu'] });
-    const told = rig.sent.filter(({ to, body }) => to >= 0 && JSON.stringify(body).includes('"prompt"'));
-    for (const { to } of told) expect(rig.cast.nameOf(to)).to.be.oneOf(['front']);
-    expect(told.length).to.be.greaterThan(0);
+    const reported = rig.sent.filter(({ to, body }) => to >= 0 && JSON.stringify(body).includes('"prompt"'));
+    for (const { to } of reported) expect(rig.cast.nameOf(to)).to.be.oneOf(['front']);
+    expect(reported.length).to.be.greaterThan(0);
   });
 
   it('R5.3-4: a bridge whose region is wider than the allowed one is skipped, and refuses a direct request', () => {
@@ -654,7 +656,7 @@ describe('§5.3 Requests', () => {
     });
     const body = { want: rig.want({ model: 'b', allowedRegions }), path: ['france'], waitUs: null };
     const sent = rig.deliver(envelopeOf(kinds.CROSS, rig.peer('front'), rig.peer('brazil-front'), body));
-    expect(sent.map((told) => refusalOf(rig, told).code)).to.deep.equal(['NO_ELIGIBLE_NODE']);
+    expect(sent.map((reported) => refusalOf(rig, reported).code)).to.deep.equal(['NO_ELIGIBLE_NODE']);
   });
 
   it('R5.3-4: a request that allows no region is neither run nor exported', () => {

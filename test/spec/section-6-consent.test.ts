@@ -63,9 +63,9 @@ function stage(regions: readonly string[] = ['eu/fr', 'eu/fr', 'eu/fr']) {
   const wallUs = (): number => rig.nowUs + rig.wallOffsetUs;
   const matter = (proposal: Proposal, words: Partial<ConsentRequest> = {}): ConsentRequest =>
     ({ proposal, understood: null, decided: null, ...words }) as ConsentRequest;
-  const say = (lock: 1 | 2, proposal: Proposal, said: number, version = 1, changes = {}) =>
+  const say = (lock: 1 | 2, proposal: Proposal, sent: number, version = 1, changes = {}) =>
     signConsentReply(rig.cast, lock, ann.podId(), proposal, ann.peer, {
-      said,
+      said: sent,
       version,
       wallUs: wallUs(),
       ...changes,
@@ -80,7 +80,7 @@ function bodyOf<T>(envelope: Envelope | null): T {
 
 const codeOf = (envelope: Envelope | null): number => bodyOf<kinds.Refused>(envelope).code;
 const detailOf = (envelope: Envelope | null): string => explain(bodyOf<kinds.Refused>(envelope).detail);
-const bookOf = (envelope: Envelope | null) => bodyOf<PodConsented>(envelope).book;
+const consentLogOf = (envelope: Envelope | null) => bodyOf<PodConsented>(envelope).book;
 const receiptsOf = (envelope: Envelope | null): Receipt[] => bodyOf<PodConsented>(envelope).receipts;
 
 /**
@@ -107,11 +107,11 @@ describe('§6.2 Consent to use pods', () => {
       ben.read(ann.peer, { ...known, pattern: null, proposal } as Permission);
     expect(ben.consent({ matters: [matter(first)] }, ann.peer)?.kind).to.equal(kinds.POD_CONSENTED);
     expect(detailOf(read(first, matter(first)))).to.match(/^the first consent check .* failed/);
-    expect(bookOf(ann.consent()).matters.map(({ proposal }) => proposal)).to.deep.equal([first]);
+    expect(consentLogOf(ann.consent()).matters.map(({ proposal }) => proposal)).to.deep.equal([first]);
     ann.consent({
       matters: [matter(first, { understood: say(FIRST_LOCK, first, 1, 1, { detail: 'Whose care?' }) })],
     });
-    const asked = bookOf(ben.consent({}, ann.peer)).matters[0]!;
+    const asked = consentLogOf(ben.consent({}, ann.peer)).matters[0]!;
     expect(asked.understood).to.include({ said: 1, detail: 'Whose care?' });
     expect(detailOf(read(first, asked))).to.match(
       /first consent check .* failed: the owner has asked a question/,
@@ -122,7 +122,7 @@ describe('§6.2 Consent to use pods', () => {
     const understood = say(FIRST_LOCK, second, 0);
     const deferred = say(SECOND_LOCK, second, 1);
     ann.consent({ matters: [matter(second, { understood, decided: deferred })] });
-    const later = bookOf(ben.consent({}, ann.peer)).matters;
+    const later = consentLogOf(ben.consent({}, ann.peer)).matters;
     expect(later, 'the new round replaces the previous one').to.have.length(1);
     expect(detailOf(read(second, later[0]!))).to.match(
       /second consent check .* failed: the owner has deferred it/,
@@ -146,7 +146,7 @@ describe('§6.2 Consent to use pods', () => {
       decided: say(SECOND_LOCK, third, 0),
     });
     ann.consent({ matters: [granted] });
-    const known = bookOf(ben.consent({}, ann.peer)).matters[0]!;
+    const known = consentLogOf(ben.consent({}, ann.peer)).matters[0]!;
     expect(read(third, known)?.kind).to.equal(kinds.POD_FOUND);
     expect(detailOf(read(second, forced))).to.match(/a newer consent proposal/);
   });
@@ -174,7 +174,7 @@ describe('§6.2 Consent to use pods', () => {
     const all = signWithdrawal(cast, mallory.peer, ann.podId(), '', 1);
     expect(codeOf(mallory.consent({ all }, ann.peer))).to.equal(NOT_ADMITTED);
     expect(codeOf(mallory.consent({}, ann.peer))).to.equal(CONSENT_REQUIRED);
-    expect(bookOf(ann.consent()).matters).to.have.length(1);
+    expect(consentLogOf(ann.consent()).matters).to.have.length(1);
     for (let number = 2; number <= MAX_OPEN_PER_REQUESTER; number++)
       ben.consent({ matters: [matter(propose(cast, ben.peer, [ann.podId()], { number }))] }, ann.peer);
     const over = propose(cast, ben.peer, [ann.podId()], { number: 20 });
@@ -187,7 +187,7 @@ describe('§6.2 Consent to use pods', () => {
     rig.pump();
     rig.advance(12 * SECOND_US);
     expect(ben.answerTo(n)?.kind).to.equal(kinds.REFUSED);
-    expect(bookOf(ann.consent()).matters).to.have.length(MAX_OPEN_PER_REQUESTER);
+    expect(consentLogOf(ann.consent()).matters).to.have.length(MAX_OPEN_PER_REQUESTER);
   });
 
   it('R6.2-4: after a withdrawal is confirmed, no host serves the pod, even a partitioned one', () => {
@@ -214,8 +214,8 @@ describe('§6.2 Consent to use pods', () => {
       wallUs(),
     );
     const askedUs = rig.nowUs;
-    const told = { matters: [], patterns: [], withdrawals: [withdrawal], all: null };
-    const n = ann.send(kinds.POD_CONSENT, { owner: ann.peer, number: 1, told, taken: [] });
+    const reported = { matters: [], patterns: [], withdrawals: [withdrawal], all: null };
+    const n = ann.send(kinds.POD_CONSENT, { owner: ann.peer, number: 1, told: reported, taken: [] });
     rig.pump();
     const direct = (): Envelope => {
       // Deliver the read to the partitioned host as if the gateway had chosen it.
@@ -343,19 +343,19 @@ describe('§6.2 Consent to use pods', () => {
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     const from = rig.sent.length;
     ben.read(ann.peer, consent);
-    const said = rig.sent.slice(from);
-    const found = said.findIndex(({ kind }) => kind === kinds.POD_FOUND);
-    const stored = said.findIndex(
+    const sent = rig.sent.slice(from);
+    const found = sent.findIndex(({ kind }) => kind === kinds.POD_FOUND);
+    const stored = sent.findIndex(
       ({ kind, body }) =>
         kind === kinds.STORE && body.writes.some(({ record }) => record?.pod?.copy.receipts.length === 1),
     );
     expect(stored).to.be.within(0, found);
-    const told = said.findIndex(({ kind, body }) => kind === kinds.POD_KEPT && body.keeping === KEPT);
-    expect(told, 'a second host stores the receipt first').to.be.within(stored, found);
-    const copies = said.filter(({ kind }) => kind === kinds.POD_COPY);
+    const reported = sent.findIndex(({ kind, body }) => kind === kinds.POD_KEPT && body.keeping === KEPT);
+    expect(reported, 'a second host stores the receipt first').to.be.within(stored, found);
+    const copies = sent.filter(({ kind }) => kind === kinds.POD_COPY);
     for (const { body } of copies)
       expect((body as { copy: PodFound['copy'] }).copy.versions).to.deep.equal([]);
-    const host = [...rig.stations.values()].find(({ node }) => node.self === said[found]!.from)!;
+    const host = [...rig.stations.values()].find(({ node }) => node.self === sent[found]!.from)!;
     rig.crash(host.name);
     rig.advance(3 * SECOND_US);
     expect(receiptsOf(ann.consent()), 'another holder has it').to.have.length(1);
@@ -561,7 +561,7 @@ describe('§6.2 Consent to use pods', () => {
     ann.consent({ patterns: [urgent] });
     const proposal = propose(cast, ben.peer, pods);
     ben.consent({ matters: [{ proposal, understood: null, decided: null } as ConsentRequest] }, ann.peer);
-    const seen = bookOf(doctor.consent({}, ann.peer));
+    const seen = consentLogOf(doctor.consent({}, ann.peer));
     expect(
       seen.matters.map(({ proposal: one }) => one),
       'the delegate sees the open proposal',
@@ -620,7 +620,7 @@ describe('§6.2 Consent to use pods', () => {
     ann.consent({ withdrawals: [signWithdrawal(rig.cast, ann.peer, ann.podId(), WITHDRAW_ALL, 1)] });
     expect(ask(1)).to.deep.equal(answer);
     ben.consent({ matters: [matter(propose(rig.cast, ben.peer, [ann.podId()]))] }, ann.peer);
-    expect(bookOf(ben.consent({}, ann.peer)).matters).to.have.length(1);
+    expect(consentLogOf(ben.consent({}, ann.peer)).matters).to.have.length(1);
     ann.delete();
     expect(ask(1), 'the pod is deleted').to.deep.equal(answer);
   });

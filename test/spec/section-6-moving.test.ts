@@ -30,8 +30,8 @@ function leave(rig: Rig, name: string): void {
 
 /** Returns the node's reply to the leave command, or null if it has not left yet. */
 function leftOf(rig: Rig, name: string): Left | null {
-  const said = rig.mail.find(({ kind, from }) => kind === kinds.LEFT && from === rig.peer(name));
-  return (said?.body as Left | undefined) ?? null;
+  const sent = rig.mail.find(({ kind, from }) => kind === kinds.LEFT && from === rig.peer(name));
+  return (sent?.body as Left | undefined) ?? null;
 }
 
 /** Deletes the pod. Returns whether the deletion is certified, and the hosts that have not confirmed it. */

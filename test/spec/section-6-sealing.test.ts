@@ -366,14 +366,14 @@ describe('§6.1 Encryption', () => {
     rig.pump();
     rig.advance(9 * SECOND_US);
     const acts = rig.sent.slice(from).filter(({ from: who, to }) => who === rig.peer(one) && to < 0);
-    const told = acts.flatMap(({ kind, body }) => {
+    const reported = acts.flatMap(({ kind, body }) => {
       if (kind === kinds.DESTROY_KEYS) return ['key'];
       const writes = kind === kinds.STORE ? bodyOf<kinds.Store>({ body }).writes : [];
       return writes.flatMap(({ key, record }) =>
         record === null ? [`no ${key.split('/')[0]}`] : record.podLaw?.deletion ? ['tombstone'] : [],
       );
     });
-    expect(told).to.deep.equal(['tombstone', 'key', 'no pod']);
+    expect(reported).to.deep.equal(['tombstone', 'key', 'no pod']);
     expect(bodyOf<PodDeleted>(ann.answerTo(n)).missing).to.deep.equal([rig.peer(two)]);
     rig.drops = () => false;
     rig.boot(two);

@@ -24,7 +24,7 @@ import { vectorOf } from '../../core/schema/pod-version.ts';
 import {
   allowsStorage,
   compilePolicy,
-  findPolicyFault,
+  findPolicyError,
   isDurablePlace,
 } from '../../core/schema/location-policy.ts';
 import {
@@ -476,7 +476,7 @@ describe('§6 Data sovereignty', () => {
               allowedRegions: allowed,
               crossBorderAllowed,
             };
-            if (findPolicyFault(home, policy) !== null) continue;
+            if (findPolicyError(home, policy) !== null) continue;
             const rule = compilePolicy(home, policy);
             const lies = (region: string, inside: string) =>
               region === inside || region.startsWith(`${inside}/`);

@@ -200,10 +200,10 @@ describe('§8.1 Earned trust', () => {
       expect([levelAt(rig), asked(rig, 1, 3)]).to.deep.equal([3, 'OK']);
       rig.advance(60 * SECOND_US);
       // The promoted node sends its own vouch, which the index node rejects.
-      const said = rig.sent.filter(
+      const sent = rig.sent.filter(
         ({ kind, from }) => kind === kinds.TESTIMONY && from === rig.peer('compute-1'),
       );
-      expect(said.length).to.be.above(0);
+      expect(sent.length).to.be.above(0);
       const { index } = rig.node('front');
       expect(index!.book!.speakers.has(rig.peer('compute-1'))).to.equal(false);
       expect(rig.node('front').refusals[REFUSAL_FORGED]).to.be.above(0);
@@ -215,8 +215,8 @@ describe('§8.1 Earned trust', () => {
     ];
     for (const [what, vouches] of falls) {
       it(`R8.1-3: a node is demoted immediately when its vouch ${what}`, () => {
-        const told = vouches.map((vouch) => ({ subject: 'compute-1', ...vouch }));
-        const rig = new Rig([front, steward('steward', 'north', ...told), newcomer]).start();
+        const reported = vouches.map((vouch) => ({ subject: 'compute-1', ...vouch }));
+        const rig = new Rig([front, steward('steward', 'north', ...reported), newcomer]).start();
         rig.advance(at(39) - WALL_START_US - rig.nowUs);
         expect([levelAt(rig), asked(rig, 1, 2)]).to.deep.equal([2, 'OK']);
         rig.advance(3 * SECOND_US);
@@ -233,8 +233,8 @@ describe('§8.1 Earned trust', () => {
 
     it('R8.1-3: a node is demoted even if the first message that revokes its vouch is lost', () => {
       const vouches = [{}, { version: 2, level: 0, fromWallUs: at(41) }];
-      const told = vouches.map((vouch) => ({ subject: 'compute-1', ...vouch }));
-      const rig = new Rig([front, steward('steward', 'north', ...told), newcomer]).start();
+      const reported = vouches.map((vouch) => ({ subject: 'compute-1', ...vouch }));
+      const rig = new Rig([front, steward('steward', 'north', ...reported), newcomer]).start();
       rig.advance(at(40) - WALL_START_US - rig.nowUs);
       rig.drops = ({ kind }) => kind === kinds.TESTIMONY;
       rig.advance(3 * SECOND_US);

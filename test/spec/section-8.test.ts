@@ -125,8 +125,8 @@ describe('§8 Trust and governance', () => {
         const ids = { origin: rig.peer('ann'), n: 2 };
         const requestSpec = rig.want({ minTrust: 1, pods });
         const run = envelopeOf(kinds.RUN, rig.peer('front'), rig.peer('compute-1'), requestSpec, ids);
-        const told = [rig.outcomes('ann', 1)[0], rig.deliver(run)[0]].map(codeOf);
-        expect(told, `${level}`).to.deep.equal([code, code]);
+        const reported = [rig.outcomes('ann', 1)[0], rig.deliver(run)[0]].map(codeOf);
+        expect(reported, `${level}`).to.deep.equal([code, code]);
       }
     });
 
@@ -157,9 +157,9 @@ describe('§8 Trust and governance', () => {
         const [{ kind, body }] = rig.deliver(
           envelopeOf(kinds.FIND, rig.peer('gateway'), rig.peer('front'), find),
         );
-        const said = kind === kinds.FOUND ? 'FOUND' : ERROR_CODES[(body as kinds.Refused).code];
+        const sent = kind === kinds.FOUND ? 'FOUND' : ERROR_CODES[(body as kinds.Refused).code];
         const named = kind === kinds.FOUND ? body.bridges.length : 0;
-        expect([said, named], `${level} for ${minTrust}`).to.deep.equal([code, bridges]);
+        expect([sent, named], `${level} for ${minTrust}`).to.deep.equal([code, bridges]);
       }
     });
 
@@ -192,7 +192,7 @@ describe('§8 Trust and governance', () => {
       };
       const served = (level: number, minTrust: number): number => {
         const rig = france(4, level);
-        return Array.from({ length: 30 }, (_, n) => ask(rig, n + 1, minTrust)).filter((said) => said === null)
+        return Array.from({ length: 30 }, (_, n) => ask(rig, n + 1, minTrust)).filter((sent) => sent === null)
           .length;
       };
       // The limit applies neither to test requests nor to community nodes.
@@ -215,8 +215,8 @@ describe('§8 Trust and governance', () => {
       const refusedBy = (n: number, priority: number, minTrust = 2): number[] => {
         const run = { ...rig.want({ minTrust }), priority };
         const ids = { origin: rig.peer('ann'), n };
-        const said = rig.deliver(envelopeOf(kinds.RUN, rig.peer('front'), rig.peer('compute-1'), run, ids));
-        return said.filter(({ kind }) => kind === kinds.REFUSED).map((one) => one.n);
+        const sent = rig.deliver(envelopeOf(kinds.RUN, rig.peer('front'), rig.peer('compute-1'), run, ids));
+        return sent.filter(({ kind }) => kind === kinds.REFUSED).map((one) => one.n);
       };
       for (let n = 1; n <= 9; n++) expect(refusedBy(n, LIFELINE)).to.deep.equal([]);
       expect(refusedBy(10, NO_ACCOUNT)).to.deep.equal([]);

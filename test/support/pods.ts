@@ -205,12 +205,12 @@ export class PodOwner {
 
   /** Adds entries to a pod's consent log, or queries the log if `told` is empty. */
   consent(
-    told: Partial<ConsentLog> = {},
+    reported: Partial<ConsentLog> = {},
     owner = this.peer,
     more: object = {},
     waitUs?: number,
   ): Envelope | null {
-    const body = { owner, number: 1, told: { ...EMPTY_CONSENT_LOG, ...told }, taken: [], ...more };
+    const body = { owner, number: 1, told: { ...EMPTY_CONSENT_LOG, ...reported }, taken: [], ...more };
     return this.say(kinds.POD_CONSENT, body, waitUs);
   }
 

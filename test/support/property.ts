@@ -19,17 +19,17 @@ export function checkProperty<T>(
   check: (value: T) => boolean,
   { seed, runs }: PropertyOptions,
 ): void {
-  let said = 0;
+  let sent = 0;
   let ran = 0;
   fc.assert(
     fc.property(cases, (value) => {
       ran++;
-      if (check(value)) said++;
+      if (check(value)) sent++;
     }),
     { seed, numRuns: Math.max(caseCount(runs), Math.min(runs, FEWEST)) },
   );
-  if (said * 2 < ran)
-    throw new Error(`the premise held in ${said} of ${ran} cases: this law has hardly been tested`);
+  if (sent * 2 < ran)
+    throw new Error(`the premise held in ${sent} of ${ran} cases: this law has hardly been tested`);
 }
 
 /** Declares a mocha test for one property. */

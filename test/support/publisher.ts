@@ -100,9 +100,9 @@ export function createCluster(
     { name: 'front', cluster: 'france', region: 'eu/fr', types: ['gateway', 'index', 'bridge'], publishers },
     ...Array.from({ length: computes }, (_, i): NodeSpec => {
       const name = `c${i + 1}`;
-      const told = typeof changes === 'function' ? changes(name) : changes;
+      const reported = typeof changes === 'function' ? changes(name) : changes;
       const place = { name, cluster: 'france', region: 'eu/fr', types: ['compute'] as const };
-      return { ...place, publishers, wants: [MODEL], ...told };
+      return { ...place, publishers, wants: [MODEL], ...reported };
     }),
   ];
   return new Rig(specs, [...namesOf(specs), PUBLISHER]);

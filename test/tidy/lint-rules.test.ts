@@ -152,7 +152,7 @@ describe('the linter refuses', function () {
     });
   }
 
-  const faults: [string, string, string][] = [
+  const errors: [string, string, string][] = [
     [GLOBALS, LIVE, 'export const a = fetch;'],
     ['eqeqeq', 'core/kernel/time.ts', 'export const a = (b: number) => b == 1;'],
     [
@@ -161,7 +161,7 @@ describe('the linter refuses', function () {
       Array.from({ length: 451 }, (_, i) => `export const a${i} = ${i};`).join('\n'),
     ],
   ];
-  for (const [rule, file, code] of faults) {
+  for (const [rule, file, code] of errors) {
     it(`in ${file}: a violation of ${rule}`, async () =>
       expect(await brokenRules(file, code)).to.include(rule));
   }

@@ -42,9 +42,7 @@ describe('the rule that keeps guarantees out of a node’s memory', () => {
     });
 
   it('accepts disks, the driver’s fields and internal checks', async () => {
-    expect(await lint(checkWith('isHonest(machine); machine.platter.records; machine.node.pure'))).to.equal(
-      '',
-    );
+    expect(await lint(checkWith('isHonest(machine); machine.disk.records; machine.node.pure'))).to.equal('');
     expect(await lint(checkWith('peek(machine)', 'InternalCheck'))).to.equal('');
   });
 

@@ -5,16 +5,16 @@ import { expect } from 'chai';
 import { FULL_TRACES, withFastMode } from '../../sim/base/fast-mode.ts';
 import { simulate } from '../../sim/run/simulate.ts';
 import { RunFolder } from '../../sim/record/files.ts';
-import type { RequestStory } from '../../sim/record/frame.ts';
+import type { RequestTrace } from '../../sim/record/frame.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import { openRun } from '../../viz/data/run-folder.ts';
 import { explainRequest } from '../../viz/why/request.ts';
 import { tinyScenario } from '../sim/support/tiny-scenario.ts';
 
 /** Records many requests, then a success, a success after a timeout and a failure, and reads those three back. */
-async function recordLast(isFast: boolean): Promise<RequestStory[]> {
+async function recordLast(isFast: boolean): Promise<RequestTrace[]> {
   const scenario = withFastMode(tinyScenario(), isFast);
-  const traces: RequestStory[] = [];
+  const traces: RequestTrace[] = [];
   const ignore = (): void => undefined;
   const run = simulate(scenario, {
     reel: { frame: ignore, fact: ignore, story: (one) => traces.push(one) },
@@ -29,7 +29,7 @@ async function recordLast(isFast: boolean): Promise<RequestStory[]> {
     for (const trace of last) folder.story(trace);
     folder.close(run.summary());
     const view = await openRun(path);
-    const read: RequestStory[] = [];
+    const read: RequestTrace[] = [];
     for await (const trace of view.traces()) read.push(trace);
     await view.close();
     expect(read[FULL_TRACES - 1]).to.deep.equal(plain);

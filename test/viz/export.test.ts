@@ -137,9 +137,9 @@ describe('an exported run @browser', function () {
     expect(warnings.join()).to.include('trace.jsonl (300 MB) was left out');
     expect(html).not.to.include('data-file="trace.jsonl"');
     truncateSync(join(huge, 'requests.jsonl'), 300e6);
-    const { code, said } = await runCommandLine('view ~/huge --export ~/huge.html', folder);
+    const { code, output } = await runCommandLine('view ~/huge --export ~/huge.html', folder);
     expect([code, existsSync(join(folder, 'huge.html'))]).to.deep.equal([64, false]);
-    expect(said).to.include('an export holds at most 200 MB');
+    expect(output).to.include('an export holds at most 200 MB');
   });
 
   it('opens a run that has only just started', async () => {
@@ -150,10 +150,10 @@ describe('an exported run @browser', function () {
   });
 
   it('refuses a file name that is not HTML, and a missing folder', async () => {
-    expect((await runCommandLine('view ~/run --export ~/run/frames.jsonl', folder)).said).to.include(
+    expect((await runCommandLine('view ~/run --export ~/run/frames.jsonl', folder)).output).to.include(
       'ends in .html',
     );
-    expect((await runCommandLine('view ~/run --export ~/no/run.html', folder)).said).to.include(
+    expect((await runCommandLine('view ~/run --export ~/no/run.html', folder)).output).to.include(
       'does not exist',
     );
   });

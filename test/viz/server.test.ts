@@ -5,7 +5,7 @@ import { request, type IncomingMessage } from 'node:http';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { io } from 'socket.io-client';
-import type { Frame, RequestStory } from '../../sim/record/frame.ts';
+import type { Frame, RequestTrace } from '../../sim/record/frame.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { mergeFrames } from '../../viz/data/frame-merge.ts';
@@ -24,14 +24,14 @@ describe('the dashboard server', () => {
   const run = join(folder, 'run');
   let summary: Summary;
   let served: ServedView;
-  let traces: RequestStory[];
+  let traces: RequestTrace[];
 
   before(async () => {
     mkdirSync(pageFolder);
     writeFileSync(join(pageFolder, 'main.js'), '');
     writeFileSync(join(pageFolder, 'index.html'), '<title>page</title>');
     summary = recordRun(run, tinyScenario());
-    traces = linesOf<RequestStory>(join(run, 'requests.jsonl'));
+    traces = linesOf<RequestTrace>(join(run, 'requests.jsonl'));
     served = await serveView({ source: run, port: 0, pageFolder });
   });
 
@@ -106,7 +106,7 @@ describe('the dashboard server', () => {
     const newestFirst = [...traces].reverse();
     const rows = async (query: string): Promise<string[]> =>
       (await get<RequestRow[]>(`api/requests?${query}`)).body.map(({ id }) => id);
-    const idsWhere = (test: (trace: RequestStory) => boolean): string[] =>
+    const idsWhere = (test: (trace: RequestTrace) => boolean): string[] =>
       newestFirst.filter(test).map(({ id }) => id);
     expect(await rows('limit=1000')).to.deep.equal(idsWhere(() => true));
     const from = 20 * SECOND_US;
@@ -125,7 +125,7 @@ describe('the dashboard server', () => {
   });
 
   it('sorts requests by latency and filters them by model', async () => {
-    const spanOf = ({ askedUs, endedUs }: Pick<RequestStory, 'askedUs' | 'endedUs'>): number =>
+    const spanOf = ({ askedUs, endedUs }: Pick<RequestTrace, 'askedUs' | 'endedUs'>): number =>
       endedUs - askedUs;
     const slowest = (await get<RequestRow[]>('api/requests?order=slowest&limit=5')).body;
     const spans = traces.map(spanOf).sort((left, right) => right - left);
@@ -140,11 +140,11 @@ describe('the dashboard server', () => {
     const from = 10 * SECOND_US;
     const until = 30 * SECOND_US;
     const parts = 4;
-    const told = (
+    const reported = (
       await get<LatencyBucket[]>(`api/latencies/parts?from=${from}&until=${until}&parts=${parts}`)
     ).body;
     const answered = traces.filter(({ outcome }) => outcome === 'OK');
-    told.forEach(({ count, p50Us, slowest }, i) => {
+    reported.forEach(({ count, p50Us, slowest }, i) => {
       const [fromUs, untilUs] = [i, i + 1].map((part) => from + (part * (until - from)) / parts);
       const those = answered.filter(
         ({ endedUs }) => endedUs >= fromUs && (endedUs < untilUs || endedUs === until),
@@ -157,7 +157,7 @@ describe('the dashboard server', () => {
       ]);
       if (slowest !== null) expect(those.map(({ id }) => id)).to.include(slowest.id);
     });
-    expect(told.map(({ count }) => count).reduce((sum, count) => sum + count, 0)).to.be.above(0);
+    expect(reported.map(({ count }) => count).reduce((sum, count) => sum + count, 0)).to.be.above(0);
     expect((await get('api/latencies/parts?cluster=us-east&parts=1')).body).to.deep.equal([
       { count: 0, p50Us: null, p95Us: null, slowest: null },
     ]);

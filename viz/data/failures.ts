@@ -1,4 +1,4 @@
-import type { PodTrace, RequestStory } from '../../sim/record/frame.ts';
+import type { PodTrace, RequestTrace } from '../../sim/record/frame.ts';
 import { codeOf, codeField, type ReasonCode } from '../../core/wording/reason.ts';
 import { labelOf, OPEN } from '../words/outcomes.ts';
 import type { RunView } from './run-view.ts';
@@ -55,7 +55,7 @@ export function isDebtRefusal({ code }: Cause): boolean {
 }
 
 /** Names a request's outcome. Refusals for debt get the code NO_ELIGIBLE_NODE, whose usual label would mislead. */
-export function labelOfRequest({ outcome, reason }: RequestStory): string {
+export function labelOfRequest({ outcome, reason }: RequestTrace): string {
   const isDebt = reason?.code === 'unpaid-bills' || codeOf(reason?.args[0]) === 'rejected-debt';
   return isDebt ? 'refused for debt' : labelOf(outcome);
 }
@@ -70,14 +70,14 @@ const UNINFORMATIVE: readonly string[] = [
   'rejected-refused',
 ] satisfies ReasonCode[];
 
-function lastRejection({ outcome, steps }: RequestStory): Cause {
-  const rejected = REFINED_CODES.includes(outcome) ? steps.flatMap(({ struck }) => struck) : [];
+function lastRejection({ outcome, steps }: RequestTrace): Cause {
+  const rejected = REFINED_CODES.includes(outcome) ? steps.flatMap(({ struck: rejected }) => rejected) : [];
   return rejected.findLast(({ code = '' }) => !UNINFORMATIVE.includes(code)) ?? { reason: '' };
 }
 
 function count(
   groups: Map<string, FailureGroup>,
-  { id, outcome, endedUs }: RequestStory | PodTrace,
+  { id, outcome, endedUs }: RequestTrace | PodTrace,
   { reason, code }: Cause,
 ): FailureGroup {
   const key = `${outcome} ${reason}`;

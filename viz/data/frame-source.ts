@@ -1,10 +1,10 @@
 import type { Decisions } from '../../sim/record/decisions.ts';
-import type { Frame, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
+import type { Frame, FrameHeader, RequestTrace } from '../../sim/record/frame.ts';
 import type { Money } from './money.ts';
 import { thinFrames } from './frame-merge.ts';
 
 export type OnFrame = (frame: Frame) => void;
-export type OnTrace = (trace: RequestStory) => void;
+export type OnTrace = (trace: RequestTrace) => void;
 
 /** The dashboard's data source for a live federation: recent history, plus a subscription for updates. */
 export interface FrameSource {
@@ -12,7 +12,7 @@ export interface FrameSource {
   /** In time order. Old frames are merged to bound the list, which preserves totals (see `mergeFrames`). */
   readonly frames: readonly Frame[];
   /** Traces of the most recently completed requests, sorted by end time. Bounded. */
-  readonly traces: readonly RequestStory[];
+  readonly traces: readonly RequestTrace[];
   readonly decisions: Decisions;
   readMoney(): Promise<Money>;
   /** Subscribes to new frames and request traces. Returns a function that unsubscribes. */
@@ -34,7 +34,7 @@ export class MemoryFrameSource implements FrameSource {
   readMoney = (): Promise<Money> => Promise.resolve({ money: [], lifelines: [] });
   private readonly bounds: MemoryBounds;
   private heldFrames: Frame[] = [];
-  private readonly heldTraces: RequestStory[] = [];
+  private readonly heldTraces: RequestTrace[] = [];
   private readonly subscribers = new Set<readonly [OnFrame, OnTrace]>();
 
   constructor(header: FrameHeader, bounds: MemoryBounds = DEFAULT_BOUNDS) {
@@ -46,7 +46,7 @@ export class MemoryFrameSource implements FrameSource {
     return this.heldFrames;
   }
 
-  get traces(): readonly RequestStory[] {
+  get traces(): readonly RequestTrace[] {
     return this.heldTraces;
   }
 
@@ -63,7 +63,7 @@ export class MemoryFrameSource implements FrameSource {
     for (const [onFrame] of this.subscribers) onFrame(frame);
   }
 
-  pushTrace(trace: RequestStory): void {
+  pushTrace(trace: RequestTrace): void {
     this.heldTraces.push(trace);
     const excess = this.heldTraces.length - this.bounds.maxTraces;
     // Trim in batches, because each splice moves the whole array.

@@ -1,5 +1,5 @@
 import type { Decisions } from '../../sim/record/decisions.ts';
-import type { Frame, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
+import type { Frame, FrameHeader, RequestTrace } from '../../sim/record/frame.ts';
 import { mergeFrames } from './frame-merge.ts';
 import type { FrameSource } from './frame-source.ts';
 import { LatencyBuckets, type LatencyBucket, type LatencyQuery } from './latencies.ts';
@@ -41,7 +41,7 @@ export class LiveView implements View {
 
   async requests(query: RequestQuery): Promise<readonly RequestRow[]> {
     const wanted = this.source.traces.filter((trace) => matchesQuery(trace, query)).reverse();
-    const spanOf = ({ askedUs, endedUs }: RequestStory): number => endedUs - askedUs;
+    const spanOf = ({ askedUs, endedUs }: RequestTrace): number => endedUs - askedUs;
     if (query.isSlowestFirst) wanted.sort((left, right) => spanOf(right) - spanOf(left));
     return wanted.slice(0, query.limit).map(rowOf);
   }
@@ -52,11 +52,11 @@ export class LiveView implements View {
     return parts.all();
   }
 
-  async trace(id: string): Promise<RequestStory | null> {
+  async trace(id: string): Promise<RequestTrace | null> {
     return this.source.traces.find((trace) => trace.id === id) ?? null;
   }
 
-  get heads(): readonly RequestStory[] {
+  get heads(): readonly RequestTrace[] {
     return this.source.traces;
   }
 

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Decisions } from '../../sim/record/decisions.ts';
-import type { FrameHeader, RequestStory } from '../../sim/record/frame.ts';
+import type { FrameHeader, RequestTrace } from '../../sim/record/frame.ts';
 import { parseLine, readLines } from './line-file.ts';
 import { filesInMemory, pathOf, type RunFiles } from './run-files.ts';
 import { ViewError } from './view.ts';
@@ -69,10 +69,10 @@ export async function readSession(session: string): Promise<RunFiles> {
   const header = { ...parse<FrameHeader>(SESSION_FILES.header), isRecording: true };
   const { proposals, rules } = parse<Decisions>(SESSION_FILES.decisions) ?? { proposals: [], rules: [] };
   const stored = filesInMemory({ [SESSION_FILES.requests]: read(SESSION_FILES.requests) ?? '' }, session);
-  const traces: RequestStory[] = [];
+  const traces: RequestTrace[] = [];
   for await (const line of readLines(stored, SESSION_FILES.requests)) {
     const trace = parseLine(pathOf(stored, SESSION_FILES.requests), line);
-    if (trace !== null) traces.push(trace as unknown as RequestStory);
+    if (trace !== null) traces.push(trace as unknown as RequestTrace);
   }
   return filesInMemory(
     {

@@ -1,5 +1,5 @@
 /** Adds reason codes and today's wording to the records of releases up to 0.2.0, which had only sentences. */
-import type { Fact, StoryStep } from '../../sim/record/frame.ts';
+import type { Fact, RequestTraceStep } from '../../sim/record/frame.ts';
 import {
   because,
   codeOf,
@@ -14,7 +14,7 @@ import { upgradeReason, reasonOfJson } from '../../core/wording/released.ts';
 interface Trace {
   readonly detail: string;
   readonly reason?: CodedReason;
-  readonly steps: readonly StoryStep[];
+  readonly steps: readonly RequestTraceStep[];
 }
 
 export function upgradeTrace<S extends Trace>(trace: S): S {

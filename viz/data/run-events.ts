@@ -43,7 +43,7 @@ export function findEvents(
   header: FrameHeader,
 ): RunEvent[] {
   const validator = new EventFinder(header);
-  const told = facts.flatMap((fact) => validator.take(fact) ?? []);
+  const events = facts.flatMap((fact) => validator.take(fact) ?? []);
   const violations = found.map(({ atUs, invariant, tier, what, request }, i): RunEvent => {
     const subject =
       request === undefined
@@ -52,7 +52,7 @@ export function findEvents(
     const label = tier === undefined ? '' : ` (${tier === 'guarantee' ? tier : 'internal check'})`;
     return { atUs, kind: 'violation', text: `${invariant}${label}: ${describeViolation(what)}`, subject };
   });
-  return [...violations, ...told].sort((left, right) => left.atUs - right.atUs);
+  return [...violations, ...events].sort((left, right) => left.atUs - right.atUs);
 }
 
 /** Returns an event for each decision and for each conflict in a decision log. */

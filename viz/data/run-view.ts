@@ -1,5 +1,5 @@
 import type { Decisions, ProposalHistory, RulesSnapshot } from '../../sim/record/decisions.ts';
-import type { Fact, Frame, FrameHeader, PodTrace, RequestStory } from '../../sim/record/frame.ts';
+import type { Fact, Frame, FrameHeader, PodTrace, RequestTrace } from '../../sim/record/frame.ts';
 import type { LineCounts } from '../../sim/record/files.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { Histories } from './histories.ts';
@@ -102,7 +102,7 @@ export class RunView implements View {
     return this.traceFile.latencies(query);
   }
 
-  async trace(id: string): Promise<RequestStory | null> {
+  async trace(id: string): Promise<RequestTrace | null> {
     return await this.traceFile.trace(id);
   }
 
@@ -195,7 +195,7 @@ export class RunView implements View {
   }
 
   /** Yields the wanted request traces, sorted by end time. */
-  traces(isWanted: (head: RequestHead) => boolean = () => true): AsyncGenerator<RequestStory> {
+  traces(isWanted: (head: RequestHead) => boolean = () => true): AsyncGenerator<RequestTrace> {
     return this.traceFile.traces(isWanted);
   }
 

@@ -1,4 +1,4 @@
-import type { RequestStory } from '../../sim/record/frame.ts';
+import type { RequestTrace } from '../../sim/record/frame.ts';
 import { LatencyBuckets, type LatencyBucket, type LatencyQuery } from './latencies.ts';
 import { parseLine, readLines } from './line-file.ts';
 import { pathOf, type RunFiles } from './run-files.ts';
@@ -72,12 +72,12 @@ export class TraceFile {
     return parts.all();
   }
 
-  async trace(id: string): Promise<RequestStory | null> {
+  async trace(id: string): Promise<RequestTrace | null> {
     const head = this.heads.findLast((one) => one.id === id);
     return head === undefined ? null : await this.read(head);
   }
 
-  async *traces(isWanted: (head: RequestHead) => boolean): AsyncGenerator<RequestStory> {
+  async *traces(isWanted: (head: RequestHead) => boolean): AsyncGenerator<RequestTrace> {
     let chunk: Uint8Array = new Uint8Array();
     let start = 0;
     for (const { offset, bytes } of this.heads.filter(isWanted)) {
@@ -89,13 +89,13 @@ export class TraceFile {
     }
   }
 
-  private async read({ offset, bytes }: Entry): Promise<RequestStory> {
+  private async read({ offset, bytes }: Entry): Promise<RequestTrace> {
     return parseTrace(await this.files.read(NAME, offset, bytes));
   }
 }
 
-function parseTrace(bytes: Uint8Array): RequestStory {
-  return upgradeTrace(JSON.parse(decoder.decode(bytes)) as RequestStory);
+function parseTrace(bytes: Uint8Array): RequestTrace {
+  return upgradeTrace(JSON.parse(decoder.decode(bytes)) as RequestTrace);
 }
 
 function spanOf({ askedUs, endedUs }: RequestHead): number {
@@ -121,7 +121,7 @@ async function indexTraces(files: RunFiles): Promise<Entry[]> {
   for await (const line of readLines(files, NAME)) {
     const value = parseLine(path, line);
     if (value === null) continue;
-    const trace = value as unknown as RequestStory;
+    const trace = value as unknown as RequestTrace;
     const { id, askedUs, endedUs, outcome, cluster, model, servedBy } = trace;
     if (typeof id !== 'string' || typeof endedUs !== 'number' || endedUs < (index.at(-1)?.endedUs ?? 0))
       throw new ViewError(`${path}, line ${line.number}: not a request, or not sorted by end time`);

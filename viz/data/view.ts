@@ -1,13 +1,13 @@
 import type { Decisions } from '../../sim/record/decisions.ts';
-import type { Frame, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
+import type { Frame, FrameHeader, RequestTrace } from '../../sim/record/frame.ts';
 import type { LatencyBucket, LatencyQuery } from './latencies.ts';
 import { OPEN } from '../words/outcomes.ts';
 
-export type RequestRow = Omit<RequestStory, 'steps'>;
+export type RequestRow = Omit<RequestTrace, 'steps'>;
 
 /** The fields of a request that filters and charts need. A view holds them in memory for every request. */
 export type RequestHead = Pick<
-  RequestStory,
+  RequestTrace,
   | 'id'
   | 'askedUs'
   | 'endedUs'
@@ -72,7 +72,7 @@ export interface View {
   frames(query: FrameQuery): AsyncIterable<Frame>;
   requests(query: RequestQuery): Promise<readonly RequestRow[]>;
   latencies(query: LatencyQuery): readonly LatencyBucket[];
-  trace(id: string): Promise<RequestStory | null>;
+  trace(id: string): Promise<RequestTrace | null>;
   /** All requests, sorted by end time. */
   readonly heads: readonly RequestHead[];
   decisions(): Promise<Decisions>;
@@ -99,6 +99,6 @@ export function matchesQuery(
   return endedUs >= query.fromUs && endedUs <= query.untilUs;
 }
 
-export function rowOf({ steps: _steps, ...row }: RequestStory): RequestRow {
+export function rowOf({ steps: _steps, ...row }: RequestTrace): RequestRow {
   return row;
 }

@@ -196,11 +196,11 @@ function describeTally({ yes, no, abstained, electorate }: TallyRecord): string 
 
 function describePolls(decisions: Decisions, { cluster, polls }: ProposalHistory, atUs: number): string {
   const { quorum = 0, operators = [] } = findRules(decisions, cluster, atUs) ?? {};
-  const heard = new Set(polls.filter((poll) => poll.atUs <= atUs).map(({ operator }) => operator));
-  if (heard.size >= quorum)
+  const polled = new Set(polls.filter((poll) => poll.atUs <= atUs).map(({ operator }) => operator));
+  if (polled.size >= quorum)
     return 'Enough validators have reported their ballots, and are now agreeing on the result.';
-  const silent = operators.filter(({ name }) => !heard.has(name)).map(({ node }) => node);
-  return `${heard.size} of the ${quorum} required validators have reported their ballots. Waiting for ${silent.join(', ')}.`;
+  const silent = operators.filter(({ name }) => !polled.has(name)).map(({ node }) => node);
+  return `${polled.size} of the ${quorum} required validators have reported their ballots. Waiting for ${silent.join(', ')}.`;
 }
 
 function explainResult(
@@ -259,8 +259,8 @@ function describeEffect(
 /** Lists the voters, with one line per choice. */
 export function describeVoters(decisions: Decisions, proposal: ProposalHistory, atUs: number): string[] {
   const lines = new Map<string, string[]>();
-  for (const { name, said, to } of findVoters(decisions, proposal, atUs)) {
-    const label = said === 'delegates' ? `delegated to ${to}` : VOTE_LABELS[said];
+  for (const { name, vote, to } of findVoters(decisions, proposal, atUs)) {
+    const label = vote === 'delegates' ? `delegated to ${to}` : VOTE_LABELS[vote];
     lines.set(label, [...(lines.get(label) ?? []), name]);
   }
   return [...lines].map(([label, names]) => `${label}: ${names.join(', ')}`);

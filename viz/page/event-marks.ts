@@ -106,10 +106,10 @@ export function drawEventMarks(
 }
 
 export function describeEvents({ kind, events }: EventMark): string[] {
-  const told = events.slice(0, MAX_TOOLTIP_EVENTS).map(({ text }) => text);
-  const rest = events.length - told.length;
+  const texts = events.slice(0, MAX_TOOLTIP_EVENTS).map(({ text }) => text);
+  const rest = events.length - texts.length;
   const heading = `${formatClock(events[0].atUs)}: ${EVENT_LABELS[kind]}`;
-  return [heading, ...told, ...(rest > 0 ? [`and ${rest} more`] : [])];
+  return [heading, ...texts, ...(rest > 0 ? [`and ${rest} more`] : [])];
 }
 
 /** Returns a legend entry for each kind of marker that is drawn in `svg`. */

@@ -22,8 +22,8 @@ export type ProposalStatus =
 
 /** Returns the log entry that decided the proposal by `atUs`, or null. Entries that only extend the vote do not count. */
 export function findDecidingEntry({ entries }: ProposalHistory, atUs: number): EntryRecord | null {
-  const heard = entries.filter((entry) => entry.atUs <= atUs && entry.outcome !== 'extended');
-  return heard.findLast((entry) => entry.stands || !isSettled(entry, atUs)) ?? null;
+  const known = entries.filter((entry) => entry.atUs <= atUs && entry.outcome !== 'extended');
+  return known.findLast((entry) => entry.stands || !isSettled(entry, atUs)) ?? null;
 }
 
 function isSettled({ settledUs }: EntryRecord, atUs: number): boolean {
@@ -41,8 +41,8 @@ export function votingDeadline({ closesUs, extendedUs, entries }: ProposalHistor
 }
 
 /** Returns false for proposals that are only recorded, such as a decision made by another body. */
-export function isVotedOn({ opensUs, closesUs, said }: ProposalHistory): boolean {
-  return closesUs > opensUs || said.length > 0;
+export function isVotedOn({ opensUs, closesUs, said: ballots }: ProposalHistory): boolean {
+  return closesUs > opensUs || ballots.length > 0;
 }
 
 export function findStatus(proposal: ProposalHistory, atUs: number): ProposalStatus {
@@ -73,7 +73,7 @@ type Vote = BallotRecord['choice'] | 'twice' | 'nothing';
 
 export interface Voter {
   readonly name: string;
-  readonly said: Vote;
+  readonly vote: Vote;
   /** The delegate, if the vote is delegated. */
   readonly to: string | null;
   readonly atUs: number | null;
@@ -89,8 +89,8 @@ export function findVoters(decisions: Decisions, proposal: ProposalHistory, atUs
       const ballots = own.filter(({ choice }) => choice !== 'delegates');
       const last = ballots[0] ?? own.at(-1);
       if (last === undefined || (last.choice === 'delegates' && last.to === null))
-        return { name, said: 'nothing', to: null, atUs: null };
+        return { name, vote: 'nothing', to: null, atUs: null };
       const isTorn = ballots.some(({ choice }) => choice !== last.choice);
-      return { name, said: isTorn ? 'twice' : last.choice, to: last.to, atUs: last.atUs };
+      return { name, vote: isTorn ? 'twice' : last.choice, to: last.to, atUs: last.atUs };
     });
 }

@@ -4,7 +4,7 @@ import type {
   FrameHeader,
   MemberChange,
   PlannedFault,
-  RequestStory,
+  RequestTrace,
   Standings,
 } from '../../sim/record/frame.ts';
 import type { Summary } from '../../sim/record/summary.ts';
@@ -128,7 +128,7 @@ export class Store {
   options: Readonly<Record<string, string>> = {};
   selection: Subject | null = null;
   /** The selected request's trace, once loaded. */
-  trace: RequestStory | null = null;
+  trace: RequestTrace | null = null;
   /** The stack of earlier selections, for the Back button. */
   private readonly openBefore: Subject[] = [];
   private readonly listeners = new Set<(changed: ReadonlySet<StoreChange>) => void>();
@@ -306,7 +306,7 @@ export class Store {
   }
 
   /** Opens a subject in the inspector, or closes it if null. A request's trace is fetched unless it is passed in. */
-  select(subject: Subject | null, trace: RequestStory | null = null): void {
+  select(subject: Subject | null, trace: RequestTrace | null = null): void {
     const { selection, openBefore } = this;
     if (isSame(selection, subject)) return;
     if (isSame(openBefore.at(-1) ?? null, subject)) openBefore.pop();
@@ -319,14 +319,14 @@ export class Store {
     this.open(this.openBefore.pop() ?? null, null);
   }
 
-  private open(subject: Subject | null, trace: RequestStory | null): void {
+  private open(subject: Subject | null, trace: RequestTrace | null): void {
     this.selection = subject;
     this.trace = trace;
     if (subject === null) this.openBefore.length = 0;
     this.tell('selection', 'request-trace');
   }
 
-  setTrace(trace: RequestStory): void {
+  setTrace(trace: RequestTrace): void {
     this.trace = trace;
     this.tell('request-trace');
   }

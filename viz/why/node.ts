@@ -1,4 +1,4 @@
-import type { Fact, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
+import type { Fact, FrameHeader, RequestTrace } from '../../sim/record/frame.ts';
 import type { Histories } from '../data/histories.ts';
 import { describeBehaviour } from '../words/byzantine.ts';
 import { TRUST_LEVELS } from '../words/trust.ts';
@@ -115,15 +115,15 @@ export class Rejections {
   /** The number of requests that have no recorded steps. */
   brief = 0;
 
-  take(name: string, trace: RequestStory): void {
+  take(name: string, trace: RequestTrace): void {
     if (trace.isBrief) this.brief++;
     if (trace.isBrief && trace.server === name && trace.gateway !== name) this.asked++;
-    const told = new Set<string>();
-    for (const { what, about, struck } of trace.steps) {
+    const listed = new Set<string>();
+    for (const { what, about, struck: rejected } of trace.steps) {
       if (what === 'asked' && about === name) this.asked++;
-      for (const { node, reason } of struck) if (node === name) told.add(reason);
+      for (const { node, reason } of rejected) if (node === name) listed.add(reason);
     }
-    for (const reason of told) {
+    for (const reason of listed) {
       const known = this.counts.get(reason);
       if (known === undefined) this.counts.set(reason, { count: 1, example: trace.id });
       else known.count++;

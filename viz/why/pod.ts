@@ -91,10 +91,10 @@ function countStray({ copies }: PodHistory, wanted: readonly string[]): number {
 }
 
 function describeRemoved({ gone }: PodHistory): string[] {
-  const told = gone.slice(-MAX_REMOVED);
-  const left = gone.length - told.length;
+  const listed = gone.slice(-MAX_REMOVED);
+  const left = gone.length - listed.length;
   return [
-    ...told.map(({ node, atUs, why }) => `Host ${node} had a replica until ${at(atUs)}: ${why}.`),
+    ...listed.map(({ node, atUs, why }) => `Host ${node} had a replica until ${at(atUs)}: ${why}.`),
     ...(left > 0 ? [`${left} other ${left === 1 ? 'replica was' : 'replicas were'} removed earlier.`] : []),
   ];
 }
@@ -104,11 +104,11 @@ const MAX_READS = 12;
 function describeReads({ given }: PodHistory): string[] {
   // Older runs did not record reads, so an empty list does not prove that there were none.
   if (given.length === 0) return [];
-  const told = given.slice(-MAX_READS);
-  const left = given.length - told.length;
+  const listed = given.slice(-MAX_READS);
+  const left = given.length - listed.length;
   return [
-    `Other users read it ${given.length === 1 ? 'once' : `${given.length} times`}${left > 0 ? `; the last ${told.length}` : ''}:`,
-    ...told.map(
+    `Other users read it ${given.length === 1 ? 'once' : `${given.length} times`}${left > 0 ? `; the last ${listed.length}` : ''}:`,
+    ...listed.map(
       ({ timeUs, node, about, why }) =>
         `  ${at(timeUs)}  from host ${node}, through ${about}: ${describeReader(why)}.`,
     ),

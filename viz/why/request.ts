@@ -1,4 +1,4 @@
-import type { RequestStory, StoryStep } from '../../sim/record/frame.ts';
+import type { RequestTrace, RequestTraceStep } from '../../sim/record/frame.ts';
 import { BRIEF_TRACE, OPEN, reasonOf } from '../words/outcomes.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
@@ -10,7 +10,7 @@ const STAGES = {
   federation: 'searching other clusters',
 };
 
-export function explainRequest(trace: RequestStory): string[] {
+export function explainRequest(trace: RequestTrace): string[] {
   const { cluster, gateway, model, askedUs, endedUs, outcome, server, servedBy, detail } = trace;
   const seconds = ((endedUs - askedUs) / 1_000_000).toFixed(1);
   return [
@@ -28,14 +28,14 @@ export function explainRequest(trace: RequestStory): string[] {
  * Describes each step of a request trace. A skipped node is listed only once per reason.
  * @param noun precedes the name of each node that is asked, e.g. `host `
  */
-export function describeSteps(steps: readonly StoryStep[], isAnswered: boolean, noun = ''): string[] {
+export function describeSteps(steps: readonly RequestTraceStep[], isAnswered: boolean, noun = ''): string[] {
   const lines: string[] = [];
-  const told = new Set<string>();
+  const listed = new Set<string>();
   for (const step of steps) {
     lines.push(`  ${at(step.timeUs)}  ${describeStep(step, isAnswered, noun)}`);
     const fresh = step.struck.filter(({ node, cluster: of, reason }) => {
       const key = `${node} ${of} ${reason}`;
-      return !told.has(key) && told.add(key).size > 0;
+      return !listed.has(key) && listed.add(key).size > 0;
     });
     for (const { names, reason } of groupByReason(
       fresh,
@@ -47,7 +47,7 @@ export function describeSteps(steps: readonly StoryStep[], isAnswered: boolean, 
   return lines;
 }
 
-function describeStep(step: StoryStep, isAnswered: boolean, noun: string): string {
+function describeStep(step: RequestTraceStep, isAnswered: boolean, noun: string): string {
   const { what, node, stage, refusal } = step;
   const about = step.about === null ? null : noun + step.about;
   switch (what) {

@@ -1,4 +1,4 @@
-import type { FrameHeader, RequestStory, StoryStep } from '../../sim/record/frame.ts';
+import type { FrameHeader, RequestTrace, RequestTraceStep } from '../../sim/record/frame.ts';
 import { formatSpan } from './clock.ts';
 import { OPEN, reasonOf } from './outcomes.ts';
 
@@ -7,10 +7,10 @@ export interface Sentence {
   readonly timeUs: number;
   readonly text: string;
   /** The routing stage: local, cluster or federation. */
-  readonly stage: StoryStep['stage'];
+  readonly stage: RequestTraceStep['stage'];
   readonly tone: 'plain' | 'good' | 'bad';
   /** The candidates skipped since the previous step, with reasons. */
-  readonly struck: readonly { readonly who: string; readonly reason: string }[];
+  readonly rejected: readonly { readonly who: string; readonly reason: string }[];
   /** A remark on the target node's membership state, or null if its cluster considered it alive. */
   readonly aside: string | null;
 }
@@ -23,29 +23,29 @@ export interface DisplayNames {
   membershipOf?(node: string, timeUs: number): string | null;
 }
 
-export function describeOutcome(trace: RequestStory, naming: DisplayNames): string {
+export function describeOutcome(trace: RequestTrace, naming: DisplayNames): string {
   const span = formatSpan(trace.endedUs - trace.askedUs);
   if (trace.outcome === OPEN) return `Still open when the run ended, ${span} after it was submitted.`;
   if (trace.outcome !== 'OK') return `Failed after ${span}: ${reasonOf(trace.outcome)}.`;
   return `Answered after ${span} by ${whereOf(trace.server ?? '', trace.cluster, naming)}.`;
 }
 
-export function describeRequest(trace: RequestStory, naming: DisplayNames): string {
+export function describeRequest(trace: RequestTrace, naming: DisplayNames): string {
   return `A user of ${naming.labelOf(trace.cluster)} asked ${shortNodeName(trace.gateway)} for ${trace.model}.`;
 }
 
 /** Describes each step of a trace. A skipped candidate is listed only the first time for each reason. */
-export function describeSteps(trace: RequestStory, naming: DisplayNames): Sentence[] {
-  const told = new Set<string>();
+export function describeSteps(trace: RequestTrace, naming: DisplayNames): Sentence[] {
+  const listed = new Set<string>();
   return trace.steps.map((step) => {
     const rejected = step.struck.filter(({ node, cluster, reason }) => {
       const key = `${node}|${cluster}|${reason}`;
-      return !told.has(key) && told.add(key) !== undefined;
+      return !listed.has(key) && listed.add(key) !== undefined;
     });
     return {
       timeUs: step.timeUs,
       stage: step.stage,
-      struck: gatherRejected(rejected, naming),
+      rejected: gatherRejected(rejected, naming),
       aside: describeMembership(step, naming),
       ...describeStep(step, trace, naming),
     };
@@ -53,14 +53,14 @@ export function describeSteps(trace: RequestStory, naming: DisplayNames): Senten
 }
 
 /** Notes whether the step's target was suspected or declared dead at the time. */
-function describeMembership({ what, about, timeUs }: StoryStep, naming: DisplayNames): string | null {
+function describeMembership({ what, about, timeUs }: RequestTraceStep, naming: DisplayNames): string | null {
   if (about === null || what === 'outcome') return null;
   const membership = naming.membershipOf?.(about, timeUs) ?? null;
   return membership === null ? null : `${shortNodeName(about)} at that time: ${membership}.`;
 }
 
 /** Groups skipped nodes by cluster and reason. */
-function gatherRejected(rejected: StoryStep['struck'], naming: DisplayNames): Sentence['struck'] {
+function gatherRejected(rejected: RequestTraceStep['struck'], naming: DisplayNames): Sentence['rejected'] {
   const lines = new Map<string, { cluster: string; reason: string; nodes: string[] }>();
   for (const { node, cluster, reason } of rejected) {
     const key = `${cluster}|${reason}`;
@@ -75,8 +75,8 @@ function gatherRejected(rejected: StoryStep['struck'], naming: DisplayNames): Se
 }
 
 function describeStep(
-  step: StoryStep,
-  trace: RequestStory,
+  step: RequestTraceStep,
+  trace: RequestTrace,
   naming: DisplayNames,
 ): { text: string; tone: Sentence['tone'] } {
   const who = whereOf(step.node, trace.cluster, naming);
@@ -96,17 +96,17 @@ function describeStep(
 }
 
 /** Distinguishes a refusal from a timeout. Older runs did not record refusals, so theirs appear as timeouts. */
-function describeFailure({ refusal }: StoryStep, who: string, about: string): string {
+function describeFailure({ refusal }: RequestTraceStep, who: string, about: string): string {
   return (refusal ?? null) === null
     ? `${who} times out waiting for ${about}.`
     : `${who} is refused by ${about}: ${reasonOf(refusal!)}.`;
 }
 
 function describeAttempt(
-  step: StoryStep,
+  step: RequestTraceStep,
   who: string,
   about: string | null,
-  trace: RequestStory,
+  trace: RequestTrace,
   naming: DisplayNames,
 ): string {
   if (about === null && step.stage !== 'federation') return `${who} tries to serve it locally.`;
@@ -165,26 +165,26 @@ export interface Hop {
   readonly fate: 'answered' | 'vain';
 }
 
-export function hopsOf(trace: RequestStory): Hop[] {
+export function hopsOf(trace: RequestTrace): Hop[] {
   if (trace.isBrief && trace.server !== trace.gateway)
     return [{ from: trace.gateway, to: trace.server!, fate: 'answered' }];
   const asked = trace.steps.filter(
-    (step): step is StoryStep & { about: string } => step.what === 'asked' && step.about !== null,
+    (step): step is RequestTraceStep & { about: string } => step.what === 'asked' && step.about !== null,
   );
   const hops: Hop[] = [];
   for (const { node, about } of asked) {
-    const wasStruck = trace.steps.some(
+    const wasRejected = trace.steps.some(
       (step) => step.what === 'struck' && step.node === node && step.about === about,
     );
     const isLast = asked.findLast((step) => step.node === node)?.about === about;
-    const fate = trace.outcome === 'OK' && !wasStruck && isLast ? 'answered' : 'vain';
+    const fate = trace.outcome === 'OK' && !wasRejected && isLast ? 'answered' : 'vain';
     hops.push({ from: node, to: about, fate });
   }
   return markFailedHops(trace, hops);
 }
 
 /** Marks as `vain` every hop that is not on the path from the gateway to the serving node. */
-function markFailedHops(trace: RequestStory, hops: readonly Hop[]): Hop[] {
+function markFailedHops(trace: RequestTrace, hops: readonly Hop[]): Hop[] {
   const way = new Set<Hop>();
   let at = trace.gateway;
   while (at !== trace.server) {

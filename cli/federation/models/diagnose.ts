@@ -2,12 +2,12 @@
 import { RUNTIME_MISSING, isRuntimeMissing } from '../../../live/devices/accelerator.ts';
 import type { Diagnosis } from '../../../live/devices/diagnosis.ts';
 import { describeError, type Provider } from '../../../live/inference/model.ts';
-import { ModelFault } from '../../../live/models/file-names.ts';
+import { ModelError } from '../../../live/models/file-names.ts';
 import { COLUMNS, formatNumber, printError, printLine, wrap } from '../../terminal/lines.ts';
 import { USAGE, UsageError, EXIT_INTERRUPTED } from '../../terminal/usage.ts';
 import { formatBytes } from './progress.ts';
 import { openSource, withLoadableModel } from './source.ts';
-import { HubFault } from '../../../live/models/hub-client.ts';
+import { HubError } from '../../../live/models/hub-client.ts';
 
 export interface DiagnoseOptions {
   readonly file?: string;
@@ -36,7 +36,7 @@ export async function diagnoseModel(source: string, options: DiagnoseOptions): P
     const { diagnose } = await import('../../../live/devices/diagnosis.ts');
     const model = await openSource(source, { file: options.file, signal });
     if (!model.outline.inputs.includes('input_ids'))
-      throw new ModelFault(`${source} is not a language model`);
+      throw new ModelError(`${source} is not a language model`);
     const settings = { ...options, cpuThreads: options.threads, onProgress };
     const diagnosis = await withLoadableModel(model, signal, (location) => diagnose(location, settings));
     if (options.json) console.log(JSON.stringify(diagnosis));
@@ -44,11 +44,11 @@ export async function diagnoseModel(source: string, options: DiagnoseOptions): P
     return 0;
   } catch (error) {
     if (signal.aborted) return EXIT_INTERRUPTED;
-    if (error instanceof HubFault || error instanceof UsageError) throw error;
+    if (error instanceof HubError || error instanceof UsageError) throw error;
     printError(isRuntimeMissing(error) ? RUNTIME_MISSING : describeError(error));
     // A failed run keeps onnxruntime's message, such as a lack of memory, in its cause.
     if (error instanceof Error && error.cause !== undefined) printError(describeError(error.cause));
-    return error instanceof ModelFault ? USAGE : 1;
+    return error instanceof ModelError ? USAGE : 1;
   } finally {
     process.off('SIGINT', interrupt);
   }

@@ -3,7 +3,7 @@ import type { ModelEntry } from '../../../core/schema/model-documents.ts';
 import { coversRegion, isRegionAllowed } from '../../../core/schema/regions.ts';
 import { INPUT_NAME } from '../../../live/devices/embedding-model.ts';
 import { exportCommand, type ModelDescription } from '../../../live/inference/model.ts';
-import { ModelFault } from '../../../live/models/file-names.ts';
+import { ModelError } from '../../../live/models/file-names.ts';
 import type { ListedVersion } from '../../../live/http/models/listed-models.ts';
 import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import { MODEL, REGION } from '../../../formats/fields.ts';
@@ -22,7 +22,7 @@ export function splitPurpose(text: string): { purpose: string; source: string | 
   return { purpose: text.replace(SOURCE_LINE, ''), source: SOURCE_LINE.exec(text)?.[1] };
 }
 
-/** Throws a ModelFault if compute nodes could not run the model. Unless `loads` is given, only a small model is test-loaded. */
+/** Throws a ModelError if compute nodes could not run the model. Unless `loads` is given, only a small model is test-loaded. */
 export async function checkModelRuns(
   source: string,
   model: ModelFiles,
@@ -54,17 +54,17 @@ function describeModel({ task, contextTokens, hasChatTemplate, pooling }: ModelD
 function checkSignature(source: string, { outline: { inputs, outputs } }: ModelFiles): void {
   if (inputs.includes(INPUT_NAME)) return;
   if (!inputs.includes('input_ids') || inputs.some((name) => /^(encoder|decoder|pixel)_/.test(name)))
-    throw new ModelFault(
+    throw new ModelError(
       `${source}: the graph takes ${inputs.slice(0, 4).join(', ')}. Choose a sentence-embedding model or a decoder-only language model.`,
     );
   if (outputs.includes('logits') && !inputs.some((name) => name.startsWith('past_key_values.')))
-    throw new ModelFault(
+    throw new ModelError(
       `${source}: the graph has no KV cache. Export it with ${exportCommand('text-generation-with-past')}`,
     );
 }
 
 /** Returns an error message if the model name or a region is malformed, or null. */
-export function findNameFault(name: string, regions: readonly string[]): string | null {
+export function findNameError(name: string, regions: readonly string[]): string | null {
   if (!MODEL.test(name)) return `--name ${name}: expected a name such as lifeos/sense-maker-v1`;
   const odd = regions.find((region) => !REGION.test(region));
   return odd === undefined ? null : `${odd}: expected a region, e.g. eu or eu/fr`;
@@ -74,14 +74,14 @@ export function findNameFault(name: string, regions: readonly string[]): string 
 export function findWarnings(
   { version, regions, keptIn }: Pick<ModelEntry, 'version' | 'regions' | 'keptIn'>,
   earlier: readonly ListedVersion[],
-  areRegionsSaid: boolean,
+  areRegionsGiven: boolean,
 ): string[] {
   const where = `the model is allowed only in ${regions.join(', ')}`;
   const warnings = keptIn
     .filter((one) => !isRegionAllowed(regions, one) && !regions.some((part) => coversRegion(one, part)))
     .map((one) => `${where}, so no replica can be kept in ${one}`);
   const [newest] = earlier;
-  if (!areRegionsSaid && newest?.regions.some((one) => !isRegionAllowed(regions, one)))
+  if (!areRegionsGiven && newest?.regions.some((one) => !isRegionAllowed(regions, one)))
     warnings.push(
       `without --regions, ${where}, whereas version ${newest.version} is allowed in ${newest.regions.join(', ')}`,
     );

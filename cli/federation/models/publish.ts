@@ -8,7 +8,7 @@ import { packModel, type ModelFiles } from '../../../live/models/model-files.ts'
 import type { EmbeddingOptions } from '../../../live/models/pooling-files.ts';
 import { addressOf } from '../../../live/node/model-sync.ts';
 import { printError, printLine } from '../../terminal/lines.ts';
-import { findNameFault, findWarnings, purposeWithSource, checkModelRuns } from './inspect.ts';
+import { findNameError, findWarnings, purposeWithSource, checkModelRuns } from './inspect.ts';
 import { targetFlag, printCommand } from './hints.ts';
 import { ProgressBar } from './progress.ts';
 import { describeDownload, openSource } from './source.ts';
@@ -48,8 +48,8 @@ export async function publishModel(source: string, options: PublishOptions, targ
   const nameOf = (repository: string | undefined): string => {
     const name = options.name ?? repository?.toLowerCase();
     if (name === undefined) throw new UsageError('a local model needs --name, e.g. --name my/model');
-    const fault = findNameFault(name, places);
-    if (fault !== null) throw new UsageError(fault);
+    const error = findNameError(name, places);
+    if (error !== null) throw new UsageError(error);
     return name;
   };
   // Everything that can be checked without the model is checked before a long download.

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Accelerator, AcceleratorError, type ModelDescription } from '../../../live/devices/accelerator.ts';
 import type { ModelLocation } from '../../../live/models/archive.ts';
-import { ModelFault } from '../../../live/models/file-names.ts';
+import { ModelError } from '../../../live/models/file-names.ts';
 import { downloadHubModel, type DownloadPlan, type HubOptions } from '../../../live/models/hub-model.ts';
 import { isHubSource, isRepositoryId } from '../../../live/models/hub-settings.ts';
 import { openLocalModel } from '../../../live/models/local-model.ts';
@@ -24,7 +24,7 @@ export const MAX_TEST_LOAD_BYTES = 2 ** 30;
 type SourceOptions = Pick<HubOptions, 'file' | 'signal' | 'confirm'> & EmbeddingOptions;
 type SourceModel = ModelFiles & { readonly copies?: string };
 
-/** Throws a ModelFault or a HubFault. A model from the hub also has `copies`, a folder in the cache for `locateModel`. */
+/** Throws a ModelError or a HubError. A model from the hub also has `copies`, a folder in the cache for `locateModel`. */
 export async function openSource(source: string, options: SourceOptions): Promise<SourceModel> {
   const found = await findSource(source, options);
   const model = withEmbeddingOptions(found, options);
@@ -37,7 +37,7 @@ async function findSource(source: string, options: SourceOptions): Promise<Sourc
   if (!isHubSource(source)) {
     const repository = source.replace(/^https:\/\/(huggingface|hf)\.co\/([^/]+\/[^/?#]+).*$/, '$2');
     if (!existsSync(source) && isRepositoryId(repository) && !/\.onnx$/i.test(source))
-      throw new ModelFault(`there is no file ${source}. For a model on the hub, write hf:${repository}`);
+      throw new ModelError(`there is no file ${source}. For a model on the hub, write hf:${repository}`);
     return openLocalModel(source, options.file);
   }
   const bar = new ProgressBar('downloading');
@@ -108,7 +108,7 @@ export async function testLoad(shown: string, location: ModelLocation): Promise<
       );
       return null;
     }
-    throw new ModelFault(
+    throw new ModelError(
       error.message
         .replace(`model ${name} (${location.path})`, () => location.path)
         .replace(`model ${name}`, () => location.path)

@@ -9,9 +9,9 @@ import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 import { isoTime, printJson } from '../../terminal/json.ts';
 
 export async function showLog(owner: PodOwner, log: PodLog, number: number, json = false): Promise<number> {
-  let told: PodDescription;
+  let description: PodDescription;
   try {
-    told = await owner.look(number);
+    description = await owner.look(number);
   } catch (error) {
     const kept = log.read(number);
     if (!(error instanceof GatewayRefused) || kept.length === 0) throw error;
@@ -20,8 +20,8 @@ export async function showLog(owner: PodOwner, log: PodLog, number: number, json
     console.error(`${escapeControls(error.message)}; showing only the reads recorded on this device`);
     return error.code === 'UNREACHABLE' ? EXIT_TEMPORARY_FAILURE : 0;
   }
-  const uses = log.keep(number, told.receipts);
-  const elsewhere = log.countElsewhere(number, told);
+  const uses = log.keep(number, description.receipts);
+  const elsewhere = log.countElsewhere(number, description);
   if (json)
     printJson({ isComplete: elsewhere === 0, reads: readsToJson(owner, uses), onOtherDevices: elsewhere });
   else {
@@ -30,7 +30,7 @@ export async function showLog(owner: PodOwner, log: PodLog, number: number, json
       console.log(`${counted(elsewhere, 'earlier read')} in the log on another of your devices`);
     if (uses.length + elsewhere === 0) console.log('nobody else has read it');
   }
-  await takeOver(owner, number, told);
+  await takeOver(owner, number, description);
   return 0;
 }
 
@@ -50,9 +50,9 @@ function printReads(owner: PodOwner, uses: readonly Receipt[]): void {
     );
 }
 
-async function takeOver(owner: PodOwner, number: number, told: PodDescription): Promise<void> {
+async function takeOver(owner: PodOwner, number: number, description: PodDescription): Promise<void> {
   try {
-    await owner.takeOver(number, told);
+    await owner.takeOver(number, description);
   } catch (error) {
     if (!(error instanceof GatewayRefused)) throw error;
     console.error(

@@ -45,7 +45,7 @@ export async function showAgents(
   const { agents: found, silent } = await agents.list();
   if (json) printJson({ agents: found, unreachable: silent });
   else if (found.length + silent.length === 0) console.log('you have no agents');
-  else for (const told of found) console.log(lineOf(told));
+  else for (const agent of found) console.log(lineOf(agent));
   if (silent.length > 0) console.error(`no answer from ${silent.join(', ')}`);
   return silent.length > 0 && found.length === 0 ? EXIT_TEMPORARY_FAILURE : 0;
 }

@@ -12,7 +12,7 @@ import {
 } from '../../../live/client/file-batch.ts';
 import type { Gap } from '../../../live/client/pod-library.ts';
 import type { TransferOptions } from '../../../live/client/pod-responses.ts';
-import { describeFileFault } from '../../terminal/files.ts';
+import { describeFileError } from '../../terminal/files.ts';
 import { counted, escapeControls, formatNumber, printError, printLine } from '../../terminal/lines.ts';
 import { clearProgressLine, formatBar, showProgressLine } from '../../terminal/progress-line.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
@@ -85,5 +85,5 @@ function printGap({ path, error }: Gap): void {
 }
 
 function describe(error: Error): string {
-  return escapeControls(describeFileFault(error) ?? error.message);
+  return escapeControls(describeFileError(error) ?? error.message);
 }

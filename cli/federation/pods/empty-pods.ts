@@ -34,17 +34,17 @@ export async function explainEmptyPod(
   error.message = `no pod host has contents of ${pod.name}${way}`;
 }
 
-/** Warns if the pod is deleted, or if the grant was signed without reading the consent log (`isTold` is false). */
+/** Warns if the pod is deleted, or if the grant was signed without reading the consent log (`isReported` is false). */
 export async function warnOfGrant(
   owner: PodOwner,
   number: number,
   name: string,
-  isTold: boolean,
+  isReported: boolean,
 ): Promise<void> {
   const places = await placesOf(owner, number);
   if (places.some(({ isDeleted }) => isDeleted))
     console.error(`${name} has been deleted, so there is nothing to read`);
-  else if (!isTold)
+  else if (!isReported)
     console.error(
       isUnwritten(places)
         ? `${name} has no contents yet; this grant cannot be revoked until you write to the pod`

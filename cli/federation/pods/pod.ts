@@ -191,11 +191,11 @@ class PodCommands {
       return USAGE;
     }
     const { number, policy } = this.records.find(name);
-    let isTold = true;
-    const known = await this.owner.consentOf(number, () => (isTold = false));
+    let isReported = true;
+    const known = await this.owner.consentOf(number, () => (isReported = false));
     const obstacle = findSharingObstacle(await askStanding(this.owner.identity, this.gateways), number);
     if (obstacle !== null) throw GatewayRefused.definitely('NOT_ADMITTED', obstacle);
-    await warnOfGrant(this.owner, number, name, isTold);
+    await warnOfGrant(this.owner, number, name, isReported);
     const untilWallUs = this.owner.nowMs() * 1_000 + days * DAY_US;
     const pattern = this.owner.consentTo(number, reader, purpose, untilWallUs, known);
     console.log(formatGrant(this.owner, policy, pattern));

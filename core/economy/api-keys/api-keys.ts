@@ -16,7 +16,7 @@ import { integer, record, type Of } from '../../kernel/shape.ts';
 import { SECOND_US } from '../../kernel/time.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { CONTROL, REQUESTS } from '../../schema/message-classes.ts';
-import { findSignedKeyFault, idOfGrant, keyId, signedKeyShape, type SignedKey } from './documents.ts';
+import { findSignedKeyError, idOfGrant, keyId, signedKeyShape, type SignedKey } from './documents.ts';
 import { isCutOff, isKeyHost, otherHostsOf, updateHosts } from './hosts.ts';
 import { mayOwnKeys } from './key-status.ts';
 import {
@@ -90,7 +90,7 @@ export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
       body: signedKeyShape,
       class: CONTROL,
       costUs: 200,
-      saidBy: 'users',
+      sentBy: 'users',
       on: (step, key: SignedKey, envelope) => step.reply(envelope, KEY_SUBMITTED, submit(step, key)),
     },
     {
@@ -108,7 +108,7 @@ export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
       body: spendShape,
       class: REQUESTS,
       costUs: 10,
-      saidBy: 'users',
+      sentBy: 'users',
       on: onSpend,
     },
     {
@@ -118,7 +118,7 @@ export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
       body: pullShape,
       class: CONTROL,
       costUs: 100,
-      saidBy: 'members',
+      sentBy: 'members',
       on: onPull,
     },
     {
@@ -128,7 +128,7 @@ export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
       body: pageShape,
       class: CONTROL,
       costUs: 200,
-      saidBy: 'members',
+      sentBy: 'members',
       on: onPage,
     },
   ],
@@ -180,11 +180,11 @@ function submit(step: KeysStep, key: SignedKey): KeySubmitted {
   const { node } = step;
   const id = idOfGrant(node.pure, key.grant);
   const known = step.state?.entries.get(id);
-  const fault =
+  const error =
     (node.gateway === null || node.membership === null ? because('keys-need-swim') : null) ??
-    findSignedKeyFault(node.pure, node.config.genesis, key) ??
-    (known === undefined ? findNewKeyFault(step, key) : null);
-  if (fault !== null) return { fault, stored: 0, needed: 0 };
+    findSignedKeyError(node.pure, node.config.genesis, key) ??
+    (known === undefined ? findNewKeyError(step, key) : null);
+  if (error !== null) return { fault: error, stored: 0, needed: 0 };
   // Without a list of hosts, this gateway would count itself as a majority.
   if (step.state === null && isCutOff(node)) return { fault: '', stored: 0, needed: 2 };
   const keys = keysOf(step);
@@ -222,7 +222,7 @@ function countHolders(
 }
 
 /** Checks a newly submitted key. The checks depend on the clock and the node, so replication does not repeat them. */
-function findNewKeyFault({ node, now, state }: KeysStep, { grant, revocation }: SignedKey): Reason | null {
+function findNewKeyError({ node, now, state }: KeysStep, { grant, revocation }: SignedKey): Reason | null {
   if (!mayOwnKeys(node, grant.owner, now.wallUs)) return because('no-account');
   if (grant.issuedWallUs > now.wallUs) return because('key-in-future');
   if (grant.untilWallUs <= now.wallUs) return because('key-expired');

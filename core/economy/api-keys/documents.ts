@@ -56,7 +56,7 @@ export function revocationHash(pure: Pure, id: string): string {
 }
 
 /** Checks a key from any source, and returns the error or null. The result does not depend on the clock. */
-export function findSignedKeyFault(
+export function findSignedKeyError(
   pure: Pure,
   genesis: Genesis,
   { grant, revocation }: SignedKey,

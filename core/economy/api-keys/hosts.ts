@@ -40,12 +40,12 @@ export function otherHostsOf(node: Node, { hosts }: ApiKeys): Peer[] {
 }
 
 /** Merges the member table and another host's list into this node's list. */
-export function updateHosts(step: KeysStep, keys: ApiKeys, told: HostList = []): void {
+export function updateHosts(step: KeysStep, keys: ApiKeys, reported: HostList = []): void {
   const { node } = step;
   const merged = new Map(keys.hosts.map(({ host, changes }) => [host, changes]));
   const { keyHosts = [], departed = [] } = node.config;
   if (merged.size === 0) for (const host of keyHosts) merged.set(host, 0);
-  for (const { host, changes } of told)
+  for (const { host, changes } of reported)
     if (host >= 0) merged.set(host, Math.max(changes, merged.get(host) ?? 0));
   // An outdated board may have listed a host that the member table has already forgotten.
   for (const host of departed) if (merged.get(host) === 0) merged.set(host, 1);

@@ -8,7 +8,7 @@ import { flag, integer, list, record, trailingField, type Of } from '../../kerne
 import { SECOND_US } from '../../kernel/time.ts';
 import { isStarted } from '../../membership/members.ts';
 import { kindOf } from '../../schema/kinds.ts';
-import { findSignedKeyFault, idOfGrant } from './documents.ts';
+import { findSignedKeyError, idOfGrant } from './documents.ts';
 import { isKeyHost, otherHostsOf, updateHosts } from './hosts.ts';
 import {
   entriesAfter,
@@ -167,7 +167,7 @@ function acceptKey(step: KeysStep, keys: ApiKeys, key: KeyRecord): boolean {
   const id = idOfGrant(pure, key.grant);
   const known = keys.entries.get(id);
   const isSignedNews = known === undefined || (known.revocation === null && key.revocation !== null);
-  if (isSignedNews && findSignedKeyFault(pure, config.genesis, key) !== null) return false;
+  if (isSignedNews && findSignedKeyError(pure, config.genesis, key) !== null) return false;
   if (!isObsolete(step, key.grant.untilWallUs)) mergeKey(step, id, key);
   return true;
 }

@@ -21,7 +21,7 @@ import { record, type Of } from '../../kernel/shape.ts';
 import { SECOND_US } from '../../kernel/time.ts';
 import { isGoneHost } from '../../majority/counting.ts';
 import { diskOf, reportOf } from '../../majority/state.ts';
-import { fault, refuse, type Fault } from '../../pods/base/errors.ts';
+import { podError, refuse, type PodError } from '../../pods/base/errors.ts';
 import type { PodHost } from '../../pods/base/state.ts';
 import { watchClock } from '../../pods/metadata/absence.ts';
 import { acceptReport, isPeerHost } from '../../pods/metadata/lease.ts';
@@ -82,7 +82,7 @@ export const erasure: Feature<Erasure, Timer> = {
       body: targetShape,
       class: CONTROL,
       costUs: 300,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on: onErase,
     },
     {
@@ -93,7 +93,7 @@ export const erasure: Feature<Erasure, Timer> = {
       body: targetShape,
       class: CONTROL,
       costUs: 300,
-      saidBy: 'members',
+      sentBy: 'members',
       on: onPoll,
     },
     {
@@ -104,7 +104,7 @@ export const erasure: Feature<Erasure, Timer> = {
       body: voteShape,
       class: CONTROL,
       costUs: 20,
-      saidBy: 'members',
+      sentBy: 'members',
       on: onVote,
     },
   ],
@@ -119,12 +119,12 @@ function onErase(step: ErasureStep, target: Target, envelope: Envelope): void {
   const { pods } = node;
   const { from, origin, originBoot, n } = envelope;
   if (pods === null || from !== origin || !isOperator(node, from))
-    return refuse(step, envelope, fault(NOT_ADMITTED, because('erase-operator-only')));
+    return refuse(step, envelope, podError(NOT_ADMITTED, because('erase-operator-only')));
   if (pods.works.holds(origin, originBoot, n)) return;
   if (now.monoUs < pods.readyUs)
-    return refuse(step, envelope, fault(NOT_READY, because('pod-host-starting')));
+    return refuse(step, envelope, podError(NOT_READY, because('pod-host-starting')));
   if (pods.works.size >= node.config.parameters.maxPodRequests)
-    return refuse(step, envelope, fault(OVERLOADED, because('host-request-limit')));
+    return refuse(step, envelope, podError(OVERLOADED, because('host-request-limit')));
   watchClock(step, pods);
   const known = pods.entries.get(podIdOf(node.pure, target.owner, target.number))?.law.deletion ?? null;
   const problem = known === null ? pollHosts(step, pods, target) : null;
@@ -139,14 +139,14 @@ function onErase(step: ErasureStep, target: Target, envelope: Envelope): void {
 }
 
 /** Returns null if this host and a majority agree to the erasure. Otherwise it asks the others again. */
-function pollHosts(step: ErasureStep, pods: PodHost, target: Target): Fault | null {
+function pollHosts(step: ErasureStep, pods: PodHost, target: Target): PodError | null {
   const { node, now } = step;
   const own = findObjection(node, now, target);
-  if (own !== null) return fault(NO_ELIGIBLE_NODE, own);
+  if (own !== null) return podError(NO_ELIGIBLE_NODE, own);
   const others = pods.circle.filter((host) => host !== node.self && !isGoneHost(node, pods.majority, host));
   // An earlier release rejects the tombstone, and with it every lease.
   if (others.some((host) => pods.majority.heard.get(host)?.isOlder))
-    return fault(NO_ELIGIBLE_NODE, because('erasure-needs-upgrade'));
+    return podError(NO_ELIGIBLE_NODE, because('erasure-needs-upgrade'));
   const { votes } = currentPoll(step, target);
   const agreed = others.filter((host) => {
     const vote = votes.get(host);
@@ -155,7 +155,7 @@ function pollHosts(step: ErasureStep, pods: PodHost, target: Target): Fault | nu
   if (mark('erasure-agreed', isMajority(node, pods, [node.self, ...agreed]))) return null;
   for (const host of others) step.send(ERASURE_POLL, host, target);
   const objection = others.map((host) => votes.get(host)?.objection).find(Boolean);
-  return fault(NOT_READY, objection ?? because('erasure-unconfirmed'));
+  return podError(NOT_READY, objection ?? because('erasure-unconfirmed'));
 }
 
 function currentPoll(step: ErasureStep, target: Target): Poll {

@@ -9,7 +9,7 @@ import { because, type Reason } from '../../wording/reason.ts';
 import { recordsOf } from '../ledger/accounts.ts';
 import { documentId } from '../ledger/documents.ts';
 import type { Measure } from '../ledger/measures.ts';
-import { findOrderFault } from '../ledger/notices.ts';
+import { findOrderError } from '../ledger/notices.ts';
 import { measuresOf } from '../ledger/standing.ts';
 import { noticeLeftUs } from './timers.ts';
 
@@ -32,16 +32,16 @@ export function findObjection(node: Node, now: Now, target: Target): Reason | nu
   // The ledger also replicates documents of former operators.
   if (countSigners(pure, config.genesis, order.name, order.signed.signatures) < config.genesis.threshold)
     return because('too-few-signers');
-  const fault = findOrderFault(pure, records, owner, order, now.wallUs);
-  if (fault !== null) return fault;
+  const error = findOrderError(pure, records, owner, order, now.wallUs);
+  if (error !== null) return error;
   const notice = measuresOf(records, owner, 'notice').find(({ name }) => name === order.notice)!;
   if (noticeLeftUs(node, now, notice) > 0) return because('notice-running');
   if (pods.isQuarantined) return because('quarantined');
   if (!hasLease(node, pods, now)) return because('policy-unconfirmed');
-  const law = pods.entries.get(podIdOf(pure, owner, number))?.law;
-  if (!law?.policy) return because('unknown-pod');
+  const metadata = pods.entries.get(podIdOf(pure, owner, number))?.law;
+  if (!metadata?.policy) return because('unknown-pod');
   const isNamed =
-    order.pod === null ? law.policy.terms.sinceWallUs <= order.signed.wallUs : order.pod === number;
+    order.pod === null ? metadata.policy.terms.sinceWallUs <= order.signed.wallUs : order.pod === number;
   if (!isNamed) return because('pod-not-ordered');
-  return hasLegalHold(law) && !order.overridesHold ? because('order-omits-hold') : null;
+  return hasLegalHold(metadata) && !order.overridesHold ? because('order-omits-hold') : null;
 }

@@ -57,8 +57,8 @@ export type LedgerSync = Readonly<Of<typeof ledgerSyncShape>>;
 export function gossipLedger(step: LedgerStep, ledger: Ledger): void {
   const { now, node } = step;
   if (now.monoUs >= ledger.nextPassUs) {
-    const { told, left } = takeGossip(ledger.news, MAX_PER_MESSAGE);
-    const documents = told.map((name) => ledger.documents.get(name)!);
+    const { taken, left } = takeGossip(ledger.news, MAX_PER_MESSAGE);
+    const documents = taken.map((name) => ledger.documents.get(name)!);
     for (const to of documents.length === 0 ? [] : step.drawMembers(node.config.parameters.gossipNodes))
       step.send(LEDGER_GOSSIP, to, { documents, isNews: true });
     ledger.news = left;

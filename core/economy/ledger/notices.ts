@@ -45,7 +45,7 @@ export function wasLockedSince(records: Records, { account, signed }: Measure<'n
   );
 }
 
-export function findOrderFault(
+export function findOrderError(
   pure: Pure,
   records: Records,
   account: Peer,

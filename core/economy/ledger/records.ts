@@ -70,7 +70,7 @@ export function nameOfDocument(pure: Pure, document: LedgerDocument): string {
   return spending !== null ? nameOf(pure, 'spending', spending) : nameOf(pure, 'reversal', reversal!);
 }
 
-/** Deduplicates and sorts documents. They must already have passed `findDocumentFault`. */
+/** Deduplicates and sorts documents. They must already have passed `findDocumentError`. */
 export function collectRecords(
   pure: Pure,
   documents: Iterable<LedgerDocument>,

@@ -4,7 +4,7 @@ import type { Node } from '../../feature/node.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
-import { fault, type Fault } from '../../pods/base/errors.ts';
+import { podError, type PodError } from '../../pods/base/errors.ts';
 import { EMPTY_CONSENT_LOG } from '../../schema/consent-documents.ts';
 import { POD_READ, POD_RULE } from '../../schema/kinds.ts';
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE, NOT_ADMITTED } from '../../schema/outcomes.ts';
@@ -16,7 +16,7 @@ import { isOperator, recordsOf } from './accounts.ts';
 import { findEnding, measuresInForce } from './standing.ts';
 
 /** Returns the refusal for a locked account, with the operator's reason, or null. */
-export function findLockFault(node: Node, account: Peer): Reason | null {
+export function findLockError(node: Node, account: Peer): Reason | null {
   const lock = measuresInForce(recordsOf(node), account, 'lock').at(-1);
   return lock === undefined ? null : because('account-locked', lock.signed.reason);
 }
@@ -31,24 +31,28 @@ export function isClosed(node: Node, account: Peer, wallUs: number): boolean {
  * themselves, so a closure must suspend the old grants in order to stop new ones.
  */
 export function isSharingSuspended(node: Node, now: Now, owner: Peer, number: number, reader: Peer): boolean {
-  if (findLockFault(node, owner) !== null || findLockFault(node, reader) !== null) return true;
+  if (findLockError(node, owner) !== null || findLockError(node, reader) !== null) return true;
   if (reader === owner) return false;
   const isBlocked = measuresInForce(recordsOf(node), owner, 'block').some(({ pod }) => pod === number);
   return isBlocked || isClosed(node, owner, now.wallUs);
 }
 
 /** Returns why a gateway or a pod host refuses a user's request because of the state of an account, or null. */
-export function findRestriction(node: Node, now: Now, { kind, from, origin, body }: Envelope): Fault | null {
+export function findRestriction(
+  node: Node,
+  now: Now,
+  { kind, from, origin, body }: Envelope,
+): PodError | null {
   const isAtGateway = from === origin && node.gateway !== null;
-  const lock = isAtGateway ? findLockFault(node, origin) : null;
-  if (lock !== null) return fault(NOT_ADMITTED, lock);
+  const lock = isAtGateway ? findLockError(node, origin) : null;
+  if (lock !== null) return podError(NOT_ADMITTED, lock);
   if (kind === POD_READ && isAtGateway && usesSuspendedGrant(node, now, body, origin))
-    return fault(CONSENT_REQUIRED, because('second-consent-check', because('sharing-suspended')));
+    return podError(CONSENT_REQUIRED, because('second-consent-check', because('sharing-suspended')));
   if (kind !== POD_RULE || !isClosed(node, origin, now.wallUs)) return null;
   // Other policy changes stay possible, because a deletion may first need a legal hold to be lifted.
   const { terms } = body.policy;
   const isRefused = terms.policy.retention.legalHold || (!isAtGateway && isNewPod(node, terms));
-  return isRefused ? fault(NO_ELIGIBLE_NODE, because('closed-account')) : null;
+  return isRefused ? podError(NO_ELIGIBLE_NODE, because('closed-account')) : null;
 }
 
 function isNewPod({ pods, pure }: Node, { owner, number }: PolicyTerms): boolean {

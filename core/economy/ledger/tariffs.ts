@@ -47,7 +47,7 @@ type Limits = Pick<Parameters, 'tariffNoticeUs' | 'tariffRisePpm' | 'lifelineReq
  * Validates a tariff against the limits and the earlier tariffs. Returns the error, or null. Only aggregate simulations
  * set `mayFall`, which allows a block to cost less than the one before.
  */
-export function findTariffFault(
+export function findTariffError(
   tariff: Tariff,
   before: readonly TariffInForce[],
   limits: Limits,
@@ -73,8 +73,8 @@ export function findTariffFault(
   const yearUs = limits.billingMonthUs === 0 ? 365 * 24 * HOUR_US : 12 * limits.billingMonthUs;
   const yearAgo = before.findLastIndex((one) => one.fromWallUs <= fromWallUs - yearUs);
   for (const one of before.slice(Math.max(0, yearAgo))) {
-    const fault = findRise(tariff, one.tariff, limits.tariffRisePpm);
-    if (fault !== null) return fault;
+    const error = findRise(tariff, one.tariff, limits.tariffRisePpm);
+    if (error !== null) return error;
   }
   return null;
 }

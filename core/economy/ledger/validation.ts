@@ -23,18 +23,18 @@ import {
   subscriberOf,
   type Records,
 } from './records.ts';
-import { findTariffFault, type TariffInForce } from './tariffs.ts';
+import { findTariffError, type TariffInForce } from './tariffs.ts';
 import { isRedeemed } from './vouchers.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 import { readMeasure, type Action } from './measures.ts';
-import { findOrderFault, hasGround } from './notices.ts';
+import { findOrderError, hasGround } from './notices.ts';
 import { measuresOf } from './standing.ts';
 
 /**
  * Validates a document from any source, and returns the error or null. The result does not depend on the clock: by
  * default, signatures from the operators of any term, past or present, are accepted.
  */
-export function findDocumentFault(
+export function findDocumentError(
   pure: Pure,
   genesis: Genesis,
   decided: DecidedTariffs | null,
@@ -53,8 +53,8 @@ export function findDocumentFault(
     const operators = terms.flatMap((term) => term.operators);
     return isRedeemed(pure, operators, subscription) ? null : because('voucher-damaged');
   }
-  const fault = spending === null ? null : findSpendingFault(spending);
-  if (fault !== null) return fault;
+  const error = spending === null ? null : findSpendingError(spending);
+  if (error !== null) return error;
   // One operator's signature is enough for a tariff that goes to a vote.
   const isDecided = tariff !== null && decided !== null && needsVote(tariff, decided);
   const isEntry = takesOneSignature(document) || isDecided;
@@ -75,7 +75,7 @@ export function takesOneSignature(document: LedgerDocument): boolean {
  * R2-8: subscribers rely on a tariff once it is in force. So only the latest tariff can be reversed, and only before it begins or before the
  * first account is opened.
  */
-export function findReversalFault(
+export function findReversalError(
   { sort, entry }: Pick<Reversal, 'sort' | 'entry'>,
   { tariffs, subscriptions, reversed }: Pick<Records, 'tariffs' | 'subscriptions' | 'reversed'>,
   decided: DecidedTariffs | null,
@@ -92,7 +92,7 @@ export function findReversalFault(
 }
 
 /** Checks that only rebates go to subscribers, and that reserved funds stay in the region (R2-3, R2-4). */
-export function findSpendingFault({ purpose, subscriber, isImport }: Spending): Reason | null {
+export function findSpendingError({ purpose, subscriber, isImport }: Spending): Reason | null {
   const name = PURPOSES[purpose];
   if ((name === 'rebate') !== (subscriber !== null)) return because('rebate-subscriber');
   const mayLeave = name === 'operations' || name === 'infrastructure';
@@ -103,26 +103,26 @@ export function findSpendingFault({ purpose, subscriber, isImport }: Spending): 
  * Validates a newly submitted document. Checks that depend on the clock or on parameters run only here, so a document
  * that one node has accepted stays valid for replication.
  */
-export function findEntryFault(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
+export function findEntryError(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
   const { pure } = node;
   const { genesis, decided } = node.config;
   const now = [termAt(genesis, wallUs)];
-  const fault = findDocumentFault(pure, genesis, decided?.tariffs ?? null, document, now);
-  return fault ?? findTermsFault(node, wallUs, document);
+  const error = findDocumentError(pure, genesis, decided?.tariffs ?? null, document, now);
+  return error ?? findTermsError(node, wallUs, document);
 }
 
 /** Checks a new document against the ledger and the clock, regardless of its signatures. */
-export function findTermsFault(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
+export function findTermsError(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
   const { parameters, decided } = node.config;
   const { tariff, payment, spending, reversal } = document;
   const action = readMeasure(reversal);
   if (action !== null)
-    return findMeasureFault(node.pure, recordsOf(node), reversal!.subscriber!, action, wallUs);
-  if (reversal) return findReversalFault(reversal, recordsOf(node), decided?.tariffs ?? null, wallUs);
+    return findMeasureError(node.pure, recordsOf(node), reversal!.subscriber!, action, wallUs);
+  if (reversal) return findReversalError(reversal, recordsOf(node), decided?.tariffs ?? null, wallUs);
   if (tariff !== null) {
     const tariffs = tariffsOf(node);
     const isLate = wallUs > announcedUntil(tariff, tariffs.length === 0);
-    return isLate ? because('tariff-notice') : findTariffFault(tariff, tariffs, parameters);
+    return isLate ? because('tariff-notice') : findTariffError(tariff, tariffs, parameters);
   }
   const entry = payment ?? spending;
   if (entry === null) return null;
@@ -130,14 +130,14 @@ export function findTermsFault(node: Node, wallUs: number, document: LedgerDocum
   return isExact(sum) ? null : because('total-overflow');
 }
 
-export function findMeasureFault(
+export function findMeasureError(
   pure: Pure,
   records: Records,
   account: Peer,
   action: Action,
   wallUs: number,
 ): Reason | null {
-  if (action.kind === 'order') return findOrderFault(pure, records, account, action, wallUs);
+  if (action.kind === 'order') return findOrderError(pure, records, account, action, wallUs);
   if (action.kind === 'notice')
     return hasGround(pure, records, account, action, wallUs) ? null : because('notice-groundless');
   if (action.kind !== 'refund') return null;

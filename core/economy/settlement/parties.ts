@@ -70,7 +70,7 @@ export function isSignedByBoth(step: SettlementStep, statement: Statement, from:
 }
 
 /** Validates a remittance. Returns the error, or null. */
-export function findRemittanceFault(
+export function findRemittanceError(
   { node }: SettlementStep,
   statements: readonly Statement[],
   remittance: Remittance,

@@ -243,9 +243,9 @@ function verifyStatement(
     return;
   }
   // Accept an old statement without its items: bridges discard those, and the matching entries have expired.
-  const isTold =
+  const isReported =
     matchesItems(step, statement, pages) || (pages.length === 0 && number <= lastNumber - PERIODS);
-  if (!isTold || !isSignedByBoth(step, statement, from)) return;
+  if (!isReported || !isSignedByBoth(step, statement, from)) return;
   const isBetter = number === statements.length && name < lastName;
   if (isBetter || (isNext && previous === lastName)) adoptStatement(step, held, statement, pages);
   else if (isNext && statements.length > 0) {

@@ -7,7 +7,7 @@ import { noteMoney } from './notes.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { Arrears, Remittance } from '../ledger/settlement-documents.ts';
 import { broadcastStatus } from './messages.ts';
-import { isOperatorOf, findRemittanceFault } from './parties.ts';
+import { isOperatorOf, findRemittanceError } from './parties.ts';
 import { keyOf, type AccountState, type SettlementStep } from './state.ts';
 import { isOperatorInOffice } from '../../trust/authority.ts';
 import { because, type Reason } from '../../wording/reason.ts';
@@ -41,8 +41,8 @@ export function acceptRemittance(
   if ((known?.revision ?? 0) > (remittance.revision ?? 0)) return because('total-corrected');
   if (known !== undefined && !supersedes(step, remittance, known))
     return known.micros > micros ? because('already-paid', known.micros, micros) : null;
-  const fault = findRemittanceFault(step, statements, remittance);
-  if (fault !== null) return fault;
+  const error = findRemittanceError(step, statements, remittance);
+  if (error !== null) return error;
   remittances.set(number, remittance);
   storeRecord(step, account, `remittance/${number}`, { remittance });
   noteMoney(step, held, NOTE_PAID, micros, because('of-statement', number));

@@ -107,7 +107,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       body: entriesShape,
       class: REPLICATION,
       costUs: 100,
-      saidBy: 'members',
+      sentBy: 'members',
       on(step, entries: Entries, envelope) {
         const held = findAccountState(step, entries.account, envelope);
         if (held !== null) onEntries(step, held, entries, envelope.from);
@@ -121,7 +121,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       body: entriesAckShape,
       class: REPLICATION,
       costUs: 10,
-      saidBy: 'members',
+      sentBy: 'members',
       on(step, { account, kept }: EntriesAck, envelope) {
         const held = findAccountState(step, account, envelope);
         if (held !== null) onEntriesAck(held, kept, envelope.from);
@@ -135,7 +135,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       body: entriesSyncShape,
       class: REPLICATION,
       costUs: 100,
-      saidBy: 'members',
+      sentBy: 'members',
       on(step, compared: EntriesSync, envelope) {
         const held = findAccountState(step, compared.account, envelope);
         if (held === null) return;
@@ -151,7 +151,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       body: settlementStatusShape,
       class: REPLICATION,
       costUs: 200,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on(step, { account, statement, remittances, arrears }: SettlementStatus, envelope) {
         const held = findAccountState(step, account, envelope);
         if (held === null) return;
@@ -169,7 +169,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       body: settlementQueryShape,
       class: REPLICATION,
       costUs: 200,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on(step, asked: SettlementQuery, envelope) {
         const { node, state } = step;
         const isBridge = node.bridge !== null;
@@ -185,7 +185,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       body: settlementPageShape,
       class: REPLICATION,
       costUs: 500,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on(step, page: SettlementPage, envelope) {
         const held = findAccountState(step, page.account, envelope);
         if (held === null) return;
@@ -202,7 +202,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       body: remittanceShape,
       class: CONTROL,
       costUs: 200,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on(step, remittance: Remittance, envelope) {
         step.reply(envelope, REMITTANCE_RESULT, { fault: submitRemittance(step, remittance) ?? '' });
       },
@@ -241,7 +241,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
     runDueWork(step);
   },
   onCrossed: recordCrossing,
-  findExportFault({ state }, cluster, priority) {
+  findExportError({ state }, cluster, priority) {
     if (state === null || priority === LIFELINE) return null;
     for (const { account, isLimited } of state.accounts.values())
       if (isLimited && [account.left, account.right].includes(cluster)) return because('unpaid-bills');

@@ -61,7 +61,7 @@ export const catchUp: Feature<CatchUp> = {
       body: questionShape,
       class: CONTROL,
       costUs: 100,
-      saidBy: 'members',
+      sentBy: 'members',
       on: onQuestion,
     },
     {
@@ -72,7 +72,7 @@ export const catchUp: Feature<CatchUp> = {
       body: replyShape,
       class: CONTROL,
       costUs: 100,
-      saidBy: 'members',
+      sentBy: 'members',
       on: onReply,
     },
   ],

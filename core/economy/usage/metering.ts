@@ -79,7 +79,7 @@ export const usage: Feature<Usage, UsageRecord> = {
       body: usesPushShape,
       class: REPLICATION,
       costUs: 600,
-      saidBy: 'members',
+      sentBy: 'members',
       on: (step, brought: UsesPush, { from }) => receiveUses(step, brought, from),
     },
     {
@@ -90,7 +90,7 @@ export const usage: Feature<Usage, UsageRecord> = {
       body: usesAckShape,
       class: REPLICATION,
       costUs: 40,
-      saidBy: 'members',
+      sentBy: 'members',
       on: (step, held: UsesAck, { from }) => {
         onUsesAck(step, held, from);
         for (const { id } of held.uses) releaseHeldAnswer(step, id, from);
@@ -104,7 +104,7 @@ export const usage: Feature<Usage, UsageRecord> = {
       body: usesSyncShape,
       class: REPLICATION,
       costUs: 100,
-      saidBy: 'members',
+      sentBy: 'members',
       on: (step, compared: UsesSync, { from }) => onUsesSync(step, compared, from),
     },
     {
@@ -115,7 +115,7 @@ export const usage: Feature<Usage, UsageRecord> = {
       body: usesQueryShape,
       class: REPLICATION,
       costUs: 100,
-      saidBy: 'anybody',
+      sentBy: 'anybody',
       on: (step, asked: UsesQuery, envelope) =>
         step.reply(envelope, USES_PAGE, pageFrom(step, asked, envelope)),
     },

@@ -309,7 +309,7 @@ function syncAccounts(step: UsageStep, usage: Usage): void {
   const { self } = step.node;
   const gateways = gatewaysOf(step);
   const untilWallUs = step.now.wallUs - SETTLED_US;
-  const told = new Map<Peer, UsesSync['months']>();
+  const monthsByPeer = new Map<Peer, UsesSync['months']>();
   const inOrder = [...usage.accounts.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right));
   const from = usage.roundFrom === null ? 0 : Math.max(0, inOrder.indexOf(usage.roundFrom));
   for (const subscriber of inOrder.slice(from, from + ACCOUNTS_A_ROUND)) {
@@ -319,11 +319,13 @@ function syncAccounts(step: UsageStep, usage: Usage): void {
       if (!keepers.includes(self)) resendMonth(step, subscriber, month, untilWallUs);
       else
         for (const keeper of keepers)
-          if (keeper !== self) append(told, keeper, sumOf(step, subscriber, month, untilWallUs));
+          if (keeper !== self) append(monthsByPeer, keeper, sumOf(step, subscriber, month, untilWallUs));
     }
   }
-  for (const keeper of [...told.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right)))
-    sendChecksums(step, keeper, told.get(keeper)!, untilWallUs, 0);
+  for (const keeper of [...monthsByPeer.keys()].sort(
+    (left, right) => rankOf(step, left) - rankOf(step, right),
+  ))
+    sendChecksums(step, keeper, monthsByPeer.get(keeper)!, untilWallUs, 0);
   usage.roundFrom = inOrder[from + ACCOUNTS_A_ROUND] ?? null;
 }
 

@@ -64,11 +64,16 @@ function countPods(step: StorageStep): void {
   else step.state = { day, after: entries.at(-1)!.pod, nextUs: now.monoUs + PAUSE_US };
 }
 
-function countPod(step: StorageStep, { pod, law, copy }: PodEntry, day: number, wallUs: number): void {
+function countPod(
+  step: StorageStep,
+  { pod, law: metadata, copy }: PodEntry,
+  day: number,
+  wallUs: number,
+): void {
   const { node } = step;
   const bytes = bytesOf(copy);
-  const subscriber = law.policy?.terms.owner;
-  if (subscriber === undefined || law.deletion !== null || bytes === 0) return;
+  const subscriber = metadata.policy?.terms.owner;
+  if (subscriber === undefined || metadata.deletion !== null || bytes === 0) return;
   if (subscriptionOf(node, subscriber, wallUs) === null) return;
   const hours = startOfDay(node.config.parameters, 1) / HOUR_US;
   recordUsage(new Step(usage, step), {

@@ -9,7 +9,7 @@ import { because, type Reason } from '../../wording/reason.ts';
  * Returns why an owner may not add this many bytes or pods on this host, or null. Identities are free to create, so
  * under a tariff all owners without an account share one quota of space and pods (R2-5). A pod may always shrink.
  */
-export function findAccountFault(
+export function findAccountError(
   node: Node,
   now: Now,
   owner: Peer,

@@ -50,13 +50,13 @@ export function isDeclaration({ charter }: Pick<Chain, 'charter'>, { changes }: 
   return isOfCouncil(charter) && changes.some(({ what }) => DECLARED.includes(CHANGES[what]));
 }
 
-export function findRfcFault(pure: Pure, chain: Chain, proposal: Proposal): Reason | null {
-  if (isDeclaration(chain, proposal)) return findDeclarationFault(pure, chain, proposal, chain.wallUs);
+export function findRfcError(pure: Pure, chain: Chain, proposal: Proposal): Reason | null {
+  if (isDeclaration(chain, proposal)) return findDeclarationError(pure, chain, proposal, chain.wallUs);
   const isForCouncil = proposal.changes.some(({ what }) => OF_COUNCIL.includes(CHANGES[what]));
   return isForCouncil && !isOfCouncil(chain.charter) ? because('council-only') : null;
 }
 
-function findDeclarationFault(pure: Pure, chain: Chain, proposal: Proposal, wallUs: number): Reason | null {
+function findDeclarationError(pure: Pure, chain: Chain, proposal: Proposal, wallUs: number): Reason | null {
   const { author, changes } = proposal;
   const [change] = changes;
   const [name, who, signature] = change.name.split(' ');
@@ -88,7 +88,7 @@ function findDeclarationFault(pure: Pure, chain: Chain, proposal: Proposal, wall
 
 /** Returns the cluster that a node represents in the council, if any. */
 export function clusterOf({ effects, council, seats }: Rules, node: Peer): string | undefined {
-  if (council !== null) return seats.find(({ teller }) => teller === node)?.place;
+  if (council !== null) return seats.find(({ teller: validator }) => validator === node)?.place;
   return [...effects.values()]
     .map(({ change }) => change)
     .find((one) => one.teller === node && isCounted(one))?.name;
@@ -113,7 +113,7 @@ export function declaredFromWallUs({ rfcs }: Chain, { changes, wallUs }: Proposa
 
 /** Validates a declaration at the time that the validators assigned to it. */
 export function countDeclaration(pure: Pure, chain: Chain, proposal: Proposal, wallUs: number): Count {
-  const outcome = findDeclarationFault(pure, chain, proposal, wallUs) === null ? PASSED : REJECTED;
+  const outcome = findDeclarationError(pure, chain, proposal, wallUs) === null ? PASSED : REJECTED;
   return { outcome, yes: 0, no: 0, abstained: 0, electorate: chain.electorate.length };
 }
 

@@ -15,7 +15,7 @@ export function isSeating({ charter }: Chain, { changes }: Proposal): boolean {
 }
 
 /** Rejects a proposal that mixes an election, seating or review with other changes, which would bypass a normal vote. */
-export function findSeatsFault({ charter }: Chain, { changes }: Proposal): Reason | null {
+export function findSeatsError({ charter }: Chain, { changes }: Proposal): Reason | null {
   const kinds = changes.map(({ what }) => {
     if (CHANGES[what] === 'stand' || CHANGES[what] === 'release') return CHANGES[what];
     return ['seat', 'recall'].includes(CHANGES[what]) ? 'seats' : 'other';

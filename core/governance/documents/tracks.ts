@@ -162,7 +162,7 @@ export const COUNCIL_TRACKS: readonly Track[] = [
   },
 ];
 
-export function findTrackFault({ name, ballotUs, passPpm, passUnheardPpm }: Track): Reason | null {
+export function findTrackError({ name, ballotUs, passPpm, passUnheardPpm }: Track): Reason | null {
   if (name === '') return because('track-unnamed');
   if (ballotUs === 0) return because('voting-period-zero', name);
   // Without this bound, one more yes vote could raise the turnout-based threshold enough to make the proposal fail.

@@ -27,8 +27,9 @@ export function selectAppointments(chain: Chain, received: readonly Appointment[
   const selected: Appointment[] = [];
   for (const { operator } of chain.rules.seats) {
     const known = chain.appointed.get(operator)?.version ?? 0;
-    const isFree = ({ teller }: Appointment): boolean =>
-      selected.every((one) => one.teller !== teller) && findOtherSeat(chain, operator, teller) === undefined;
+    const isFree = ({ teller: validator }: Appointment): boolean =>
+      selected.every((one) => one.teller !== validator) &&
+      findOtherSeat(chain, operator, validator) === undefined;
     const latest = received
       .filter((one) => one.operator === operator && one.version > known)
       .sort((left, right) => right.version - left.version)

@@ -4,7 +4,7 @@ import { NEVER_US } from '../../kernel/time.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
 import { genesisHash } from '../../trust/genesis.ts';
 import { countSigners } from '../../trust/signatures.ts';
-import { findChangeFault } from './change-validation.ts';
+import { findChangeError } from './change-validation.ts';
 import { CHANGES } from '../documents/changes.ts';
 import {
   EXTENDED,
@@ -36,11 +36,11 @@ import {
   type Rules,
   type Seat,
 } from '../rules/rules.ts';
-import { findScopeFault, isOfCluster, isOfCouncil, SEATS_OF_REGION } from '../rules/scopes.ts';
+import { findScopeError, isOfCluster, isOfCouncil, SEATS_OF_REGION } from '../rules/scopes.ts';
 import { isSeating } from '../councils/seating.ts';
-import { findTrackFault, type Track } from '../documents/tracks.ts';
+import { findTrackError, type Track } from '../documents/tracks.ts';
 import { because, type Reason } from '../../wording/reason.ts';
-import { findCouncilFault } from '../rules/appointed-council.ts';
+import { findCouncilError } from '../rules/appointed-council.ts';
 
 /** The immutable state derived from one scope's decision log (R8.2-5). */
 export interface Chain extends Founding {
@@ -66,33 +66,33 @@ export interface Chain extends Founding {
 }
 
 /** Validates a charter, and returns the error or null. Outside a cluster, the charter itself names the operators. */
-export function findCharterFault(pure: Pure, genesis: Genesis, charter: Charter): Reason | null {
-  const { scope, tellers, tracks, signatures } = charter;
+export function findCharterError(pure: Pure, genesis: Genesis, charter: Charter): Reason | null {
+  const { scope, tellers: validators, tracks, signatures } = charter;
   const isOwn = isOfCluster(charter);
-  const operators = isOwn ? genesis.operators : [...new Set(tellers.map(({ operator }) => operator))];
+  const operators = isOwn ? genesis.operators : [...new Set(validators.map(({ operator }) => operator))];
   if (!isOwn || charter.council !== null) {
     const { length } = operators;
-    const fault =
-      charter.council === null ? findScopeFault(scope, length) : findCouncilFault(charter, length);
-    if (fault !== null) return fault;
+    const error =
+      charter.council === null ? findScopeError(scope, length) : findCouncilError(charter, length);
+    if (error !== null) return error;
   }
   if (charter.genesis !== (isOwn ? genesisHash(pure, genesis) : '')) return because('charter-other-cluster');
   const isComplete =
-    tellers.length === operators.length && operators.every((one) => hasValidator(charter, one));
-  const isShared = new Set(tellers.map(({ teller }) => teller)).size < tellers.length;
+    validators.length === operators.length && operators.every((one) => hasValidator(charter, one));
+  const isShared = new Set(validators.map(({ teller: validator }) => validator)).size < validators.length;
   if (operators.length === 0 || !isComplete || isShared) return because('validator-shared');
   if (tracks.length === 0) return because('no-tracks');
   for (const track of tracks) {
-    const fault = findTrackFault(track);
-    if (fault !== null) return fault;
+    const error = findTrackError(track);
+    if (error !== null) return error;
   }
   if (new Set(tracks.map(({ name }) => name)).size < tracks.length) return because('duplicate-track');
   const signers = countSigners(pure, { ...genesis, operators }, nameOf(pure, 'charter', charter), signatures);
   return signers === operators.length ? null : because('charter-signatures', signers, operators.length);
 }
 
-function hasValidator({ tellers }: Charter, one: Peer): boolean {
-  return tellers.some(({ operator }) => operator === one);
+function hasValidator({ tellers: validators }: Charter, one: Peer): boolean {
+  return validators.some(({ operator }) => operator === one);
 }
 
 export function beginChain(pure: Pure, { threshold }: Pick<Genesis, 'threshold'>, charter: Charter): Chain {
@@ -162,7 +162,7 @@ function decide(
   if (isElection(proposal)) return electTo(pure, chain, terms, lastsUs);
 
   // Skip changes that an intervening decision has made invalid.
-  const changes = proposal.changes.filter((change) => findChangeFault(change, track, rules) === null);
+  const changes = proposal.changes.filter((change) => findChangeError(change, track, rules) === null);
   const untilWallUs = lastsUs === NEVER_US ? NEVER_US : fromWallUs + lastsUs;
   const confirmed = changes.filter(({ what }) => CHANGES[what] === 'confirm').map(({ name }) => name);
   const kept = endTrials(chain.effects, changes, wallUs).map((one) =>

@@ -12,15 +12,15 @@ import {
   SEATS_OF_REGION,
 } from '../rules/scopes.ts';
 import { METHODS } from '../voting/seats.ts';
-import { changeTrack, mayDecide, findTrackFault, MEMBERSHIP_TRACK, type Track } from '../documents/tracks.ts';
+import { changeTrack, mayDecide, findTrackError, MEMBERSHIP_TRACK, type Track } from '../documents/tracks.ts';
 import { because, type Reason } from '../../wording/reason.ts';
-import { findHolderFault, findMinorityFault } from '../rules/appointed-council.ts';
+import { findHolderError, findMinorityError } from '../rules/appointed-council.ts';
 import { NEVER_US } from '../../kernel/time.ts';
 
-export function findChangeFault(change: Change, track: Track, rules: Rules): Reason | null {
+export function findChangeError(change: Change, track: Track, rules: Rules): Reason | null {
   const name = CHANGES[change.what];
   if (!mayDecide(track, change.what)) return because('wrong-track', track.name, name);
-  return FAULTS[name](change, rules, track.name);
+  return ERRORS[name](change, rules, track.name);
 }
 
 /**
@@ -48,7 +48,7 @@ function limitOf(name: string): { readonly least: number; readonly most: number 
 }
 
 /** Rejects a seat change that is older than the last one applied. Within one decision, a recall precedes a seating. */
-function findStaleSeatFault(change: Change, { effects }: Rules): Reason | null {
+function findStaleSeatError(change: Change, { effects }: Rules): Reason | null {
   const orderOf = ({ what, name }: Change): number =>
     2 * decisionOfSeat(name) + (CHANGES[what] === 'seat' ? 1 : 0);
   const last = effects.get(`seat ${placeOfSeat(change.name)}`);
@@ -73,7 +73,7 @@ function isControllerFull({ name }: Change, { effects }: Rules): boolean {
 const isSwitch = ({ name, value }: Change): Reason | null =>
   name !== '' && (value === 0 || value === 1) ? null : because('expected-name-and-flag');
 
-function findRoleFault({ subject, value }: Change, { seats }: Rules): Reason | null {
+function findRoleError({ subject, value }: Change, { seats }: Rules): Reason | null {
   if (subject === null || (value !== 0 && value !== 1)) return because('expected-key-and-flag');
   return seats.some(({ operator }) => operator === subject) ? because('role-of-office') : null;
 }
@@ -82,10 +82,10 @@ const PROTOCOL = /^[a-z][a-z0-9-]{0,31}$/;
 const IMPLEMENTATION = /^[a-z][a-z0-9-]{0,31} [^ ]{1,64} [^ ]+$/;
 
 /** The validation for each kind of change. `deciding` is the name of the proposal's track. */
-const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string) => Reason | null> = {
-  'admit-operator'({ subject, teller, value }, { seats }) {
-    if (subject === null || teller === null || value === null) return because('expected-operator');
-    if (seats.some((seat) => seat.teller === teller)) return because('validator-taken');
+const ERRORS: Record<ChangeName, (change: Change, rules: Rules, deciding: string) => Reason | null> = {
+  'admit-operator'({ subject, teller: validator, value }, { seats }) {
+    if (subject === null || validator === null || value === null) return because('expected-operator');
+    if (seats.some((seat) => seat.teller === validator)) return because('validator-taken');
     return seats.some(({ operator }) => operator === subject) ? because('already-operator') : null;
   },
   'remove-operator'(change, rules) {
@@ -96,11 +96,11 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
   },
   node: ({ subject, value }) =>
     subject !== null && (value === 0 || value === 1) ? null : because('expected-node-and-flag'),
-  attestor: findRoleFault,
-  publisher: findRoleFault,
+  attestor: findRoleError,
+  publisher: findRoleError,
   auditor(change, rules) {
     const isOperator = rules.seats.some(({ operator }) => operator === change.subject);
-    return isOperator ? because('auditor-in-office') : findRoleFault(change, rules);
+    return isOperator ? because('auditor-in-office') : findRoleError(change, rules);
   },
   audits({ name, subject, value }, { effects }) {
     if (name !== '' || subject !== null || (value !== 0 && value !== 1)) return because('expected-flag');
@@ -127,7 +127,7 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
       return because('track-protected', ofTrack, MEMBERSHIP_TRACK);
     const changed = value === null ? null : changeTrack(track, field, value);
     if (changed === null) return because('invalid-track-value', field, String(value));
-    return findTrackFault(changed) ?? (council === null ? null : findMinorityFault(changed));
+    return findTrackError(changed) ?? (council === null ? null : findMinorityError(changed));
   },
   export: isSwitch,
   peering: isSwitch,
@@ -142,17 +142,17 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
     const isPossible = value === null || (value >= range.least && value <= range.most);
     return isPossible ? null : because('out-of-range', name, range.least, range.most);
   },
-  stand({ subject, teller }, { seats }) {
-    if (subject === null || teller === null) return because('expected-candidate');
+  stand({ subject, teller: validator }, { seats }) {
+    if (subject === null || validator === null) return because('expected-candidate');
     return seats.some(({ operator }) => operator === subject) ? null : because('candidate-outside-region');
   },
   seat(change, rules) {
     if (change.subject === null || change.teller === null) return because('expected-elected');
     if (isControllerFull(change, rules)) return because('seat-limit', SEATS_OF_CONTROLLER);
-    return findStaleSeatFault(change, rules);
+    return findStaleSeatError(change, rules);
   },
   recall(change, rules) {
-    if (rules.seats.some(({ place }) => place !== '')) return findStaleSeatFault(change, rules);
+    if (rules.seats.some(({ place }) => place !== '')) return findStaleSeatError(change, rules);
     const last = rules.effects.get(`seat ${change.name}`);
     return last !== undefined && CHANGES[last.change.what] === 'seat' ? null : because('seat-vacant');
   },
@@ -162,10 +162,10 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
     return isInForce && change.value === 1 ? because('capability-exists') : isSwitch(change);
   },
   cluster(change, rules) {
-    const { name, teller, value } = change;
-    if (value === 1 && rules.council !== null) return findHolderFault(change, rules);
-    if (value === 1 && teller === null) return because('expected-representative');
-    const isTaken = clusterOf(rules, teller ?? NOBODY) !== undefined;
+    const { name, teller: validator, value } = change;
+    if (value === 1 && rules.council !== null) return findHolderError(change, rules);
+    if (value === 1 && validator === null) return because('expected-representative');
+    const isTaken = clusterOf(rules, validator ?? NOBODY) !== undefined;
     if (value === 1 && isTaken) return because('representative-taken');
     return name.includes(' ') ? because('cluster-name-spaces') : isSwitch(change);
   },

@@ -43,7 +43,7 @@ export function makeContinuation(chain: Chain, seats: readonly NewSeat[], wallUs
     const version = Math.max(Math.floor(wallUs / MS_US), (chain.appointed.get(operator)?.version ?? 0) + 1);
     return [{ chain: chain.id, operator, teller: seat.teller, boot: seat.boot, version, signature: '' }];
   });
-  const nodes = new Set(appointments.map(({ teller }) => teller));
+  const nodes = new Set(appointments.map(({ teller: validator }) => validator));
   if (!isOfCluster(chain.charter) || nodes.size < seats.length || nodes.size < quorumOfChain(chain))
     return null;
   return { ...rosterOf(chain, appointments), continuedWallUs: wallUs };
@@ -128,6 +128,6 @@ export function isContinuedBy({ decisions }: Archive, node: Peer, bootCount: num
   return decisions.some(
     ({ entry }) =>
       isContinuation(entry) &&
-      entry.appointments.some(({ teller, boot }) => teller === node && boot === bootCount),
+      entry.appointments.some(({ teller: validator, boot }) => validator === node && boot === bootCount),
   );
 }

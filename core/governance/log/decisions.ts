@@ -13,7 +13,7 @@ import {
 import { beginChain, extendChain, isCounted, type Chain } from './chain.ts';
 import { EXTENDED, type Decision, type Entry, type GovernanceDocument } from '../documents/documents.ts';
 import { FORGED, acceptsComments, isPollTimely } from './validation.ts';
-import { findProposalFault, isSignedByValidator, isValidDecision } from './entries.ts';
+import { findProposalError, isSignedByValidator, isValidDecision } from './entries.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { findEquivocations } from '../consensus/vote-groups.ts';
 import { because, type Reason } from '../../wording/reason.ts';
@@ -111,7 +111,7 @@ function isObsolete({ pure, archive }: ArchiveContext, name: string, document: G
   const { proposal, ballot, appointment, poll, offer, vote, position, comment } = document;
   const height = (offer ?? vote ?? position)?.height;
   // Other nodes reject a proposal that has become invalid, so it would stay open here forever.
-  if (proposal !== null) return isCounted(chain, name) || findProposalFault(pure, chain, proposal) !== null;
+  if (proposal !== null) return isCounted(chain, name) || findProposalError(pure, chain, proposal) !== null;
   if (comment !== null) return !acceptsComments(pure, archive, comment.proposal);
   if (height !== undefined) return height <= chain.height || isOfDiscardedBranch(pure, archive, document);
   if (document.endorsement !== null) return document.endorsement.entry.before !== chain.head;

@@ -1,5 +1,5 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
-import { findChangeFault } from './change-validation.ts';
+import { findChangeError } from './change-validation.ts';
 import { isCounted, quorumOfChain, seatOf, scheduleOf, trackOf, rosterOf, type Chain } from './chain.ts';
 import {
   PASSED,
@@ -17,8 +17,8 @@ import { countElection, isElection, readElection } from '../councils/elections.t
 import { findConflicting, findEvidence } from './evidence.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { votersOn } from '../councils/model-reviews.ts';
-import { clusterOf, countDeclaration, findRfcFault, isDeclaration } from '../councils/rfcs.ts';
-import { findSeatsFault, isSeating, makeSeating } from '../councils/seating.ts';
+import { clusterOf, countDeclaration, findRfcError, isDeclaration } from '../councils/rfcs.ts';
+import { findSeatsError, isSeating, makeSeating } from '../councils/seating.ts';
 import { countPolls, listedIn, isCertainToPass } from '../voting/tally.ts';
 import { isVetoed } from '../councils/veto.ts';
 import { quantile } from '../../kernel/quantile.ts';
@@ -34,17 +34,17 @@ export interface EntryEvidence {
 }
 
 /** Validates a proposal against the current rules. Returns the error, or null. */
-export function findProposalFault(pure: Pure, chain: Chain, proposal: Proposal): Reason | null {
+export function findProposalError(pure: Pure, chain: Chain, proposal: Proposal): Reason | null {
   const track = trackOf(chain, proposal);
   if (proposal.chain !== chain.id) return because('other-log');
   if (track === undefined) return because('unknown-track', proposal.track);
   if (!isGenuine(pure, chain, proposal)) return because('proposal-unsigned');
   if (proposal.changes.length === 0) return because('no-change');
-  const ownFault = findSeatsFault(chain, proposal) ?? findRfcFault(pure, chain, proposal);
-  if (ownFault !== null) return ownFault;
+  const ownError = findSeatsError(chain, proposal) ?? findRfcError(pure, chain, proposal);
+  if (ownError !== null) return ownError;
   for (const change of proposal.changes) {
-    const fault = findChangeFault(change, track, chain.rules);
-    if (fault !== null) return fault;
+    const error = findChangeError(change, track, chain.rules);
+    if (error !== null) return error;
   }
   return null;
 }
@@ -75,7 +75,7 @@ export function makeEntry(
   const track = trackOf(chain, proposal);
   if (track === undefined || isCounted(chain, id) || !mayPropose(chain, proposal)) return null;
   if (isSeating(chain, proposal))
-    return findProposalFault(pure, chain, proposal) === null ? makeSeating(chain, proposal) : null;
+    return findProposalError(pure, chain, proposal) === null ? makeSeating(chain, proposal) : null;
 
   const operators = chain.electorate.map(({ operator }) => operator);
   const { closesWallUs, earlyWallUs } = scheduleOf(chain, id, proposal, track);
@@ -156,8 +156,8 @@ function sortCanonically<T extends { readonly operator: Peer }>(
 export function makeRoster(chain: Chain, received: readonly Appointment[]): Entry | null {
   const appointments = chain.rules.seats.flatMap(({ operator }) => {
     const known = chain.appointed.get(operator)?.version ?? 0;
-    const isTaken = ({ teller }: Appointment): boolean =>
-      chain.rules.seats.some((seat) => seat.teller === teller && seat.operator !== operator);
+    const isTaken = ({ teller: validator }: Appointment): boolean =>
+      chain.rules.seats.some((seat) => seat.teller === validator && seat.operator !== operator);
     const newer = received.filter((one) => one.operator === operator && one.version > known && !isTaken(one));
     return newer.sort((left, right) => right.version - left.version).slice(0, 1);
   });

@@ -7,14 +7,14 @@ import { documentOf, documentsIn, NO_DOCUMENT, openArchive, storeDocument, type 
 import { documentShape, type Decision, type GovernanceDocument } from '../documents/documents.ts';
 import { acceptDocument } from './intake.ts';
 import { findActiveEffects } from '../rules/effects.ts';
-import { findCharterFault } from './chain.ts';
+import { findCharterError } from './chain.ts';
 import { explain, because } from '../../wording/reason.ts';
 import { isOfCluster } from '../rules/scopes.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { isValidDecision } from './entries.ts';
 
 /** An invalid document and the reason. */
-export interface LogFault {
+export interface LogError {
   readonly what: string;
   readonly reason: string;
 }
@@ -22,7 +22,7 @@ export interface LogFault {
 export interface VerifiedLog {
   /** Null without a valid charter. */
   readonly archive: Archive | null;
-  readonly faults: readonly LogFault[];
+  readonly faults: readonly LogError[];
   /** The genesis record as amended by the decisions in force. */
   readonly authority: Genesis;
 }
@@ -38,21 +38,21 @@ export function verifyLog(
 ): VerifiedLog {
   const charter = documents.find((one) => one.charter !== null)?.charter;
   const isOther = charter && isOfCluster(charter) === isCouncil;
-  const fault = isOther ? because('other-log') : charter ? findCharterFault(pure, genesis, charter) : null;
-  if (!charter || fault !== null)
+  const error = isOther ? because('other-log') : charter ? findCharterError(pure, genesis, charter) : null;
+  if (!charter || error !== null)
     return {
       archive: null,
-      faults: fault === null ? [] : [{ what: 'the charter', reason: explain(fault) }],
+      faults: error === null ? [] : [{ what: 'the charter', reason: explain(error) }],
       authority: genesis,
     };
   const archive = openArchive(pure, genesis, charter);
   const keeper = { pure, archive, keep: () => undefined, now: { wallUs, monoUs: 0 } };
   const decisions = documents.flatMap(({ decision }) => decision ?? []);
   const others = documents.filter((one) => one.charter === null && one.decision === null);
-  const faults: LogFault[] = [];
+  const errors: LogError[] = [];
   const accept = (document: GovernanceDocument): void => {
     const reason = acceptDocument(keeper, document);
-    if (reason !== null) faults.push({ what: describeDocument(document), reason: explain(reason) });
+    if (reason !== null) errors.push({ what: describeDocument(document), reason: explain(reason) });
   };
   // Decisions and proposals go first, because other documents refer to them.
   const { decided, contested } = splitAtFork(pure, decisions);
@@ -66,7 +66,7 @@ export function verifyLog(
   for (const document of others) if (document.proposal !== null) accept(document);
   for (const document of others) if (document.proposal === null) accept(document);
   const { terms, removedNodes } = findActiveEffects(archive.chain, wallUs);
-  return { archive, faults, authority: withOperatorTerms(genesis, terms, removedNodes) };
+  return { archive, faults: errors, authority: withOperatorTerms(genesis, terms, removedNodes) };
 }
 
 /** Separates the different entries with one parent, in which the export of a forked log ends. */

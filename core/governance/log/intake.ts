@@ -9,7 +9,7 @@ import {
   type ArchiveContext,
 } from './archive.ts';
 import { dropObsolete, appendKnownDecisions, acceptDecision } from './decisions.ts';
-import { findDocumentFault } from './validation.ts';
+import { findDocumentError } from './validation.ts';
 import type { GovernanceDocument } from '../documents/documents.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 import { completeContinuation } from './continuation.ts';
@@ -31,8 +31,8 @@ export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocum
   if (document.charter !== null)
     return name === archive.chain.id ? ALREADY_RECORDED : because('other-charter');
   if (document.decision !== null) return acceptDecision(keeper, name, document.decision);
-  const fault = findDocumentFault(keeper, name, document);
-  if (fault !== null) return fault;
+  const error = findDocumentError(keeper, name, document);
+  if (error !== null) return error;
   const continuation = document.endorsement && completeContinuation(archive, document.endorsement);
   if (continuation) return acceptDocument(keeper, documentOf({ decision: continuation }));
   const quotaGroup = groupOf(document);

@@ -2,7 +2,7 @@ import type { Peer, Pure } from '../../kernel/peers.ts';
 import { openDocumentsOf, type Archive, type ArchiveContext } from './archive.ts';
 import { isCounted, scheduleOf, trackOf, type Chain } from './chain.ts';
 import type { GovernanceDocument, Poll, Proposal } from '../documents/documents.ts';
-import { findProposalFault, isSignedByOperator, isSignedByValidator } from './entries.ts';
+import { findProposalError, isSignedByOperator, isSignedByValidator } from './entries.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { isCertainToPass } from '../voting/tally.ts';
 import type { Track } from '../documents/tracks.ts';
@@ -14,7 +14,7 @@ const SKEW_US = 30_000_000;
 export const FORGED = because('signer-unauthorised');
 
 /** Validates a document against the current head of the log. Returns the error, or null. */
-export function findDocumentFault(
+export function findDocumentError(
   { pure, archive, now }: ArchiveContext,
   name: string,
   document: GovernanceDocument,
@@ -24,7 +24,7 @@ export function findDocumentFault(
     document;
   if (proposal !== null) {
     if (isCounted(chain, name)) return because('already-decided');
-    return findProposalFault(pure, chain, proposal);
+    return findProposalError(pure, chain, proposal);
   }
   if (comment !== null) {
     if (!acceptsComments(pure, archive, comment.proposal)) return because('unknown-proposal');

@@ -36,7 +36,7 @@ export const APPOINTED_TRACKS: readonly Track[] = [
 ];
 
 /** Validates the parts of a charter that only an appointed council has. Returns the error, or null. */
-export function findCouncilFault(
+export function findCouncilError(
   { scope, council, tracks }: Pick<Charter, 'scope' | 'council' | 'tracks'>,
   seats: number,
 ): Reason | null {
@@ -49,21 +49,24 @@ export function findCouncilFault(
   // Each seat can declare only one implementation.
   if (implementations < 1 || implementations > seats)
     return because('out-of-range', 'implementations', 1, seats);
-  return tracks.map(findMinorityFault).find((fault) => fault !== null) ?? null;
+  return tracks.map(findMinorityError).find((error) => error !== null) ?? null;
 }
 
-export function findMinorityFault({ name, yesPpm }: Track): Reason | null {
+export function findMinorityError({ name, yesPpm }: Track): Reason | null {
   return yesPpm < MAJORITY_PPM ? because('council-majority', name) : null;
 }
 
 /** Validates a change that gives a cluster a seat, or gives its seat a new holder. */
-export function findHolderFault({ name, subject, teller }: Change, { seats }: Rules): Reason | null {
-  if (subject === null || teller === null) return because('expected-operator');
+export function findHolderError(
+  { name, subject, teller: validator }: Change,
+  { seats }: Rules,
+): Reason | null {
+  if (subject === null || validator === null) return because('expected-operator');
   if (!CLUSTER_NAME.test(placeOfSeat(name))) return because('cluster-name-spaces');
   const others = seats.filter(({ place }) => place !== placeOfSeat(name));
   if (others.length >= MAX_OPERATORS) return because('out-of-range', 'seats', 1, MAX_OPERATORS);
   if (others.some(({ operator }) => operator === subject)) return because('council-clusters');
-  return others.some((seat) => seat.teller === teller) ? because('validator-taken') : null;
+  return others.some((seat) => seat.teller === validator) ? because('validator-taken') : null;
 }
 
 /** Returns true if a seat's own validator reports a new holder, or its cluster's departure. The last seat stays. */
@@ -72,5 +75,5 @@ export function isSeatReport(rules: Rules, { author, changes }: Proposal): boole
   const seat = rules.seats.find(({ place }) => place === placeOfSeat(change.name));
   if (changes.length > 1 || seat?.teller !== author) return false;
   if (CHANGES[change.what] === 'recall') return rules.seats.length > 1;
-  return change.teller === author && findHolderFault(change, rules) === null;
+  return change.teller === author && findHolderError(change, rules) === null;
 }

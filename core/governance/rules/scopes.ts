@@ -50,7 +50,7 @@ export function decisionOfSeat(name: string): number {
 }
 
 /** Validates a region or council scope for this number of operators. Returns the error, or null. */
-export function findScopeFault(scope: string, operators: number): Reason | null {
+export function findScopeError(scope: string, operators: number): Reason | null {
   if (REGION.test(scope)) return null;
   if (!COUNCIL.test(scope)) return because('unknown-scope', scope);
   const regions = regionsOf(scope);

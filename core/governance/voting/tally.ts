@@ -58,7 +58,7 @@ function findListed<T extends { readonly operator: Peer }>(
   isSame: (one: T, other: T) => boolean,
   least: number,
 ): T[] {
-  const heard: T[] = [];
+  const received: T[] = [];
   const reports = new Map<Peer, { what: T; lastValidator: Peer; validators: number }[]>();
   for (const poll of polls) {
     for (const what of listOf(poll)) {
@@ -69,10 +69,10 @@ function findListed<T extends { readonly operator: Peer }>(
       if (count === undefined)
         ofOperator.push((count = { what, lastValidator: poll.operator, validators: 0 }));
       count.lastValidator = poll.operator;
-      if (++count.validators === least) heard.push(what);
+      if (++count.validators === least) received.push(what);
     }
   }
-  return heard;
+  return received;
 }
 
 function isSameBallot(one: ListedBallot, other: ListedBallot): boolean {
@@ -151,16 +151,16 @@ export function countPolls(
   voters = electorate,
   conflicting = NO_CONFLICTS,
 ): Count {
-  const countHeard = (some: readonly Poll[]): Count => {
+  const countReceived = (some: readonly Poll[]): Count => {
     const { ballots, delegations } = listedIn(some, electorate, conflicting);
     return countBallots(track, voters, ballots, delegations);
   };
   const validators = new Set(polls.filter(({ isEarly }) => !isEarly).map(({ operator }) => operator));
   const own = polls.filter(({ operator }) => validators.has(operator));
   // Include early polls, because after a clock jump a validator's final poll may have the older date.
-  const count = countHeard(own);
+  const count = countReceived(own);
   if (wasExtended || track.swingUs === 0) return count;
-  const before = countHeard(own.filter(({ isEarly }) => isEarly));
+  const before = countReceived(own.filter(({ isEarly }) => isEarly));
   const haveLeaders = count.yes + count.no > 0 && before.yes + before.no > 0;
   const isSwing = haveLeaders && isCarried(track, count, count) !== isCarried(track, before, count);
   return isSwing ? { ...count, outcome: EXTENDED } : count;

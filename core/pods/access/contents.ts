@@ -4,7 +4,7 @@ import type { PodFound, PodRead } from '../../schema/pod-records.ts';
 import { CHUNK_BYTES, chunksOf, isChunked, isSeen, sizeOf, type Version } from '../../schema/pod-version.ts';
 import { because } from '../../wording/reason.ts';
 import { withoutDetails } from '../base/checksums.ts';
-import { fault, type Fault } from '../base/errors.ts';
+import { podError, type PodError } from '../base/errors.ts';
 import type { Freshness } from '../base/request-state.ts';
 import { hasDamagedChunk } from '../base/staging.ts';
 import type { PodEntry } from '../base/state.ts';
@@ -12,7 +12,7 @@ import type { PodEntry } from '../base/state.ts';
 /** The limit for all versions in one message, which is the largest pod of releases up to 0.3.0. */
 export const MAX_CARRIED_BYTES = 4 * CHUNK_BYTES;
 
-const DAMAGED = fault(NOT_READY, because('replica-damaged'));
+const DAMAGED = podError(NOT_READY, because('replica-damaged'));
 
 /** Returns the versions whose bytes one message can carry. A first version always fits unless it has several chunks. */
 function carriedOf(versions: readonly Version[]): Version[] {
@@ -38,23 +38,23 @@ function findChunk(versions: readonly Version[], { options }: PodRead): Version 
 }
 
 /** Returns why this host cannot send an authorised reader these versions, or null. */
-export function findContentsFault(
+export function findContentsError(
   entry: PodEntry,
   read: PodRead,
   versions: readonly Version[],
-): Fault | null {
+): PodError | null {
   const chunk = read.options?.chunk ?? null;
   if (chunk !== null) {
     if (findChunk(versions, read) !== null)
       return entry.staged?.damaged.includes(chunk.hash) === true ? DAMAGED : null;
     return entry.copy!.versions.some(({ context }) => isSeen(context, chunk.dot))
-      ? fault(NO_ELIGIBLE_NODE, because('version-overwritten'))
-      : fault(NO_CAPABLE_NODE, because('chunk-missing'));
+      ? podError(NO_ELIGIBLE_NODE, because('version-overwritten'))
+      : podError(NO_CAPABLE_NODE, because('chunk-missing'));
   }
   if (read.options) return null;
   if (versions.some((version) => hasDamagedChunk(entry, version))) return DAMAGED;
   if (fitsInMessage(versions)) return null;
-  return fault(
+  return podError(
     NO_ELIGIBLE_NODE,
     because(
       'version-too-large',
@@ -90,7 +90,7 @@ export function setKeylessAside(
   return versions.length === 0 || (isOwner && keyless.some(isCovered)) ? found : { ...found, copy };
 }
 
-/** Fits a reply to its reader. `findContentsFault` must have found no fault. */
+/** Fits a reply to its reader. `findContentsError` must have found no error. */
 export function packReply(
   entry: PodEntry,
   read: PodRead,

@@ -15,8 +15,8 @@ export function hasCiphertext({ versions }: PodCopy): boolean {
 }
 
 /** Returns true if a replica has plaintext that its policy now forbids. It is never replicated (R6.1-3, R6.1-4). */
-export function awaitsEncryption({ law, copy }: PodEntry): boolean {
-  return law.policy?.terms.policy.encryptionRequired === true && !isFullyEncrypted(copy);
+export function awaitsEncryption({ law: metadata, copy }: PodEntry): boolean {
+  return metadata.policy?.terms.policy.encryptionRequired === true && !isFullyEncrypted(copy);
 }
 
 /** Returns true if a replica or key may go to `place` (R6.1-2, R6.1-3). Until `byWallUs`, no lease is needed. */

@@ -18,7 +18,7 @@ import {
 } from '../../schema/kinds.ts';
 import { POD_FOUND, POD_KEPT, POD_KEY_COPY, POD_KEY_GIVEN, REFUSED } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
-import { findConsentFault } from '../../consent/consent.ts';
+import { findConsentError } from '../../consent/consent.ts';
 import { READING_USE } from '../../schema/consent-documents.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
 import { gatewayKeyConsentHash, podIdOf } from '../../schema/pod-documents.ts';
@@ -31,11 +31,11 @@ import {
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { mayExport } from './exports.ts';
-import { diskFault, fault, GONE, refuse, type Fault } from '../base/errors.ts';
+import { diskError, podError, GONE, refuse, type PodError } from '../base/errors.ts';
 import { countOffers } from '../base/pacing.ts';
 import { mayAcceptReplica } from '../metadata/lease.ts';
 import { packReply, setKeylessAside } from './contents.ts';
-import { findUseFault, omitsVersion, readReplyFor, versionsForOwner } from './reads.ts';
+import { findUseError, omitsVersion, readReplyFor, versionsForOwner } from './reads.ts';
 import {
   isDeletedOrExpired,
   learnMetadata,
@@ -63,7 +63,7 @@ import {
   type PodEntry,
   type PodHost,
 } from '../base/state.ts';
-import { findWriterFault, openPod } from './write-checks.ts';
+import { findWriterError, openPod } from './write-checks.ts';
 import { send } from '../../base/send.ts';
 import { replyTo, replyAddressOf, type ReplyAddress } from '../../base/reply-address.ts';
 import { because } from '../../wording/reason.ts';
@@ -118,15 +118,15 @@ export function keysOf(copy: PodCopy | null): number[] {
 }
 
 /** Checks the owner's consent for this gateway to decrypt the pod (R6.2-4). Returns the error, or null. */
-export function findDecryptFault(
+export function findDecryptError(
   node: Node,
   now: Now,
   { opening, region }: Pick<PodKeyWanted, 'opening' | 'region'>,
   owner: Peer,
   pod: string,
   gateway: Peer,
-): Fault | null {
-  const refusal = findConsentFault(
+): PodError | null {
+  const refusal = findConsentError(
     node.pure,
     now,
     opening,
@@ -134,7 +134,7 @@ export function findDecryptFault(
     gatewayKeyConsentHash(node.pure, pod, gateway),
   );
   if (refusal === null) return null;
-  return fault(CONSENT_REQUIRED, because('gateway-may-not-decrypt', region, refusal));
+  return podError(CONSENT_REQUIRED, because('gateway-may-not-decrypt', region, refusal));
 }
 
 /** Gives a gateway the pod's key so that it can encrypt a write. Creates the key if there is none. */
@@ -143,7 +143,7 @@ export function onPodKey(step: Step, pods: PodHost, envelope: Envelope<typeof PO
   const wanted = envelope.body;
   const { owner, number } = wanted.policy.terms;
   const pod = podIdOf(node.pure, owner, number);
-  const problem = findKeyFault(node, pods, now, wanted, envelope, pod);
+  const problem = findKeyError(node, pods, now, wanted, envelope, pod);
   if (problem !== null) {
     refuse(step, envelope, problem);
     return;
@@ -180,26 +180,26 @@ export function onPodKey(step: Step, pods: PodHost, envelope: Envelope<typeof PO
   if (entry.minting === 0) entry.minting = callKeysDevice(step, NEW_KEY, { pod });
 }
 
-function findKeyFault(
+function findKeyError(
   node: Node,
   pods: PodHost,
   now: Now,
   wanted: PodKeyWanted,
   envelope: Envelope,
   pod: string,
-): Fault | null {
+): PodError | null {
   const { policy, region, notAfterWallUs } = wanted;
   const { terms } = policy;
   const entry = pods.entries.get(pod);
-  const problem = findWriterFault(node, now, policy, notAfterWallUs, envelope.origin, entry);
+  const problem = findWriterError(node, now, policy, notAfterWallUs, envelope.origin, entry);
   if (problem !== null) return problem;
   if (!pods.areKeysListed || (entry !== undefined && entry.destroying !== 0))
-    return fault(NOT_READY, because('keys-busy'));
+    return podError(NOT_READY, because('keys-busy'));
   if (pods.keyAsks.size >= node.config.parameters.maxPodRequests)
-    return fault(OVERLOADED, because('key-request-limit'));
+    return podError(OVERLOADED, because('key-request-limit'));
   const rule = placementRuleOf({ pod, policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
-  if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, because('gateway-region'));
-  return findDecryptFault(node, now, wanted, terms.owner, pod, envelope.from);
+  if (!allowsStorage(rule, region)) return podError(NO_ELIGIBLE_NODE, because('gateway-region'));
+  return findDecryptError(node, now, wanted, terms.owner, pod, envelope.from);
 }
 
 function askWrap(step: Step, pods: PodHost, ask: KeyRequest): void {
@@ -379,7 +379,7 @@ export function onKeyStored(step: Step, pods: PodHost, { n, body }: Envelope<typ
     pods.keyAsks.delete(waiting);
     if (keyId !== 0) askWrap(step, pods, { ...one, what: KEY_FOR_GATEWAY, keyId });
     else {
-      const refused = { retryAfterUs: 0, ...diskFault(DISK_FULL), struck: [] };
+      const refused = { retryAfterUs: 0, ...diskError(DISK_FULL), struck: [] };
       replyTo(step, one, REFUSED, refused);
     }
   }
@@ -408,7 +408,7 @@ export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope<typeo
       byWallUs,
     });
   } else if (isGone || wrapped === null) {
-    const { code, detail } = isGone ? GONE : fault(NOT_READY, because('key-wrap-failed'));
+    const { code, detail } = isGone ? GONE : podError(NOT_READY, because('key-wrap-failed'));
     replyTo(step, ask, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
   } else if (ask.what === KEY_FOR_GATEWAY)
     replyTo(step, ask, POD_KEY_GIVEN, { pod: ask.pod, key: { keyId, wrapped } });
@@ -418,7 +418,7 @@ export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope<typeo
 /** Authorises a read again after a key was wrapped, and continues it. */
 function continueRead(step: Step, pods: PodHost, entry: PodEntry, ask: KeyRequest): void {
   const read = ask.read as PodRead;
-  const problem = findUseFault(step.node, pods, step.now, read, ask, entry, true);
+  const problem = findUseError(step.node, pods, step.now, read, ask, entry, true);
   if (problem === null) sendPodContents(step, pods, entry, ask, read, ask, ask.wrapped);
   else {
     const refused = { code: problem.code, retryAfterUs: 500_000, detail: problem.detail, struck: [] };

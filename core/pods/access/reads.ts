@@ -29,11 +29,11 @@ import {
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { confirmedTime, QUARANTINED } from '../metadata/absence.ts';
-import { findContentsFault } from './contents.ts';
+import { findContentsError } from './contents.ts';
 import { awaitsEncryption, hasCiphertext } from './exports.ts';
-import { capacityFault, fault, GONE, type Fault } from '../base/errors.ts';
+import { capacityError, podError, GONE, type PodError } from '../base/errors.ts';
 import { hasLease, leaseLeftUs } from '../metadata/lease.ts';
-import { goneFault, isDeletedOrExpired } from '../metadata/metadata.ts';
+import { goneError, isDeletedOrExpired } from '../metadata/metadata.ts';
 import { allocateReceiptDot } from '../base/counters.ts';
 import { hostsSharingLimits } from '../base/placement.ts';
 import { hasCounterRoom, hasRoom, shareOfLimit, spentAt } from '../base/receipts.ts';
@@ -81,34 +81,34 @@ function checkUse(
   const pod = podIdOf(pure, owner, number);
   const asked = { pod, owner, reader: readerOf(node, read, origin), use, plan, region };
   const spent = isCounted ? [] : (entry?.wanted?.spent ?? []);
-  const book = entry?.law.book ?? EMPTY_CONSENT_LOG;
+  const consentLog = entry?.law.book ?? EMPTY_CONSENT_LOG;
   const today = { wallUs: now.wallUs, emergencyUs, voidedWallUs: config.voidedWallUs };
-  const verdict = decideUse(pure, today, asked, permission, book, spent);
+  const verdict = decideUse(pure, today, asked, permission, consentLog, spent);
   if (verdict.failedLock === 0 && node.hooks.isSharingSuspended(node, now, owner, number, asked.reader))
     return { failedLock: SECOND_LOCK, reason: because('sharing-suspended') };
   return verdict;
 }
 
-function lockFault(verdict: UseVerdict): Fault | null {
+function lockError(verdict: UseVerdict): PodError | null {
   if (verdict.failedLock === 0) return null;
   const check = verdict.failedLock === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check';
-  return fault(CONSENT_REQUIRED, because(check, verdict.reason));
+  return podError(CONSENT_REQUIRED, because(check, verdict.reason));
 }
 
 /** Returns the error for an unauthorised reader, which does not reveal whether the pod exists. Null if authorised. */
-function findOutsiderFault(
+function findOutsiderError(
   node: Node,
   pods: PodHost,
   now: Now,
   read: PodRead,
   origin: Peer,
   entry: PodEntry | undefined,
-): Fault | null {
+): PodError | null {
   // A reader that is authorised in some region may learn why this read failed.
   const [region = ''] = read.permission?.proposal.terms.regions ?? [];
   if (checkUse(node, now, entry, { ...read, region }, origin, true).failedLock === 0) return null;
   if (!hasLease(node, pods, now)) return NO_LEASE;
-  return lockFault(checkUse(node, now, entry, read, origin, true));
+  return lockError(checkUse(node, now, entry, read, origin, true));
 }
 
 /** Checks whether a running job may still use a pod. Returns null if this host has no policy lease and so cannot tell. */
@@ -120,7 +120,7 @@ export function checkRunningUse(
   origin: Peer,
 ): PodChecked | null {
   const entry = pods.entries.get(podIdOf(node.pure, check.owner, check.number));
-  const denial = lockFault(checkUse(node, now, entry, check, origin, true));
+  const denial = lockError(checkUse(node, now, entry, check, origin, true));
   if (denial !== null) return { refusal: denial };
   if (entry === undefined) return null;
   if (isDeletedOrExpired(entry, now)) return { refusal: GONE };
@@ -128,10 +128,10 @@ export function checkRunningUse(
   return hasLease(node, pods, now) ? { refusal: null } : null;
 }
 
-const NO_LEASE = fault(NOT_READY, because('policy-unconfirmed'));
+const NO_LEASE = podError(NOT_READY, because('policy-unconfirmed'));
 
 /** Returns why a read is denied, or null. It runs before the receipt is written and again before data is sent. */
-export function findUseFault(
+export function findUseError(
   node: Node,
   pods: PodHost,
   now: Now,
@@ -139,12 +139,12 @@ export function findUseFault(
   asker: RequestOrigin,
   entry: PodEntry | undefined,
   isCounted = false,
-): Fault | null {
+): PodError | null {
   const verdict = authoriseRead(node, pods, now, read, asker, entry, isCounted);
   return verdict !== null && 'code' in verdict ? verdict : null;
 }
 
-/** Like `findUseFault`, but returns the grounds if the read is allowed, or null for the owner's own read. */
+/** Like `findUseError`, but returns the grounds if the read is allowed, or null for the owner's own read. */
 export function authoriseRead(
   node: Node,
   pods: PodHost,
@@ -153,11 +153,11 @@ export function authoriseRead(
   asker: RequestOrigin,
   entry: PodEntry | undefined,
   isCounted: boolean,
-): Fault | UseAuthorisation | null {
+): PodError | UseAuthorisation | null {
   const verdict = authoriseKnownRead(node, pods, now, read, asker, entry, isCounted);
   const revealsPod = verdict !== null && 'code' in verdict && verdict.code !== CONSENT_REQUIRED;
   if (!revealsPod || asker.origin === read.owner) return verdict;
-  return findOutsiderFault(node, pods, now, read, asker.origin, entry) ?? verdict;
+  return findOutsiderError(node, pods, now, read, asker.origin, entry) ?? verdict;
 }
 
 /** Like `authoriseRead`, but its errors may reveal whether the pod exists. */
@@ -169,42 +169,43 @@ function authoriseKnownRead(
   asker: RequestOrigin,
   entry: PodEntry | undefined,
   isCounted: boolean,
-): Fault | UseAuthorisation | null {
+): PodError | UseAuthorisation | null {
   const { origin } = asker;
   const { owner, region, notAfterWallUs } = read;
   if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
-    return fault(DEADLINE_EXCEEDED, because('signed-request-expired'));
-  if (entry === undefined) return fault(NO_CAPABLE_NODE, because('unknown-pod'));
+    return podError(DEADLINE_EXCEEDED, because('signed-request-expired'));
+  if (entry === undefined) return podError(NO_CAPABLE_NODE, because('unknown-pod'));
   if (pods.isQuarantined) return QUARANTINED;
-  if (isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
+  if (isDeletedOrExpired(entry, now)) return goneError(node, entry, now);
   const rule = placementRuleOf(entry.law);
-  if (rule === null && entry.copy !== null) return fault(NO_CAPABLE_NODE, because('policy-lost'));
+  if (rule === null && entry.copy !== null) return podError(NO_CAPABLE_NODE, because('policy-lost'));
   if (rule === null || entry.copy === null || entry.wanted === null)
-    return fault(NO_CAPABLE_NODE, because('no-replica'));
-  if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, because('reader-region'));
+    return podError(NO_CAPABLE_NODE, because('no-replica'));
+  if (!allowsStorage(rule, region)) return podError(NO_ELIGIBLE_NODE, because('reader-region'));
   // A replica in a forbidden region serves only its handover (R6.1-9). One that awaits encryption has no other way out.
   if (!allowsStorage(rule, node.config.manifest.region) && !awaitsEncryption(entry))
-    return fault(NO_CAPABLE_NODE, because('replica-in-handover'));
-  if (origin === owner) return findContentsFault(entry, read, versionsForOwner(entry.copy, read));
+    return podError(NO_CAPABLE_NODE, because('replica-in-handover'));
+  if (origin === owner) return findContentsError(entry, read, versionsForOwner(entry.copy, read));
   const verdict = checkUse(node, now, entry, read, origin, isCounted);
-  if (verdict.failedLock !== 0) return lockFault(verdict);
+  if (verdict.failedLock !== 0) return lockError(verdict);
   const isExposed = read.use === AGENT_USE && read.isResultEncrypted !== true;
   // An agent's stored results can reveal its input, so they must be encrypted if the pod is (R4-6, R6.1-4).
-  if (isExposed && hasCiphertext(entry.copy)) return fault(NO_ELIGIBLE_NODE, because('result-key-required'));
+  if (isExposed && hasCiphertext(entry.copy))
+    return podError(NO_ELIGIBLE_NODE, because('result-key-required'));
   if (!hasLease(node, pods, now)) return NO_LEASE;
   if (isCounted && isOverwritten(entry.wanted, node.self, asker))
-    return fault(NOT_READY, because('pod-changed'));
-  const unavailable = findContentsFault(entry, read, versionsFor(entry.copy, read));
+    return podError(NOT_READY, because('pod-changed'));
+  const unavailable = findContentsError(entry, read, versionsFor(entry.copy, read));
   if (unavailable !== null) return unavailable;
   const reader = readerOf(node, read, origin);
   const spent = isCounted
     ? null
-    : findCountFault(node, pods, now, entry, entry.wanted, reader, verdict.limits);
+    : findCountError(node, pods, now, entry, entry.wanted, reader, verdict.limits);
   return spent ?? verdict;
 }
 
 /** Checks that this host has room for another receipt, and has uses left in its share of the authorisation's limit. */
-function findCountFault(
+function findCountError(
   node: Node,
   pods: PodHost,
   now: Now,
@@ -212,18 +213,18 @@ function findCountFault(
   copy: PodCopy,
   reader: Peer,
   limits: readonly Limit[],
-): Fault | null {
-  if (!hasRoom(copy, reader)) return capacityFault(because('access-log-full'));
+): PodError | null {
+  if (!hasRoom(copy, reader)) return capacityError(because('access-log-full'));
   if (
     limits.length > 0 &&
     !hasCounterRoom(copy, limits, confirmedTime(pods, now).wallUs - 2 * WALL_SKEW_BOUND_US)
   )
-    return capacityFault(because('counted-consent-limit'));
+    return capacityError(because('counted-consent-limit'));
   const holders = hostsSharingLimits(node, pods, now, entry.pod, placementRuleOf(entry.law)!);
   const isSpent = limits.some(
     ({ under, most }) => spentAt(copy.spent, under, node.self) >= shareOfLimit(most, holders, node.self),
   );
-  return isSpent ? fault(NO_CAPABLE_NODE, because('use-share-spent')) : null;
+  return isSpent ? podError(NO_CAPABLE_NODE, because('use-share-spent')) : null;
 }
 
 /** Builds the receipt for a use, before the data is sent (R6.2-1). */
@@ -321,16 +322,26 @@ export function readReplyFor(
 }
 
 /** Returns the pod's consent state, filtered for the caller. */
-export function consentStateFor(node: Node, { pod, law, copy }: PodEntry, asker: Peer): PodConsented {
-  const owner = law.policy?.terms.owner ?? null;
+export function consentStateFor(
+  node: Node,
+  { pod, law: metadata, copy }: PodEntry,
+  asker: Peer,
+): PodConsented {
+  const owner = metadata.policy?.terms.owner ?? null;
   const none = { pod, receipts: [], taken: [], hasSealed: false };
-  if (owner === null) return { ...none, book: law.book };
-  const book = visibleLog(
+  if (owner === null) return { ...none, book: metadata.book };
+  const consentLog = visibleLog(
     node.pure,
     owner,
-    withoutVoidPatterns(law.book, node.config),
+    withoutVoidPatterns(metadata.book, node.config),
     asker,
   ) as PodConsented['book'];
-  if (asker !== owner || copy === null) return { ...none, book };
-  return { pod, book, receipts: copy.receipts, taken: copy.taken, hasSealed: hasCiphertext(copy) };
+  if (asker !== owner || copy === null) return { ...none, book: consentLog };
+  return {
+    pod,
+    book: consentLog,
+    receipts: copy.receipts,
+    taken: copy.taken,
+    hasSealed: hasCiphertext(copy),
+  };
 }

@@ -8,21 +8,22 @@ import type { Node } from '../node.ts';
 import { placementRuleOf, type PodEntry } from './state.ts';
 
 /** Asserts that a host may accept a write or a replica of this pod (R6.1-3, R6.1-5). */
-export function assertStorable({ config }: Node, { law }: PodEntry, now: Now): void {
+export function assertStorable({ config }: Node, { law: metadata }: PodEntry, now: Now): void {
   if (check === null) return;
-  const rule = placementRuleOf(law);
+  const rule = placementRuleOf(metadata);
   check(
     'state-consistent',
     rule !== null && allowsStorage(rule, config.manifest.region),
     'a pod is accepted in a forbidden region or after its deletion',
   );
-  const expiryWallUs = law.policy && expiryOf(law.policy.terms.policy, law.policy.terms.sinceWallUs);
+  const expiryWallUs =
+    metadata.policy && expiryOf(metadata.policy.terms.policy, metadata.policy.terms.sinceWallUs);
   check('state-consistent', now.wallUs < (expiryWallUs ?? Infinity), 'an expired pod is accepted');
 }
 
 /** Asserts that a host may add this version to its replica (R5.3-2, R6.1-4). */
 export function assertNewWrite(
-  { law, wanted }: PodEntry,
+  { law: metadata, wanted }: PodEntry,
   { policy: { terms }, notAfterWallUs }: PodWrite,
   { writer, writerBoot, n, wallUs, context }: Version,
 ): void {
@@ -33,7 +34,11 @@ export function assertNewWrite(
   );
   check('state-consistent', !isDuplicate, 'a write is applied twice');
   check('state-consistent', wallUs < notAfterWallUs + WALL_SKEW_BOUND_US, 'an expired write is applied');
-  check('state-consistent', terms.version === law.policy?.terms.version, 'a write has an outdated policy');
+  check(
+    'state-consistent',
+    terms.version === metadata.policy?.terms.version,
+    'a write has an outdated policy',
+  );
   const { encryptionRequired, retention } = terms.policy;
   const keepsPlaintext = versions.some(
     ({ content, dot }) => content.keyId === 0 && (retention.legalHold || !isSeen(context, dot)),

@@ -9,7 +9,7 @@ import type { Payload } from '../../kernel/payload.ts';
 import type { ConsentLog } from '../../schema/consent-documents.ts';
 import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, type PodRequestKind } from '../../schema/kinds.ts';
 import { OVERLOADED, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
-import { fault, type Fault } from './errors.ts';
+import { podError, type PodError } from './errors.ts';
 import type { Node } from '../node.ts';
 import { CONSENTING, DELETING, SETTING_POLICY, UPLOADING, WRITING, type Operation } from './request-state.ts';
 import { type PodHost } from './state.ts';
@@ -32,8 +32,8 @@ export function classOfRequest({ kind, body }: Payload<PodRequestKind>, origin: 
   if (kind === POD_DELETE) return body.deletion.owner === origin ? DELETION : OTHER;
   if (kind === POD_READ) return body.owner === origin ? OWNER_DATA : OTHER;
   if (kind === POD_CONSENT) {
-    const { owner, told } = body;
-    return owner === origin && hasWithdrawal(told) ? RESTRICTION : OTHER;
+    const { owner, told: consentLog } = body;
+    return owner === origin && hasWithdrawal(consentLog) ? RESTRICTION : OTHER;
   }
   if (body.policy.terms.owner !== origin) return OTHER;
   return kind === POD_RULE ? RESTRICTION : OWNER_DATA;
@@ -96,6 +96,6 @@ function ofDominantCaller<Request extends OpenRequest>(requests: readonly Reques
 export const DISPLACED = because('pod-request-displaced');
 
 /** Returns the error for a displaced request. */
-export function displacedFault(mayBeApplied: boolean): Fault {
-  return fault(mayBeApplied ? UNKNOWN_OUTCOME : OVERLOADED, DISPLACED);
+export function displacedError(mayBeApplied: boolean): PodError {
+  return podError(mayBeApplied ? UNKNOWN_OUTCOME : OVERLOADED, DISPLACED);
 }

@@ -18,55 +18,55 @@ import type { PodHost } from './state.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
 
-export interface Fault {
+export interface PodError {
   readonly code: ErrorCode;
   readonly detail: Reason;
   /** Suggested retry delay, if it is not the default. */
   readonly retryAfterUs?: number;
 }
 
-export function fault(code: ErrorCode, detail: Reason): Fault {
+export function podError(code: ErrorCode, detail: Reason): PodError {
   return { code, detail };
 }
 
 /** Waiting does not free storage or a pod's logs, so the retry delay is longer than any pod request's deadline. */
 const ROOM_AFTER_US = 60_000_000;
 
-export function capacityFault(detail: Reason): Fault {
+export function capacityError(detail: Reason): PodError {
   return { code: OVERLOADED, detail, retryAfterUs: ROOM_AFTER_US };
 }
 
-export function diskFault(condition: number): Fault {
+export function diskError(condition: number): PodError {
   return condition === DISK_FULL
-    ? capacityFault(because('pod-disk-full'))
-    : fault(OVERLOADED, because('pod-disk-failed'));
+    ? capacityError(because('pod-disk-full'))
+    : podError(OVERLOADED, because('pod-disk-failed'));
 }
 
-export const GONE = fault(NO_ELIGIBLE_NODE, because('pod-deleted'));
+export const GONE = podError(NO_ELIGIBLE_NODE, because('pod-deleted'));
 
 export const RETRY_US = 500_000;
 
-export function refuse(step: Step, envelope: Envelope, problem: Fault): void {
+export function refuse(step: Step, envelope: Envelope, problem: PodError): void {
   const { code, detail, retryAfterUs = RETRY_US } = problem;
   if (code === NOT_ADMITTED) countRefusal(step.node, REFUSAL_UNADMITTED);
   reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
 }
 
 /** Returns null if this host is the pod's primary: the first eligible host that is not suspected. */
-export function findPrimaryFault(
+export function findPrimaryError(
   node: Node,
   pods: PodHost,
   now: Now,
   pod: string,
   rule: PlaceRule,
-): Fault | null {
+): PodError | null {
   const { region } = node.config.manifest;
   const own = ownPlace(node, now);
-  if (!allowsStorage(rule, region)) return fault(NO_CAPABLE_NODE, because('host-region'));
-  if (rule.isSealed && !own.seals) return fault(NO_CAPABLE_NODE, because('encryption-unsupported'));
-  if (!isDurablePlace(rule, region)) return fault(NO_CAPABLE_NODE, because('primary-region'));
+  if (!allowsStorage(rule, region)) return podError(NO_CAPABLE_NODE, because('host-region'));
+  if (rule.isSealed && !own.seals) return podError(NO_CAPABLE_NODE, because('encryption-unsupported'));
+  if (!isDurablePlace(rule, region)) return podError(NO_CAPABLE_NODE, because('primary-region'));
   if (!mayHold(rule, own) || !mayBePrimary(rule, own))
-    return fault(NO_CAPABLE_NODE, because('primary-trust', own.level));
+    return podError(NO_CAPABLE_NODE, because('primary-trust', own.level));
   const places = eligibleHosts(node, pods.peerHosts, now, pod, rule);
   const first = places.find(({ peer }) => isAlive(node, peer));
   check?.(
@@ -75,13 +75,13 @@ export function findPrimaryFault(
     'the chosen primary is not alive',
   );
   if (first !== undefined && first.peer !== node.self)
-    return fault(NO_CAPABLE_NODE, because('other-primary'));
+    return podError(NO_CAPABLE_NODE, because('other-primary'));
   const hasSecond = places.some(
     (place) =>
       place.peer !== node.self && canBeSecondReplica(rule, place, rule.isSealed) && isAlive(node, place.peer),
   );
   if (rule.required === null || hasSecond) return null;
-  return fault(
+  return podError(
     NO_CAPABLE_NODE,
     because(rule.isSealed ? 'no-second-key-host' : 'no-second-host', rule.required),
   );

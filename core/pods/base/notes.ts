@@ -77,8 +77,8 @@ function placementOf(
   return isPresent(node, pods.peerHosts, now, peer) ? kinds.PLACED_LATER : kinds.PLACED_AWAY;
 }
 
-function describeRule({ law }: PodEntry, { selectors, required }: PlaceRule): Reason {
-  const terms = law.policy!.terms;
+function describeRule({ law: metadata }: PodEntry, { selectors, required }: PlaceRule): Reason {
+  const terms = metadata.policy!.terms;
   const regions = because('policy', terms.version, selectors.join(', '));
   const placed = required === null ? regions : because('durable-policy', regions, required);
   return terms.policy.encryptionRequired ? because('encrypted-policy', placed) : placed;

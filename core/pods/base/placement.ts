@@ -58,9 +58,9 @@ export function placesOfPeerHosts({ config }: Node, peerHosts: PeerHosts, now: N
 
 /** Counts the pod hosts that have not reported their region, and so might be eligible. */
 export function countUnreported(node: Node, peerHosts: PeerHosts): number {
-  const isUnheard = (peer: Peer): boolean => (peerHosts.get(peer)?.region ?? '') === '';
+  const isUnreported = (peer: Peer): boolean => (peerHosts.get(peer)?.region ?? '') === '';
   return membersOf(node, 'pod-host').filter(
-    (peer) => peer !== node.self && memberStateOf(node, peer) !== LEFT && isUnheard(peer),
+    (peer) => peer !== node.self && memberStateOf(node, peer) !== LEFT && isUnreported(peer),
   ).length;
 }
 
@@ -154,8 +154,8 @@ export function isAlive(node: Node, host: Peer): boolean {
 export function isPresent(node: Node, peerHosts: PeerHosts, now: Now, host: Peer): boolean {
   if (host === node.self) return true;
   if (memberStateOf(node, host) === LEFT) return false;
-  const heardUs = peerHosts.get(host)?.heardUs ?? 0;
-  return now.monoUs - heardUs < node.config.parameters.podRepairAfterUs;
+  const receivedUs = peerHosts.get(host)?.heardUs ?? 0;
+  return now.monoUs - receivedUs < node.config.parameters.podRepairAfterUs;
 }
 
 /** Returns up to `podCopies` present, eligible hosts, plus a substitute for each that is not accepting the pod (R6.1-3). */

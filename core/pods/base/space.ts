@@ -4,14 +4,14 @@ import { bytesOf, type PodEntry, type PodHost } from './state.ts';
 
 /** Updates the totals. Call it after every change of an entry's replica, staged chunks or metadata. */
 export function countSpace(pods: PodHost, entry: PodEntry): void {
-  const { law, copy, wanted, staged } = entry;
+  const { law: metadata, copy, wanted, staged } = entry;
   let bytes = Math.max(bytesOf(copy), bytesOf(wanted)) + (staged?.reservedBytes ?? 0);
   for (const { reservedBytes } of staged?.uploads ?? []) bytes += reservedBytes;
   charge(pods, entry, -1);
   entry.usedBytes = bytes;
   // After a disk fault, the owner is unknown until another host supplies the policy.
-  entry.chargedTo = law.policy?.terms.owner ?? law.deletion?.owner ?? null;
-  entry.isChargedAsDeleted = law.deletion !== null;
+  entry.chargedTo = metadata.policy?.terms.owner ?? metadata.deletion?.owner ?? null;
+  entry.isChargedAsDeleted = metadata.deletion !== null;
   charge(pods, entry, 1);
 }
 

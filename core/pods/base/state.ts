@@ -402,8 +402,11 @@ export function hurryRepair(pods: PodHost, dueUs: number): void {
 }
 
 /** Returns the hosts that must confirm a deletion: all that are known, possibly forgotten or named by gateways. */
-export function awaitedFor({ circle, unheard }: PodHost, { witnessed }: PodEntry): Peer[] {
-  return [...new Set([...circle, ...witnessed, ...unheard])];
+export function awaitedFor(
+  { circle: knownHosts, unheard: silent }: PodHost,
+  { witnessed }: PodEntry,
+): Peer[] {
+  return [...new Set([...knownHosts, ...witnessed, ...silent])];
 }
 
 /** Returns up to `most` entries in pod id order, starting after `after`. */
@@ -418,8 +421,8 @@ export function placementRuleOf({ policy, deletion }: PodEntry['law']): PlaceRul
 }
 
 /** Like `placementRuleOf`, but an encrypted replica also requires hosts that support encryption. */
-export function replicaRuleOf({ law, copy }: Pick<PodEntry, 'law' | 'copy'>): PlaceRule | null {
-  const rule = placementRuleOf(law);
+export function replicaRuleOf({ law: metadata, copy }: Pick<PodEntry, 'law' | 'copy'>): PlaceRule | null {
+  const rule = placementRuleOf(metadata);
   const needsKey = (copy?.versions ?? []).some(({ content }) => content.keyId !== 0);
   return rule === null || !needsKey ? rule : Object.assign({}, rule, { needsKey });
 }

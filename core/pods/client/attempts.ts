@@ -13,7 +13,7 @@ import {
   type PodClient,
   pendingPayload,
 } from './state.ts';
-import { fault, type Fault } from '../base/errors.ts';
+import { podError, type PodError } from '../base/errors.ts';
 import { bodyForHost, canServe, needsUpgrade } from './earlier-hosts.ts';
 import { requestDecrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
 import { because, codeOf, type Reason } from '../../wording/reason.ts';
@@ -40,7 +40,7 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
   );
   if (needsUpgrade(node, places, payload)) {
     const refused = {
-      ...fault(request.isDoubtful ? UNKNOWN_OUTCOME : NO_ELIGIBLE_NODE, because('chunks-need-upgrade')),
+      ...podError(request.isDoubtful ? UNKNOWN_OUTCOME : NO_ELIGIBLE_NODE, because('chunks-need-upgrade')),
       retryAfterUs: 0,
       struck: [],
     };
@@ -60,7 +60,7 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
   }
   if (next === undefined && isKeyMissing(request, payload, places.length)) {
     const refused = {
-      ...fault(NO_ELIGIBLE_NODE, because('version-key-missing')),
+      ...podError(NO_ELIGIBLE_NODE, because('version-key-missing')),
       retryAfterUs: 0,
       struck: [],
     };
@@ -68,7 +68,7 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
   }
   if (next === undefined || client.agreement === '') {
     // Record the error to return at the deadline.
-    if (places.length === 0) recordFault(request, explainNoHost(node, client.peerHosts, now, payload));
+    if (places.length === 0) recordError(request, explainNoHost(node, client.peerHosts, now, payload));
     // If no host will have room before the deadline, refuse now.
     if (request.retryAfterUs > request.dueUs - now.monoUs) request.dueUs = now.monoUs;
     check?.(
@@ -145,7 +145,7 @@ export function sendToHost<K extends kinds.PodRequestKind | typeof kinds.POD_KEY
   );
 }
 
-export function recordFault(request: PendingRequest, { code, detail, retryAfterUs = 0 }: Fault): void {
+export function recordError(request: PendingRequest, { code, detail, retryAfterUs = 0 }: PodError): void {
   Object.assign(request, { code, detail, retryAfterUs });
 }
 
@@ -167,7 +167,7 @@ export function decryptNext(step: Step, client: PodClient, request: PendingReque
 
 /** Skips a host whose reply was unusable, and tries the next. */
 export function skipHost(step: Step, client: PodClient, request: PendingRequest, detail: Reason): void {
-  recordFault(request, fault(NO_ELIGIBLE_NODE, detail));
+  recordError(request, podError(NO_ELIGIBLE_NODE, detail));
   askNext(step, client, request);
 }
 

@@ -4,7 +4,7 @@ import { POD_READ, POD_WRITE } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { compilePolicy, isDurablePlace } from '../../schema/location-policy.ts';
 import { NO_ELIGIBLE_NODE, NOT_READY, TRUST_TOO_LOW } from '../../schema/outcomes.ts';
-import { fault, type Fault } from '../base/errors.ts';
+import { podError, type PodError } from '../base/errors.ts';
 import {
   countUnreported,
   placesOfPeerHosts,
@@ -70,23 +70,23 @@ function nearestHolder(
 }
 
 /** Explains why there is no candidate. The error is retryable if a suitable host may still respond. */
-export function explainNoHost(node: Node, peerHosts: PeerHosts, now: Now, { kind, body }: Payload): Fault {
+export function explainNoHost(node: Node, peerHosts: PeerHosts, now: Now, { kind, body }: Payload): PodError {
   const known = placesOfPeerHosts(node, peerHosts, now);
-  const unheard = countUnreported(node, peerHosts);
+  const unreported = countUnreported(node, peerHosts);
   if (kind !== POD_WRITE || known.length === 0)
-    return known.length + unheard === 0
-      ? fault(NO_ELIGIBLE_NODE, because('no-pod-host'))
-      : fault(NOT_READY, because('pod-hosts-timed-out'));
+    return known.length + unreported === 0
+      ? podError(NO_ELIGIBLE_NODE, because('no-pod-host'))
+      : podError(NOT_READY, because('pod-hosts-timed-out'));
   const { homeRegion, policy } = body.policy.terms;
   const rule = compilePolicy(homeRegion, policy);
   const near = known.filter(({ region }) => isDurablePlace(rule, region));
   if (near.some((place) => mayHold(rule, place) && mayBePrimary(rule, place)))
-    return fault(NOT_READY, because('primaries-timed-out'));
-  if (unheard > 0) return fault(NOT_READY, HOSTS_UNKNOWN);
-  if (near.length === 0) return fault(NO_ELIGIBLE_NODE, because('no-host-in-required-region'));
+    return podError(NOT_READY, because('primaries-timed-out'));
+  if (unreported > 0) return podError(NOT_READY, HOSTS_UNKNOWN);
+  if (near.length === 0) return podError(NO_ELIGIBLE_NODE, because('no-host-in-required-region'));
   const verified = near.filter((place) => mayBePrimary(rule, place));
-  if (verified.length === 0) return fault(TRUST_TOO_LOW, because('no-verified-host'));
-  return fault(NO_ELIGIBLE_NODE, because(rule.isSealed ? 'no-encrypting-host' : 'verified-hosts-leaving'));
+  if (verified.length === 0) return podError(TRUST_TOO_LOW, because('no-verified-host'));
+  return podError(NO_ELIGIBLE_NODE, because(rule.isSealed ? 'no-encrypting-host' : 'verified-hosts-leaving'));
 }
 
 export const HOSTS_UNKNOWN = because('host-regions-unknown');

@@ -7,7 +7,7 @@ import type { Envelope } from '../../kernel/envelope.ts';
 import * as kinds from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { reply, send } from '../../base/send.ts';
-import { findPodPolicyFault, podIdOf } from '../../schema/pod-documents.ts';
+import { findPodPolicyError, podIdOf } from '../../schema/pod-documents.ts';
 import {
   DEADLINE_EXCEEDED,
   NO_ELIGIBLE_NODE,
@@ -17,11 +17,11 @@ import {
 } from '../../schema/outcomes.ts';
 import { MAX_DEADLINE_US } from '../../schema/request-spec.ts';
 import { AT_HOST, FETCHING_KEY, type PendingRequest, type PodClient, pendingPayload } from './state.ts';
-import { classOfRequest, displacedFault, findSlot } from '../base/capacity.ts';
-import { fault, refuse, type Fault } from '../base/errors.ts';
+import { classOfRequest, displacedError, findSlot } from '../base/capacity.ts';
+import { podError, refuse, type PodError } from '../base/errors.ts';
 import { updatePeerHost, renewLeases } from '../metadata/lease.ts';
 import { forgetRemovedHosts, isUnawareOfRemoval } from '../metadata/removals.ts';
-import { findWriterFault } from '../access/write-checks.ts';
+import { findWriterError } from '../access/write-checks.ts';
 import { because } from '../../wording/reason.ts';
 import { askNext, finish, ROUND_US } from './attempts.ts';
 import { explainExpiry } from './progress.ts';
@@ -51,7 +51,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope<k
     reply(step, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, struck: [] });
     return;
   }
-  const problem = findFault(node, now, envelope);
+  const problem = findError(node, now, envelope);
   if (problem !== null) {
     refuse(step, envelope, { ...problem, retryAfterUs: 0 });
     return;
@@ -94,7 +94,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope<k
 }
 
 function displace(step: Step, client: PodClient, request: PendingRequest): void {
-  const error = displacedFault(request.isDoubtful || mayBeApplied(request));
+  const error = displacedError(request.isDoubtful || mayBeApplied(request));
   finish(step, client, request, kinds.REFUSED, { ...error, retryAfterUs: ROUND_US, struck: [] });
 }
 
@@ -110,17 +110,17 @@ function bodyFor(
 }
 
 /** Rejects a request that every host would reject, e.g. one with an obsolete policy, so that its data is sent nowhere. */
-function findFault(node: Node, now: Now, envelope: Envelope<kinds.PodRequestKind>): Fault | null {
+function findError(node: Node, now: Now, envelope: Envelope<kinds.PodRequestKind>): PodError | null {
   const { kind, body, origin } = envelope;
   if (kind === kinds.POD_RULE) {
-    const refusal = findPodPolicyFault(node.pure, body.policy);
-    return refusal === null ? null : fault(NO_ELIGIBLE_NODE, refusal);
+    const refusal = findPodPolicyError(node.pure, body.policy);
+    return refusal === null ? null : podError(NO_ELIGIBLE_NODE, refusal);
   }
   if (kind !== kinds.POD_WRITE) return null;
   const { policy, content, notAfterWallUs } = body;
-  if (content.keyId !== 0) return fault(NO_ELIGIBLE_NODE, because('plaintext-expected'));
+  if (content.keyId !== 0) return podError(NO_ELIGIBLE_NODE, because('plaintext-expected'));
   const entry = node.pods?.entries.get(podOf(node, envelope));
-  return findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
+  return findWriterError(node, now, policy, notAfterWallUs, origin, entry);
 }
 
 function podOf(node: Node, { kind, body }: Payload<kinds.PodRequestKind>): string {

@@ -27,7 +27,7 @@ import { requestEncrypt } from './encryption.ts';
 import { isStray, mergeReadReplies } from '../replication/strays.ts';
 import { because, codeOf } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
-import { askNext, decryptNext, finish, recordFault, sendToHost, skipHost } from './attempts.ts';
+import { askNext, decryptNext, finish, recordError, sendToHost, skipHost } from './attempts.ts';
 import { explainExpiry } from './progress.ts';
 
 /** Handles a pod host's reply. Returns false if no request is waiting for it. */
@@ -96,7 +96,7 @@ function onHostRefusal(
   const isExplained = request.tried.length > 1 && hadCause && code === NO_CAPABLE_NODE;
   const isKeyless = code === NO_CAPABLE_NODE && codeOf(request.detail) === 'key-not-received';
   if (code === NO_CAPABLE_NODE && request.asked === from) request.misses++;
-  if (!isExplained && !isKeyless) recordFault(request, body);
+  if (!isExplained && !isKeyless) recordError(request, body);
   check?.(
     'owners-advised',
     code === NO_CAPABLE_NODE

@@ -26,17 +26,17 @@ export function witnessPodHost(step: Step, peer: Peer): void {
   storeWitness(step, client);
 }
 
-export function restoreWitness(node: Node, { circle }: DiskRecord): void {
-  if (circle === null || !isWitness(node)) return;
+export function restoreWitness(node: Node, { circle: knownHosts }: DiskRecord): void {
+  if (knownHosts === null || !isWitness(node)) return;
   const client = (node.podClient ??= createPodClient());
-  client.circle = [...circle.hosts];
+  client.circle = [...knownHosts.hosts];
 }
 
 function storeWitness(step: Step, client: PodClient): void {
   if (client.circleStoring !== 0) return;
   client.circleFlying = client.circle.length;
-  const circle = { hosts: [...client.circle], seenWallUs: 0, removals: null, majority: null };
-  const writes = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
+  const knownHosts = { hosts: [...client.circle], seenWallUs: 0, removals: null, majority: null };
+  const writes = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle: knownHosts }) }];
   client.circleStoring = store(step, 'known-hosts', writes);
 }
 

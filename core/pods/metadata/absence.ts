@@ -15,7 +15,7 @@ import type { ClockReading, PodOverride } from '../../schema/pod-records.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { isRemoved } from '../../trust/genesis.ts';
 import type { Node, Step } from '../node.ts';
-import { fault } from '../base/errors.ts';
+import { podError } from '../base/errors.ts';
 import type { PodHost } from '../base/state.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
@@ -27,9 +27,9 @@ import { because, type Reason } from '../../wording/reason.ts';
  * - Retention ignores the gap until another host's clock or an operator confirms the time.
  */
 
-export const QUARANTINED = fault(NOT_READY, because('quarantined'));
+export const QUARANTINED = podError(NOT_READY, because('quarantined'));
 
-export const CLOCK_UNCONFIRMED = fault(NOT_READY, because('clock-unconfirmed'));
+export const CLOCK_UNCONFIRMED = podError(NOT_READY, because('clock-unconfirmed'));
 
 /** The interval at which a running host records the time on its disk. */
 export function recordIntervalUs({ config }: Node): number {
@@ -68,9 +68,14 @@ export function beginQuarantine(step: Step, pods: PodHost): void {
 }
 
 /** The pod hosts whose metadata this host must merge before its quarantine ends. Removed hosts cannot answer. */
-export function awaitedHosts(node: Node, { circle, absent, unheard, peerHosts }: PodHost): Peer[] {
+export function awaitedHosts(
+  node: Node,
+  { circle: knownHosts, absent, unheard: silent, peerHosts }: PodHost,
+): Peer[] {
   const { self, config } = node;
-  const hosts = [...new Set([...circle, ...absent, ...unheard])].filter((peer) => !hasDeparted(node, peer));
+  const hosts = [...new Set([...knownHosts, ...absent, ...silent])].filter(
+    (peer) => !hasDeparted(node, peer),
+  );
   return hosts.filter(
     (peer) => peer !== self && !isRemoved(config.genesis, peer) && peerHosts.get(peer)?.hasTold !== true,
   );
@@ -84,7 +89,8 @@ export function reconcile(step: Step, pods: PodHost): void {
   const { node, now } = step;
   if (isRemoved(node.config.genesis, node.self)) return;
   if (!pods.isQuarantined || now.monoUs < pods.readyUs || awaitedHosts(node, pods).length > 0) return;
-  for (const { lawSeq, storedLawSeq } of pods.entries.values()) if (storedLawSeq < lawSeq) return;
+  for (const { lawSeq: metadataSeq, storedLawSeq: storedMetadataSeq } of pods.entries.values())
+    if (storedMetadataSeq < metadataSeq) return;
   pods.isQuarantined = false;
   markChanged(pods, now);
   noteAbsence(step, because('quarantine-ended'));

@@ -110,20 +110,21 @@ export function lacksMetadata(node: Node, { readyUs }: PodHost, now: Now): boole
 }
 
 /** Records an unavailable pod host, so that a host without history does not assume that it is the first. */
-export function noteAbsentHost({ circle, absent }: PodHost, peer: Peer): void {
-  if (!circle.includes(peer) && !absent.includes(peer) && absent.length < MAX_KNOWN_HOSTS) absent.push(peer);
+export function noteAbsentHost({ circle: knownHosts, absent }: PodHost, peer: Peer): void {
+  if (!knownHosts.includes(peer) && !absent.includes(peer) && absent.length < MAX_KNOWN_HOSTS)
+    absent.push(peer);
 }
 
 /** Ends the startup wait once a majority, or every possible source, has sent its metadata. */
 function noteMetadata(node: Node, pods: PodHost, now: Now): void {
   if (!lacksMetadata(node, pods, now)) return;
-  const { circle, peerHosts, unheard, absent } = pods;
-  const haveAllTold =
-    unheard.every((peer) => isRemovedHost(node, peer)) &&
-    [...circle, ...absent].every(
+  const { circle: knownHosts, peerHosts, unheard: silent, absent } = pods;
+  const haveAllReported =
+    silent.every((peer) => isRemovedHost(node, peer)) &&
+    [...knownHosts, ...absent].every(
       (peer) => peer === node.self || isRemovedHost(node, peer) || peerHosts.get(peer)?.hasTold === true,
     );
-  if (!haveAllTold && !hasLease(node, pods, now)) return;
+  if (!haveAllReported && !hasLease(node, pods, now)) return;
   pods.readyUs -= OLD_REQUESTS_US;
   // Force a write of the host record, which marks this host as having history.
   pods.seenWallUs = 0;
@@ -193,12 +194,14 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
 /** Replies to a lease request with this host's status and the metadata that changed since the last request. */
 export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEASE>): void {
   const { node, now } = step;
-  const { boot, seen, wantsLaws, removed, majority } = envelope.body;
+  const { boot, seen, wantsLaws: wantsMetadataList, removed, majority } = envelope.body;
   // A confirmation lists the known hosts, and must include every host that may hold a lease.
-  if (wantsLaws) addKnownHosts(node, pods, [envelope.from]);
+  if (wantsMetadataList) addKnownHosts(node, pods, [envelope.from]);
   const from = boot === node.bootCount ? seen : 0;
   const news =
-    wantsLaws && isPeerHost(node, envelope.from) ? metadataAfter(pods, from, MAX_METADATA_PER_REPLY + 1) : [];
+    wantsMetadataList && isPeerHost(node, envelope.from)
+      ? metadataAfter(pods, from, MAX_METADATA_PER_REPLY + 1)
+      : [];
   const page = firstPageOf(news, knowsChunks(pods.peerHosts, envelope.from));
   const isAll = page.length === news.length;
 
@@ -210,7 +213,7 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
     seen: isAll ? pods.lawSeq : page[page.length - 1].lawSeq,
     // A host that may have lost metadata must not claim that its reply is complete.
     isComplete: isAll && !lacksMetadata(node, pods, now),
-    laws: page.map(({ law }) => law),
+    laws: page.map(({ law: metadata }) => metadata),
     region: node.config.manifest.region,
     trust: ownTrust(node, now),
     attestations:
@@ -222,31 +225,31 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
     removed: removed?.filter((peer) => isRemovedHost(node, peer)) ?? null,
     removedWallUs: pods.removals?.ownWallUs || null,
     inventorySeq: pods.inventorySeq,
-    majority: wantsLaws ? reportOf(pods.majority, majority?.known) : null,
+    majority: wantsMetadataList ? reportOf(pods.majority, majority?.known) : null,
     voidedWallUs: node.config.voidedWallUs ?? null,
-    upgraded: wantsLaws ? upgraded : null,
+    upgraded: wantsMetadataList ? upgraded : null,
   };
   reply(step, envelope, LEASED, body);
-  if (wantsLaws && majority?.hasNews === true) askLease(step, pods.peerHosts, envelope.from, true);
+  if (wantsMetadataList && majority?.hasNews === true) askLease(step, pods.peerHosts, envelope.from, true);
 }
 
 /** Returns up to `most` entries whose metadata changed after the sequence number `seen`, in that order. */
 export function metadataAfter({ entries, index }: PodHost, seen: number, most: number): PodEntry[] {
   const changed = index.lawSeq.after(seen, most, (pod, seq) => {
-    const { law, lawSeq } = entries.get(pod)!;
-    return lawSeq === seq && (law.policy !== null || law.deletion !== null);
+    const { law: metadata, lawSeq: metadataSeq } = entries.get(pod)!;
+    return metadataSeq === seq && (metadata.policy !== null || metadata.deletion !== null);
   });
   return changed.map((pod) => entries.get(pod)!);
 }
 
 /** Limits a page by its consent logs and erasure orders, which can be large. */
 function firstPageOf(news: readonly PodEntry[], takesMany: boolean): PodEntry[] {
-  const isLarge = ({ book, deletion }: PodEntry['law']): boolean =>
-    !isEmptyLog(book) || deletion?.signature.startsWith(ORDERED) === true;
+  const isLarge = ({ book: consentLog, deletion }: PodEntry['law']): boolean =>
+    !isEmptyLog(consentLog) || deletion?.signature.startsWith(ORDERED) === true;
   let logs = 0;
   return news
     .slice(0, takesMany ? MAX_METADATA_PER_REPLY : FEW_METADATA)
-    .filter(({ law }) => (logs += Number(isLarge(law))) <= FEW_METADATA);
+    .filter(({ law: metadata }) => (logs += Number(isLarge(metadata))) <= FEW_METADATA);
 }
 
 /** Returns true if the node has received new attestations since it was configured. */
@@ -318,7 +321,7 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
     countRefusal(node, REFUSAL_LATE);
     return;
   }
-  const { boot, seen, isComplete, laws, clock, majority = null } = envelope.body;
+  const { boot, seen, isComplete, laws: metadataList, clock, majority = null } = envelope.body;
   learnReleases(node, pods, envelope.from, envelope.body.upgraded ?? null);
   if (!acceptReport(node, pods, envelope.from, majority)) return;
   if (!node.hooks.learnVoiding(step, envelope.body.voidedWallUs)) return;
@@ -328,9 +331,9 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
     Object.assign(peerHost, { inventorySeen: 0, sinceN: node.nextN });
   }
   // After a restart, hundreds of pages follow each other without a pause, so only the last one counts.
-  if (isComplete || laws.length === 0) countOffers(pods, envelope.from, -OFFERS_PER_LEASE);
+  if (isComplete || metadataList.length === 0) countOffers(pods, envelope.from, -OFFERS_PER_LEASE);
   let isAllTaken = true;
-  for (const metadata of laws) if (learnMetadata(step, pods, metadata) === null) isAllTaken = false;
+  for (const metadata of metadataList) if (learnMetadata(step, pods, metadata) === null) isAllTaken = false;
   // Invalid metadata means that this reply grants no lease.
   if (!isAllTaken) return;
   peerHost.boot = boot;
@@ -341,7 +344,7 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
       hurryRepair(pods, now.monoUs + node.config.parameters.podPushUs);
     peerHost.grantedUs = peerHost.askedUs;
   }
-  if (isComplete || laws.length === 0) {
+  if (isComplete || metadataList.length === 0) {
     peerHost.hasTold = true;
     noteAllData(pods.majority, envelope.from, majority);
   } else askLease(step, pods.peerHosts, envelope.from, true);

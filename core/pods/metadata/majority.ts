@@ -36,15 +36,18 @@ export function reachedHosts(node: Node, { peerHosts, majority }: PodHost, now: 
 }
 
 /** Returns every node that may be a pod host. If neither a board nor a member lists them, any seed may be one. */
-function possibleHosts(node: Node, { circle, absent, unheard, majority }: PodHost): Peer[] {
+function possibleHosts(
+  node: Node,
+  { circle: knownHosts, absent, unheard: silent, majority }: PodHost,
+): Peer[] {
   const { podHosts = [] } = node.config;
   const isInformed = podHosts.includes(node.self) || (node.membership?.table.liveCount ?? 0) > 1;
   const hosts = [
-    ...circle,
+    ...knownHosts,
     ...absent,
     ...membersOf(node, 'pod-host'),
     ...podHosts,
-    ...(isInformed ? [] : unheard),
+    ...(isInformed ? [] : silent),
   ];
   return [...new Set(hosts)].filter((peer) => !isGoneHost(node, majority, peer));
 }
@@ -55,7 +58,9 @@ export function reconfigurePodHosts(step: Step, pods: PodHost): void {
   if (now.monoUs >= pods.readyUs && mayFound(node, pods))
     foundSet(step, pods.majority, possibleHosts(node, pods));
   reconfigure(step, pods.majority, reachedHosts(node, pods, now), () =>
-    [...pods.entries.values()].every(({ lawSeq, storedLawSeq }) => storedLawSeq >= lawSeq),
+    [...pods.entries.values()].every(
+      ({ lawSeq: metadataSeq, storedLawSeq: storedMetadataSeq }) => storedMetadataSeq >= metadataSeq,
+    ),
   );
 }
 

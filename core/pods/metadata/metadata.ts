@@ -8,10 +8,10 @@ import type { Node, Step } from '../node.ts';
 import { isLogSigned, mergeLogs, pruneLog, withoutVoidPatterns } from '../../consent/consent-log.ts';
 import { EMPTY_CONSENT_LOG } from '../../schema/consent-documents.ts';
 import { expiryOf } from '../../schema/location-policy.ts';
-import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
+import { findPodPolicyError, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
 import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { CLOCK_UNCONFIRMED, confirmedTime } from './absence.ts';
-import { GONE, type Fault } from '../base/errors.ts';
+import { GONE, type PodError } from '../base/errors.ts';
 import { noteStored } from '../base/notes.ts';
 import { saveCounters } from '../base/counters.ts';
 import {
@@ -68,9 +68,9 @@ export function mergeMetadata(pure: Pick<Pure, 'rank'>, left: PodMetadata, right
     return { pod, policy: null, deletion: left.deletion ?? right.deletion, book: NO_CONSENT_LOG };
   if (left.policy === null || right.policy === null) return left.policy === null ? right : left;
   const policy = isLater(right.policy, left.policy) ? right.policy : left.policy;
-  const book = mergeLogs(pure, policy.terms.owner, left.book, right.book) as PodMetadata['book'];
-  if (policy === left.policy && book === left.book) return left;
-  return { pod, policy, deletion: null, book };
+  const consentLog = mergeLogs(pure, policy.terms.owner, left.book, right.book) as PodMetadata['book'];
+  if (policy === left.policy && consentLog === left.book) return left;
+  return { pod, policy, deletion: null, book: consentLog };
 }
 
 export const NO_CONSENT_LOG = EMPTY_CONSENT_LOG as PodMetadata['book'];
@@ -81,8 +81,8 @@ function isNews(node: Node, update: PodMetadata, known: PodMetadata): boolean {
 
 /** Removes expired and void consent entries. Incoming metadata is pruned too, or hosts would exchange them forever. */
 function pruneMetadata({ config }: Node, metadata: PodMetadata, now: Now): PodMetadata {
-  const book = pruneLog(withoutVoidPatterns(metadata.book, config), now.wallUs) as PodMetadata['book'];
-  return book === metadata.book ? metadata : { ...metadata, book };
+  const consentLog = pruneLog(withoutVoidPatterns(metadata.book, config), now.wallUs) as PodMetadata['book'];
+  return consentLog === metadata.book ? metadata : { ...metadata, book: consentLog };
 }
 
 function isLater(left: PodPolicy, right: PodPolicy): boolean {
@@ -92,7 +92,7 @@ function isLater(left: PodPolicy, right: PodPolicy): boolean {
 
 function isSigned(
   node: Node,
-  { pod, policy, deletion, book }: PodMetadata,
+  { pod, policy, deletion, book: consentLog }: PodMetadata,
   known: PodMetadata | null,
 ): boolean {
   const { pure } = node;
@@ -105,21 +105,21 @@ function isSigned(
   const { owner, number } = policy.terms;
   return (
     podIdOf(pure, owner, number) === pod &&
-    findPodPolicyFault(pure, policy) === null &&
-    isLogSigned(pure, owner, pod, book, known?.book)
+    findPodPolicyError(pure, policy) === null &&
+    isLogSigned(pure, owner, pod, consentLog, known?.book)
   );
 }
 
 /** Returns true if the owner deleted the pod or its retention has ended (R6.1-5). */
-export function isDeletedOrExpired({ law }: Pick<PodEntry, 'law'>, now: Now): boolean {
-  if (law.policy === null) return law.deletion !== null;
-  const { policy, sinceWallUs } = law.policy.terms;
+export function isDeletedOrExpired({ law: metadata }: Pick<PodEntry, 'law'>, now: Now): boolean {
+  if (metadata.policy === null) return metadata.deletion !== null;
+  const { policy, sinceWallUs } = metadata.policy.terms;
   const expiryWallUs = expiryOf(policy, sinceWallUs);
   return expiryWallUs !== null && now.wallUs >= expiryWallUs;
 }
 
 /** Returns the refusal for a deleted or expired pod. A pod that expired only by an unconfirmed clock jump still exists. */
-export function goneFault({ pods }: Node, entry: PodEntry, now: Now): Fault {
+export function goneError({ pods }: Node, entry: PodEntry, now: Now): PodError {
   return isDeletedOrExpired(entry, confirmedTime(pods!, now)) ? GONE : CLOCK_UNCONFIRMED;
 }
 
@@ -152,8 +152,14 @@ export function isUnsaved(entry: PodEntry): boolean {
   return isReplicaUnsaved(entry) || entry.storedLawSeq !== entry.lawSeq || entry.staged?.isChanged === true;
 }
 
-function isReplicaUnsaved({ wanted, copy, law, storedPolicyVersion, corruption }: PodEntry): boolean {
-  const hasOlderPolicy = copy !== null && storedPolicyVersion < versionOf(law);
+function isReplicaUnsaved({
+  wanted,
+  copy,
+  law: metadata,
+  storedPolicyVersion,
+  corruption,
+}: PodEntry): boolean {
+  const hasOlderPolicy = copy !== null && storedPolicyVersion < versionOf(metadata);
   return wanted !== copy || hasOlderPolicy || corruption === CORRUPT_RELEASED;
 }
 
@@ -167,26 +173,26 @@ export function save(step: Step, entry: PodEntry): void {
   // Drop data that was still waiting to be written when the pod was deleted.
   if (mark('deletion-races-write', entry.law.deletion !== null && entry.wanted !== null))
     entry.wanted = entry.copy;
-  const { pod, law, lawSeq, wanted, copy } = entry;
+  const { pod, law: metadata, lawSeq: metadataSeq, wanted, copy } = entry;
   const writes: DiskWrite[] = [];
-  if (entry.storedLawSeq !== lawSeq)
-    writes.push({ key: metadataKey(pod), record: recordOf({ podLaw: law }) });
+  if (entry.storedLawSeq !== metadataSeq)
+    writes.push({ key: metadataKey(pod), record: recordOf({ podLaw: metadata }) });
   // Erase a deleted pod's record even if no replica was loaded, because a corrupt one may remain on disk.
-  const isErased = wanted === null && law.deletion !== null && writes.length > 0;
+  const isErased = wanted === null && metadata.deletion !== null && writes.length > 0;
   if (isReplicaUnsaved(entry) || isErased) {
     writes.push({
       key: podKey(pod),
-      record: wanted === null ? null : recordOf({ pod: { pod, copy: wanted, policy: law.policy } }),
+      record: wanted === null ? null : recordOf({ pod: { pod, copy: wanted, policy: metadata.policy } }),
     });
     if (isCorrupt(entry)) entry.corruption = CORRUPT_WRITING;
   }
-  const isDroppingReplica = wanted === null && copy !== null && law.deletion === null;
+  const isDroppingReplica = wanted === null && copy !== null && metadata.deletion === null;
   if (isDroppingReplica) saveCounters(step.node, entry, copy);
-  if (isDroppingReplica || (law.deletion !== null && entry.counted.length > 0))
+  if (isDroppingReplica || (metadata.deletion !== null && entry.counted.length > 0))
     writes.push(countersWriteOf(entry));
   writes.push(...stagedWritesOf(entry, step.now));
-  entry.flyingLawSeq = lawSeq;
-  entry.flyingPolicyVersion = versionOf(law);
+  entry.flyingLawSeq = metadataSeq;
+  entry.flyingPolicyVersion = versionOf(metadata);
   entry.writing = wanted;
   entry.flying.push(...entry.queued.splice(0));
   entry.storing = store(step, 'pods', writes);
@@ -194,11 +200,11 @@ export function save(step: Step, entry: PodEntry): void {
 }
 
 /** Returns the write that stores a pod's counters, or erases them if the pod is deleted. */
-export function countersWriteOf({ pod, law, counted }: PodEntry): DiskWrite {
+export function countersWriteOf({ pod, law: metadata, counted }: PodEntry): DiskWrite {
   const copy = { ...EMPTY_COPY, spent: counted };
   return {
     key: savedCountersKey(pod),
-    record: law.deletion === null ? recordOf({ pod: { pod, copy } }) : null,
+    record: metadata.deletion === null ? recordOf({ pod: { pod, copy } }) : null,
   };
 }
 

@@ -47,7 +47,7 @@ export function isUnawareOfRemoval(node: Node, peer: Peer, { removedWallUs }: Le
 export function forgetRemovedHosts(node: Node, peerHosts: PeerHosts, now: Now): void {
   for (const [peer, peerHost] of peerHosts) {
     const removedWallUs = removedWallUsOf(node, peer);
-    const heardWallUs = now.wallUs - (now.monoUs - peerHost.heardUs);
-    if (removedWallUs > 0 && heardWallUs < removedWallUs) peerHost.region = '';
+    const receivedWallUs = now.wallUs - (now.monoUs - peerHost.heardUs);
+    if (removedWallUs > 0 && receivedWallUs < removedWallUs) peerHost.region = '';
   }
 }

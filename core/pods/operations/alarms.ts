@@ -2,7 +2,7 @@ import { POD_DELETED } from '../../schema/kinds.ts';
 import { NOT_READY, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
 import type { PodDeleted } from '../../schema/pod-records.ts';
 import { because } from '../../wording/reason.ts';
-import { fault } from '../base/errors.ts';
+import { podError } from '../base/errors.ts';
 import { notePending } from '../base/notes.ts';
 import { CONSENTING, DELETING, POLLING, SETTING_POLICY, type Operation } from '../base/request-state.ts';
 import { noteMajorityReached, type PodHost } from '../base/state.ts';
@@ -47,7 +47,7 @@ function expireOperation(step: Step, pods: PodHost, operation: Operation): void 
         ? because('too-few-confirmations')
         : because('write-unconfirmed');
     const code = changesPod(operation) ? UNKNOWN_OUTCOME : NOT_READY;
-    refuseOperation(step, pods, operation, fault(code, detail));
+    refuseOperation(step, pods, operation, podError(code, detail));
     return;
   }
   const missing = missingOf(pods, entry, step.node.self);

@@ -135,11 +135,11 @@ export function onConfirmation(
   }
   for (const operation of pods.works.entries()) {
     if (operation.pod !== entry.pod || !awaitsMetadata(operation)) continue;
-    const isHeard =
+    const isReceived =
       isDeleted ||
       (operation.what === SETTING_POLICY && version >= operation.lawVersion) ||
       (operation.what === CONSENTING && originBoot === step.node.bootCount && seq >= operation.lawVersion);
-    if (isHeard && !operation.heard.includes(peer)) {
+    if (isReceived && !operation.heard.includes(peer)) {
       operation.heard.push(peer);
       operation.inUseUntilUs = Math.max(operation.inUseUntilUs, inUseUntilUs);
     }

@@ -6,7 +6,7 @@ import { POD_CONSENTED, type POD_CONSENT } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { reply } from '../../base/send.ts';
 import {
-  findLogFault,
+  findLogError,
   isEmptyLog,
   mergeLogs,
   pruneLog,
@@ -31,9 +31,9 @@ import {
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { mergeReplicas } from '../base/merge.ts';
-import { capacityFault, fault, GONE, refuse, type Fault } from '../base/errors.ts';
+import { capacityError, podError, GONE, refuse, type PodError } from '../base/errors.ts';
 import { consentStateFor } from '../access/reads.ts';
-import { goneFault, isDeletedOrExpired, learnMetadata } from '../metadata/metadata.ts';
+import { goneError, isDeletedOrExpired, learnMetadata } from '../metadata/metadata.ts';
 import { EMPTY_COPY, type PodConsent, type PodMetadata } from '../../schema/pod-records.ts';
 import { CONSENTING } from '../base/request-state.ts';
 import { hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
@@ -50,7 +50,7 @@ export function onPodConsent(step: Step, pods: PodHost, envelope: Envelope<typeo
   const request = envelope.body;
   const pod = podIdOf(node.pure, request.owner, request.number);
   const entry = pods.entries.get(pod);
-  const problem = findFault(node, now, request, envelope.origin, entry);
+  const problem = findError(node, now, request, envelope.origin, entry);
   if (problem !== null || entry === undefined) {
     refuse(step, envelope, problem ?? GONE);
     return;
@@ -62,7 +62,7 @@ export function onPodConsent(step: Step, pods: PodHost, envelope: Envelope<typeo
   const { policy } = entry.law;
   const update = { pod, policy, deletion: null, book: request.told } as PodMetadata;
   if (learnMetadata(step, pods, update) === null) {
-    refuse(step, envelope, fault(NOT_ADMITTED, because('consent-signature')));
+    refuse(step, envelope, podError(NOT_ADMITTED, because('consent-signature')));
     return;
   }
   if (request.taken.length > 0 && entry.wanted !== null) {
@@ -83,37 +83,38 @@ function hashOf({ pure }: Node, update: ConsentLog): string {
   return hashDocument(pure, consentLogShape, { ...update, withdrawals });
 }
 
-function findFault(
+function findError(
   node: Node,
   now: Now,
-  { owner, told, taken, notAfterWallUs }: PodConsent,
+  { owner, told: submitted, taken, notAfterWallUs }: PodConsent,
   origin: Peer,
   entry: PodEntry | undefined,
-): Fault | null {
+): PodError | null {
   if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
-    return fault(DEADLINE_EXCEEDED, because('signed-request-expired'));
-  const isAsking = isEmptyLog(told) && taken.length === 0;
+    return podError(DEADLINE_EXCEEDED, because('signed-request-expired'));
+  const isAsking = isEmptyLog(submitted) && taken.length === 0;
   if (isAsking && origin !== owner && !isInvolved(node, entry, owner, origin)) return NOT_INVOLVED;
   if (entry === undefined || (entry.law.policy === null && entry.law.deletion === null))
-    return fault(NO_CAPABLE_NODE, because('unknown-pod'));
-  if (isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
-  if (origin === owner && entry.copy === null) return fault(NO_CAPABLE_NODE, because('no-replica-or-log'));
-  const needsOwner = told.patterns.length + told.withdrawals.length + taken.length > 0 || told.all !== null;
-  if (needsOwner && origin !== owner) return fault(NOT_ADMITTED, because('owner-only'));
+    return podError(NO_CAPABLE_NODE, because('unknown-pod'));
+  if (isDeletedOrExpired(entry, now)) return goneError(node, entry, now);
+  if (origin === owner && entry.copy === null) return podError(NO_CAPABLE_NODE, because('no-replica-or-log'));
+  const needsOwner =
+    submitted.patterns.length + submitted.withdrawals.length + taken.length > 0 || submitted.all !== null;
+  if (needsOwner && origin !== owner) return podError(NOT_ADMITTED, because('owner-only'));
   const delegates = entry.law.book.patterns.map(({ terms }) => terms.delegate);
-  for (const request of told.matters) {
-    const signerFault = findSignerFault(request, owner, origin, delegates);
-    if (signerFault !== null) return fault(NOT_ADMITTED, signerFault);
+  for (const request of submitted.matters) {
+    const signerError = findSignerError(request, owner, origin, delegates);
+    if (signerError !== null) return podError(NOT_ADMITTED, signerError);
     if (request.proposal.terms.untilWallUs > now.wallUs + MAX_CONSENT_US)
-      return fault(NO_ELIGIBLE_NODE, because('consent-too-long'));
+      return podError(NO_ELIGIBLE_NODE, because('consent-too-long'));
   }
   const log = pruneLog(withoutVoidPatterns(entry.law.book, node.config), now.wallUs);
-  const full = findLogFault(log, told, mergeLogs(node.pure, owner, log, told));
-  return full === null ? null : capacityFault(full);
+  const full = findLogError(log, submitted, mergeLogs(node.pure, owner, log, submitted));
+  return full === null ? null : capacityError(full);
 }
 
 /** The reply to a caller that has nothing to do with the pod. It does not reveal whether the pod exists. */
-const NOT_INVOLVED = fault(CONSENT_REQUIRED, because('consent-missing'));
+const NOT_INVOLVED = podError(CONSENT_REQUIRED, because('consent-missing'));
 
 /** Returns true if the caller has made a proposal for the pod or is named in one of its patterns. */
 function isInvolved(node: Node, entry: PodEntry | undefined, owner: Peer, asker: Peer): boolean {
@@ -122,7 +123,7 @@ function isInvolved(node: Node, entry: PodEntry | undefined, owner: Peer, asker:
 }
 
 /** Checks that only the owner or a delegate signed the locks, and that the sender signed part of the request. */
-function findSignerFault(
+function findSignerError(
   { proposal, understood, decided }: ConsentRequest,
   owner: Peer,
   origin: Peer,

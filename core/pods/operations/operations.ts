@@ -4,8 +4,8 @@ import type { Envelope } from '../../kernel/envelope.ts';
 import { REFUSED } from '../../schema/kinds.ts';
 import type { Step } from '../node.ts';
 import { replyTo, type ReplyAddress } from '../../base/reply-address.ts';
-import { displacedFault } from '../base/capacity.ts';
-import { RETRY_US, type Fault } from '../base/errors.ts';
+import { displacedError } from '../base/capacity.ts';
+import { RETRY_US, type PodError } from '../base/errors.ts';
 import { POLLING, READING, UPLOADING, WRITING, type Operation } from '../base/request-state.ts';
 import { noteMajorityReached, type PodHost } from '../base/state.ts';
 
@@ -69,7 +69,7 @@ export function refuseOperation(
   step: Step,
   pods: PodHost,
   operation: Operation,
-  { code, detail, retryAfterUs = operation.what === POLLING ? RETRY_US : 0 }: Fault,
+  { code, detail, retryAfterUs = operation.what === POLLING ? RETRY_US : 0 }: PodError,
 ): void {
   end(step, pods, operation, REFUSED, { code, retryAfterUs, detail, struck: [] });
 }
@@ -78,7 +78,7 @@ export function refuseOperation(
 export function displaceOperation(step: Step, pods: PodHost, operation: Operation): void {
   const entry = pods.entries.get(operation.pod);
   if (entry !== undefined) noteMajorityReached(entry, operation);
-  refuseOperation(step, pods, operation, displacedFault(changesPod(operation)));
+  refuseOperation(step, pods, operation, displacedError(changesPod(operation)));
 }
 
 /** Returns false for an operation whose outcome is never unknown, because readers of the pod see no effect of it. */

@@ -6,7 +6,7 @@ import { LEFT } from '../../membership/member.ts';
 import { memberStateOf } from '../../membership/members.ts';
 import { pushEntry } from '../replication/replication.ts';
 import { hasDamagedChunk } from '../base/staging.ts';
-import { findUseFault } from '../access/reads.ts';
+import { findUseError } from '../access/reads.ts';
 import { sendPodContents } from '../access/keys.ts';
 import { isDeletedOrExpired, isUnsaved, queueTask, save } from '../metadata/metadata.ts';
 import { notePending } from '../base/notes.ts';
@@ -122,7 +122,7 @@ function finishUse(step: Step, pods: PodHost, operation: Operation, entry: PodEn
   if (!isSafe && others.some(({ peer }) => isAlive(node, peer))) return;
   // Authorise the read again, because consent may have changed during the writes.
   const read = operation.read as PodRead;
-  const problem = findUseFault(node, pods, now, read, operation, entry, true);
+  const problem = findUseError(node, pods, now, read, operation, entry, true);
   if (problem !== null) refuseOperation(step, pods, operation, problem);
   else {
     pods.works.delete(operation);

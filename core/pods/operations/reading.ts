@@ -18,9 +18,9 @@ import type { PodRead } from '../../schema/pod-records.ts';
 import { currentVersionsOf, MAX_VERSIONS, unknownTo } from '../../schema/pod-version.ts';
 import { because } from '../../wording/reason.ts';
 import { awaitsEncryption, hasCiphertext } from '../access/exports.ts';
-import { findDecryptFault, sendPodContents } from '../access/keys.ts';
+import { findDecryptError, sendPodContents } from '../access/keys.ts';
 import { authoriseRead, continuesRead, receiptFor, receiptOf, type RequestOrigin } from '../access/reads.ts';
-import { fault, GONE, refuse, type Fault } from '../base/errors.ts';
+import { podError, GONE, refuse, type PodError } from '../base/errors.ts';
 import { eligibleHosts, hostsSharingLimits, isAlive } from '../base/placement.ts';
 import { addUse } from '../base/receipts.ts';
 import { POLLING, READING, type Operation } from '../base/request-state.ts';
@@ -51,7 +51,7 @@ export function onPodRead(step: Step, pods: PodHost, envelope: Envelope<typeof P
     isRecorded(node, now, entry, read, envelope),
   );
   if (entry === undefined || (verdict !== null && 'code' in verdict))
-    return refuse(step, envelope, (verdict as Fault | null) ?? GONE);
+    return refuse(step, envelope, (verdict as PodError | null) ?? GONE);
 
   const operation = createOperation(pods, now, envelope, POLLING, pod, read);
   operation.read = read;
@@ -82,10 +82,10 @@ function isRecorded(
 }
 
 /** Returns the other hosts that may have a replica. Hosts that have left have handed theirs over. */
-function possibleHolders(node: Node, { circle }: PodHost): Peer[] {
+function possibleHolders(node: Node, { circle: knownHosts }: PodHost): Peer[] {
   const isGone = (host: Peer): boolean =>
     memberStateOf(node, host) === LEFT || hasDeparted(node, host) || isRemovedHost(node, host);
-  return circle.filter((host) => host !== node.self && !isGone(host));
+  return knownHosts.filter((host) => host !== node.self && !isGone(host));
 }
 
 function canReport(node: Node, pods: PodHost, host: Peer): boolean {
@@ -135,7 +135,7 @@ export function onVersions(
   else if (unknown.length > 0) operation.mayBeStale = true;
   const awaited = operation.silent.filter((host) => canReport(node, pods, host));
   if (awaited.length === 0) return endPoll(step, pods, operation);
-  if (!hasHeardEnough(node, pods, now, operation)) return;
+  if (!hasEnoughReplies(node, pods, now, operation)) return;
   // The last host gets the time to reply if it may have a fragile write, under this policy or an earlier one.
   if ((entry.law.policy?.terms.version ?? 1) > 1) return;
   const rule = placementRuleOf(entry.law);
@@ -144,7 +144,7 @@ export function onVersions(
 }
 
 /** A write on two hosts is found if at most one host is silent. That host must not be a holder, which may have a fragile write. */
-function hasHeardEnough(node: Node, pods: PodHost, now: Now, { pod, silent }: Operation): boolean {
+function hasEnoughReplies(node: Node, pods: PodHost, now: Now, { pod, silent }: Operation): boolean {
   if (silent.length !== 1) return silent.length === 0;
   const rule = placementRuleOf(pods.entries.get(pod)!.law);
   return rule === null || !hostsSharingLimits(node, pods, now, pod, rule).includes(silent[0]);
@@ -157,15 +157,20 @@ export function endPoll(step: Step, pods: PodHost, operation: Operation): void {
   const isBehind = mark('read-behind', unknownTo(entry.copy?.versions ?? [], operation.reported).length > 0);
   // The gateway merges a replica that awaits encryption with the next host's.
   if (isBehind && mayWait(node, pods, now, operation) && !awaitsEncryption(entry))
-    return refuseOperation(step, pods, operation, fault(NOT_READY, because('replica-behind')));
-  if (isBehind || !hasHeardEnough(node, pods, now, operation)) operation.mayBeStale = true;
+    return refuseOperation(step, pods, operation, podError(NOT_READY, because('replica-behind')));
+  if (isBehind || !hasEnoughReplies(node, pods, now, operation)) operation.mayBeStale = true;
   serveRead(step, pods, entry, operation);
 }
 
 /** After the first round, a host refuses only if the gateway can return to it in time, even if all other hosts time out. */
-function mayWait({ config }: Node, { circle }: PodHost, now: Now, { attempt, dueUs }: Operation): boolean {
-  const roundUs = attempt <= circle.length ? 0 : (circle.length - 1) * config.parameters.podSilenceUs;
-  return attempt <= ROUNDS * circle.length && dueUs - now.monoUs > roundUs + LAST_US;
+function mayWait(
+  { config }: Node,
+  { circle: knownHosts }: PodHost,
+  now: Now,
+  { attempt, dueUs }: Operation,
+): boolean {
+  const roundUs = attempt <= knownHosts.length ? 0 : (knownHosts.length - 1) * config.parameters.podSilenceUs;
+  return attempt <= ROUNDS * knownHosts.length && dueUs - now.monoUs > roundUs + LAST_US;
 }
 
 function serveRead(step: Step, pods: PodHost, entry: PodEntry, operation: Operation): void {
@@ -177,7 +182,7 @@ function serveRead(step: Step, pods: PodHost, entry: PodEntry, operation: Operat
   if (verdict !== null && 'code' in verdict) return refuseOperation(step, pods, operation, verdict);
   const isDecrypting = verdict === null && hasCiphertext(entry.copy!);
   const denial = isDecrypting
-    ? findDecryptFault(node, now, read, read.owner, entry.pod, operation.asker)
+    ? findDecryptError(node, now, read, read.owner, entry.pod, operation.asker)
     : null;
   if (denial !== null) return refuseOperation(step, pods, operation, denial);
 

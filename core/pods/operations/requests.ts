@@ -5,13 +5,13 @@ import type { Envelope } from '../../kernel/envelope.ts';
 import type { POD_DELETE, POD_RULE } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { isDurablePlace } from '../../schema/location-policy.ts';
-import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
+import { findPodPolicyError, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
 import type { PodDeletion, PodPolicy } from '../../schema/pod-terms.ts';
 import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
 import { HOSTS_UNKNOWN } from '../client/candidates.ts';
 import { isFullyEncrypted } from '../access/exports.ts';
-import { fault, findPrimaryFault, capacityFault, refuse, type Fault } from '../base/errors.ts';
-import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
+import { podError, findPrimaryError, capacityError, refuse, type PodError } from '../base/errors.ts';
+import { goneError, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
 import {
   countUnreported,
   eligibleHosts,
@@ -25,22 +25,22 @@ import { DELETING, SETTING_POLICY } from '../base/request-state.ts';
 import { hasLegalHold, placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { createOperation } from './operations.ts';
 import { continueWhenStored } from './progress.ts';
-import { findLegalHoldFault, findNewPodFault } from '../access/write-checks.ts';
+import { findLegalHoldError, findNewPodError } from '../access/write-checks.ts';
 import { because } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
 
 /** Handles a permanent deletion on all hosts (R6.2-2). Repeating the request reports its progress. */
 export function onPodDelete(step: Step, pods: PodHost, envelope: Envelope<typeof POD_DELETE>): void {
   const { node, now } = step;
-  const { deletion, circle, ...time } = envelope.body;
+  const { deletion, circle: knownHosts, ...time } = envelope.body;
   const pod = podIdOf(node.pure, deletion.owner, deletion.number);
   const policy = pods.entries.get(pod)?.law.policy ?? null;
   if (deletion.owner !== envelope.origin)
-    refuse(step, envelope, fault(NOT_ADMITTED, because('delete-owner-only')));
+    refuse(step, envelope, podError(NOT_ADMITTED, because('delete-owner-only')));
   else if (!isDeletionSigned(node.pure, deletion))
-    refuse(step, envelope, fault(NOT_ADMITTED, because('deletion-unsigned')));
+    refuse(step, envelope, podError(NOT_ADMITTED, because('deletion-unsigned')));
   else if (policy?.terms.policy.retention.legalHold === true)
-    refuse(step, envelope, fault(NO_ELIGIBLE_NODE, because('legal-hold')));
+    refuse(step, envelope, podError(NO_ELIGIBLE_NODE, because('legal-hold')));
   else {
     const metadata = { pod, policy: null, deletion, book: NO_CONSENT_LOG };
     check?.(
@@ -48,9 +48,9 @@ export function onPodDelete(step: Step, pods: PodHost, envelope: Envelope<typeof
       !hasLegalHold(pods.entries.get(pod)?.law ?? metadata),
       'a pod is deleted under a legal hold',
     );
-    const isRefused = findNewPodFault(node, pods, now, metadata, deletion.owner) !== null;
+    const isRefused = findNewPodError(node, pods, now, metadata, deletion.owner) !== null;
     const entry = isRefused ? null : learnMetadata(step, pods, metadata);
-    if (entry !== null) addWitnessed(entry, circle);
+    if (entry !== null) addWitnessed(entry, knownHosts);
     startMetadataUpdate(step, pods, envelope, metadata, DELETING, time);
   }
 }
@@ -70,8 +70,8 @@ export function startErasure(
 }
 
 /** Adds the hosts that the gateway knows to those that must confirm the deletion. */
-function addWitnessed({ witnessed }: PodEntry, circle: readonly Peer[]): void {
-  for (const peer of circle)
+function addWitnessed({ witnessed }: PodEntry, knownHosts: readonly Peer[]): void {
+  for (const peer of knownHosts)
     if (!witnessed.includes(peer) && witnessed.length < MAX_KNOWN_HOSTS) witnessed.push(peer);
 }
 
@@ -80,7 +80,7 @@ export function onPodPolicy(step: Step, pods: PodHost, envelope: Envelope<typeof
   const { policy, ...time } = envelope.body;
   const pod = podIdOf(step.node.pure, policy.terms.owner, policy.terms.number);
   const entry = pods.entries.get(pod);
-  const problem = findRuleFault(step.node, pods, step.now, policy, envelope.origin, entry);
+  const problem = findRuleError(step.node, pods, step.now, policy, envelope.origin, entry);
   if (problem !== null) refuse(step, envelope, problem);
   else
     startMetadataUpdate(
@@ -93,25 +93,25 @@ export function onPodPolicy(step: Step, pods: PodHost, envelope: Envelope<typeof
     );
 }
 
-function findRuleFault(
+function findRuleError(
   node: Node,
   pods: PodHost,
   now: Now,
   policy: PodPolicy,
   origin: Peer,
   entry: PodEntry | undefined,
-): Fault | null {
+): PodError | null {
   const { terms } = policy;
-  if (terms.owner !== origin) return fault(NOT_ADMITTED, because('policy-owner-only'));
-  if (entry !== undefined && isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
-  const refusal = findPodPolicyFault(node.pure, policy);
-  if (refusal !== null) return fault(NO_ELIGIBLE_NODE, refusal);
+  if (terms.owner !== origin) return podError(NOT_ADMITTED, because('policy-owner-only'));
+  if (entry !== undefined && isDeletedOrExpired(entry, now)) return goneError(node, entry, now);
+  const refusal = findPodPolicyError(node.pure, policy);
+  if (refusal !== null) return podError(NO_ELIGIBLE_NODE, refusal);
   const known = entry?.law.policy ?? null;
   const isOld = known !== null && known.terms.version >= terms.version;
   if (isOld && known.signature !== policy.signature)
-    return fault(NO_ELIGIBLE_NODE, because('policy-version-taken', known.terms.version));
+    return podError(NO_ELIGIBLE_NODE, because('policy-version-taken', known.terms.version));
   const unsealed = terms.policy.encryptionRequired
-    ? findPlaintextFault(node, pods, now, policy, entry)
+    ? findPlaintextError(node, pods, now, policy, entry)
     : null;
   if (unsealed !== null) return unsealed;
   const rule = placementRuleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
@@ -119,26 +119,26 @@ function findRuleFault(
     isDurablePlace(rule, place.region) && mayHold(rule, place);
   if (placesOf(node, pods.peerHosts, now).some(isEligible)) return null;
   return countUnreported(node, pods.peerHosts) > 0
-    ? fault(NOT_READY, HOSTS_UNKNOWN)
-    : fault(NO_ELIGIBLE_NODE, because('no-host-in-allowed-region'));
+    ? podError(NOT_READY, HOSTS_UNKNOWN)
+    : podError(NO_ELIGIBLE_NODE, because('no-host-in-allowed-region'));
 }
 
 /** Returns why a policy that requires encryption cannot be set yet, or null. */
-function findPlaintextFault(
+function findPlaintextError(
   node: Node,
   pods: PodHost,
   now: Now,
   policy: PodPolicy,
   entry: PodEntry | undefined,
-): Fault | null {
-  const held = findLegalHoldFault(policy, entry);
+): PodError | null {
+  const held = findLegalHoldError(policy, entry);
   if (held !== null) return held;
   const rule = placementRuleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG })!;
   // The new policy excludes this host, so its replica gets no encrypted writes and may be stale.
   if (!isFullyEncrypted(entry?.wanted ?? null) && !mayHold(rule, ownPlace(node, now)))
-    return fault(NO_CAPABLE_NODE, because('host-excluded'));
+    return podError(NO_CAPABLE_NODE, because('host-excluded'));
   if (!isFullyEncrypted(entry?.wanted ?? null))
-    return fault(NO_ELIGIBLE_NODE, because('plaintext-under-new-policy'));
+    return podError(NO_ELIGIBLE_NODE, because('plaintext-under-new-policy'));
   const known = entry?.law.policy ?? null;
   if (entry === undefined || entry.wanted !== null || known?.terms.policy.encryptionRequired !== false)
     return null;
@@ -147,9 +147,9 @@ function findPlaintextFault(
   const [first] = eligibleHosts(node, pods.peerHosts, now, entry.pod, before);
   // If the cluster cannot satisfy the policy, the first host rejects writes but still counts as the primary.
   const isFirst =
-    findPrimaryFault(node, pods, now, entry.pod, before) === null ||
+    findPrimaryError(node, pods, now, entry.pod, before) === null ||
     (first?.peer === node.self && countUnreported(node, pods.peerHosts) === 0);
-  return isFirst ? null : fault(NO_CAPABLE_NODE, because('encryption-unverifiable'));
+  return isFirst ? null : podError(NO_CAPABLE_NODE, because('encryption-unverifiable'));
 }
 
 function startMetadataUpdate(
@@ -160,10 +160,10 @@ function startMetadataUpdate(
   what: number,
   time: { readonly timeLeftUs: number; readonly notAfterWallUs: number },
 ): void {
-  const unpaid = findNewPodFault(step.node, pods, step.now, metadata, envelope.origin);
+  const unpaid = findNewPodError(step.node, pods, step.now, metadata, envelope.origin);
   const entry = unpaid === null ? learnMetadata(step, pods, metadata) : null;
   if (entry === null) {
-    refuse(step, envelope, unpaid ?? capacityFault(because('policy-not-accepted')));
+    refuse(step, envelope, unpaid ?? capacityError(because('policy-not-accepted')));
     return;
   }
   check?.(

@@ -25,10 +25,10 @@ import {
 import { MAX_DEADLINE_US } from '../../schema/request-spec.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 import { lacksKey } from '../access/contents.ts';
-import { findWriterFault, openPod } from '../access/write-checks.ts';
+import { findWriterError, openPod } from '../access/write-checks.ts';
 import { assertNewWrite, assertStorable, assertWriteVector } from '../base/assertions.ts';
 import { allocateWriteDot, mergeBaseOf } from '../base/counters.ts';
-import { capacityFault, fault, refuse, type Fault } from '../base/errors.ts';
+import { capacityError, podError, refuse, type PodError } from '../base/errors.ts';
 import { exceedsSpaceShare } from '../base/fair-share.ts';
 import { mergeReplicas } from '../base/merge.ts';
 import { changeStaged, repairWith } from '../base/staging.ts';
@@ -50,7 +50,7 @@ export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope<typeof 
   const write = envelope.body;
   const { owner, number } = write.policy.terms;
   const pod = podIdOf(node.pure, owner, number);
-  const problem = findWriteFault(node, now, write, envelope, pods.entries.get(pod));
+  const problem = findWriteError(node, now, write, envelope, pods.entries.get(pod));
   if (problem !== null) {
     refuse(step, envelope, problem);
     return;
@@ -87,7 +87,7 @@ function addVersion(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelo
     });
   }
   if (version !== null && hasLostKey(entry, version, now))
-    return refuse(step, envelope, fault(NO_ELIGIBLE_NODE, because('write-key-missing')));
+    return refuse(step, envelope, podError(NO_ELIGIBLE_NODE, because('write-key-missing')));
 
   if (version === null) {
     const upload = findUpload(entry, id, content);
@@ -99,8 +99,8 @@ function addVersion(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelo
     version = { content, dot, context, ...id, wallUs: now.wallUs, ...parts };
     const next = withVersion(node, entry, version);
     const refusal =
-      findRoomFault(node, pods, now, entry, next, upload?.reservedBytes ?? 0) ??
-      findHistoryFault(next, version);
+      findRoomError(node, pods, now, entry, next, upload?.reservedBytes ?? 0) ??
+      findHistoryError(next, version);
     if (refusal !== null) return refuse(step, envelope, refusal);
     assertStorable(node, entry, now);
     assertNewWrite(entry, write, version);
@@ -141,8 +141,8 @@ function stageChunk(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelo
   const { maxPodBytes } = node.config.manifest.podStorage!;
   const refusal =
     reservedBytes > maxPodBytes
-      ? fault(NO_ELIGIBLE_NODE, because('pod-size-limit', maxPodBytes))
-      : findSpaceFault(node, pods, now, entry, reservedBy(uploads) - reservedBy(open));
+      ? podError(NO_ELIGIBLE_NODE, because('pod-size-limit', maxPodBytes))
+      : findSpaceError(node, pods, now, entry, reservedBy(uploads) - reservedBy(open));
   if (refusal !== null) return refuse(step, envelope, refusal);
   assertStorable(node, entry, now);
   changeStaged(entry).uploads = uploads;
@@ -159,67 +159,67 @@ function findUpload({ staged }: PodEntry, { writerBoot, n }: WriteId, content: R
   );
 }
 
-function findWriteFault(
+function findWriteError(
   node: Node,
   now: Now,
   { policy, content, context, notAfterWallUs }: PodWrite,
   { origin }: Envelope,
   entry: PodEntry | undefined,
-): Fault | null {
-  const problem = findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
+): PodError | null {
+  const problem = findWriterError(node, now, policy, notAfterWallUs, origin, entry);
   if (problem !== null) return problem;
   if (policy.terms.policy.encryptionRequired && content.keyId === 0)
-    return fault(NO_ELIGIBLE_NODE, because('encryption-required'));
+    return podError(NO_ELIGIBLE_NODE, because('encryption-required'));
   if (content.keyId !== 0 && !(entry?.keys ?? []).includes(content.keyId))
-    return fault(NO_CAPABLE_NODE, because('encryption-key-missing'));
+    return podError(NO_CAPABLE_NODE, because('encryption-key-missing'));
   if (!policy.terms.policy.encryptionRequired) return null;
   const open = (entry?.wanted?.versions ?? []).filter((version) => version.content.keyId === 0);
   if (open.some(({ dot }) => !isSeen(context, dot)))
-    return fault(NO_ELIGIBLE_NODE, because('plaintext-versions'));
+    return podError(NO_ELIGIBLE_NODE, because('plaintext-versions'));
   return null;
 }
 
-function findRoomFault(
+function findRoomError(
   node: Node,
   pods: PodHost,
   now: Now,
   entry: PodEntry,
   next: PodCopy,
   reservedBytes: number,
-): Fault | null {
+): PodError | null {
   const { maxPodBytes } = node.config.manifest.podStorage!;
   const isOld = next.versions.length > currentVersionsOf(next.versions).length;
-  const overLimit = (limit: Reason): Fault =>
-    fault(NO_ELIGIBLE_NODE, isOld ? because('limit-with-hold', limit) : limit);
+  const overLimit = (limit: Reason): PodError =>
+    podError(NO_ELIGIBLE_NODE, isOld ? because('limit-with-hold', limit) : limit);
   if (bytesOf(next) > maxPodBytes) return overLimit(because('pod-size-limit', maxPodBytes));
   if (next.versions.length >= MAX_VERSIONS) return overLimit(because('pod-version-limit', MAX_VERSIONS));
   if (next.versions.flatMap(chunksOf).length > MAX_WRITTEN_CHUNKS)
     return overLimit(because('pod-chunk-limit', MAX_WRITTEN_CHUNKS));
-  return findSpaceFault(node, pods, now, entry, bytesOf(next) - bytesOf(entry.wanted) - reservedBytes);
+  return findSpaceError(node, pods, now, entry, bytesOf(next) - bytesOf(entry.wanted) - reservedBytes);
 }
 
 /** Checks the host's free space and the owner's share of it. */
-function findSpaceFault(
+function findSpaceError(
   node: Node,
   pods: PodHost,
   now: Now,
   entry: PodEntry,
   addedBytes: number,
-): Fault | null {
+): PodError | null {
   const freeBytes = node.config.manifest.podStorage!.availableBytes - pods.usedBytes - addedBytes;
-  if (freeBytes < 0 && addedBytes > 0) return capacityFault(because('pod-storage-full'));
+  if (freeBytes < 0 && addedBytes > 0) return capacityError(because('pod-storage-full'));
   const { owner } = entry.law.policy!.terms;
   const unpaid = node.hooks.findAccountFault(node, now, owner, addedBytes);
-  if (unpaid !== null) return capacityFault(unpaid);
+  if (unpaid !== null) return capacityError(unpaid);
   return exceedsSpaceShare(node, owner, addedBytes, freeBytes)
-    ? capacityFault(because('owner-space-share'))
+    ? capacityError(because('owner-space-share'))
     : null;
 }
 
-function findHistoryFault(next: PodCopy, { context }: Version): Fault | null {
+function findHistoryError(next: PodCopy, { context }: Version): PodError | null {
   if (currentVersionsOf(next.versions).length > MAX_OPEN_SIBLINGS)
-    return capacityFault(because('concurrent-version-limit'));
-  return context.length >= MAX_VECTOR ? capacityFault(because('writer-limit')) : null;
+    return capacityError(because('concurrent-version-limit'));
+  return context.length >= MAX_VECTOR ? capacityError(because('writer-limit')) : null;
 }
 
 /** Returns true if a retry cannot complete a write, because the key of its stored version has long been missing. */

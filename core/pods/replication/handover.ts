@@ -123,7 +123,11 @@ export function podHoldings(node: Node, now: Now): Holding[] {
       what: because('unmoved-pod-rules'),
       heirs: ['pod-host'],
       claims: entries.length === 0 ? [] : claims,
-      stored: entries.every(({ lawSeq, storedLawSeq }) => storedLawSeq >= lawSeq) ? merged : [],
+      stored: entries.every(
+        ({ lawSeq: metadataSeq, storedLawSeq: storedMetadataSeq }) => storedMetadataSeq >= metadataSeq,
+      )
+        ? merged
+        : [],
     },
     majorityHolding(node, pods.majority, reachedHosts(node, pods, now), ['pod-host']),
   ];

@@ -111,8 +111,8 @@ function forgetFormerHolders(
 
 /** Drops overwritten versions after a legal hold ends. The caller stores the change. */
 function dropSuperseded(entry: PodEntry): void {
-  const { law, copy, wanted } = entry;
-  if (copy === null || wanted !== copy || law.policy === null || hasLegalHold(law)) return;
+  const { law: metadata, copy, wanted } = entry;
+  if (copy === null || wanted !== copy || metadata.policy === null || hasLegalHold(metadata)) return;
   const versions = currentVersionsOf(copy.versions);
   if (versions.length < copy.versions.length) entry.wanted = { ...copy, versions };
 }

@@ -231,14 +231,14 @@ export function onChunkWanted(step: Step, pods: PodHost, envelope: Envelope<type
 export function onPodKept(step: Step, pods: PodHost, envelope: Envelope<typeof POD_KEPT>): PodEntry | null {
   const { node, now } = step;
   const { from, n } = envelope;
-  const { pod, revision, keeping, keys, law, isVerified } = envelope.body;
+  const { pod, revision, keeping, keys, law: metadata, isVerified } = envelope.body;
   const entry = pods.entries.get(pod);
   if (entry === undefined || envelope.origin !== node.self || envelope.originBoot !== node.bootCount) {
     countRefusal(node, REFUSAL_LATE);
     return null;
   }
   if (keeping === KEPT || keeping === NOT_KEPT) countOffers(pods, from, -1);
-  if (law !== null && law.pod === pod) learnMetadata(step, pods, law);
+  if (metadata !== null && metadata.pod === pod) learnMetadata(step, pods, metadata);
   const other = entry.others.get(from);
   if (other === undefined || n < Math.max(other.sinceN, pods.peerHosts.get(from)?.sinceN ?? 0)) return null;
   if (keeping === PULLING || keeping === VERIFYING) {

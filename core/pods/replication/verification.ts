@@ -143,8 +143,8 @@ export function onRecordsVerified(
   const verification = pods.verifications.at(0);
   if (verification?.asking !== n) return;
   const { pod, waiting } = verification;
-  const { storing, storedLawSeq, lawSeq } = pods.entries.get(pod)!;
-  const hasWriteFailed = storing === 0 && storedLawSeq < lawSeq;
+  const { storing, storedLawSeq: storedMetadataSeq, lawSeq: metadataSeq } = pods.entries.get(pod)!;
+  const hasWriteFailed = storing === 0 && storedMetadataSeq < metadataSeq;
   if (!body.isIntact || hasWriteFailed)
     for (const { source, revision } of waiting.splice(0))
       answerOffer(step, { source, pod, revision }, NOT_KEPT);

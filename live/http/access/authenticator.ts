@@ -11,7 +11,7 @@ import type { LiveNode } from '../../node/live-node.ts';
 import { ParcelError } from '../base/pod-parcel.ts';
 import { ReplayGuard } from './replay-guard.ts';
 import { splitRelayed } from '../../base/relay-path.ts';
-import { findTimeFault, readAuthorization, textOf, type Authorization } from '../../base/signed-request.ts';
+import { findTimeError, readAuthorization, textOf, type Authorization } from '../../base/signed-request.ts';
 
 /** An authenticated request. */
 export interface SignedCall {
@@ -39,7 +39,7 @@ const MAX_WAIT_MS = 60_000;
 
 export class Authenticator {
   private readonly live: LiveNode;
-  private heard: ReplayGuard | null = null;
+  private replayGuard: ReplayGuard | null = null;
   /** Both the guard and the route authenticate a request. These caches stop the second check from seeing a replay. */
   private readonly verified = new WeakMap<Request, VerifiedText>();
   private readonly admitted = new WeakMap<Request, SignedCall>();
@@ -114,7 +114,7 @@ export class Authenticator {
     if (authorization === null)
       throw new SignatureError('this request must be signed: Authorization: Watershed key=…');
     const { publicKey, untilMs, bodyHash, signature } = authorization;
-    const late = findTimeFault(untilMs, Date.now());
+    const late = findTimeError(untilMs, Date.now());
     if (late !== null) throw new SignatureError(late);
     const { method, originalUrl } = request;
     const { id: gateway, target } = splitRelayed(originalUrl) ?? {
@@ -144,8 +144,8 @@ export class Authenticator {
   ): void {
     // A write with an idempotency key is safe to replay.
     if (key !== null && method !== 'GET' && method !== 'HEAD') return;
-    this.heard ??= new ReplayGuard(this.live.folder);
-    const hearing = this.heard.take(hashBytes(`${publicKey}\n${text}`), untilMs, Date.now());
+    this.replayGuard ??= new ReplayGuard(this.live.folder);
+    const hearing = this.replayGuard.take(hashBytes(`${publicKey}\n${text}`), untilMs, Date.now());
     if (hearing === 'heard') throw new SignatureError('this request is a replay: sign it again');
     if (hearing === 'full')
       throw new Refusal(OVERLOADED, 'too many signed requests: sign it again and retry later');

@@ -2,7 +2,7 @@
 import { Router, type Request, type RequestHandler, type Response } from 'express';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { tokenIn } from '../../base/api-token.ts';
-import { findSiteFault } from '../../../formats/host-check.ts';
+import { findSiteError } from '../../../formats/host-check.ts';
 import { isSigned } from '../../base/signed-request.ts';
 import { peerIdOf } from '../../net/peer-tls.ts';
 import type { LiveNode } from '../../node/live-node.ts';
@@ -14,7 +14,7 @@ import { rolesOf, type Role } from './roles.ts';
 import { ROUTES, type RouteRule } from './route-policy.ts';
 import { userPortOf } from './user-listener.ts';
 import { PEER_SITE } from '../../net/transport.ts';
-import { findLockFault } from '../../../core/economy/ledger/restrictions.ts';
+import { findLockError } from '../../../core/economy/ledger/restrictions.ts';
 import { explain } from '../../../core/wording/reason.ts';
 
 export interface Principal {
@@ -58,8 +58,8 @@ export function createGuard(live: LiveNode, authenticator: Authenticator): Reque
     const site = userPort?.site ?? PEER_SITE;
     const origins = (request.path.startsWith('/openai/') && userPort?.config.allowedOrigins) || [];
     const isAllowed = origins.includes(request.get('Origin') ?? '');
-    const fault = findSiteFault(request, isAllowed ? { ...site, origins } : site);
-    if (fault !== null) return sendDenied(request, response, new Denied(403, 'OTHER_SITE', fault));
+    const problem = findSiteError(request, isAllowed ? { ...site, origins } : site);
+    if (problem !== null) return sendDenied(request, response, new Denied(403, 'OTHER_SITE', problem));
     if (isAllowed && allowOrigin(request, response)) return;
     // A lost ledger entry or decision may have closed the caller's account, or ended an operator's term (R6.1-12).
     const isOfPerson = Boolean(userPort) || request.get('Authorization') !== undefined;
@@ -105,7 +105,7 @@ function admit(
   if (needs.length === 0 && (caller.key !== undefined || caller.roles.includes('tester'))) return true;
   const unmet = needs.find((allowed) => !caller.roles.some((role) => allowed.includes(role)));
   if (unmet !== undefined && caller.roles.includes('locked'))
-    throw new Denied(403, 'ACCOUNT_LOCKED', explain(findLockFault(live.driver.node, caller.peer)!));
+    throw new Denied(403, 'ACCOUNT_LOCKED', explain(findLockError(live.driver.node, caller.peer)!));
   if (unmet !== undefined) throw new Denied(403, 'NOT_ADMITTED', describeNeed(caller, unmet));
   // The replay check comes last, so that strangers cannot fill its table.
   if (isSigned(request.get('Authorization')) && authenticator.admitPerson(request, response) === null)

@@ -129,8 +129,8 @@ async function submit(user: GatewayUser, key: SignedKey, waitMs: number): Promis
     const reply = await user.owner.calls.ask(id, KEY_SUBMIT, key, REPLY_MS);
     if (reply === null) return refusal(UNKNOWN_OUTCOME, 'the gateway did not answer in time');
     if (reply.kind !== KEY_SUBMITTED) return expectBody(reply, REFUSED);
-    const { fault, stored, needed } = reply.body;
-    if (fault !== '') return refusal(INVALID_REQUEST, fault);
+    const { fault: error, stored, needed } = reply.body;
+    if (error !== '') return refusal(INVALID_REQUEST, error);
     if (stored >= needed) return null;
     if (performance.now() + pauseMs > endMs)
       return refusal(

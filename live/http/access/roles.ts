@@ -4,7 +4,7 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { isAttestor, isAuditor, isOperatorInOffice, isPublisher } from '../../../core/trust/authority.ts';
 import { isRemoved } from '../../../core/trust/genesis.ts';
-import { findLockFault } from '../../../core/economy/ledger/restrictions.ts';
+import { findLockError } from '../../../core/economy/ledger/restrictions.ts';
 
 /**
  * - `user`: has an account that is in force.
@@ -39,7 +39,7 @@ export function rolesOf(node: Node, peer: Peer): Role[] {
   const wallUs = Date.now() * 1_000;
   const roles: Role[] = [];
   const subscriptions = recordsOf(node).subscriptions.get(peer) ?? [];
-  if (findLockFault(node, peer) !== null) roles.push('locked');
+  if (findLockError(node, peer) !== null) roles.push('locked');
   else if (subscriptionOf(node, peer, wallUs) !== null) roles.push('user');
   else if (subscriptions.some(({ fromWallUs }) => fromWallUs <= wallUs)) roles.push('former');
   if (isOperatorInOffice(node.config, peer)) roles.push('operator');

@@ -68,7 +68,7 @@ export class AgentCalls {
   private readonly live: LiveNode;
   private readonly waiting = new Map<Listener, () => void>();
   /** Result hashes by agent and step. */
-  private readonly heard = new Map<string, Map<number, string>>();
+  private readonly received = new Map<string, Map<number, string>>();
   private nextAttempt = 1;
 
   constructor(live: LiveNode) {
@@ -175,16 +175,16 @@ export class AgentCalls {
   ): Promise<AgentOutcome> {
     if (this.waiting.size >= MAX_WAITING)
       return { refused: overloaded('this gateway has too many pending requests; retry later') };
-    let said: AgentOutcome = null;
+    let outcome: AgentOutcome = null;
     const hears = this.listen(ms, (envelope) => {
       if (!isOf(envelope, id) || envelope.attempt !== attempt) return false;
-      if (envelope.kind === AGENT_STATE) said = { state: envelope.body };
-      else if (envelope.kind === REFUSED) said = { refused: envelope.body };
-      return said !== null;
+      if (envelope.kind === AGENT_STATE) outcome = { state: envelope.body };
+      else if (envelope.kind === REFUSED) outcome = { refused: envelope.body };
+      return outcome !== null;
     });
     this.send(id, attempt, kind, body);
     await hears;
-    return said;
+    return outcome;
   }
 
   /** Resolves when `hear` returns true or the timeout expires. */
@@ -213,9 +213,9 @@ export class AgentCalls {
 
   private countResult({ origin, originBoot, n }: Envelope, { step, answer }: StepResult): void {
     const key = `${origin}-${originBoot}-${n}`;
-    let steps = this.heard.get(key);
-    if (steps === undefined) this.heard.set(key, (steps = new Map()));
-    if (this.heard.size > MAX_REMEMBERED) this.heard.delete(this.heard.keys().next().value!);
+    let steps = this.received.get(key);
+    if (steps === undefined) this.received.set(key, (steps = new Map()));
+    if (this.received.size > MAX_REMEMBERED) this.received.delete(this.received.keys().next().value!);
     const before = steps.get(step);
     steps.set(step, answer.hash);
     const came = before === undefined ? 'first' : before === answer.hash ? 'again' : 'other';

@@ -34,18 +34,21 @@ export class AgentOwner {
   }
 
   /** Signs and starts an agent, and resolves once a host has stored it. Throws KeyReused if `key` names another request. */
-  async begin(asked: AgentRequest, key: string | null): Promise<{ id: AgentId; said: AgentOutcome }> {
+  async begin(asked: AgentRequest, key: string | null): Promise<{ id: AgentId; outcome: AgentOutcome }> {
     const known = key === null ? undefined : this.keys.find(key, asked);
     const id = this.idOf(known ?? this.takeN());
     const plan = (known === undefined ? undefined : this.plans.get(known)) ?? this.planOf(asked);
     if (plan === null)
-      return { id, said: { refused: overloaded('the content buffer of the gateway is full; retry later') } };
+      return {
+        id,
+        outcome: { refused: overloaded('the content buffer of the gateway is full; retry later') },
+      };
     if (key !== null && known === undefined) {
       this.keys.remember(key, id.n, asked);
       this.plans.set(id.n, plan);
       if (this.plans.size > MAX_PLANS) this.plans.delete(this.plans.keys().next().value!);
     }
-    return { id, said: await this.calls.begin(id, plan, AGENT_START_TIMEOUT_MS + PATIENCE_MS) };
+    return { id, outcome: await this.calls.begin(id, plan, AGENT_START_TIMEOUT_MS + PATIENCE_MS) };
   }
 
   list(): Promise<FoundAgents> {

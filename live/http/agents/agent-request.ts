@@ -36,7 +36,7 @@ export interface AgentRequest extends PlacementTerms {
 }
 
 /** The request is malformed, or lacks the owner's consent. */
-export interface AgentFault {
+export interface AgentError {
   readonly code: 'BAD_REQUEST' | 'CONSENT_REQUIRED';
   readonly detail: string;
 }
@@ -64,7 +64,7 @@ export function readAgentRequest(
   body: unknown,
   homeRegion: string,
   defaultTrust = 1,
-): AgentRequest | AgentFault {
+): AgentRequest | AgentError {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     return bad('a JSON object is expected, sent as application/json: {"steps": […], "proposal": "…", …}');
   const fields = body as Record<string, unknown>;
@@ -137,6 +137,6 @@ function isPodList(pods: unknown): pods is number[] {
   return pods.every((number) => Number.isSafeInteger(number) && (number as number) >= 0);
 }
 
-function bad(detail: string): AgentFault {
+function bad(detail: string): AgentError {
   return { code: 'BAD_REQUEST', detail };
 }

@@ -122,8 +122,8 @@ async function beginAgent(
   const key = readKey(request, response);
   if (key === undefined) return;
   try {
-    const { id, said } = await owner.begin(asked, key);
-    sendStarted(live, response, id, said);
+    const { id, outcome } = await owner.begin(asked, key);
+    sendStarted(live, response, id, outcome);
   } catch (error) {
     sendKeyReused(response, error);
   }
@@ -138,23 +138,24 @@ async function beginSigned(
   const visit = authenticator.admitPerson(request, response);
   if (visit === null) return;
   try {
-    const { id, said } = await visits.begin(visit, await readDocument(request, visit, PLAN_LIMIT));
-    sendStarted(live, response, id, said);
+    const { id, outcome } = await visits.begin(visit, await readDocument(request, visit, PLAN_LIMIT));
+    sendStarted(live, response, id, outcome);
   } catch (error) {
     sendRequestError(live, response, null, error);
   }
 }
 
-function sendStarted(live: LiveNode, response: Response, id: AgentId, said: AgentOutcome): void {
+function sendStarted(live: LiveNode, response: Response, id: AgentId, outcome: AgentOutcome): void {
   const agent = nameAgent(id);
-  if (said !== null && 'state' in said) response.status(201).location(`/v1/agents/${agent}`);
-  sendOutcome(live, response, agent, said);
+  if (outcome !== null && 'state' in outcome) response.status(201).location(`/v1/agents/${agent}`);
+  sendOutcome(live, response, agent, outcome);
 }
 
-function sendOutcome(live: LiveNode, response: Response, agent: string, said: AgentOutcome): void {
-  if (said === null) sendRefused(live, response, UNKNOWN_OUTCOME, null, { agent });
-  else if ('refused' in said) sendRefused(live, response, said.refused.code, said.refused, { agent });
-  else response.json(describe(live, said.state));
+function sendOutcome(live: LiveNode, response: Response, agent: string, outcome: AgentOutcome): void {
+  if (outcome === null) sendRefused(live, response, UNKNOWN_OUTCOME, null, { agent });
+  else if ('refused' in outcome)
+    sendRefused(live, response, outcome.refused.code, outcome.refused, { agent });
+  else response.json(describe(live, outcome.state));
 }
 
 async function stopAgent(
@@ -170,8 +171,8 @@ async function stopAgent(
   }
   const found = await findAgent(live, http, request, response);
   if (found === null) return;
-  const said = await http.owner.calls.stop(found, revoke === 'true');
-  sendOutcome(live, response, nameAgent(idOf(found)), said);
+  const outcome = await http.owner.calls.stop(found, revoke === 'true');
+  sendOutcome(live, response, nameAgent(idOf(found)), outcome);
 }
 
 /** Fetches the state of the agent in the path. Returns null, after sending an error response, if the caller has none. */

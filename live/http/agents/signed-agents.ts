@@ -54,19 +54,22 @@ export class SignedAgents {
   }
 
   /** Starts a signed plan, once per idempotency key at this gateway. Throws JsonError or KeyReused. */
-  async begin(visit: SignedCall, json: unknown): Promise<{ id: AgentId; said: AgentOutcome }> {
+  async begin(visit: SignedCall, json: unknown): Promise<{ id: AgentId; outcome: AgentOutcome }> {
     const { person, key, waitMs, bodyHash } = visit;
     const id = { owner: person, ...requestIdOfKey(`agents of ${this.live.ids.idOf(person)}`, key) };
     const place = `${person} ${key}`;
     const isKnown = key !== null && this.keys.find(place, bodyHash) !== undefined;
     const { plan, contents } = this.read(json);
     const refused = isKnown ? null : await this.findPodRefusal(person, plan);
-    if (refused !== null) return { id, said: { refused } };
+    if (refused !== null) return { id, outcome: { refused } };
     const areHeld = contents.every((bytes) => this.live.contents.put(bytes) !== null);
     if (!areHeld)
-      return { id, said: { refused: overloaded('the content buffer of the gateway is full; retry later') } };
+      return {
+        id,
+        outcome: { refused: overloaded('the content buffer of the gateway is full; retry later') },
+      };
     if (key !== null && !isKnown) this.keys.remember(place, id.n, bodyHash);
-    return { id, said: await this.calls.begin(id, plan, waitMs) };
+    return { id, outcome: await this.calls.begin(id, plan, waitMs) };
   }
 
   list(person: Peer): Promise<FoundAgents> {
@@ -112,7 +115,7 @@ export class SignedAgents {
     const time = { timeLeftUs: LOOK_MS * 1_000, notAfterWallUs: (Date.now() + LOOK_MS) * 1_000 };
     const body = { owner, number, told: EMPTY_CONSENT_LOG, taken: [], ...time };
     const request = { person, ...requestIdOfKey('', null), ...payloadOf(POD_CONSENT, body), waitMs: LOOK_MS };
-    const said = await this.visitors.ask(request);
+    const outcome = await this.visitors.ask(request);
     const refuse = (code: ErrorCode, why: Reason, retryAfterUs = 0): Refused => ({
       code,
       retryAfterUs,
@@ -122,9 +125,9 @@ export class SignedAgents {
           ? because('own-pod', number, why)
           : because('pod-of-owner', number, this.live.ids.idOf(owner), why),
     });
-    if (said === null) return refuse(NOT_READY, because('pod-hosts-timed-out'), 1_000_000);
-    if ('refused' in said) {
-      const { code, detail, retryAfterUs } = said.refused;
+    if (outcome === null) return refuse(NOT_READY, because('pod-hosts-timed-out'), 1_000_000);
+    if ('refused' in outcome) {
+      const { code, detail, retryAfterUs } = outcome.refused;
       // Hosts do not show another person's consent log to a stranger, so check the permission on its own.
       if (code === CONSENT_REQUIRED) {
         const shut = this.findMissingConsent(person, pod, EMPTY_CONSENT_LOG);
@@ -133,8 +136,8 @@ export class SignedAgents {
       // Nothing has been started yet, so the outcome is definite.
       return refuse(code === UNKNOWN_OUTCOME ? NOT_READY : code, upgradeReason(detail), retryAfterUs);
     }
-    const { book, hasSealed } = expectBody(said, POD_CONSENTED);
-    const shut = this.findMissingConsent(person, pod, book);
+    const { book: consentLog, hasSealed } = expectBody(outcome, POD_CONSENTED);
+    const shut = this.findMissingConsent(person, pod, consentLog);
     if (shut !== null) return refuse(CONSENT_REQUIRED, shut);
     return hasSealed && !hasResultKey ? refuse(NO_ELIGIBLE_NODE, because('result-key-required')) : null;
   }
@@ -142,14 +145,14 @@ export class SignedAgents {
   private findMissingConsent(
     reader: Peer,
     { owner, number, plan, permission }: PodOfRequest,
-    book: ConsentLog,
+    consentLog: ConsentLog,
   ): Reason | null {
     const { ids, driver } = this.live;
     // Use any permitted region here. The node that uses the pod checks its real region.
     const [region = ''] = permission?.proposal.terms.regions ?? [];
     const use = { pod: podIdOf(ids, owner, number), owner, reader, use: AGENT_USE, plan, region };
     const { emergencyUs } = driver.node.config.parameters;
-    const verdict = decideUse(ids, { wallUs: Date.now() * 1_000, emergencyUs }, use, permission, book);
+    const verdict = decideUse(ids, { wallUs: Date.now() * 1_000, emergencyUs }, use, permission, consentLog);
     if (verdict.failedLock === 0) return null;
     return because(
       verdict.failedLock === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check',

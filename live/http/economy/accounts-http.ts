@@ -176,18 +176,18 @@ class AccountAnswers {
   documents(): { documents: unknown[]; reversed: unknown[]; measures: unknown[] } {
     const { node } = this.live.driver;
     const { reversed } = recordsOf(node);
-    const told = { documents: [] as unknown[], reversed: [] as unknown[], measures: [] as unknown[] };
+    const page = { documents: [] as unknown[], reversed: [] as unknown[], measures: [] as unknown[] };
     for (const [name, document] of shownDocumentsOf(node)) {
       const isMeasure = readMeasure(document.reversal) !== null;
       // A reversal without effect is left out.
       if (document.reversal && !isMeasure && reversed?.has(document.reversal.entry) !== true) continue;
       const fields = this.toJson(ledgerDocumentShape, document) as Record<string, unknown>;
-      const list = document.reversal || reversed?.has(name) === true ? told.reversed : told.documents;
-      (isMeasure ? told.measures : list).push(
+      const list = document.reversal || reversed?.has(name) === true ? page.reversed : page.documents;
+      (isMeasure ? page.measures : list).push(
         Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null)),
       );
     }
-    return told;
+    return page;
   }
 
   memos(): object[] {

@@ -103,8 +103,8 @@ export function routeVouchers(
       if (acceptance === '') return void response.json(termsOf(live, voucher));
       if (!scratch.verify(subscriber, nameOf(node.pure, 'voucher', voucher), acceptance))
         return refuse(because('voucher-unaccepted'));
-      const fault = await submit(user, live.ids.peerOf(id), { voucher, acceptance });
-      if (fault !== '') return refuse(fault);
+      const error = await submit(user, live.ids.peerOf(id), { voucher, acceptance });
+      if (error !== '') return refuse(error);
       response.json({
         cluster: node.config.genesis.cluster,
         subscriber: id,
@@ -131,8 +131,8 @@ async function submit(user: GatewayUser, subscriber: number, redemption: Redempt
     const id = { owner: subscriber, ...requestIdOfKey('', null) };
     const reply = await user.owner.calls.ask(id, REDEEM, { subscriber, redemption }, WAIT_MS);
     if (reply?.kind !== REDEEMED) break;
-    const { fault } = reply.body;
-    if (codeOf(fault) !== 'voucher-pending') return fault;
+    const { fault: error } = reply.body;
+    if (codeOf(error) !== 'voucher-pending') return error;
   }
   return because('voucher-pending');
 }

@@ -58,10 +58,10 @@ export interface OpenAiOptions {
   readonly keys: KeyRequests | null;
   readonly metrics: Metrics;
   readonly open: OpenRequests;
-  readonly onFault: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
 }
 
-export function openAiRouter(live: LiveNode, { user, keys, metrics, open, onFault }: OpenAiOptions): Router {
+export function openAiRouter(live: LiveNode, { user, keys, metrics, open, onError }: OpenAiOptions): Router {
   const router = Router();
   router.use((_request, _response, next) => {
     if (user === null)
@@ -101,7 +101,7 @@ export function openAiRouter(live: LiveNode, { user, keys, metrics, open, onFaul
       `This route does not exist. Under ${OPENAI_PATH}, the gateway serves ${routes}.`,
     );
   });
-  router.use(handleError(onFault));
+  router.use(handleError(onError));
   return router;
 }
 
@@ -212,11 +212,11 @@ function listModels({ driver: { node } }: LiveNode): { readonly id: string }[] {
     .map((id) => ({ id, object: 'model', created: 0, owned_by: id.split('/')[0] }));
 }
 
-function handleError(onFault: (error: unknown) => void): ErrorRequestHandler {
+function handleError(onError: (error: unknown) => void): ErrorRequestHandler {
   return (error: { status?: number; type?: string }, request, response, next) => {
     if (error instanceof Denied) return sendDenied(request, response, error);
     const status = error.status ?? 500;
-    if (status >= 500) onFault(error);
+    if (status >= 500) onError(error);
     // Express then destroys the connection, so the client does not take a partial stream for a complete one.
     if (response.headersSent) return next(error);
     if (error instanceof ApiError) return sendApiError(response, error);

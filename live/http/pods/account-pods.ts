@@ -44,16 +44,16 @@ export function routeAccountPods(app: Express, live: LiveNode, authenticator: Au
 
 export function listPods(node: Node, account: Peer, now: Now): HostedPods {
   const pods: HostedPod[] = [];
-  for (const { law, copy } of node.pods!.entries.values()) {
-    const named = law.policy?.terms ?? law.deletion;
+  for (const { law: metadata, copy } of node.pods!.entries.values()) {
+    const named = metadata.policy?.terms ?? metadata.deletion;
     if (named?.owner !== account) continue;
-    const ending = law.deletion?.signature.startsWith(ORDERED) ? 'erased' : 'deleted';
+    const ending = metadata.deletion?.signature.startsWith(ORDERED) ? 'erased' : 'deleted';
     pods.push({
       number: named.number,
-      state: law.deletion === null ? 'stored' : ending,
+      state: metadata.deletion === null ? 'stored' : ending,
       sizeBytes: bytesOf(copy),
-      createdWallUs: law.policy?.terms.sinceWallUs ?? null,
-      hasLegalHold: hasLegalHold(law),
+      createdWallUs: metadata.policy?.terms.sinceWallUs ?? null,
+      hasLegalHold: hasLegalHold(metadata),
     });
   }
   const notices = noticesOf(node.pure, recordsOf(node), account, now.wallUs);

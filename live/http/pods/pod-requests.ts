@@ -24,7 +24,7 @@ const PATIENCE_MS = 3_000;
 const MAX_WAITING = 1_024;
 
 interface Waiting {
-  readonly waiters: ((said: PodOutcome) => void)[];
+  readonly waiters: ((outcome: PodOutcome) => void)[];
   readonly timer: NodeJS.Timeout;
 }
 
@@ -76,14 +76,15 @@ export class PodRequests implements SignedClients {
     return createEnvelope(header, kind, body);
   }
 
-  private end(key: string, said: PodOutcome): void {
+  private end(key: string, outcome: PodOutcome): void {
     const ended = this.waiting.get(key);
     if (ended === undefined) return;
     this.waiting.delete(key);
     clearTimeout(ended.timer);
-    const code = said === null ? 'UNKNOWN_OUTCOME' : ERROR_CODES['refused' in said ? said.refused.code : OK]!;
+    const code =
+      outcome === null ? 'UNKNOWN_OUTCOME' : ERROR_CODES['refused' in outcome ? outcome.refused.code : OK]!;
     this.outcomes.set(code, (this.outcomes.get(code) ?? 0) + 1);
-    for (const resolve of ended.waiters) resolve(said);
+    for (const resolve of ended.waiters) resolve(outcome);
   }
 }
 

@@ -151,8 +151,8 @@ class PodHandlers {
       const json = await readDocument(request, visit, DOCUMENT_LIMIT);
       const policy = fromJson(podPolicyShape, json, this.live.ids.forStrangers, 'policy') as PodPolicy;
       this.checkSamePod(visit, policy.terms.owner, policy.terms.number);
-      const said = await this.ask(visit, kinds.POD_RULE, { policy, ...timeOf(visit) });
-      this.send(response, visit, said, records.podRuledBody);
+      const outcome = await this.ask(visit, kinds.POD_RULE, { policy, ...timeOf(visit) });
+      this.send(response, visit, outcome, records.podRuledBody);
     } catch (error) {
       sendRequestError(this.live, response, visit, error);
     }
@@ -163,18 +163,21 @@ class PodHandlers {
     const visit = this.authenticator.admit(request, response);
     if (visit === null) return;
     try {
-      const { told, taken } = fieldsOf(await readDocument(request, visit, DOCUMENT_LIMIT), 'consent');
+      const { told: submitted, taken } = fieldsOf(
+        await readDocument(request, visit, DOCUMENT_LIMIT),
+        'consent',
+      );
       const ids = this.live.ids.forStrangers;
       const { owner, number } = visit;
       const body = {
         owner,
         number,
-        told: fromJson(consentLogShape, told, ids, 'consent.told') as ConsentLog,
+        told: fromJson(consentLogShape, submitted, ids, 'consent.told') as ConsentLog,
         taken: fromJson(vectorShape, taken, ids, 'consent.taken') as Vector,
         ...timeOf(visit),
       };
-      const said = await this.ask(visit, kinds.POD_CONSENT, body);
-      this.send(response, visit, said, records.podConsentedBody);
+      const outcome = await this.ask(visit, kinds.POD_CONSENT, body);
+      this.send(response, visit, outcome, records.podConsentedBody);
     } catch (error) {
       sendRequestError(this.live, response, visit, error);
     }
@@ -190,9 +193,10 @@ class PodHandlers {
         throw new JsonError('deletion.signature: the signature of the owner is expected');
       const { owner, number } = visit;
       const body = { deletion: { owner, number, signature }, circle: [], ...timeOf(visit) };
-      const said = await this.ask(visit, kinds.POD_DELETE, body);
-      const isPending = said !== null && 'body' in said && !expectBody(said, kinds.POD_DELETED).isCertified;
-      this.send(response, visit, said, records.podDeletedBody, isPending ? 202 : 200);
+      const outcome = await this.ask(visit, kinds.POD_DELETE, body);
+      const isPending =
+        outcome !== null && 'body' in outcome && !expectBody(outcome, kinds.POD_DELETED).isCertified;
+      this.send(response, visit, outcome, records.podDeletedBody, isPending ? 202 : 200);
     } catch (error) {
       sendRequestError(this.live, response, visit, error);
     }
@@ -216,10 +220,10 @@ class PodHandlers {
     // A retry may come from a copy of the file with another date, so the details do not make it a different request.
     const isWhole = chunk === null && !file?.chunks;
     const bodyHash = isWhole ? JSON.stringify([policy.signature, context, content.hash]) : visit.bodyHash;
-    const said = await this.ask({ ...visit, bodyHash }, kinds.POD_WRITE, body);
-    if (said !== null && 'body' in said && said.kind === kinds.POD_UPLOADED)
-      this.send(response, visit, said, podUploadedBody, chunk === null ? 202 : 200);
-    else this.send(response, visit, said, records.podWrittenBody);
+    const outcome = await this.ask({ ...visit, bodyHash }, kinds.POD_WRITE, body);
+    if (outcome !== null && 'body' in outcome && outcome.kind === kinds.POD_UPLOADED)
+      this.send(response, visit, outcome, podUploadedBody, chunk === null ? 202 : 200);
+    else this.send(response, visit, outcome, records.podWrittenBody);
   }
 
   private async read(
@@ -237,9 +241,9 @@ class PodHandlers {
       const use = { permission, use: READING_USE, plan, opening, agreement: '' };
       const options = readOptionsOf(this.live, request, isChunk);
       const body = { owner, number, ...use, region: '', options, ...timeOf(visit) };
-      const said = await this.ask(visit, kinds.POD_READ, body);
-      if (said !== null && 'body' in said) return expectBody(said, kinds.POD_FOUND);
-      this.send(response, visit, said, records.podFoundBody);
+      const outcome = await this.ask(visit, kinds.POD_READ, body);
+      if (outcome !== null && 'body' in outcome) return expectBody(outcome, kinds.POD_FOUND);
+      this.send(response, visit, outcome, records.podFoundBody);
     } catch (error) {
       sendRequestError(this.live, response, visit, error);
     }
@@ -281,11 +285,18 @@ class PodHandlers {
     }
   }
 
-  private send(response: Response, visit: SignedPodCall, said: PodOutcome, shape: Shape, status = 200): void {
+  private send(
+    response: Response,
+    visit: SignedPodCall,
+    outcome: PodOutcome,
+    shape: Shape,
+    status = 200,
+  ): void {
     const more = { pod: visit.pod };
-    if (said === null) sendRefused(this.live, response, UNKNOWN_OUTCOME, null, more);
-    else if ('refused' in said) sendRefused(this.live, response, said.refused.code, said.refused, more);
-    else response.status(status).json(this.documentOf(visit, shape, said.body));
+    if (outcome === null) sendRefused(this.live, response, UNKNOWN_OUTCOME, null, more);
+    else if ('refused' in outcome)
+      sendRefused(this.live, response, outcome.refused.code, outcome.refused, more);
+    else response.status(status).json(this.documentOf(visit, shape, outcome.body));
   }
 
   /** Adds the context for the reader's next write, which replaces no version that the read may have missed. */
@@ -301,13 +312,13 @@ class PodHandlers {
   /** Converts a reply to JSON, and adds display names for the node ids in it. */
   private documentOf({ pod }: SignedPodCall, shape: Shape, body: unknown): object {
     const names: Record<string, string> = {};
-    const said = toJson(shape, body, (peer) => {
+    const json = toJson(shape, body, (peer) => {
       const id = this.live.ids.idOf(peer);
       const name = nameOf(this.live, peer);
       if (name !== id) names[id] = name;
       return id;
     });
-    return { pod, said, names };
+    return { pod, said: json, names };
   }
 
   /** Readers identify a version by the SHA-256 of its plaintext. */

@@ -71,9 +71,9 @@ export class ActivityLog implements Watcher {
 
   onSent(world: World, envelope: Envelope): void {
     if (envelope.kind !== kinds.REFUSED || world.machines[envelope.from] === undefined) return;
-    const { code, detail, struck } = envelope.body;
+    const { code, detail, struck: rejected } = envelope.body;
     // A failed search has no reason of its own, but one for each rejected candidate.
-    const reasons = detail === '' ? struck.map(({ reason }) => because(REJECTION_CODES[reason])) : [detail];
+    const reasons = detail === '' ? rejected.map(({ reason }) => because(REJECTION_CODES[reason])) : [detail];
     const caller = world.machines[envelope.to]?.spec.name ?? 'a client';
     const text = `refused ${caller} with ${ERROR_CODES[code]}${describeReasons(reasons)}`;
     this.add(world, envelope.from, 'refusal', text, nameAccount(world, envelope));

@@ -11,7 +11,7 @@ export interface Disturbance {
 
 /** Lists the disturbances up to `failedUs`. Those of the given nodes come first, and then the most recently active. */
 export function rankDisturbances(world: World, nodes: readonly string[], failedUs: number): Disturbance[] {
-  const { malice = [], orders = [] } = world.scenario;
+  const { malice: adversaries = [], orders = [] } = world.scenario;
   const names = new Set(nodes.flatMap((node) => [node, node.split('/')[0]]));
   const own: Disturbance[] = [];
   const others: Disturbance[] = [];
@@ -28,7 +28,7 @@ export function rankDisturbances(world: World, nodes: readonly string[], failedU
         beganUs,
         isActing ? null : endedUs,
       );
-  for (const { node, as, fromUs, untilUs } of malice)
+  for (const { node, as, fromUs, untilUs } of adversaries)
     add(`adversary ${as} at ${node}`, [node], fromUs, untilUs);
   for (const order of orders) {
     const targets = 'nodes' in order ? order.nodes : [];

@@ -27,7 +27,7 @@ export function applyStorm(scenario: ResolvedScenario, schedule: Storm): Resolve
 /** Returns the complete schedule for `underStorm`. Where a generated and a scripted entry conflict, the scripted one stays. */
 export function withScripted(scenario: ResolvedScenario, { replacesScripted, ...schedule }: Storm): Storm {
   if (replacesScripted === true) return schedule;
-  const { faults, malice = [] } = withoutSwarm(scenario);
+  const { faults, malice: adversaries = [] } = withoutSwarm(scenario);
   const generated = limitClockFaults([...faults, ...schedule.faults]).filter((one) => !faults.includes(one));
   const fitsRecovery = faults.every((fault) => endOf(fault) < earliestRecoveryUs(scenario));
   return {
@@ -36,8 +36,8 @@ export function withScripted(scenario: ResolvedScenario, { replacesScripted, ...
     faults: byTime([...faults.map((fault) => without(fault, 'mustFire')), ...generated]),
     malice: [
       // `underStorm` would otherwise exempt these from the guarantees that they break.
-      ...malice.map((own) => ({ isExempt: false, ...own })),
-      ...schedule.malice.filter(({ node }) => malice.every((own) => own.node !== node)),
+      ...adversaries.map((own) => ({ isExempt: false, ...own })),
+      ...schedule.malice.filter(({ node }) => adversaries.every((own) => own.node !== node)),
     ],
     ...(fitsRecovery ? {} : { skipsRecovery: true }),
   };

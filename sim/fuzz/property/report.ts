@@ -10,9 +10,9 @@ const REPORTED = ['faults', 'malice', 'orders', 'seed', 'replacesScripted', 'ski
 
 /** Lists the faults as they ran, which is after the recovery phase has ended some and made others permanent. */
 export function describeSchedule(scenario: ResolvedScenario, schedule: Storm): string[] {
-  const { faults, malice = [], orders = [], calm } = applyStorm(scenario, schedule);
+  const { faults, malice: adversaries = [], orders = [], calm } = applyStorm(scenario, schedule);
   const list = (items: readonly object[]): string[] => items.map((item) => `  ${JSON.stringify(item)}`);
-  const lines = faults.length + malice.length === 0 ? ['  none'] : list([...faults, ...malice]);
+  const lines = faults.length + adversaries.length === 0 ? ['  none'] : list([...faults, ...adversaries]);
   if (faults.some((fault) => 'untilUs' in fault && fault.untilUs === null))
     lines.push('a fault with "untilUs":null is permanent');
   if (calm !== undefined)

@@ -7,7 +7,7 @@ const MIN_US = 1_000_000;
 
 /** Yields slightly smaller versions of a fault schedule, the smallest first. The schedule need not come from a seed. */
 export function* smallerSchedules(schedule: Storm): Generator<Storm> {
-  const { faults, malice, orders = [], parameters = {}, durationUs = 0 } = schedule;
+  const { faults, malice: adversaries, orders = [], parameters = {}, durationUs = 0 } = schedule;
   // Try a shorter run first, because that speeds up all later attempts.
   if (durationUs > MIN_US) yield { ...schedule, durationUs: Math.max(MIN_US, Math.floor(durationUs / 2)) };
   for (const field of [
@@ -34,7 +34,7 @@ export function* smallerSchedules(schedule: Storm): Generator<Storm> {
     'gateways',
   ] as const)
     if (schedule[field] !== undefined) yield without(schedule, field);
-  for (const fewer of fewerOf(malice)) yield { ...schedule, malice: fewer };
+  for (const fewer of fewerOf(adversaries)) yield { ...schedule, malice: fewer };
   for (const fewer of fewerOf(orders)) yield { ...schedule, orders: fewer };
   for (const fewer of fewerOf(Object.entries(parameters)))
     yield { ...schedule, parameters: Object.fromEntries(fewer) };

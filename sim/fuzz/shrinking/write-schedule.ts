@@ -45,7 +45,7 @@ export function writeUnderSchedule(
     expectations,
     nodes,
     peerings,
-    malice = [],
+    malice: adversaries = [],
     orders = [],
   } = underSchedule(scenario, schedule);
   const { faults, startsWithinUs, computers, costs, room, duplicatePpm } = schedule;
@@ -123,7 +123,12 @@ export function writeUnderSchedule(
     ...(costs === undefined && room === undefined
       ? {}
       : { clusters: withNodeFields(short['clusters'], { costs, room }) }),
-    ...writeFaultSections({ ...withExtraPods(scenario, schedule.morePods), faults, malice, orders }),
+    ...writeFaultSections({
+      ...withExtraPods(scenario, schedule.morePods),
+      faults,
+      malice: adversaries,
+      orders,
+    }),
     expect: { never, ...(suspends === undefined ? {} : { suspends }) },
     ...(calm === undefined
       ? {}
@@ -153,12 +158,12 @@ function copyGroup(written: RawScenario, groups: Entry, name: string): Entry {
 
 /** Returns the `faults`, `malice` and `orders` sections. Nodes are listed singly unless `affected` supplies their groups. */
 export function writeFaultSections(
-  { faults, malice = [], orders = [], pods }: ResolvedScenario,
+  { faults, malice: adversaries = [], orders = [], pods }: ResolvedScenario,
   affected: FaultTargets = { nodes: [] },
 ): RawScenario {
   return {
     faults: faults.flatMap((fault) => writeFault(fault, affected)),
-    malice: malice.map((one) => writeAdversaries(one)),
+    malice: adversaries.map((one) => writeAdversaries(one)),
     orders: orders.map((order) =>
       writeOrder(order, { ...affected, ...(pods === undefined ? {} : { pods }) }),
     ),

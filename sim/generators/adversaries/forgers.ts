@@ -1,4 +1,4 @@
-import type { MaliciousRole, ResolvedMalice } from '../../scenario/adversaries/resolved-adversaries.ts';
+import type { MaliciousRole, ResolvedAdversary } from '../../scenario/adversaries/resolved-adversaries.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
 
@@ -12,8 +12,8 @@ const NODES_PER_ADVERSARY = 3;
 export function withForgers(
   { nodes, clusters, seed }: ResolvedScenario,
   { untilUs }: Pick<ResolvedSwarm, 'untilUs'>,
-  drawn: readonly ResolvedMalice[],
-): ResolvedMalice[] {
+  drawn: readonly ResolvedAdversary[],
+): ResolvedAdversary[] {
   const draw = randomStream(seed, 'forgers');
   const adversaries = [...drawn];
   // A forger can act as a Byzantine validator, and a cluster may tolerate only one such validator.
@@ -60,9 +60,9 @@ export function withForgers(
  */
 function drawSecondAdversary(
   nodes: ResolvedScenario['nodes'],
-  adversaries: readonly ResolvedMalice[],
+  adversaries: readonly ResolvedAdversary[],
   draw: (most: number) => number,
-): Pick<ResolvedMalice, 'node' | 'as'> | null {
+): Pick<ResolvedAdversary, 'node' | 'as'> | null {
   const free = nodes.filter(({ name }) => adversaries.every(({ node }) => node !== name));
   const holders = free.filter(({ wantedModels = [] }) => wantedModels.length > 0);
   if (holders.length > 0 && draw(1) === 0)

@@ -3,7 +3,7 @@ import {
   REGION_LIAR_ROLES,
   TYPE_OF_ROLE,
   type MaliciousRole,
-  type ResolvedMalice,
+  type ResolvedAdversary,
 } from '../../scenario/adversaries/resolved-adversaries.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
@@ -14,7 +14,7 @@ import { hasOnlyRequests } from '../membership/event-scripts.ts';
 export function adversariesOf(
   role: MaliciousRole,
   targets: FaultTargets,
-): fc.Arbitrary<ResolvedMalice> | null {
+): fc.Arbitrary<ResolvedAdversary> | null {
   const type = TYPE_OF_ROLE[role];
   const fit = targets.nodes.filter(({ types }) => type === null || types.includes(type));
   const regions = [...new Set(targets.clusters.map(({ region }) => region))];
@@ -62,9 +62,9 @@ const NODES_PER_ACCOMPLICE = 10;
 /** If `hasOnlyRequests` is true and the run has an adversary, adds one or two forgers, so that each run tests more roles. */
 export function withAccomplices(
   scenario: ResolvedScenario,
-  drawn: readonly ResolvedMalice[],
+  drawn: readonly ResolvedAdversary[],
   seed: number,
-): ResolvedMalice[] {
+): ResolvedAdversary[] {
   const { nodes, vouches = [] } = scenario;
   // Never make a node with planned vouches an adversary. It could sign two vouches with the same version, and the
   // checks could not predict which one wins.

@@ -21,11 +21,11 @@ export function withoutSwarm({ swarm, ...scenario }: ResolvedScenario): Resolved
   const { generated } = swarm;
   const scripted = <T>(items: readonly T[] = [], indexes: readonly number[]): T[] =>
     items.filter((_, i) => !indexes.includes(i));
-  const { faults, malice, orders } = scenario;
+  const { faults, malice: adversaries, orders } = scenario;
   return {
     ...scenario,
     faults: scripted(faults, generated.faults),
-    malice: scripted(malice, generated.malice),
+    malice: scripted(adversaries, generated.malice),
     orders: scripted(orders, generated.orders),
   };
 }

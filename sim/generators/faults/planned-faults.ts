@@ -10,7 +10,7 @@ const ALL_PPM = 1_000_000;
  * adversaries then replace the random ones, and in half of those seeds they attack at every opportunity.
  */
 export function drawPlannedFaults(
-  { faults: planned, malice = [] }: ResolvedScenario,
+  { faults: planned, malice: adversaries = [] }: ResolvedScenario,
   seed: number,
 ): Pick<Storm, 'faults' | 'malice'> {
   const draw = randomStream(seed, 'ownFaults');
@@ -18,5 +18,8 @@ export function drawPlannedFaults(
   // A planned fault need not fire here, because the run may be shortened, or other faults may leave it nothing to affect.
   const faults = planned.map((fault) => without(fault, 'mustFire'));
   const alwaysAttacks = draw(1) === 0;
-  return { faults, malice: alwaysAttacks ? malice.map((one) => ({ ...one, sharePpm: ALL_PPM })) : malice };
+  return {
+    faults,
+    malice: alwaysAttacks ? adversaries.map((one) => ({ ...one, sharePpm: ALL_PPM })) : adversaries,
+  };
 }

@@ -1,6 +1,6 @@
 /** Keeps random faults and adversaries within the fault model, so that most seeds are held to every promise. */
 import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
-import type { ResolvedMalice } from '../../scenario/adversaries/resolved-adversaries.ts';
+import type { ResolvedAdversary } from '../../scenario/adversaries/resolved-adversaries.ts';
 import {
   keepersOf,
   type Keepers,
@@ -65,8 +65,8 @@ function exceeds(
 /** Returns the adversaries whose roles the data on their nodes can withstand. */
 export function keepTolerated(
   scenario: ResolvedScenario,
-  adversaries: readonly ResolvedMalice[],
-): ResolvedMalice[] {
+  adversaries: readonly ResolvedAdversary[],
+): ResolvedAdversary[] {
   const groups = keepersOf(scenario);
   const attacksOn = ({ kind, nodes }: Keepers): readonly string[] =>
     kind === 'decisions' && nodes.length <= 3 ? CONSENSUS_ATTACKS : (DATA_LIMITS[kind].attacks ?? []);

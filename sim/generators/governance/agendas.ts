@@ -115,14 +115,14 @@ function drawForCluster({ models }: ResolvedScenario, draw: Dice): AgendaItem[] 
 function drawForSeat(
   assemblies: readonly ResolvedAssembly[],
   cluster: string,
-  { tellers }: ResolvedGovernance,
+  { tellers: validators }: ResolvedGovernance,
   draw: Dice,
 ): AgendaItem[] {
   const assembly = assemblies.find(({ council }) => council !== undefined);
   if (assembly === undefined) return [];
   const { clusters } = assembly.council!;
   const join = (value: number): ResolvedChange[] => changeOf('join', assembly.scope, value);
-  const appoint = (): ResolvedChange[] => [{ ...join(1)[0], operator: 1 + draw(tellers.length - 1) }];
+  const appoint = (): ResolvedChange[] => [{ ...join(1)[0], operator: 1 + draw(validators.length - 1) }];
   const optional: AgendaItem[] = [
     [10 + draw(30), 1, appoint()],
     [

@@ -37,20 +37,20 @@ export function withCloseVotes(
 
 /** Between half and all of the operators abstain, so that the quorum depends on their ballots. */
 function withAbstentions(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
-  const { people, tellers } = governance;
-  const operators = tellers.map((_, i) => i + 1).slice(draw(Math.floor(tellers.length / 2)));
+  const { people, tellers: validators } = governance;
+  const operators = validators.map((_, i) => i + 1).slice(draw(Math.floor(validators.length / 2)));
   const added: ResolvedPeople = { operators, are: 'honest', votesPpm: 1_000_000, also: ['abstaining'] };
   return { ...governance, people: [...people, added] };
 }
 
 /** Two operators delegate, and sometimes also vote while a thief casts the opposite ballot. */
 function withDoubleVoters(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
-  const { people, tellers } = governance;
-  const first = 1 + draw(tellers.length - 2);
+  const { people, tellers: validators } = governance;
+  const first = 1 + draw(validators.length - 2);
   const added = [first, first + 1].map((number): ResolvedPeople => ({
     operators: [number],
     are: 'delegating',
-    whom: 1 + draw(tellers.length - 1),
+    whom: 1 + draw(validators.length - 1),
     votesPpm: 600_000,
     also: ['captured'],
   }));
@@ -59,8 +59,8 @@ function withDoubleVoters(governance: ResolvedGovernance, draw: Dice): ResolvedG
 
 /** Removes up to three operators at the start, because the quorum rules differ for two, three and four operators. */
 function withFewerOperators(governance: ResolvedGovernance, untilUs: number, draw: Dice): ResolvedGovernance {
-  const { tellers, fromUs } = governance;
-  const wantedBy = tellers.map((_, i) => i + 1);
+  const { tellers: validators, fromUs } = governance;
+  const wantedBy = validators.map((_, i) => i + 1);
   const removals = wantedBy
     .slice(draw(2) === 0 ? 3 : 2)
     .slice(-3)
@@ -79,12 +79,12 @@ function withVetoes(
   governance: ResolvedGovernance,
   draw: Dice,
 ): ResolvedGovernance {
-  const { tracks, tellers, fromUs } = governance;
+  const { tracks, tellers: validators, fromUs } = governance;
   const [emergency, policy] = [EMERGENCY_TRACK, POLICY_TRACK].map((name) =>
     tracks.find((one) => one.name === name),
   );
   if (emergency === undefined || policy === undefined) return governance;
-  const firstSeat = 1 + SEATS_OF_REGION * draw(tellers.length / SEATS_OF_REGION - 1);
+  const firstSeat = 1 + SEATS_OF_REGION * draw(validators.length / SEATS_OF_REGION - 1);
   // Allowing an export or a peering is subject to the veto too, and does not disconnect the council.
   const changes =
     models.length > 0 && draw(1) === 0
@@ -103,7 +103,7 @@ function withVetoes(
   const added = steps.map(({ against, ...step }, i) => ({
     ...step,
     atUs: fromUs + (i + 1) * SECOND_US + 500 * MS_US,
-    by: 1 + draw(tellers.length - 1),
+    by: 1 + draw(validators.length - 1),
     appeal: DEFAULT_APPEAL,
     position: [0, 0] as const,
     wantedBy: [],

@@ -32,17 +32,19 @@ export function drawConsensusFaults(
 ): ResolvedFault[] {
   const draw = randomStream(seed, 'countings');
   if (clusters.every(({ governance }) => governance === undefined)) return [];
-  const endings = Object.entries(deciding).flatMap(([name, { proposals, tracks, tellers }]): BallotEnd[] => {
-    const members = assemblies.find((one) => one.name === name)?.members.map(({ cluster }) => cluster) ?? [
-      name,
-    ];
-    return proposals.flatMap((proposal) => {
-      const { discussionUs, ballotUs } = tracks.find((track) => track.name === proposal.track)!;
-      const endUs = proposal.atUs + discussionUs + ballotUs;
-      const isInTime = endUs - ballotUs > fromUs && endUs < untilUs - SECOND_US;
-      return isInTime ? [{ endUs, ballotUs, validators: tellers, clusters: [...new Set(members)] }] : [];
-    });
-  });
+  const endings = Object.entries(deciding).flatMap(
+    ([name, { proposals, tracks, tellers: validators }]): BallotEnd[] => {
+      const members = assemblies.find((one) => one.name === name)?.members.map(({ cluster }) => cluster) ?? [
+        name,
+      ];
+      return proposals.flatMap((proposal) => {
+        const { discussionUs, ballotUs } = tracks.find((track) => track.name === proposal.track)!;
+        const endUs = proposal.atUs + discussionUs + ballotUs;
+        const isInTime = endUs - ballotUs > fromUs && endUs < untilUs - SECOND_US;
+        return isInTime ? [{ endUs, ballotUs, validators: validators, clusters: [...new Set(members)] }] : [];
+      });
+    },
+  );
   if (endings.length === 0) return [];
   const count = draw(3) === 0 ? 0 : 1 + draw(MAX_DISRUPTED_BALLOTS - 1);
   const drawn = Array.from({ length: count }).flatMap(() =>

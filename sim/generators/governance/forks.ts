@@ -39,13 +39,13 @@ export function drawFork(
   const items = [0, ...(draw(1) === 0 ? [1] : []), 12, ...(draw(1) === 0 ? [13] : [])].map(
     (afterS, i): AgendaItem => [firstS + afterS, 1, changeOf('parameter', 'retries', 4 - i)],
   );
-  const { tellers } = usual;
-  const sides = { from: [...tellers], to: namesIn(cluster.name).filter((name) => name !== tellers[0]) };
+  const { tellers: validators } = usual;
+  const sides = { from: [...validators], to: namesIn(cluster.name).filter((name) => name !== validators[0]) };
   const span = { atUs: backupUs + 8 * SECOND_US, untilUs: backupUs + (20 + draw(4)) * SECOND_US };
   return {
     deciding: { [cluster.name]: withAgenda(usual, usual.fromUs, items, durationUs) },
     faults: [
-      { kind: 'restore', atUs: backupUs, untilUs: backupUs + 9 * SECOND_US, nodes: [...tellers] },
+      { kind: 'restore', atUs: backupUs, untilUs: backupUs + 9 * SECOND_US, nodes: [...validators] },
       { kind: 'cut', ...span, ...sides, bothWays: true },
     ],
   };

@@ -238,8 +238,8 @@ function drawTrack(scaled: Track, draw: Dice): Track {
 
 /** In half of the cases, one operator periodically appoints another node as its validator. */
 function withMoves(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
-  const { people, tellers } = governance;
-  const number = 1 + draw(tellers.length - 1);
+  const { people, tellers: validators } = governance;
+  const number = 1 + draw(validators.length - 1);
   const movesUs = (8 + draw(20)) * SECOND_US;
   if (draw(1) === 0) return governance;
   const honest: ResolvedPeople = { operators: [number], are: 'honest', votesPpm: ALL_PPM };

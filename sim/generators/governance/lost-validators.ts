@@ -26,16 +26,16 @@ export function drawLostValidators(
   if (eligible.length === 0 || draw(2) > 0) return null;
   const cluster = eligible[draw(eligible.length - 1)].name;
   const usual = deciding[cluster];
-  const { tellers } = usual;
+  const { tellers: validators } = usual;
   const names = nodes.filter((node) => node.cluster === cluster).map(({ name }) => name);
-  const quorum = quorumOf(tellers.length);
-  const least = tellers.length - quorum + 1;
-  const most = Math.min(tellers.length, names.length - quorum);
+  const quorum = quorumOf(validators.length);
+  const least = validators.length - quorum + 1;
+  const most = Math.min(validators.length, names.length - quorum);
   const backupUs = Math.max(fromUs, usual.fromUs + 3 * SECOND_US);
   if (most < least || names.length > MAX_NODES || backupUs + NEEDED_US > untilUs) return null;
 
-  const first = draw(tellers.length - 1);
-  const lost = [...tellers, ...tellers].slice(first, first + least + draw(most - least));
+  const first = draw(validators.length - 1);
+  const lost = [...validators, ...validators].slice(first, first + least + draw(most - least));
   const lostUs = backupUs + (4 + draw(5)) * SECOND_US;
   const faults = lost.flatMap((node): ResolvedFault[] => {
     if (draw(2) === 0) return [{ kind: 'crash', atUs: lostUs, untilUs: null, nodes: [node] }];

@@ -33,13 +33,13 @@ export function drawTrustMismatch({ nodes }: ResolvedScenario, chance: Sampler):
  * vouch expires, is withdrawn or exceeds the voucher's limit.
  */
 export function drawVouching(scenario: ResolvedScenario, chance: Sampler): EventScript {
-  const { nodes, clusters, vouches: planned = [], audits = [], malice = [] } = scenario;
+  const { nodes, clusters, vouches: planned = [], audits = [], malice: adversaries = [] } = scenario;
   const { draw } = chance;
   const hopeful = nodes.filter(({ claimedTrust, attestedTrust }) => claimedTrust > attestedTrust);
   if (hopeful.length === 0 || (planned.length > 0 ? draw(4) === 0 : draw(2) > 0)) return {};
   const { cluster } = drawOne(chance, hopeful);
   const own = nodes.filter(
-    (node) => node.cluster === cluster && malice.every((one) => one.node !== node.name),
+    (node) => node.cluster === cluster && adversaries.every((one) => one.node !== node.name),
   );
   const near = own.filter((node) => hopeful.includes(node));
   // Include one node of each group, so that large groups do not crowd out small ones.

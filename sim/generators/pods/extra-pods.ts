@@ -1,4 +1,4 @@
-import { findPolicyFault, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
+import { findPolicyError, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { RunSetup } from '../run-length.ts';
 import { randomStream } from '../base/random-streams.ts';
@@ -164,7 +164,7 @@ function drawPlaces(home: string, wide: string, regions: readonly string[], draw
     crossBorderAllowed,
     ...plain,
   };
-  return findPolicyFault(home, policy) === null ? policy : { ...policy, requiredRegion: null };
+  return findPolicyError(home, policy) === null ? policy : { ...policy, requiredRegion: null };
 }
 
 /** Samples a host that may have low trust, no encryption or little space, and may join late. */

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { findPolicyFault, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
+import { findPolicyError, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import type { OrderKind, ResolvedOrder } from '../../scenario/orders/resolved-orders.ts';
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';
 import { drawSettings } from '../base/parameters.ts';
@@ -117,12 +117,12 @@ const onModel =
     if (followers.length === 0) return null;
     // Sometimes the order goes to a node that cannot have the model.
     const anybody = targets.nodes.map(({ name }) => ({ node: name, model: followers[0].model }));
-    const told = fc.oneof(
+    const order = fc.oneof(
       { weight: 3, arbitrary: fc.constantFrom(...followers) },
       { weight: 1, arbitrary: fc.constantFrom(...anybody) },
     );
     return fc
-      .tuple(momentOf(targets), told)
+      .tuple(momentOf(targets), order)
       .map(([atUs, { node, model }]) => [{ kind, atUs, nodes: [node], model }]);
   };
 
@@ -187,7 +187,7 @@ function policiesFor(
         legalHold: fc.nat(3).map((word) => word === 0),
       }),
     })
-    .filter((policy) => findPolicyFault(home, policy) === null);
+    .filter((policy) => findPolicyError(home, policy) === null);
 }
 
 const setPolicy: DrawOrder = (scenario, targets) => {

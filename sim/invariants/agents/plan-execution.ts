@@ -15,7 +15,7 @@ const AGENT = 'agent/';
 
 /** An agent's remaining time budget, measured on the host's monotonic clock within one boot. */
 interface TimeBudget {
-  life: number;
+  startCount: number;
   atUs: number;
   leftUs: number;
   /** The current step must start before this time. */
@@ -63,7 +63,7 @@ export class AgentPlanExecutionCheck extends Guarantee {
     const { results } = kept;
     const step = results.length;
     const planned = steps[step];
-    const run = `${machine.index} ${machine.lives} ${key} ${step}`;
+    const run = `${machine.index} ${machine.startCount} ${key} ${step}`;
     this.runs.set(run, (this.runs.get(run) ?? 0) + 1);
     const prompt = step === 0 ? planned.prompt : results[step - 1].answer;
     if (prompt?.hash !== spec.prompt.hash || !isAsPlanned(spec, agent.plan.plan, step)) {
@@ -84,7 +84,7 @@ export class AgentPlanExecutionCheck extends Guarantee {
     // A gateway that crashed forgets where it sent the plan, so a second host may legitimately run the agent.
     const isForgotten = Array.from({ length: agent.gateway + 1 }, (_, gateway) =>
       world.owners.gatewayOf({ ...agent, gateway }),
-    ).some(({ lives, anchorUs }) => lives > 1 && anchorUs > agent.askedUs);
+    ).some(({ startCount, anchorUs }) => startCount > 1 && anchorUs > agent.askedUs);
     if (other !== undefined && !isForgotten) say(`runs the agent while ${other.spec.name} also runs it`);
   }
 
@@ -93,7 +93,7 @@ export class AgentPlanExecutionCheck extends Guarantee {
     for (const asked of this.lineage.requestsOf(prompt.hash)) {
       if (!('agent' in asked)) continue;
       const left = this.left.get(`${machine.index} ${keyOf(world, world.owners.agents[asked.agent])}`);
-      if (left === undefined || left.life !== machine.lives) continue;
+      if (left === undefined || left.startCount !== machine.startCount) continue;
       this.checked++;
       if (monoUs >= left.untilUs)
         this.violate(
@@ -108,7 +108,7 @@ export class AgentPlanExecutionCheck extends Guarantee {
     const before = recordOn(machine, key);
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
     const known = record ?? before;
-    if (known === null || machine.platter.isRotten(key)) return;
+    if (known === null || machine.disk.isRotten(key)) return;
     this.checked++;
     const { owner, ownerBoot, n } = known;
     const agent = world.owners.agentOf({ origin: owner, originBoot: ownerBoot, n });
@@ -137,7 +137,7 @@ export class AgentPlanExecutionCheck extends Guarantee {
     const leastUs = left === null ? mostUs : left.leftUs - (monoUs - left.atUs);
     if (record.leftUs < leastUs - UNUSED_US)
       this.violate(world, `${label}: ${machine.spec.name} charges the agent for time that it did not use`);
-    const runs = this.runs.get(`${machine.index} ${machine.lives} ${key} ${record.results.length}`) ?? 0;
+    const runs = this.runs.get(`${machine.index} ${machine.startCount} ${key} ${record.results.length}`) ?? 0;
     const isGivenUp = record.state === FAILED && before?.state === BEGUN && RETRYABLE.includes(record.code);
     if (isGivenUp && runs <= parameterRangesOf(world)[0].retries)
       this.violate(
@@ -155,7 +155,7 @@ export class AgentPlanExecutionCheck extends Guarantee {
         );
     }
     this.left.set(`${machine.index} ${key}`, {
-      life: machine.lives,
+      startCount: machine.startCount,
       atUs: monoUs,
       leftUs: record.leftUs,
       untilUs: left?.untilUs ?? 0,
@@ -163,10 +163,16 @@ export class AgentPlanExecutionCheck extends Guarantee {
   }
 
   /** After a restart, the budget resumes from the first moment at which the agent is observed. */
-  private leftOf({ index, lives }: Machine, key: string, { leftUs }: AgentRecord, atUs: number): TimeBudget {
+  private leftOf(
+    { index, startCount }: Machine,
+    key: string,
+    { leftUs }: AgentRecord,
+    atUs: number,
+  ): TimeBudget {
     const name = `${index} ${key}`;
     let left = this.left.get(name);
-    if (left?.life !== lives) this.left.set(name, (left = { life: lives, atUs, leftUs, untilUs: 0 }));
+    if (left?.startCount !== startCount)
+      this.left.set(name, (left = { startCount, atUs, leftUs, untilUs: 0 }));
     return left;
   }
 }
@@ -200,6 +206,6 @@ function spentBy({ plan, results }: AgentRecord): number {
   return results.reduce((sum, { generatedTokens }, i) => sum + steps[i].contextTokens + generatedTokens, 0);
 }
 
-export function recordOn({ platter }: Machine, key: string): AgentRecord | null {
-  return platter.records.get(key)?.agent ?? null;
+export function recordOn({ disk }: Machine, key: string): AgentRecord | null {
+  return disk.records.get(key)?.agent ?? null;
 }

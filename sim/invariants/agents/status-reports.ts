@@ -31,21 +31,24 @@ export class AgentStatusReportsCheck extends InternalCheck {
   /** Stop and revocation requests from owners, by agent. */
   private readonly asked = new Map<number, { isStopped: boolean; isRevoked: boolean }>();
   /** For each host: its last observed boot, and the number of results that each agent had on disk at that boot. */
-  private readonly begun = new Map<number, { readonly life: number; readonly kept: Map<number, number> }>();
+  private readonly begun = new Map<
+    number,
+    { readonly startCount: number; readonly kept: Map<number, number> }
+  >();
   /** Results that were sent, keyed by host, boot, agent and step. */
   private readonly given = new Set<string>();
 
   /** Records the results that are on disk when a node starts. */
   override onTick(world: World): void {
     for (const machine of world.machines) {
-      const { index, lives, isUp, peer } = machine;
-      if (!isUp || this.begun.get(index)?.life === lives) continue;
+      const { index, startCount, isUp, peer } = machine;
+      if (!isUp || this.begun.get(index)?.startCount === startCount) continue;
       const hosted = world.owners.agents.filter(({ host }) => host === peer);
       const kept = hosted.map((agent): [number, number] => [
         agent.index,
         recordOn(machine, keyOf(world, agent))?.results.length ?? 0,
       ]);
-      this.begun.set(index, { life: lives, kept: new Map(kept) });
+      this.begun.set(index, { startCount, kept: new Map(kept) });
     }
   }
 
@@ -69,14 +72,14 @@ export class AgentStatusReportsCheck extends InternalCheck {
   }
 
   /** The listing must be complete, because an owner cannot stop an agent that is missing from it. */
-  private checkList(world: World, machine: Machine, owner: number, told: readonly AgentState[]): void {
-    if (told.length === MOST_LISTED) return;
+  private checkList(world: World, machine: Machine, owner: number, reported: readonly AgentState[]): void {
+    if (reported.length === MOST_LISTED) return;
     const own = ownPeerOf(world, machine, owner);
     for (const { origin, originBoot, n, storing } of machine.node.agents!.agents.entries()) {
       if (origin !== own || storing !== 0) continue;
       const agent = world.owners.agentOf({ origin: owner, originBoot, n });
       if (agent === null || recordOn(machine, keyOf(world, agent)) === null) continue;
-      if (!told.some((state) => state.n === n && state.ownerBoot === originBoot))
+      if (!reported.some((state) => state.n === n && state.ownerBoot === originBoot))
         this.violate(
           world,
           `${labelOf(agent.asked)}: ${machine.spec.name} omits the agent from its owner’s listing`,
@@ -121,11 +124,16 @@ export class AgentStatusReportsCheck extends InternalCheck {
   }
 
   /** After a crash the host cannot know whether the last result arrived, so it must resend that result before the next. */
-  private checkBefore(world: World, { index, lives, spec }: Machine, agent: OwnedAgent, step: number): void {
-    const keyAt = (of: number): string => `${index} ${lives} ${agent.index} ${of}`;
+  private checkBefore(
+    world: World,
+    { index, startCount, spec }: Machine,
+    agent: OwnedAgent,
+    step: number,
+  ): void {
+    const keyAt = (of: number): string => `${index} ${startCount} ${agent.index} ${of}`;
     this.given.add(keyAt(step));
     const begun = this.begun.get(index);
-    const kept = begun?.life === lives ? (begun.kept.get(agent.index) ?? 0) : 0;
+    const kept = begun?.startCount === startCount ? (begun.kept.get(agent.index) ?? 0) : 0;
     if (kept > 0 && step === kept && !this.given.has(keyAt(kept - 1)))
       this.violate(
         world,
@@ -133,28 +141,32 @@ export class AgentStatusReportsCheck extends InternalCheck {
       );
   }
 
-  private checkState(world: World, machine: Machine, told: AgentState): void {
-    const agent = world.owners.agentOf({ origin: told.owner, originBoot: told.ownerBoot, n: told.n });
+  private checkState(world: World, machine: Machine, reported: AgentState): void {
+    const agent = world.owners.agentOf({
+      origin: reported.owner,
+      originBoot: reported.ownerBoot,
+      n: reported.n,
+    });
     if (agent === null) return;
     this.checked++;
     const kept = recordOn(machine, keyOf(world, agent));
     const say = (what: string): void =>
       this.violate(world, `${labelOf(agent.asked)}: ${machine.spec.name} wrongly reports that ${what}`);
-    const isBehind = told.state === BEGUN && told.step <= (kept?.results.length ?? 0);
-    if (isBehind && isUnheard(world, machine, told)) return;
-    if (kept === null || kept.state !== told.state || kept.results.length !== told.step) {
+    const isBehind = reported.state === BEGUN && reported.step <= (kept?.results.length ?? 0);
+    if (isBehind && isSilent(world, machine, reported)) return;
+    if (kept === null || kept.state !== reported.state || kept.results.length !== reported.step) {
       say('the agent is in a state that is not on its disk');
       return;
     }
-    if (told.spentTokens !== kept.spentTokens)
-      say(`the agent has spent ${told.spentTokens} tokens (its disk says ${kept.spentTokens})`);
-    const wrong = findUnjustifiedState(world, machine, agent, told, this.asked.get(agent.index));
+    if (reported.spentTokens !== kept.spentTokens)
+      say(`the agent has spent ${reported.spentTokens} tokens (its disk says ${kept.spentTokens})`);
+    const wrong = findUnjustifiedState(world, machine, agent, reported, this.asked.get(agent.index));
     if (wrong !== null) say(wrong);
   }
 }
 
 /** Returns true if the host is waiting for a checkpoint write, which may already have reached the disk. */
-function isUnheard(world: World, machine: Machine, { owner, ownerBoot, n }: AgentState): boolean {
+function isSilent(world: World, machine: Machine, { owner, ownerBoot, n }: AgentState): boolean {
   const agent = machine.node.agents?.agents.get(ownPeerOf(world, machine, owner), ownerBoot, n);
   return agent !== undefined && agent.storing !== 0;
 }

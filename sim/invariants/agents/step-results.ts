@@ -20,7 +20,7 @@ export class AgentStepResultsCheck extends Guarantee {
   private readonly released = new Map<string, Released>();
 
   /** The boot in which a gateway first asked a host to start an agent, keyed by agent and gateway. */
-  private readonly lives = new Map<string, number>();
+  private readonly startCounts = new Map<string, number>();
   /** Agents that a gateway placed again after a crash, having forgotten which host it had asked. */
   private readonly forgotten = new Set<number>();
 
@@ -29,8 +29,8 @@ export class AgentStepResultsCheck extends Guarantee {
     const gateway = world.machines[envelope.from];
     if (agent === null || gateway === undefined) return;
     const key = `${agent.index} ${gateway.index}`;
-    if (!this.lives.has(key)) this.lives.set(key, gateway.lives);
-    else if (this.lives.get(key) !== gateway.lives) this.forgotten.add(agent.index);
+    if (!this.startCounts.has(key)) this.startCounts.set(key, gateway.startCount);
+    else if (this.startCounts.get(key) !== gateway.startCount) this.forgotten.add(agent.index);
   }
 
   override onHandled(world: World, envelope: Handled<AgentStepResultsCheck>): void {

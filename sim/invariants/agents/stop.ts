@@ -10,10 +10,10 @@ import { keyOf, recordOn } from './plan-execution.ts';
 
 /** A request to stop an agent at one host. It binds the host for one boot, or forever once the host reports the agent's end. */
 interface Stop {
-  life: number;
-  isSaid: boolean;
+  startCount: number;
+  isReported: boolean;
   /** The boot and the event in which the host began to write the agent's final state. */
-  endedLife: number;
+  endedStartCount: number;
   endedIn: number;
 }
 
@@ -44,7 +44,8 @@ export class AgentStopCheck extends Guarantee {
         (one) => isInService(world, one) && one.cluster === machine.cluster,
       ) &&
       !hadAdversary(world, () => true);
-    if (isAccepted) this.stopOf(agent.index * world.machines.length + envelope.to).life = machine.lives;
+    if (isAccepted)
+      this.stopOf(agent.index * world.machines.length + envelope.to).startCount = machine.startCount;
   }
 
   override onSent(world: World, envelope: Sent<AgentStopCheck>): void {
@@ -66,8 +67,8 @@ export class AgentStopCheck extends Guarantee {
         );
       if (state === BEGUN) return;
       const stop = this.stopOf(agent.index * world.machines.length + from);
-      stop.life = machine.lives;
-      stop.isSaid = true;
+      stop.startCount = machine.startCount;
+      stop.isReported = true;
       return;
     }
     for (const asked of this.lineage.requestsOf(body.prompt.hash)) {
@@ -76,9 +77,9 @@ export class AgentStopCheck extends Guarantee {
       if (stop === undefined) continue;
       this.checked++;
       // A crash may lose a stop that was accepted but neither stored nor confirmed.
-      const isStopped = stop.life === machine.lives;
-      const hasEnded = stop.endedLife === machine.lives && stop.endedIn < world.events;
-      if (stop.isSaid || isStopped || hasEnded)
+      const isStopped = stop.startCount === machine.startCount;
+      const hasEnded = stop.endedStartCount === machine.startCount && stop.endedIn < world.events;
+      if (stop.isReported || isStopped || hasEnded)
         this.violate(world, `${labelOf(asked)}: ${machine.spec.name} runs a step after the agent has ended`);
     }
   }
@@ -91,7 +92,7 @@ export class AgentStopCheck extends Guarantee {
       const owned = world.owners.agentOf({ origin, originBoot, n });
       if (owned === null) continue;
       const stop = this.stopOf(owned.index * world.machines.length + machine.index);
-      stop.endedLife = machine.lives;
+      stop.endedStartCount = machine.startCount;
       stop.endedIn = world.events;
       this.checked++;
     }
@@ -100,7 +101,7 @@ export class AgentStopCheck extends Guarantee {
   private stopOf(key: number): Stop {
     let stop = this.stops.get(key);
     if (stop === undefined)
-      this.stops.set(key, (stop = { life: -1, isSaid: false, endedLife: -1, endedIn: 0 }));
+      this.stops.set(key, (stop = { startCount: -1, isReported: false, endedStartCount: -1, endedIn: 0 }));
     return stop;
   }
 }

@@ -116,8 +116,8 @@ export class DirectoryAntiEntropyCheck extends InternalCheck {
   }
 
   private settle(world: World): void {
-    const unsaid = this.owed.takeUnsaid(world);
-    if (unsaid !== null) this.violate(world, unsaid);
+    const unsent = this.owed.takeUnsent(world);
+    if (unsent !== null) this.violate(world, unsent);
     const { due } = this;
     if (due === null || due.event === world.events) return;
     this.due = null;

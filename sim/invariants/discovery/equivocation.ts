@@ -20,7 +20,7 @@ export class EquivocationCheck extends Guarantee {
     notes: [kinds.NOTE_JOINED, kinds.NOTE_REMOVED, kinds.NOTE_QUARANTINED],
   } as const;
   /** The adversaries' manifests, and the latest version of each. */
-  private readonly said = new Announced();
+  private readonly announced = new Announced();
   private readonly versions = new Map<number, string>();
   /** For each index node: the nodes that it lists, each with the last manifest received of the latest version. */
   private readonly listed = new PerBoot(() => new Map<number, kinds.Announcement | null>());
@@ -48,7 +48,7 @@ export class EquivocationCheck extends Guarantee {
     if (kind === kinds.MANIFEST) {
       const { manifest, version } = body;
       if (from !== manifest.id || sender.adversary === null) return;
-      this.said.add(manifest, version);
+      this.announced.add(manifest, version);
       this.versions.set(from, JSON.stringify(version));
       return;
     }
@@ -89,12 +89,12 @@ export class EquivocationCheck extends Guarantee {
       first.manifest.id === second.manifest.id &&
       JSON.stringify(first.version) === JSON.stringify(second.version) &&
       JSON.stringify(first.manifest) !== JSON.stringify(second.manifest) &&
-      [first, second].every(({ manifest, version }) => this.said.has(manifest, version));
+      [first, second].every(({ manifest, version }) => this.announced.has(manifest, version));
     if (isProof) this.guilty.of(index).add(first.manifest.id);
   }
 }
 
-function hasProofOnDisk({ identities }: World, { platter, adversary }: Machine, culprit: number): boolean {
+function hasProofOnDisk({ identities }: World, { disk, adversary }: Machine, culprit: number): boolean {
   const key = `evidence/${identities.idOf(culprit)}`;
-  return adversary === null && platter.records.get(key) !== undefined && !platter.isRotten(key);
+  return adversary === null && disk.records.get(key) !== undefined && !disk.isRotten(key);
 }

@@ -28,7 +28,7 @@ interface Question {
 /** The lookups of one searcher (a gateway or bridge role) within one boot. */
 interface Memory {
   /** Time of the last lookup result, by model. */
-  readonly toldUs: Map<string, number>;
+  readonly reportedUs: Map<string, number>;
   readonly answeredUs: Map<Peer, number>;
   readonly open: Map<Peer, Question>;
 }
@@ -68,7 +68,7 @@ export class LookupCacheCheck extends InternalCheck {
     const memory = this.memoryOf(searcher);
     memory.open.delete(from);
     if (kind === kinds.REFUSED) return;
-    memory.toldUs.set(search.want.model, world.nowUs);
+    memory.reportedUs.set(search.want.model, world.nowUs);
     memory.answeredUs.set(from, world.nowUs);
     this.settled.add(search);
   }
@@ -139,7 +139,7 @@ export class LookupCacheCheck extends InternalCheck {
     const { recallUs, maxRecalled } = node.config.parameters;
     const { searcher } = node.gateway!;
     const { model } = request.want;
-    const cachedUs = this.memoryOf(searcher).toldUs.get(model) ?? -Infinity;
+    const cachedUs = this.memoryOf(searcher).reportedUs.get(model) ?? -Infinity;
     const ageUs = countedSinceUs(world, world.machines[envelope.from], cachedUs);
     const { answers } = searcher.recall;
     const isKept =
@@ -190,14 +190,17 @@ export class LookupCacheCheck extends InternalCheck {
   private memoryOf(searcher: Searcher): Memory {
     let memory = this.memories.get(searcher);
     if (memory === undefined)
-      this.memories.set(searcher, (memory = { toldUs: new Map(), answeredUs: new Map(), open: new Map() }));
+      this.memories.set(
+        searcher,
+        (memory = { reportedUs: new Map(), answeredUs: new Map(), open: new Map() }),
+      );
     return memory;
   }
 
   private checkCachedRoute(world: World, machine: Machine, memory: Memory, { want }: Search, to: Peer): void {
     this.checked++;
     const { recallUs } = machine.node.config.parameters;
-    const ageUs = world.nowUs - (memory.toldUs.get(want.model) ?? -Infinity);
+    const ageUs = world.nowUs - (memory.reportedUs.get(want.model) ?? -Infinity);
     const asks = `${machine.spec.name}, with no answer from an index node, calls ${world.machines[to].spec.name}`;
     if (ageUs > recallUs + 2 + (recallUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(world, `${asks} from a result cached ${ageUs} µs ago`);
@@ -222,11 +225,11 @@ export class LookupCacheCheck extends InternalCheck {
     // A search that ended before the timeout did not observe it.
     if (before === undefined || before.untilUs < silentUs + LATE_US) return;
     const isSilent = nowUs > silentUs + LATE_US && nowUs < silentUs + indexRestUs - LATE_US / 10;
-    const toldUs = memory.toldUs.get(search.want.model) ?? -Infinity;
+    const reportedUs = memory.reportedUs.get(search.want.model) ?? -Infinity;
     const isAffected = quietForUs(world, [machine]) < NEWS_US;
-    const isHeard = (memory.answeredUs.get(index) ?? -Infinity) >= before.atUs;
-    const isOld = countedSinceUs(world, machine, toldUs) > recallUs / 2;
-    if (!isSilent || isHeard || isAffected || isOld || maxRecalled < MANY) return;
+    const isReceived = (memory.answeredUs.get(index) ?? -Infinity) >= before.atUs;
+    const isOld = countedSinceUs(world, machine, reportedUs) > recallUs / 2;
+    if (!isSilent || isReceived || isAffected || isOld || maxRecalled < MANY) return;
     this.checked++;
     this.violate(
       world,

@@ -20,7 +20,7 @@ const MOST_BRIDGES = 8;
 const MOST_MODELS = 64;
 
 /** The last heartbeat that a listed node sent directly to an index node. */
-interface Heard {
+interface Heartbeat {
   load: Load;
   beatUs: number;
   /** Time of the last message of any kind. */
@@ -28,9 +28,9 @@ interface Heard {
 }
 
 interface HeartbeatLog {
-  readonly life: number;
+  readonly startCount: number;
   readonly membership: Machine['node']['membership'];
-  readonly of: Map<number, Heard>;
+  readonly of: Map<number, Heartbeat>;
   /** Nodes that announced themselves directly. Entries relayed by another index node may lack attestations. */
   readonly announced: Set<number>;
 }
@@ -47,7 +47,7 @@ export class LookupResultsCheck extends InternalCheck {
     notes: [kinds.NOTE_REMOVED, kinds.NOTE_READY, kinds.NOTE_DEAD, kinds.NOTE_LEFT, kinds.NOTE_EXPIRED],
   } as const;
   /** Indexed by index node. The entry is reset when that node restarts or rejoins its cluster. */
-  private readonly heard: (HeartbeatLog | undefined)[] = [];
+  private readonly heartbeats: (HeartbeatLog | undefined)[] = [];
   private asked: kinds.Find | null = null;
   private readonly readyUs: number[] = [];
 
@@ -59,7 +59,7 @@ export class LookupResultsCheck extends InternalCheck {
       return;
     }
     if (from !== to && !acceptsFrom(world, machine, from)) return;
-    const { of, announced } = this.heardBy(machine);
+    const { of, announced } = this.heartbeatsOf(machine);
     const before = of.get(from);
     if (kind === kinds.MANIFEST) {
       announced.add(from);
@@ -86,7 +86,7 @@ export class LookupResultsCheck extends InternalCheck {
     }
     if (note === kinds.NOTE_EXPIRED) {
       // The member is gone, although its renewal may arrive within the same step.
-      this.heard[from]?.of.delete(chosen);
+      this.heartbeats[from]?.of.delete(chosen);
       return;
     }
     if (note !== kinds.NOTE_REMOVED) {
@@ -94,7 +94,7 @@ export class LookupResultsCheck extends InternalCheck {
       return;
     }
     this.checkRemoval(world, world.machines[from], chosen);
-    this.heard[from]?.of.delete(chosen);
+    this.heartbeats[from]?.of.delete(chosen);
   }
 
   /** Checks that an index node stops listing a member that it has found to be dead or departed. */
@@ -114,13 +114,13 @@ export class LookupResultsCheck extends InternalCheck {
   /** Checks that an index node does not remove a live member with a recent heartbeat. */
   private checkRemoval(world: World, machine: Machine, peer: number): void {
     const { membership, config } = machine.node;
-    const heard = this.heardBy(machine).of.get(peer);
+    const received = this.heartbeatsOf(machine).of.get(peer);
     const isOut = membership === null && config.detector !== 'heartbeat';
-    if (machine.adversary !== null || heard === undefined || isOut) return;
+    if (machine.adversary !== null || received === undefined || isOut) return;
     this.checked++;
     const row = membership?.table.find(ownPeerOf(world, machine, peer)) ?? 0;
     const isThere = membership === null || (row >= 0 && membership.table.isLiveAt(row));
-    const silentUs = countedSinceUs(world, machine, heard.beatUs);
+    const silentUs = countedSinceUs(world, machine, received.beatUs);
     const { silentAfterUs } = config.parameters;
     if (isThere && silentUs < silentAfterUs - 2 - (silentAfterUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(
@@ -155,7 +155,7 @@ export class LookupResultsCheck extends InternalCheck {
         world,
         `${machine.spec.name} reports that ${idle} is offered but lists no node that has it`,
       );
-    for (const [peer, { load }] of this.heardBy(machine).of) {
+    for (const [peer, { load }] of this.heartbeatsOf(machine).of) {
       const { spec } = world.machines[peer];
       const missing = load.installedModels.find((model) => !models.includes(model));
       if (missing === undefined || spec.compute === null) continue;
@@ -170,18 +170,19 @@ export class LookupResultsCheck extends InternalCheck {
     asked: kinds.Find,
     { candidates, bridges }: kinds.Found,
   ): void {
-    const log = this.heardBy(machine);
+    const log = this.heartbeatsOf(machine);
     for (const candidate of candidates) {
-      const heard = log.of.get(candidate.peer);
+      const received = log.of.get(candidate.peer);
       const isKnown = isAttested(world, log, candidate.peer);
-      const fault = heard === undefined ? null : faultOf(world, machine, asked, candidate, heard, isKnown);
-      if (fault !== null)
+      const error =
+        received === undefined ? null : errorOf(world, machine, asked, candidate, received, isKnown);
+      if (error !== null)
         this.violate(
           world,
-          `${machine.spec.name} returns ${world.machines[candidate.peer].spec.name} ${fault}`,
+          `${machine.spec.name} returns ${world.machines[candidate.peer].spec.name} ${error}`,
         );
     }
-    if (!candidates.some(({ isOffered }) => isOffered)) this.checkUnheard(world, machine, asked);
+    if (!candidates.some(({ isOffered }) => isOffered)) this.checkSilentNodes(world, machine, asked);
     const least = asked.minTrust > 1 ? COMMUNITY : 1;
     for (const bridge of bridges)
       if (hasFixedTrust(world, bridge) && trustOf(world, bridge) < least)
@@ -193,7 +194,7 @@ export class LookupResultsCheck extends InternalCheck {
   }
 
   /** A caller takes a result without offers as final, so a restarted index node must first hear from the nodes that it lists. */
-  private checkUnheard(world: World, machine: Machine, { model }: kinds.Find): void {
+  private checkSilentNodes(world: World, machine: Machine, { model }: kinds.Find): void {
     const { directory } = machine.node.index!;
     const { warmUs, heartbeatUs } = machine.node.config.parameters;
     if (countedSinceUs(world, machine, this.readyUs[machine.index]) > warmUs + heartbeatUs / 2) return;
@@ -206,11 +207,11 @@ export class LookupResultsCheck extends InternalCheck {
       this.violate(world, `${machine.spec.name} reports no offer of ${model} before its nodes have reported`);
   }
 
-  private heardBy({ index, lives: life, node: { membership } }: Machine): HeartbeatLog {
-    let heard = this.heard[index];
-    if (heard?.life !== life || heard.membership !== membership)
-      this.heard[index] = heard = { life, membership, of: new Map(), announced: new Set() };
-    return heard;
+  private heartbeatsOf({ index, startCount, node: { membership } }: Machine): HeartbeatLog {
+    let received = this.heartbeats[index];
+    if (received?.startCount !== startCount || received.membership !== membership)
+      this.heartbeats[index] = received = { startCount, membership, of: new Map(), announced: new Set() };
+    return received;
   }
 
   /** Checks that every eligible node is in the result, unless other eligible nodes already fill it to the size limit. */
@@ -227,7 +228,7 @@ export class LookupResultsCheck extends InternalCheck {
     const isFull =
       candidates.length === MOST_NODES &&
       candidates.every((one) => couldServe(world, find, one.peer, one.load, bytes));
-    const log = this.heardBy(machine);
+    const log = this.heartbeatsOf(machine);
     for (const [peer, { load }] of log.of) {
       const { spec } = world.machines[peer];
       if (!isAttested(world, log, peer)) continue;
@@ -256,28 +257,28 @@ function isAttested(world: World, { announced }: HeartbeatLog, peer: number): bo
 }
 
 /** Describes what is wrong with a candidate, or returns null. */
-function faultOf(
+function errorOf(
   world: World,
   indexNode: Machine,
   { model }: kinds.Find,
-  told: kinds.Candidate,
-  { load, beatUs, atUs }: Heard,
+  candidate: kinds.Candidate,
+  { load, beatUs, atUs }: Heartbeat,
   isKnown: boolean,
 ): string | null {
-  const { spec, adversary } = world.machines[told.peer];
+  const { spec, adversary } = world.machines[candidate.peer];
   const sinceBeatUs = countedSinceUs(world, indexNode, beatUs);
   const slackUs = 2 + (sinceBeatUs * MAX_DRIFT_PPM) / 1_000_000;
-  if (told.load !== load && JSON.stringify(told.load) !== JSON.stringify(load))
+  if (candidate.load !== load && JSON.stringify(candidate.load) !== JSON.stringify(load))
     return 'with a load that differs from its heartbeat';
-  if (told.ageUs < world.nowUs - atUs - slackUs || told.ageUs > sinceBeatUs + slackUs)
-    return `as last heard ${told.ageUs} µs ago instead of ${sinceBeatUs} µs`;
-  if (told.isOffered !== load.installedModels.includes(model)) return 'with the wrong models';
+  if (candidate.ageUs < world.nowUs - atUs - slackUs || candidate.ageUs > sinceBeatUs + slackUs)
+    return `as last heard ${candidate.ageUs} µs ago instead of ${sinceBeatUs} µs`;
+  if (candidate.isOffered !== load.installedModels.includes(model)) return 'with the wrong models';
   if (adversary !== null) return null;
-  if (told.region !== spec.region) return 'with the wrong region';
-  if (told.gpuMemoryBytes !== (spec.compute?.gpuMemoryBytes ?? 0)) return 'with the wrong memory size';
-  const trust = trustOf(world, told.peer);
-  if (hasFixedTrust(world, told.peer) && (isKnown ? told.trust !== trust : told.trust > trust))
-    return `with the wrong trust level ${told.trust}`;
+  if (candidate.region !== spec.region) return 'with the wrong region';
+  if (candidate.gpuMemoryBytes !== (spec.compute?.gpuMemoryBytes ?? 0)) return 'with the wrong memory size';
+  const trust = trustOf(world, candidate.peer);
+  if (hasFixedTrust(world, candidate.peer) && (isKnown ? candidate.trust !== trust : candidate.trust > trust))
+    return `with the wrong trust level ${candidate.trust}`;
   return null;
 }
 

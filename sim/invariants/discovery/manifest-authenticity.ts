@@ -17,14 +17,14 @@ export class ManifestAuthenticityCheck extends Guarantee {
   readonly promise =
     'an index node offers and passes on only manifests that their nodes announced, and every changed manifest has a new version';
   readonly watches = { sent: [MANIFEST, ROWS, FOUND] } as const;
-  private readonly said = new Announced();
+  private readonly announced = new Announced();
   /** For each node: its highest version, the boot of that version, and the time of its first announcement in that boot. */
   private readonly last: (
-    | { readonly life: number; readonly atUs: number; version: ManifestVersion }
+    | { readonly startCount: number; readonly atUs: number; version: ManifestVersion }
     | undefined
   )[] = [];
   private readonly bodies: (
-    | { readonly life: number; readonly version: ManifestVersion; readonly body: string }
+    | { readonly startCount: number; readonly version: ManifestVersion; readonly body: string }
     | undefined
   )[] = [];
 
@@ -33,16 +33,16 @@ export class ManifestAuthenticityCheck extends Guarantee {
     const { manifest, version } = envelope.body;
     if (envelope.from !== manifest.id) return;
     const machine = world.machines[manifest.id];
-    this.checkNumber(world, machine, version, this.said.add(manifest, version));
+    this.checkNumber(world, machine, version, this.announced.add(manifest, version));
     this.checkOrder(world, machine, version);
   }
 
   /** A changed manifest needs a new version. Peers do not refetch a known version, and treat a second body as equivocation. */
   private checkNumber(world: World, machine: Machine, version: ManifestVersion, body: string): void {
-    const { index, lives, spec, adversary } = machine;
+    const { index, startCount, spec, adversary } = machine;
     const before = this.bodies[index];
-    this.bodies[index] = { life: lives, version, body };
-    if (before?.life !== lives || adversary !== null || before.body === body) return;
+    this.bodies[index] = { startCount, version, body };
+    if (before?.startCount !== startCount || adversary !== null || before.body === body) return;
     this.checked++;
     if (!isAbove(version, before.version) && !isAbove(before.version, version))
       this.violate(world, `${spec.name} announces a changed manifest under the previous version`);
@@ -50,13 +50,13 @@ export class ManifestAuthenticityCheck extends Guarantee {
 
   /** The first version after a restart must exceed all earlier ones, even if the disk was lost (R3-2). */
   private checkOrder(world: World, machine: Machine, version: ManifestVersion): void {
-    const { index, lives, spec, adversary } = machine;
+    const { index, startCount, spec, adversary } = machine;
     const last = this.last[index];
-    if (last?.life === lives) {
+    if (last?.startCount === startCount) {
       if (isAbove(version, last.version)) last.version = version;
       return;
     }
-    this.last[index] = { life: lives, atUs: machine.anchorUs, version };
+    this.last[index] = { startCount, atUs: machine.anchorUs, version };
     const isClockTrue = !hadWrongClock(world, machine);
     if (last === undefined || adversary !== null || !isClockTrue || hasLostSyncedWrites(machine)) return;
     // A node with an empty disk takes its epoch from the wall clock, so two disk losses within a second share an epoch.
@@ -80,12 +80,12 @@ export class ManifestAuthenticityCheck extends Guarantee {
           `${spec.name} lists a manifest that ${world.identities.names[peer]} never announced`,
         );
     };
-    if (kind === FOUND) for (const one of body.candidates) check(one.peer, this.said.describes(one));
+    if (kind === FOUND) for (const one of body.candidates) check(one.peer, this.announced.describes(one));
     else
       for (const {
         announced: { manifest, version },
       } of body.rows)
-        check(manifest.id, this.said.has(manifest, version));
+        check(manifest.id, this.announced.has(manifest, version));
   }
 }
 

@@ -79,7 +79,7 @@ export class FaultModel {
     const first = pod.policies.findLastIndex(({ inForceUs }) => inForceUs < sinceUs);
     const recent = pod.policies.slice(Math.max(0, first));
     return (
-      Math.max(host.diskLostUs, host.platter.damagedUs.get(pod.id) ?? -1, this.leftUs.get(host) ?? -1) <
+      Math.max(host.diskLostUs, host.disk.damagedUs.get(pod.id) ?? -1, this.leftUs.get(host) ?? -1) <
         sinceUs &&
       !hasLostSyncedWrites(host) &&
       host.adversary === null &&
@@ -172,7 +172,7 @@ function mayExceedLimits({ machines, adversaries, orders }: World): boolean {
       (one) =>
         hasLostData(one) ||
         one.wallOffsetUs !== 0 ||
-        (one.spec.podStorage !== null && one.platter.damagedUs.size > 0),
+        (one.spec.podStorage !== null && one.disk.damagedUs.size > 0),
     )
   );
 }
@@ -192,8 +192,8 @@ function createGroups({ scenario, machines, nowUs }: World): Group[] {
 
 /** Returns −1 if the node has lost nothing. Corrupt records keep causing losses, because they show only when read. */
 function lastLossUs({ nowUs }: World, { kind }: Keepers, machine: Machine): number {
-  const lostUs = hasLostData(machine) && machine.platter.hasRotten ? nowUs : machine.diskLostUs;
-  return kind === 'pods' ? Math.max(lostUs, ...machine.platter.damagedUs.values()) : lostUs;
+  const lostUs = hasLostData(machine) && machine.disk.hasRotten ? nowUs : machine.diskLostUs;
+  return kind === 'pods' ? Math.max(lostUs, ...machine.disk.damagedUs.values()) : lostUs;
 }
 
 /** Describes an event after which the keepers cannot be relied on for the rest of the run, or returns null. */

@@ -1,7 +1,7 @@
 /** The fault history of single nodes and links. A fault counts only from the moment at which it had an effect. */
 import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { FaultKind } from '../../scenario/faults/resolved-faults.ts';
-import type { MaliciousRole, ResolvedMalice } from '../../scenario/adversaries/resolved-adversaries.ts';
+import type { MaliciousRole, ResolvedAdversary } from '../../scenario/adversaries/resolved-adversaries.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { REPAIR_US } from './limits.ts';
@@ -54,7 +54,7 @@ export function hasLostData({ diskLostUs }: Machine, sinceUs = 0): boolean {
 
 /** Returns true if the node has lost data, or has restarted without what a full disk refused. */
 export function mayHaveForgotten(world: World, machine: Machine): boolean {
-  return hasLostData(machine) || (machine.lives > 1 && hadFullDisk(world, machine));
+  return hasLostData(machine) || (machine.startCount > 1 && hadFullDisk(world, machine));
 }
 
 /** Returns true if the disk has lost some records and kept others. After a wipe, a node is merely new. */
@@ -127,7 +127,7 @@ export function findExemptRole(
   { adversaries, nowUs }: World,
   peer: number,
   as: MaliciousRole,
-): ResolvedMalice | undefined {
+): ResolvedAdversary | undefined {
   for (const { role, self } of adversaries)
     if (self === peer && role.as === as && role.isExempt === true && role.fromUs <= nowUs) return role;
   return undefined;

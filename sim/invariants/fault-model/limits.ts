@@ -77,10 +77,10 @@ export interface Keepers {
 /** Lists the keepers of each kind of data that the scenario has. */
 export function keepersOf(scenario: ResolvedScenario): Keepers[] {
   const { clusters, assemblies = [], pods = [], agents, peerings, orders = [] } = scenario;
-  const all = assemblies.map(({ name, tellers }): Keepers => ({
+  const all = assemblies.map(({ name, tellers: validators }): Keepers => ({
     kind: 'decisions',
     owner: name,
-    nodes: tellers,
+    nodes: validators,
   }));
   const hasKeys = orders.some(({ kind }) => kind === 'createApiKey');
   const hasPrices = [...peerings, ...orders].some((one) => 'price' in one);

@@ -27,8 +27,8 @@ export function isHandingOver(world: World, machine: Machine): boolean {
 }
 
 /** Returns the policies that a host may be applying: the one on its disk, and all later ones. */
-export function policiesKnownTo({ platter }: Machine, { id, policies }: OwnedPod): OwnedPolicy[] {
-  return policies.slice((platter.records.get(`pod-law/${id}`)?.podLaw?.policy?.terms.version ?? 1) - 1);
+export function policiesKnownTo({ disk }: Machine, { id, policies }: OwnedPod): OwnedPolicy[] {
+  return policies.slice((disk.records.get(`pod-law/${id}`)?.podLaw?.policy?.terms.version ?? 1) - 1);
 }
 
 /** Returns true if a pod should have two replicas, and two other hosts remain eligible for it. They may be down or full. */
@@ -52,7 +52,7 @@ function isKnownToStay(world: World, host: Machine, other: Machine): boolean {
     return false;
   if (!isMemberOnDisk(world, other) || isHandingOver(world, other) || knowsGone(host, peer)) return false;
   const { isKnown, reply } = viewOf(host, peer);
-  const disks = host.platter.records.get('pods')?.circle?.majority?.set?.disks ?? [];
+  const disks = host.disk.records.get('pods')?.circle?.majority?.set?.disks ?? [];
   if (!isKnown && !disks.some((one) => one.host === peer && isCounted(one))) return false;
   const level = Math.min(
     reply?.trust ?? spec.claimedTrust,
@@ -65,14 +65,14 @@ function isKnownToStay(world: World, host: Machine, other: Machine): boolean {
 /** Describes why a host's handover may leave a pod with one replica in the cluster, or returns null (R6.1-9). */
 export function findShortHandover(world: World, host: Machine): string | null {
   const { podOwners } = world;
-  const { platter, spec, cluster } = host;
+  const { disk, spec, cluster } = host;
   const hasLeft = affiliationOnDisk(host)?.hasLeft === true;
   for (const pod of podOwners.pods) {
     if (podOwners.clusterOf(pod.owner) !== cluster || pod.certifiedUs < Infinity) continue;
-    if (hasLeft && platter.records.has(`pod/${pod.id}`))
+    if (hasLeft && disk.records.has(`pod/${pod.id}`))
       return `${spec.name} had left without handing over pod ${pod.name}`;
     // An erased replica leaves its counters behind.
-    const wasHeld = platter.records.has(`pod/${pod.id}`) || platter.records.has(`pod-past/${pod.id}`);
+    const wasHeld = disk.records.has(`pod/${pod.id}`) || disk.records.has(`pod-past/${pod.id}`);
     if (wasHeld && !hasTwoHeirs(world, host, pod))
       return `${spec.name} had no second host to hand pod ${pod.name} to`;
   }
@@ -125,7 +125,7 @@ export function mayStore({ spec }: Machine, policy: OwnedPolicy): boolean {
 
 /** Returns true if a cluster's pod hosts may lack a majority, because half of the disks that count are lost or down. */
 export function mayLackMajority({ machines }: World, cluster: number): boolean {
-  const storedOn = ({ platter }: Machine) => platter.records.get('pods')?.circle?.majority;
+  const storedOn = ({ disk }: Machine) => disk.records.get('pods')?.circle?.majority;
   return machines.some((machine) => {
     const disks = machine.cluster === cluster && machine.isUp ? (storedOn(machine)?.set?.disks ?? []) : [];
     const missing = disks.filter((one) => {
@@ -146,6 +146,6 @@ export function mayExceedPodLimit(world: World, { id }: OwnedPod, hosts: readonl
   const share = Math.min(1 / 2, strangerStoragePpm / 1_000_000);
   return (
     world.podOwners.pods.length > share * maxPods &&
-    hosts.some(({ platter }) => !platter.records.under('pod-law', id))
+    hosts.some(({ disk }) => !disk.records.under('pod-law', id))
   );
 }

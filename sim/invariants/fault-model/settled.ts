@@ -59,8 +59,8 @@ export function quietForUs(world: World, machines: readonly Machine[]): number {
 }
 
 /** Returns true if a node has never had a fault, and every suspicion from faults on its cluster's links has cleared. */
-export function isUntouched(world: World, { isUp, lives, adversary, spec }: Machine): boolean {
-  if (!isUp || lives > 1 || adversary !== null || world.scenario.network.lossPpm > MOST_LOSS_PPM)
+export function isUntouched(world: World, { isUp, startCount, adversary, spec }: Machine): boolean {
+  if (!isUp || startCount > 1 || adversary !== null || world.scenario.network.lossPpm > MOST_LOSS_PPM)
     return false;
   return (
     !hadNodeFault(world, spec.name) && !hadInnerLinkFault(world, spec.cluster, world.nowUs - SLOW_REPAIR_US)

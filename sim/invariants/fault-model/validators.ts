@@ -12,12 +12,12 @@ export function exceedsValidatorLimit(world: World, owner: string, sinceUs: numb
   const faulty = world.machines.filter((one) => isByzantine(world, one) || hasLostData(one, sinceUs));
   if (faulty.length === 0) return false;
   const scope = world.scopes.find(({ name, cluster }) => (cluster ?? name) === owner)!;
-  const { tellers } = scope.governance;
+  const { tellers: validators } = scope.governance;
   if (
     areTooMany(
       world,
-      faulty.filter(({ spec }) => tellers.includes(spec.name)),
-      tellers.length,
+      faulty.filter(({ spec }) => validators.includes(spec.name)),
+      validators.length,
     )
   )
     return true;
@@ -26,7 +26,7 @@ export function exceedsValidatorLimit(world: World, owner: string, sinceUs: numb
     if (next === undefined) return false;
     const voters = world.writtenDecisions.votersOn(machine, scope, next);
     const isVoter = ({ peer }: Machine): boolean =>
-      voters.some(({ teller }) => teller === world.identities.idOf(peer));
+      voters.some(({ teller: validator }) => validator === world.identities.idOf(peer));
     return areTooMany(world, faulty.filter(isVoter), voters.length);
   });
 }

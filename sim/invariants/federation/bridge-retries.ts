@@ -24,7 +24,7 @@ const NOBODY_ASKED: readonly number[] = [...NOBODY, 3, 6];
 
 /** A request that a bridge must forward to another cluster. */
 interface Outward {
-  readonly life: number;
+  readonly startCount: number;
   readonly asker: number;
   readonly attempt: number;
   readonly want: RequestSpec;
@@ -63,8 +63,15 @@ export class BridgeRetriesCheck extends InternalCheck {
     const { path, want, waitUs } = body;
     const isOffer = waitUs !== null;
     const key = request.index * world.machines.length + to;
-    if (path.length === 0 && this.outward.get(key)?.life !== machine.lives)
-      this.outward.set(key, { life: machine.lives, asker: from, attempt, want, isOffer, tried: [] });
+    if (path.length === 0 && this.outward.get(key)?.startCount !== machine.startCount)
+      this.outward.set(key, {
+        startCount: machine.startCount,
+        asker: from,
+        attempt,
+        want,
+        isOffer,
+        tried: [],
+      });
     const isAllowed = path.length > 0 && mustAccept(world, machine, envelope, want);
     this.brought = { event: world.events, by: from, to: machine, request, isAllowed };
   }
@@ -95,7 +102,8 @@ export class BridgeRetriesCheck extends InternalCheck {
       if (body.path.length > 0) outward?.tried.push(to);
       return;
     }
-    const isOutward = outward?.life === machine.lives && outward.asker === to && outward.attempt === attempt;
+    const isOutward =
+      outward?.startCount === machine.startCount && outward.asker === to && outward.attempt === attempt;
     const isInward = (world.machines[to]?.cluster ?? machine.cluster) !== machine.cluster;
     if (
       kind === ANSWER &&
@@ -112,9 +120,10 @@ export class BridgeRetriesCheck extends InternalCheck {
   }
 
   /** Returns true if the bridge is retrying other requests. Retries that end later in this step still use the retry budget. */
-  private hasRetries({ machines }: World, { index, lives }: Machine): boolean {
+  private hasRetries({ machines }: World, { index, startCount }: Machine): boolean {
     return [...this.outward].some(
-      ([key, { life, tried }]) => key % machines.length === index && life === lives && tried.length > 1,
+      ([key, { startCount: earlierStartCount, tried }]) =>
+        key % machines.length === index && earlierStartCount === startCount && tried.length > 1,
     );
   }
 
@@ -167,7 +176,7 @@ function findUntriedBridge(
   world: World,
   machine: Machine,
   { want, isOffer, tried }: Outward,
-  { code, struck }: Refused,
+  { code, struck: rejected }: Refused,
 ): number | null {
   const { bridge, config } = machine.node;
   const { retries, retryBudgetLeast, sessionSilentUs } = config.parameters;
@@ -179,7 +188,7 @@ function findUntriedBridge(
   const open = bridge!.sessions.sessions.find(
     ({ peer, lastHeardUs, models, region }) =>
       !tried.includes(peer) &&
-      !(isOffer && struck.some((one) => one.peer === peer)) &&
+      !(isOffer && rejected.some((one) => one.peer === peer)) &&
       lastHeardUs > 0 &&
       monoUs - lastHeardUs < sessionSilentUs &&
       models.includes(want.model) &&

@@ -9,12 +9,12 @@ import { healthyForUs } from '../fault-model/settled.ts';
 import { LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { ConditionTimers, PerBoot } from '../support/per-boot.ts';
-import { findTableFault } from './session-table.ts';
+import { findTableError } from './session-table.ts';
 import { OVERLOADED } from '../support/constants.ts';
 import { timerUs } from '../fault-model/clock-jumps.ts';
 
 /** The lowest hop count and latest origin time that a bridge has received for one version of a cluster record. */
-interface Heard {
+interface ReceivedRecord {
   hops: number;
   spokenUs: number;
   /** The origin time in the most recent message. The bridge may not have had time to verify earlier messages. */
@@ -35,7 +35,7 @@ export class BridgeSessionsCheck extends InternalCheck {
     ticks: true,
   } as const;
   /** Keyed by bridge, then by cluster and version. */
-  private readonly heard = new PerBoot(() => new Map<string, Heard>());
+  private readonly received = new PerBoot(() => new Map<string, ReceivedRecord>());
   private readonly keys = new WeakMap<kinds.NewsItem['record'], string>();
   /** Time of the last session message, by receiving bridge and then by sender. */
   private readonly sessions = new Map<number, Map<number, number>>();
@@ -63,13 +63,13 @@ export class BridgeSessionsCheck extends InternalCheck {
       return;
     }
     const isDoubtful = (world.machines[from]?.adversary ?? null) !== null;
-    const heard = this.heard.of(world.machines[to]);
+    const received = this.received.of(world.machines[to]);
     for (const item of body.records) {
       const key = this.keyOf(item);
       const spokenUs = timerUs(world, world.machines[to]) - item.ageUs;
-      const before = heard.get(key);
+      const before = received.get(key);
       if (before === undefined)
-        heard.set(key, { hops: item.hops, spokenUs, lastSpokenUs: spokenUs, isDoubtful });
+        received.set(key, { hops: item.hops, spokenUs, lastSpokenUs: spokenUs, isDoubtful });
       else {
         before.hops = Math.min(before.hops, item.hops);
         before.spokenUs = Math.max(before.spokenUs, spokenUs);
@@ -93,11 +93,11 @@ export class BridgeSessionsCheck extends InternalCheck {
   override onTick(world: World): void {
     for (const machine of world.machines) {
       if (machine.node.bridge === null) continue;
-      const fault = healthyForUs(world, machine) < LATE_US ? '' : findTableFault(world, machine);
-      if (this.faults.lastUs(world, machine.spec.name, fault) > 0)
-        this.violate(world, `${machine.spec.name} ${fault}`);
+      const error = healthyForUs(world, machine) < LATE_US ? '' : findTableError(world, machine);
+      if (this.faults.lastUs(world, machine.spec.name, error) > 0)
+        this.violate(world, `${machine.spec.name} ${error}`);
     }
-    for (const [index, heard] of this.sessions) {
+    for (const [index, received] of this.sessions) {
       const machine = world.machines[index];
       const { bridge, config } = machine.node;
       if (bridge === null || healthyForUs(world, machine) <= LATE_US) continue;
@@ -105,7 +105,7 @@ export class BridgeSessionsCheck extends InternalCheck {
       for (const { peer, isUp } of bridge.sessions.sessions) {
         this.checked++;
         const other = worldPeerOf(world, machine, peer);
-        const silentUs = world.nowUs - (heard.get(other) ?? 0);
+        const silentUs = world.nowUs - (received.get(other) ?? 0);
         if (isUp && silentUs > sessionSilentUs + sessionUs + LATE_US)
           this.violate(
             world,
@@ -122,12 +122,12 @@ export class BridgeSessionsCheck extends InternalCheck {
     to: number,
     { path }: kinds.Cross,
   ): void {
-    const heardUs = this.sessions.get(index)?.get(to);
+    const receivedUs = this.sessions.get(index)?.get(to);
     // Skip requests from a gateway to its own bridge, and sessions that a warm start set up before the run.
-    if (path.length === 0 || heardUs === undefined) return;
+    if (path.length === 0 || receivedUs === undefined) return;
     this.checked++;
     const { sessionSilentUs } = node.config.parameters;
-    const silentUs = world.nowUs - heardUs;
+    const silentUs = world.nowUs - receivedUs;
     if (silentUs > sessionSilentUs + 2 + (sessionSilentUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(
         world,
@@ -143,24 +143,26 @@ export class BridgeSessionsCheck extends InternalCheck {
     const isOwn = cluster === spec.cluster;
     // The owner may have supplied this record, so its age and hop count need not come from gossip.
     if (!isOwn && machine.node.config.hasSuppliedDocuments === true) return;
-    const heard = this.heard.of(machine).get(this.keyOf(item));
-    const told = `${spec.name} gossips the record of ${cluster}`;
+    const received = this.received.of(machine).get(this.keyOf(item));
+    const description = `${spec.name} gossips the record of ${cluster}`;
     const { clusterHops } = machine.node.config.parameters;
-    if (hops > clusterHops) this.violate(world, `${told} with ${hops} hops, but the limit is ${clusterHops}`);
+    if (hops > clusterHops)
+      this.violate(world, `${description} with ${hops} hops, but the limit is ${clusterHops}`);
     else if (isOwn && record.genesis.operators[0] === world.operators.operatorOf(machine)) {
       // A cluster's own record must have age 0, or other clusters would eventually forget the cluster.
-      if (ageUs > 0 || hops > 1) this.violate(world, `${told}, its own cluster, as if it were second-hand`);
-    } else if (heard === undefined) {
-      if (!isOwn) this.violate(world, `${told}, which it never received`);
-    } else if (heard.isDoubtful) return;
-    else if (!isOwn && hops <= heard.hops)
-      this.violate(world, `${told} with ${hops} hops but received it with ${heard.hops}`);
+      if (ageUs > 0 || hops > 1)
+        this.violate(world, `${description}, its own cluster, as if it were second-hand`);
+    } else if (received === undefined) {
+      if (!isOwn) this.violate(world, `${description}, which it never received`);
+    } else if (received.isDoubtful) return;
+    else if (!isOwn && hops <= received.hops)
+      this.violate(world, `${description} with ${hops} hops but received it with ${received.hops}`);
     else if (!isOwn) {
       const nowUs = timerUs(world, machine);
-      const leastUs = nowUs - heard.spokenUs;
+      const leastUs = nowUs - received.spokenUs;
       const slackUs = 2 + (leastUs * MAX_DRIFT_PPM) / 1_000_000;
-      if (ageUs < leastUs - slackUs || ageUs > nowUs - heard.lastSpokenUs + slackUs)
-        this.violate(world, `${told} with age ${ageUs} µs instead of ${leastUs} µs`);
+      if (ageUs < leastUs - slackUs || ageUs > nowUs - received.lastSpokenUs + slackUs)
+        this.violate(world, `${description} with age ${ageUs} µs instead of ${leastUs} µs`);
     }
   }
 

@@ -8,8 +8,8 @@ import { SKEW_US } from '../support/constants.ts';
 import { longestDeadlineUs } from '../support/node-conditions.ts';
 
 /** A peering update that operators sent to a bridge during one boot. */
-interface Told {
-  readonly life: number;
+interface SentVersion {
+  readonly startCount: number;
   readonly version: number;
   readonly isWithdrawn: boolean;
   readonly atUs: number;
@@ -18,7 +18,7 @@ interface Told {
 /** Tracks which peerings a bridge may still apply, given their dates and the updates from its own operators. */
 export class KnownPeerings {
   /** Keyed by bridge and remote cluster, in chronological order. */
-  private readonly told = new Map<string, Told[]>();
+  private readonly sent = new Map<string, SentVersion[]>();
 
   onHandled(world: World, { from, to, body }: Envelope<typeof PEERING>): void {
     const bridge = world.machines[to];
@@ -27,8 +27,13 @@ export class KnownPeerings {
     const { left, right, version } = peering;
     const other = left.cluster === bridge.spec.cluster ? right.cluster : left.cluster;
     const key = `${to} ${other}`;
-    const said = { life: bridge.lives, version, isWithdrawn: revocation !== null, atUs: world.nowUs };
-    this.told.set(key, [...(this.told.get(key) ?? []), said]);
+    const one = {
+      startCount: bridge.startCount,
+      version,
+      isWithdrawn: revocation !== null,
+      atUs: world.nowUs,
+    };
+    this.sent.set(key, [...(this.sent.get(key) ?? []), one]);
   }
 
   /** Returns true if the bridge's cluster may still run `model` for cluster `to`. */
@@ -37,11 +42,11 @@ export class KnownPeerings {
     // A request that crossed under a valid peering may run until its deadline.
     const requestUs = longestDeadlineUs(world);
     const own = bridge.spec.cluster;
-    const told = (this.told.get(`${bridge.index} ${to}`) ?? []).filter(
-      ({ life, atUs }) => life === bridge.lives && world.nowUs >= atUs + requestUs + slackUs,
+    const sent = (this.sent.get(`${bridge.index} ${to}`) ?? []).filter(
+      ({ startCount, atUs }) => startCount === bridge.startCount && world.nowUs >= atUs + requestUs + slackUs,
     );
     const isOver = ({ version }: SignedPeering): boolean =>
-      told.some((said) => said.version > version || (said.version === version && said.isWithdrawn));
+      sent.some((one) => one.version > version || (one.version === version && one.isWithdrawn));
     return world.peerings.signed.some((one) => {
       const { between, exports, fromUs, untilUs, signedUs } = one;
       if (

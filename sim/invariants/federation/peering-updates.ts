@@ -25,7 +25,7 @@ export class PeeringUpdatesCheck extends InternalCheck {
     steps: true,
     ticks: true,
   } as const;
-  private heard:
+  private received:
     | (Envelope<typeof kinds.OFFERED | typeof kinds.EXPORTS | typeof kinds.PEERING> & {
         /** For a peering update: the version that the bridge held before. */
         readonly version: number;
@@ -34,7 +34,7 @@ export class PeeringUpdatesCheck extends InternalCheck {
     | null = null;
   private readonly owed = new PendingReplies();
   /** The last export list sent, keyed by bridge, boot and receiver. A receiver does not refetch a version that it knows. */
-  private readonly told = new Map<string, Exports>();
+  private readonly sent = new Map<string, Exports>();
   /** The version of the last export list received, keyed by bridge and sender. */
   private readonly brought = new Map<number, number>();
   /** An incoming request that the peering does not allow. */
@@ -53,7 +53,7 @@ export class PeeringUpdatesCheck extends InternalCheck {
     if (kind !== kinds.CROSS) {
       const held = kind === kinds.PEERING ? heldWith(machine, otherOf(machine, body)) : undefined;
       const wasWithdrawn = (held?.revocation ?? null) !== null;
-      this.heard = { ...envelope, version: held?.peering.version ?? 0, wasWithdrawn };
+      this.received = { ...envelope, version: held?.peering.version ?? 0, wasWithdrawn };
       return;
     }
     const other = world.machines[from];
@@ -92,45 +92,46 @@ export class PeeringUpdatesCheck extends InternalCheck {
   }
 
   override onTick(world: World): void {
-    const unsaid = this.owed.takeUnsaid(world);
-    if (unsaid !== null) this.violate(world, unsaid);
+    const unsent = this.owed.takeUnsent(world);
+    if (unsent !== null) this.violate(world, unsent);
   }
 
   override onStep(world: World, machine: Machine): void {
-    if (this.heard !== null) this.checkStep(world, machine, this.heard);
+    if (this.received !== null) this.checkStep(world, machine, this.received);
   }
 
-  private checkStep(world: World, machine: Machine, heard: NonNullable<typeof this.heard>): void {
-    this.heard = null;
+  private checkStep(world: World, machine: Machine, received: NonNullable<typeof this.received>): void {
+    this.received = null;
     const { bridge } = machine.node;
     if (bridge === null) return;
     this.checked++;
-    if (heard.kind === kinds.OFFERED) {
+    if (received.kind === kinds.OFFERED) {
       // Operators may have voted to withhold some models from all peers.
       const withheld = machine.node.config.decided?.withheldModels ?? [];
-      const models = heard.body.models.filter((model) => !withheld.includes(model));
+      const models = received.body.models.filter((model) => !withheld.includes(model));
       const { ownModels } = bridge.sessions;
       // Other index nodes may list further models.
       const others = [...bridge.offers].flatMap(([index, offer]) =>
-        index === heard.from ? [] : offer.models,
+        index === received.from ? [] : offer.models,
       );
-      const isTruncated = new Set([...heard.body.models, ...others]).size > MAX_MODELS;
+      const isTruncated = new Set([...received.body.models, ...others]).size > MAX_MODELS;
       const isTaken =
         (isTruncated || models.every((one) => ownModels.includes(one))) &&
         ownModels.every((one) => models.includes(one) || (others.includes(one) && !withheld.includes(one)));
-      if (!isTaken && machine.node.membership !== null && acceptsFrom(world, machine, heard.from))
+      if (!isTaken && machine.node.membership !== null && acceptsFrom(world, machine, received.from))
         this.violate(
           world,
           `${machine.spec.name} does not update the list of models that its cluster offers`,
         );
-    } else if (heard.kind === kinds.EXPORTS) this.checkExports(world, machine, heard.from, heard.body);
+    } else if (received.kind === kinds.EXPORTS)
+      this.checkExports(world, machine, received.from, received.body);
     else {
-      const news = heard.body;
+      const news = received.body;
       const other = otherOf(machine, news);
-      if ((heldWith(machine, other)?.peering.version ?? heard.version) < heard.version)
+      if ((heldWith(machine, other)?.peering.version ?? received.version) < received.version)
         this.violate(world, `${machine.spec.name} reverts to an earlier peering with ${other}`);
-      if ((world.machines[heard.from]?.adversary ?? null) === null)
-        this.checkPeering(world, machine, news, heard);
+      if ((world.machines[received.from]?.adversary ?? null) === null)
+        this.checkPeering(world, machine, news, received);
       const held = heldWith(machine, other);
       if (held === undefined || machine.adversary !== null) return;
       if (held.revocation !== null && held.revocation.peering !== held.hash)
@@ -138,11 +139,12 @@ export class PeeringUpdatesCheck extends InternalCheck {
           world,
           `${machine.spec.name} applies the withdrawal of an earlier peering to its current peering with ${other}`,
         );
-      if (held.peering.version === heard.version && heard.wasWithdrawn && held.revocation === null)
+      if (held.peering.version === received.version && received.wasWithdrawn && held.revocation === null)
         this.violate(world, `${machine.spec.name} forgets that its peering with ${other} is withdrawn`);
-      if (held.peering.version === heard.version && heard.wasWithdrawn === (held.revocation !== null)) return;
+      if (held.peering.version === received.version && received.wasWithdrawn === (held.revocation !== null))
+        return;
       for (const { peer } of machine.node.config.record?.bridges ?? [])
-        if (peer !== machine.peer && peer !== heard.from)
+        if (peer !== machine.peer && peer !== received.from)
           this.owed.add(world, machine, kinds.PEERING, peer, 'does not forward a peering update to');
     }
   }
@@ -156,7 +158,7 @@ export class PeeringUpdatesCheck extends InternalCheck {
     const machine = world.machines[from];
     if (machine === undefined || machine.wire !== null || machine.adversary !== null) return;
     if (kind === kinds.EXPORTS) {
-      this.checkTold(world, machine, to, body);
+      this.checkSent(world, machine, to, body);
       return;
     }
     if (kind === kinds.SESSION) {
@@ -187,7 +189,7 @@ export class PeeringUpdatesCheck extends InternalCheck {
     world: World,
     machine: Machine,
     { peering, revocation }: PeeringNews,
-    heard: { readonly from: number; readonly version: number },
+    received: { readonly from: number; readonly version: number },
   ): void {
     const { version } = peering;
     const other = otherOf(machine, { peering });
@@ -196,8 +198,8 @@ export class PeeringUpdatesCheck extends InternalCheck {
     const isFull = agreements.held.size >= machine.node.config.parameters.maxPeerings;
     const held = heldWith(machine, other);
     // Any forger may exhaust the bridge's budget for signature verification, but not halfway through an update.
-    const wasVerified = heard.version < version && held?.peering.version === version;
-    const mayInterfere = (one: Machine): boolean => !wasVerified || one.peer === heard.from;
+    const wasVerified = received.version < version && held?.peering.version === version;
+    const mayInterfere = (one: Machine): boolean => !wasVerified || one.peer === received.from;
     if (
       !isKnown ||
       isFull ||
@@ -205,7 +207,7 @@ export class PeeringUpdatesCheck extends InternalCheck {
     )
       return;
     // After a pause, an honest sender's burst of updates can exhaust that budget too.
-    const spent = directory.checks.get(heard.from) ?? Math.max(0, ...directory.checks.values());
+    const spent = directory.checks.get(received.from) ?? Math.max(0, ...directory.checks.values());
     if (!wasVerified && spent >= machine.node.config.parameters.clusterChecks) return;
     // A bridge whose owner supplies its documents takes peerings from no other source.
     if (machine.node.config.hasSuppliedDocuments === true) return;
@@ -234,11 +236,11 @@ export class PeeringUpdatesCheck extends InternalCheck {
     this.violate(world, `${machine.spec.name} does not apply the export list of ${name}`);
   }
 
-  private checkTold(world: World, machine: Machine, to: number, exported: Exports): void {
+  private checkSent(world: World, machine: Machine, to: number, exported: Exports): void {
     const { version, models } = exported;
-    const key = `${machine.index} ${machine.lives} ${to}`;
-    const before = this.told.get(key);
-    this.told.set(key, exported);
+    const key = `${machine.index} ${machine.startCount} ${to}`;
+    const before = this.sent.get(key);
+    this.sent.set(key, exported);
     if (before?.version === version && before.models.join() !== models.join())
       this.violate(
         world,

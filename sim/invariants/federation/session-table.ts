@@ -4,7 +4,7 @@ import type { World } from '../../world/world.ts';
 import { LATE_US, parameterRangesOf, worldPeerOf } from '../support/node-conditions.ts';
 
 /** Describes a missing or obsolete session or cluster record, or returns ''. A bridge corrects these at its next timer. */
-export function findTableFault(world: World, machine: Machine): string {
+export function findTableError(world: World, machine: Machine): string {
   const { self, bridge } = machine.node;
   const { agreements, directory, sessions } = bridge!;
   const { wallUs, monoUs } = world.stepper.clockOf(machine);

@@ -8,8 +8,8 @@ export interface Border {
   readonly session: SessionState;
   readonly own: PeeringSide;
   readonly other: PeeringSide;
-  /** `isHeard`: the session has not timed out. `isOpen`: the peering is in force. */
-  readonly isHeard: boolean;
+  /** `isReceived`: the session has not timed out. `isOpen`: the peering is in force. */
+  readonly isReceived: boolean;
   readonly isOpen: boolean;
 }
 
@@ -24,9 +24,9 @@ export function bordersOf({ stepper }: World, machine: Machine): Border[] {
     const isSuspended = config.decided?.suspendedClusters.includes(other.cluster) === true;
     const isOpen =
       isProven && revocation === null && wallUs >= fromWallUs && wallUs < untilWallUs && !isSuspended;
-    const isHeard =
+    const isReceived =
       session.lastHeardUs > 0 && monoUs - session.lastHeardUs < config.parameters.sessionSilentUs;
-    return { session, own, other, isHeard, isOpen };
+    return { session, own, other, isReceived, isOpen };
   });
 }
 

@@ -19,7 +19,7 @@ import {
   PEERED,
   RELEASED,
 } from './decision-logs.ts';
-import { findRulesFault } from './charter-rules.ts';
+import { findRulesError } from './charter-rules.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
 /** Time allowed for a node to apply a decision after it arrives or takes effect. */
@@ -60,8 +60,8 @@ export class AppliedSettingsCheck extends InternalCheck {
       const { chain } = held.archive;
       if (!this.judged.has(chain)) {
         this.judged.add(chain);
-        const fault = findRulesFault(world.settlements, { machine, scope, chain }, machine.node.pure);
-        if (fault !== null) this.violate(world, `${machine.spec.name}, ${fault}`);
+        const error = findRulesError(world.settlements, { machine, scope, chain }, machine.node.pure);
+        if (error !== null) this.violate(world, `${machine.spec.name}, ${error}`);
       }
       if (scope.cluster === null) continue;
       const { wallUs } = world.stepper.clockOf(machine);
@@ -142,10 +142,10 @@ export class AppliedSettingsCheck extends InternalCheck {
   /** Checks that an operator's local setting applies if no decision covers it (R8.2-3). */
   private checkLocalSettings(world: World, machine: Machine, { own, council }: DecidedEffects): void {
     const { features, config } = machine.node;
-    const told = features['settings'] as Settings | null;
-    if (told === null) return;
+    const settings = features['settings'] as Settings | null;
+    if (settings === null) return;
     const decided = new Set([...own, ...council].map(settingOf));
-    for (const { name, value } of told.changed) {
+    for (const { name, value } of settings.changed) {
       if (decided.has(`${CHANGED_PARAMETER} ${name}`) || isOfProtocol(machine, name)) continue;
       this.checked++;
       const actual = config.parameters[name as ParameterName];

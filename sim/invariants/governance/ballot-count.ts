@@ -87,13 +87,13 @@ export class BallotCountCheck extends Guarantee {
     const vetoing = [...regions].map((region) =>
       voters.filter((one) => one.region === region).map(({ operator }) => operator),
     );
-    const fault = isOf(RELEASED)
+    const error = isOf(RELEASED)
       ? findMisreview(entry, operators, track, charter.council?.reviewers ?? REVIEWERS)
       : findMiscount(
           entry,
           recount(entry, { voters: operators, track, wasExtended, vetoing }, isOf(ELECTED)),
         );
-    if (fault !== null) say(fault);
+    if (error !== null) say(error);
   }
 }
 

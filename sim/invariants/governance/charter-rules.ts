@@ -41,8 +41,8 @@ export class CharterRulesCheck extends Guarantee {
   override onTick(world: World): void {
     for (const read of newlyReadLogs(world, this.judged)) {
       this.checked++;
-      const fault = findRulesFault(world.writtenDecisions, read, world.identities);
-      if (fault !== null) this.violate(world, `an operator, ${fault}`);
+      const error = findRulesError(world.writtenDecisions, read, world.identities);
+      if (error !== null) this.violate(world, `an operator, ${error}`);
     }
   }
 }
@@ -50,17 +50,17 @@ export class CharterRulesCheck extends Guarantee {
 type View = Omit<ReadLog, 'log'>;
 
 /** Describes how a chain differs from the simulator's reading of the node's log, or returns null. */
-export function findRulesFault(decisions: DecidedSettings, view: View, ids: Ids): string | null {
-  const fault = findVoter(decisions, view, ids) ?? findTrack(decisions, view) ?? findDate(decisions, view);
-  return fault && `after decision ${view.chain.height} of ${view.scope.name}, ${fault}`;
+export function findRulesError(decisions: DecidedSettings, view: View, ids: Ids): string | null {
+  const error = findVoter(decisions, view, ids) ?? findTrack(decisions, view) ?? findDate(decisions, view);
+  return error && `after decision ${view.chain.height} of ${view.scope.name}, ${error}`;
 }
 
 function findVoter(decisions: DecidedSettings, { machine, scope, chain }: View, ids: Ids): string | null {
   const { electorate, height } = chain;
   const voters = decisions.votersOn(machine, scope, height + 1);
-  const isRight = electorate.every(({ operator, teller, place }) =>
+  const isRight = electorate.every(({ operator, teller: validator, place }) =>
     voters.some(
-      (one) => one.whom === ids.idOf(operator) && one.teller === ids.idOf(teller) && one.place === place,
+      (one) => one.whom === ids.idOf(operator) && one.teller === ids.idOf(validator) && one.place === place,
     ),
   );
   return isRight && electorate.length === voters.length

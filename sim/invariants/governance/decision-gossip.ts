@@ -21,7 +21,7 @@ import { PerBoot } from '../support/per-boot.ts';
 const GOVERNANCE_SYNC = kindOf('REPLICATE', 3);
 const SUM = 0;
 const NAMES = 1;
-const MOST_TOLD = 32;
+const MAX_SENT = 32;
 /** The deadline for forwarding a new document. */
 const PASSED_US = 3 * SECOND_US;
 
@@ -87,7 +87,7 @@ export class DecisionGossipCheck extends InternalCheck {
       return;
     }
     const shared = names.filter((name) => open.has(name)).length;
-    const documents = Math.min(MOST_TOLD, open.size - shared + Math.max(0, chain.names.length - entries));
+    const documents = Math.min(MAX_SENT, open.size - shared + Math.max(0, chain.names.length - entries));
     const lacksSome = names.some((name) => !open.has(name) && !chain.names.includes(name));
     const isNaming = step === NAMES && (lacksSome || entries > chain.names.length);
     this.owed = { ...owed, documents, isNaming };

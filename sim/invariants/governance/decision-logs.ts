@@ -121,14 +121,14 @@ export function findInForce(
  * Returns true if validators must accept the appointment: it is the operator's latest, and its node belongs to no other
  * past, present or future operator.
  */
-export function isAppointed(chain: Chain, { operator, teller, version }: Appointment): boolean {
+export function isAppointed(chain: Chain, { operator, teller: validator, version }: Appointment): boolean {
   const seated = chain.effects.flatMap(({ change }) =>
     change.teller === null || change.subject === null
       ? []
       : [{ operator: change.subject, teller: change.teller }],
   );
   const isTaken = [...chain.charter.tellers, ...seated].some(
-    (seat) => seat.operator !== operator && (chain.appointed.get(seat.operator) ?? seat).teller === teller,
+    (seat) => seat.operator !== operator && (chain.appointed.get(seat.operator) ?? seat).teller === validator,
   );
   return (
     version > (chain.appointed.get(operator)?.version ?? 0) &&

@@ -24,7 +24,7 @@ import { InternalCheck, type Handled } from '../support/invariant.ts';
 
 /** Limits per operator: open proposals, and conflicting versions of any other document. */
 const MOST_PROPOSALS = 8;
-const MOST_SAID = 2;
+const MAX_SENT = 2;
 
 type Named = ReadonlyMap<string, GovernanceDocument>;
 
@@ -113,11 +113,11 @@ export class DocumentPersistenceCheck extends InternalCheck {
   }
 
   private compare(world: World, { machine, scope, held }: Holding): void {
-    const { bootCount, diskLosses, platter } = machine;
+    const { bootCount, diskLosses, disk } = machine;
     const { chain, open } = held.archive;
     const key = `${machine.index} ${scope.name}`;
     const before = this.shelves.get(key);
-    const isStored = (name: string): boolean => platter.records.has(`governance/${scope.key}/open/${name}`);
+    const isStored = (name: string): boolean => disk.records.has(`governance/${scope.key}/open/${name}`);
     const unstored = [...open.keys()].filter((name) => open.get(name)!.proposal !== null && !isStored(name));
     this.shelves.set(key, {
       boot: bootCount,
@@ -125,7 +125,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
       head: chain.head,
       open: new Map(open),
       unstored,
-      isCharterStored: platter.records.has(`governance/${scope.key}/charter`),
+      isCharterStored: disk.records.has(`governance/${scope.key}/charter`),
     });
     if (before?.losses !== diskLosses) return;
     const isOfHead = before.head === chain.head;
@@ -154,9 +154,9 @@ export class DocumentPersistenceCheck extends InternalCheck {
 
   /** Checks that a node drops decided documents, because they take space that undecided documents need. */
   private lookForStale(world: World, machine: Machine, { archive }: Governance): void {
-    const { spec, platter } = machine;
+    const { spec, disk } = machine;
     const { chain, open } = archive;
-    if (hasLostPart(machine) || hadFullDisk(world, machine) || platter.writes.length > 0) return;
+    if (hasLostPart(machine) || hadFullDisk(world, machine) || disk.writes.length > 0) return;
     for (const [name, { proposal, ballot, poll, offer, vote }] of open) {
       const outcome = chain.outcomes.get(proposal === null ? ((ballot ?? poll)?.proposal ?? '') : name);
       const isCounted = outcome !== undefined && (outcome !== EXTENDED || poll?.isEarly === true);
@@ -167,10 +167,10 @@ export class DocumentPersistenceCheck extends InternalCheck {
 
   /** Checks that the latest decision is on disk, unless a write is pending. */
   private lookForDecision(world: World, machine: Machine, { key, name: of }: Scope, height: number): void {
-    const { spec, node, platter } = machine;
+    const { spec, node, disk } = machine;
     if (height === 0 || node.features.writes !== null || hasLostPart(machine)) return;
     this.checked++;
-    if (!platter.records.has(`governance/${key}/decision/${String(height).padStart(6, '0')}`))
+    if (!disk.records.has(`governance/${key}/decision/${String(height).padStart(6, '0')}`))
       this.violate(world, `${spec.name} applies decision ${height} of ${of}, which is not on its disk`);
   }
 
@@ -250,7 +250,7 @@ class Sorted {
     const others = this.like(own);
     if (others.some(({ version, words }) => version > own.version || words === own.words)) return true;
     const rivals = others.filter(({ version }) => version === own.version);
-    return rivals.length >= (own.what === 'proposal' ? MOST_PROPOSALS : MOST_SAID);
+    return rivals.length >= (own.what === 'proposal' ? MOST_PROPOSALS : MAX_SENT);
   }
 
   countBy(author: Peer): number {

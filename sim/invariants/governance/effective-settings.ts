@@ -48,12 +48,12 @@ export class EffectiveSettingsCheck extends Guarantee {
       // Setting a clock back neither suspends a decision nor revives an expired one.
       const isSteady =
         healthyForUs(world, machine) > LATE_US && !hadWrongClock(world, machine, machine.anchorUs);
-      const fault = isSteady ? this.findFault(machine, effects, wallUs) : '';
-      if (this.wrong.lastUs(world, name, fault) >= LATE_US) this.violate(world, `${name} ${fault}`);
+      const error = isSteady ? this.findError(machine, effects, wallUs) : '';
+      if (this.wrong.lastUs(world, name, error) >= LATE_US) this.violate(world, `${name} ${error}`);
     }
   }
 
-  private findFault(machine: Machine, { own, council }: DecidedEffects, wallUs: number): string {
+  private findError(machine: Machine, { own, council }: DecidedEffects, wallUs: number): string {
     const reported = this.reported.of(machine);
     const joins = own.filter(({ what, name }) => what === JOINED && name.startsWith('council ')).length;
     const bootWallUs = WALL_EPOCH_US + machine.anchorUs + LATE_US;

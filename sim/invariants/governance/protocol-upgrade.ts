@@ -50,9 +50,9 @@ export class ProtocolUpgradeCheck extends InternalCheck {
       const head = `${machine.bootCount} ${held.archive.chain.head}`;
       const before = this.since.get(machine.index);
       if (before?.head !== head) {
-        const { agreed, fault } = readEntries(world, holding);
+        const { agreed, error } = readEntries(world, holding);
         this.since.set(machine.index, { head, atUs: world.nowUs, agreed });
-        if (fault !== null) this.violate(world, fault);
+        if (error !== null) this.violate(world, error);
       } else if (world.nowUs > before.atUs + GRACE_US && healthyForUs(world, machine) > GRACE_US)
         this.check(world, holding, before.agreed);
     }
@@ -93,9 +93,9 @@ interface Known {
 function readEntries(
   { settlements }: World,
   { machine, held, scope }: Holding,
-): { readonly agreed: Agreed; readonly fault: string | null } {
+): { readonly agreed: Agreed; readonly error: string | null } {
   const agreed: Agreed = new Map();
-  let fault: string | null = null;
+  let error: string | null = null;
   const known = new Map<string, Known>();
   // The clusters whose readiness an upgrade waits for. The decision that adds a cluster may expire.
   const asked = new Map<string, { readonly isAsked: boolean; readonly untilWallUs: number }[]>();
@@ -105,15 +105,15 @@ function readEntries(
     const [first] = proposal.changes;
     const isVoid = isOutOfOrder(known.get(first.name.split(' ')[0]), first, proposal.author, wallUs);
     if (isVoid === (count?.outcome === PASSED))
-      fault = `“${proposal.title}” is ${isVoid ? 'counted although it is late or a duplicate' : 'rejected although it is valid'}`;
+      error = `“${proposal.title}” is ${isVoid ? 'counted although it is late or a duplicate' : 'rejected although it is valid'}`;
     if (count?.outcome !== PASSED) continue;
     for (const { what, name, value } of proposal.changes) {
       const [protocol, who] = name.split(' ');
       const one = known.get(protocol);
       if (what === ASKED_CLUSTER) {
         const { timelockUs, lastsUs } = settlements.trackOn(machine, scope, proposal.track, entry.height)!;
-        const said = { isAsked: value === 1, untilWallUs: wallUs + timelockUs + lastsUs };
-        asked.set(name, [...(asked.get(name) ?? []), said]);
+        const request = { isAsked: value === 1, untilWallUs: wallUs + timelockUs + lastsUs };
+        asked.set(name, [...(asked.get(name) ?? []), request]);
       }
       if (what === CHANGED_PROTOCOL && value === 0) {
         agreed.set(name, null);
@@ -137,7 +137,7 @@ function readEntries(
       if (what === IS_READY) {
         setIn(one.ready, who, value);
         if (one.objectors.size > 0 || wallUs < one.endsWallUs)
-          fault = `a cluster is counted as ready for ${protocol} while objections are still possible`;
+          error = `a cluster is counted as ready for ${protocol} while objections are still possible`;
       }
       if (what !== OBJECTED) continue;
       setIn(one.objectors, proposal.author, value);
@@ -152,17 +152,17 @@ function readEntries(
             (name) => asked.get(name)!.findLast(({ untilWallUs }) => wallUs < untilWallUs)?.isAsked === true,
           );
     for (const [name, { endsWallUs, objectors, programs, ready }] of known) {
-      const isHeard =
+      const isReceived =
         objectors.size === 0 && wallUs >= endsWallUs && programs.size >= (council?.implementations ?? 2);
       const count = clusters.filter((cluster) => ready.has(cluster)).length;
       const isReady = count > 0 && 5 * count >= 4 * clusters.length;
-      if (isHeard && isReady && agreed.get(name) === Infinity) agreed.set(name, wallUs);
+      if (isReceived && isReady && agreed.get(name) === Infinity) agreed.set(name, wallUs);
     }
   }
   for (const [name, one] of known)
     if (!isAlike(held.archive.chain.rfcs.get(name), one))
-      fault ??= `${machine.spec.name} has an upgrade state for ${name} that does not follow from the log`;
-  return { agreed, fault };
+      error ??= `${machine.spec.name} has an upgrade state for ${name} that does not follow from the log`;
+  return { agreed, error };
 }
 
 /** Returns true if an objection or implementation is invalid at that date, or null for other changes. */

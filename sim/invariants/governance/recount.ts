@@ -21,7 +21,7 @@ export function isQuorum(some: number, of: number): boolean {
 }
 
 /** Ballots and delegations, encoded as strings by `ballotKeyOf` and `delegationKeyOf`. */
-interface Heard {
+interface Received {
   readonly ballots: ReadonlySet<string>;
   readonly delegations: ReadonlySet<string>;
 }
@@ -35,16 +35,16 @@ export const delegationKeyOf = (one: {
 }): string => `${one.operator} ${one.version} ${one.to}`;
 
 /** Returns the ballots and delegations that over a third of the validators list. With up to three validators, one is enough. */
-function heardIn(polls: readonly Poll[], voters: readonly Peer[]): Heard {
+function receivedIn(polls: readonly Poll[], voters: readonly Peer[]): Received {
   const find = (listOf: (poll: Poll) => readonly string[]): Set<string> => {
     const validators = new Map<string, Set<Peer>>();
     for (const poll of polls)
-      for (const said of listOf(poll)) {
-        const own = validators.get(said) ?? new Set();
-        validators.set(said, own.add(poll.operator));
+      for (const item of listOf(poll)) {
+        const own = validators.get(item) ?? new Set();
+        validators.set(item, own.add(poll.operator));
       }
     const isEnough = ({ size }: Set<Peer>): boolean => voters.length <= 3 || 3 * size > voters.length;
-    return new Set([...validators].flatMap(([said, by]) => (isEnough(by) ? [said] : [])));
+    return new Set([...validators].flatMap(([item, by]) => (isEnough(by) ? [item] : [])));
   };
   return {
     ballots: find(({ ballots }) => ballots.map(ballotKeyOf)),
@@ -55,17 +55,17 @@ function heardIn(polls: readonly Poll[], voters: readonly Peer[]): Heard {
 /** Returns the operators whose ballots are listed by enough validators but have no signed copy in the entry. */
 export function findUnsigned({ polls, ballots }: Entry, voters: readonly Peer[]): Peer[] {
   const signed = new Set(ballots.map(ballotKeyOf));
-  const named = [...heardIn(polls, voters).ballots].filter((said) => !signed.has(said));
-  const operators = named.map((said) => Number(said.split(' ')[0])).filter((one) => voters.includes(one));
+  const named = [...receivedIn(polls, voters).ballots].filter((item) => !signed.has(item));
+  const operators = named.map((item) => Number(item.split(' ')[0])).filter((one) => voters.includes(one));
   // Two conflicting signed ballots already prove that an operator equivocated.
   return operators.filter((one) => ballots.filter(({ operator }) => operator === one).length < 2);
 }
 
 /** Returns the votes for each choice, including delegated votes. */
-function weigh(voters: readonly Peer[], { ballots, delegations }: Heard): Map<string, number> {
+function weigh(voters: readonly Peer[], { ballots, delegations }: Received): Map<string, number> {
   const choices = new Map<Peer, string[]>(voters.map((voter) => [voter, []]));
-  for (const said of ballots) {
-    const [operator, choice] = said.split(' ');
+  for (const item of ballots) {
+    const [operator, choice] = item.split(' ');
     choices.get(Number(operator))?.push(choice);
   }
   const turns = [...delegations].map((one) => one.split(' '));
@@ -94,8 +94,8 @@ function weigh(voters: readonly Peer[], { ballots, delegations }: Heard): Map<st
   return votes;
 }
 
-function count(voters: readonly Peer[], heard: Heard, isElection: boolean): Omit<Count, 'outcome'> {
-  const votes = weigh(voters, heard);
+function count(voters: readonly Peer[], received: Received, isElection: boolean): Omit<Count, 'outcome'> {
+  const votes = weigh(voters, received);
   const all = [...votes.values()].reduce((sum, one) => sum + one, 0);
   const [yes, no] = isElection
     ? [all - (votes.get('') ?? 0), 0]
@@ -121,26 +121,26 @@ function outcomeOfElection(
   { proposal }: Entry,
   { quorumPpm }: Track,
   { yes, abstained, electorate }: Omit<Count, 'outcome'>,
-  { ballots }: Heard,
+  { ballots }: Received,
 ): number {
   if ((yes + abstained) * MILLION < quorumPpm * electorate) return NO_QUORUM;
-  const said = [...ballots].map((one) => one.split(' '));
+  const item = [...ballots].map((one) => one.split(' '));
   const stands = proposal!.changes.some(({ subject }, place) =>
-    said.some(([by, choice]) => Number(by) === subject && choice.split(',').includes(String(place))),
+    item.some(([by, choice]) => Number(by) === subject && choice.split(',').includes(String(place))),
   );
   return yes > 0 && stands ? PASSED : REJECTED;
 }
 
 export function recount(entry: Entry, question: Question, isElection: boolean): Count {
   const { voters, track, wasExtended, vetoing } = question;
-  const heardBy = (polls: readonly Poll[]): Heard => countedIn(entry, polls, voters);
-  const all = heardBy(entry.polls);
+  const receivedBy = (polls: readonly Poll[]): Received => countedIn(entry, polls, voters);
+  const all = receivedBy(entry.polls);
   const now = count(voters, all, isElection);
   const outcome = isElection ? outcomeOfElection(entry, track, now, all) : outcomeOf(track, now);
   const isStopped = vetoing.some((seats) => 2 * count(seats, all, false).no > seats.length);
   const isWatched = track.swingUs > 0 && !wasExtended && !isElection;
   const before = isWatched
-    ? count(voters, heardBy(entry.polls.filter(({ isEarly }) => isEarly)), false)
+    ? count(voters, receivedBy(entry.polls.filter(({ isEarly }) => isEarly)), false)
     : now;
   const haveLeaders = now.yes + now.no > 0 && before.yes + before.no > 0;
   if (haveLeaders && isCarried(track, now, now) !== isCarried(track, before, now))
@@ -157,9 +157,9 @@ export function papersOf(entry: Entry, voters: readonly Peer[]): Contest['papers
 }
 
 /** Adds the entry's conflicting documents to those in the polls. An operator who signed one loses the vote. */
-function countedIn(entry: Entry, polls: readonly Poll[], voters: readonly Peer[]): Heard {
-  const named = heardIn(entry.polls, voters);
-  const { ballots, delegations } = heardIn(polls, voters);
+function countedIn(entry: Entry, polls: readonly Poll[], voters: readonly Peer[]): Received {
+  const named = receivedIn(entry.polls, voters);
+  const { ballots, delegations } = receivedIn(polls, voters);
   const unlisted = entry.delegations.filter((one) => !named.delegations.has(delegationKeyOf(one)));
   return {
     ballots: new Set([

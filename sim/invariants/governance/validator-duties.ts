@@ -65,7 +65,7 @@ export function findStep({ held }: Holding, operator: Peer): Duty | null {
 /** Returns the validator's duty to publish its ballot list, if a vote is closed, closing or sure to pass (R8.2-5, R8.2-9). */
 export function findList(world: World, holding: Holding, operator: Peer): Duty | null {
   const { machine, scope, held } = holding;
-  const { chain, open, heard } = held.archive;
+  const { chain, open, heard: received } = held.archive;
   const { wallUs } = world.stepper.clockOf(machine);
   const documents = [...open.values()];
   for (const [name, { proposal }] of open) {
@@ -83,7 +83,7 @@ export function findList(world: World, holding: Holding, operator: Peer): Duty |
     // Nodes keep at most two lists per validator.
     if (last.length > 1) continue;
     const openUs = wasExtended ? track.extensionUs : track.discussionUs + track.ballotUs;
-    const sinceWallUs = Math.max(heard.get(name)!, wasExtended ? chain.wallUs : 0);
+    const sinceWallUs = Math.max(received.get(name)!, wasExtended ? chain.wallUs : 0);
     if (wallUs >= Math.max(overWallUs, sinceWallUs + openUs)) {
       if (last.every((poll) => poll.wallUs < overWallUs)) return due('list the ballots on');
     } else if (own.length > 0 && !track.endsEarly) continue;

@@ -29,7 +29,7 @@ export class ValidatorLivenessCheck extends InternalCheck {
     for (const holding of decidingNodes(world)) {
       const { machine, scope, held } = holding;
       const { chain, open } = held.archive;
-      const seat = chain.electorate.find(({ teller }) => teller === machine.node.self);
+      const seat = chain.electorate.find(({ teller: validator }) => validator === machine.node.self);
       if (seat === undefined) continue;
       const documents = [...open.values()];
       const isAble =
@@ -98,7 +98,7 @@ function isListed(
   const last = polls.filter((poll) => !poll.isEarly && poll.wallUs >= overWallUs);
   const listed = chain.electorate.filter((seat) => last.some(({ operator }) => operator === seat.operator));
   if (!isQuorum(listed.length, chain.electorate.length)) return false;
-  const said = new Set(
+  const sent = new Set(
     flatMap([...open.values()], ({ ballot, delegation }) => {
       if (delegation !== null) return [delegationKeyOf(delegation)];
       return ballot?.proposal === name ? [ballotKeyOf(ballot)] : [];
@@ -106,7 +106,7 @@ function isListed(
   );
   return polls.every(
     ({ ballots, delegations }) =>
-      ballots.every((one) => said.has(ballotKeyOf(one))) &&
-      delegations.every((one) => said.has(delegationKeyOf(one))),
+      ballots.every((one) => sent.has(ballotKeyOf(one))) &&
+      delegations.every((one) => sent.has(delegationKeyOf(one))),
   );
 }

@@ -44,7 +44,7 @@ interface ValidatorState {
   votes: Vote[];
   forgotten: Vote[];
   /** When the validator was first seen to have each proposal. */
-  readonly heard: Map<string, number>;
+  readonly received: Map<string, number>;
 }
 
 /** Checks the rules that each validator must follow for consensus to be safe (R8.2-5). */
@@ -66,10 +66,14 @@ export class ValidatorSafetyCheck extends InternalCheck {
       if (position !== null && !position.isQuestion) this.noteAnswer(world, world.machines[to], position);
   }
 
-  private noteAnswer(world: World, machine: Machine, { chain: of, operator, heard }: Position): void {
+  private noteAnswer(
+    world: World,
+    machine: Machine,
+    { chain: of, operator, heard: received }: Position,
+  ): void {
     const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
     const held = [...(scopes?.values() ?? [])].find(({ archive }) => archive.chain.id === of);
-    if (held !== undefined && heard.some(({ boot }) => boot === machine.bootCount))
+    if (held !== undefined && received.some(({ boot }) => boot === machine.bootCount))
       this.look(world, machine, held).answers.add(operator);
   }
 
@@ -77,17 +81,17 @@ export class ValidatorSafetyCheck extends InternalCheck {
     for (const { machine, held } of decidingNodes(world)) {
       // Track every node, because any may become a validator. Proposals present at boot were received before it.
       const validator = this.look(world, machine, held);
-      const heardUs = validator.seenBoot === machine.bootCount ? world.nowUs : validator.seenUs;
+      const receivedUs = validator.seenBoot === machine.bootCount ? world.nowUs : validator.seenUs;
       Object.assign(validator, { seenUs: world.nowUs, seenBoot: machine.bootCount });
       for (const [name, { proposal }] of held.archive.open)
-        if (proposal !== null && !validator.heard.has(ballotOf(held, name)))
-          validator.heard.set(ballotOf(held, name), heardUs);
+        if (proposal !== null && !validator.received.has(ballotOf(held, name)))
+          validator.received.set(ballotOf(held, name), receivedUs);
     }
   }
 
   private look(
     { nowUs }: World,
-    { peer, bootCount, lives, diskLosses, diskLostUs, anchorUs }: Machine,
+    { peer, bootCount, startCount, diskLosses, diskLostUs, anchorUs }: Machine,
     held: Governance,
   ): ValidatorState {
     const { id, electorate, height, head } = held.archive.chain;
@@ -99,13 +103,13 @@ export class ValidatorSafetyCheck extends InternalCheck {
         answers: new Set<Peer>(),
         votes: [],
         forgotten: [],
-        heard: new Map(),
+        received: new Map(),
       };
       validator = {
         boot: 0,
         // The node may have received proposals in a boot that ended before it was observed.
-        seenUs: lives > 1 ? 0 : nowUs,
-        seenBoot: lives > 1 ? 0 : bootCount,
+        seenUs: startCount > 1 ? 0 : nowUs,
+        seenBoot: startCount > 1 ? 0 : bootCount,
         losses: 0,
         lostUs: -1,
         soundBoot: 0,
@@ -192,14 +196,14 @@ export class ValidatorSafetyCheck extends InternalCheck {
   ): void {
     if (vote === null && poll === null) return;
     this.checked++;
-    const fault =
+    const error =
       vote === null
-        ? (this.findPollFault(world, machine, held, scope, poll!) ?? findMisdate(world, machine, poll!))
-        : this.findVoteFault(world, machine, held, scope, vote);
-    if (fault !== null) this.violate(world, `${machine.spec.name}, for ${scope.name}, ${fault}`);
+        ? (this.findPollError(world, machine, held, scope, poll!) ?? findMisdate(world, machine, poll!))
+        : this.findVoteError(world, machine, held, scope, vote);
+    if (error !== null) this.violate(world, `${machine.spec.name}, for ${scope.name}, ${error}`);
   }
 
-  private findVoteFault(
+  private findVoteError(
     world: World,
     machine: Machine,
     held: Governance,
@@ -219,13 +223,13 @@ export class ValidatorSafetyCheck extends InternalCheck {
         ? votes
         : [...forgotten, ...votes];
     const isOther = (one: Vote): boolean => isOfStep(one, vote) && one.entry !== vote.entry;
-    const fault = known.some(isOther) ? 'votes for two entries at once' : findUnlocked(vote, votes, held);
+    const error = known.some(isOther) ? 'votes for two entries at once' : findUnlocked(vote, votes, held);
     votes.push(vote);
-    return fault;
+    return error;
   }
 
-  private isOnDisk({ platter }: Machine, { key }: Scope, vote: Vote): boolean {
-    const text = platter.records.get(`governance/${key}/closing`)?.feature?.document;
+  private isOnDisk({ disk }: Machine, { key }: Scope, vote: Vote): boolean {
+    const text = disk.records.get(`governance/${key}/closing`)?.feature?.document;
     const closing = text === undefined ? undefined : this.written.get(text);
     return (
       closing?.height === vote.height &&
@@ -234,7 +238,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
   }
 
   /** Describes what is wrong with a ballot list, or returns null. */
-  private findPollFault(
+  private findPollError(
     world: World,
     machine: Machine,
     held: Governance,
@@ -259,14 +263,16 @@ export class ValidatorSafetyCheck extends InternalCheck {
     if (isEarly) return wallUs < overUs - swingUs ? 'publishes the early ballot list too soon' : null;
     if (track.endsEarly) return null;
     if (wallUs < overUs) return 'lists ballots before voting has closed';
-    const { heard, seenBoot } = this.look(world, machine, held);
+    const { received, seenBoot } = this.look(world, machine, held);
     // The node has just started and had the proposal on disk.
-    if (!heard.has(ballotOf(held, name)) && seenBoot !== machine.bootCount) return null;
-    const heardUs = heard.get(ballotOf(held, name)) ?? world.nowUs;
+    if (!received.has(ballotOf(held, name)) && seenBoot !== machine.bootCount) return null;
+    const receivedUs = received.get(ballotOf(held, name)) ?? world.nowUs;
     const isOff = hadWrongClock(world, machine);
     const openUs = wasExtended ? extensionUs : wholeUs;
     const owedUs = Math.max(openUs / 2, openUs - NEWS_US) - LOOK_US;
-    return isOff || world.nowUs >= heardUs + owedUs ? null : 'closes a vote that it has only just learned of';
+    return isOff || world.nowUs >= receivedUs + owedUs
+      ? null
+      : 'closes a vote that it has only just learned of';
   }
 }
 

@@ -17,7 +17,7 @@ import { timerUs } from '../fault-model/clock-jumps.ts';
 /** A ticket that a sponsor issued to an applicant during one boot. */
 interface Ticket {
   readonly sponsor: number;
-  readonly life: number;
+  readonly startCount: number;
   readonly subject: number;
   readonly untilUs: number;
   /** The set of operators when the ticket was issued. If the set changes, a new ticket is needed. */
@@ -129,7 +129,7 @@ export class AdmissionProtocolCheck extends InternalCheck {
       const term = this.termOf(world, machine);
       this.tickets.set(ticket, {
         sponsor,
-        life: machine.lives,
+        startCount: machine.startCount,
         subject: to,
         untilUs,
         term,
@@ -142,7 +142,7 @@ export class AdmissionProtocolCheck extends InternalCheck {
     const ticket = this.tickets.get(approved.ticket);
     const { membership, affiliation } = machine.node;
     const isThere = membership !== null && (affiliation?.leaving ?? null) === null;
-    if (ticket?.sponsor !== from || ticket.life !== machine.lives || !isThere) return;
+    if (ticket?.sponsor !== from || ticket.startCount !== machine.startCount || !isThere) return;
     this.checked++;
     const isPresent = this.termOf(world, machine) === ticket.term;
     // A removed operator may not know of the removal yet.
@@ -156,8 +156,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
   }
 
   override onTick(world: World): void {
-    const unsaid = this.owed.takeUnsaid(world);
-    if (unsaid !== null) this.violate(world, unsaid);
+    const unsent = this.owed.takeUnsent(world);
+    if (unsent !== null) this.violate(world, unsent);
     for (const { node, peer, spec, adversary } of world.machines) {
       const ticket = node.affiliation?.joining?.pending?.ticket;
       if (ticket === undefined || adversary !== null) continue;
@@ -225,9 +225,9 @@ function isKnownToMost(
 }
 
 /** Returns true if the sponsor must still know the ticket. */
-function isOpen(world: World, { sponsor, life, untilUs }: Ticket): boolean {
+function isOpen(world: World, { sponsor, startCount, untilUs }: Ticket): boolean {
   const machine = world.machines[sponsor];
-  return machine.lives === life && isHonest(machine) && timerUs(world, machine) < untilUs;
+  return machine.startCount === startCount && isHonest(machine) && timerUs(world, machine) < untilUs;
 }
 
 function isSigned({ machines, scenario }: World, { sponsor, signers }: Ticket): boolean {

@@ -53,7 +53,8 @@ export class MemberAdmissionCheck extends Guarantee {
       if (world.users.requestOf(envelope) !== null) this.requestEvent = world.events;
       return;
     }
-    if (kind === kinds.JOIN && world.operators.holds(from)) this.recalled.set(to, world.machines[to].lives);
+    if (kind === kinds.JOIN && world.operators.holds(from))
+      this.recalled.set(to, world.machines[to].startCount);
     if (from < 0 || from >= world.machines.length || to >= world.machines.length) return;
     const sender = world.machines[from];
     if (kind === kinds.JOIN) {
@@ -61,8 +62,8 @@ export class MemberAdmissionCheck extends Guarantee {
       if (application !== null) this.advertised.set(sender.index, application.address);
       return;
     }
-    const { spec, cluster, index, lives } = world.machines[to];
-    if (kind === kinds.MEMBERS) this.taught.set(index, lives);
+    const { spec, cluster, index, startCount } = world.machines[to];
+    if (kind === kinds.MEMBERS) this.taught.set(index, startCount);
     if (sender.adversary !== null || !this.isSwim(world, cluster)) return;
     this.checked++;
     if (!world.operators.hasAdmitted(index))
@@ -154,7 +155,7 @@ export class MemberAdmissionCheck extends Guarantee {
     // Callers do not retry this error, although another node of the cluster would have served the request.
     if (
       writtenBy(machine)?.affiliation?.hasLeft === true &&
-      this.recalled.get(machine.index) !== machine.lives
+      this.recalled.get(machine.index) !== machine.startCount
     )
       this.violate(world, `${machine.spec.name} has left but rejects ${caller} as not admitted`);
     if (!isStranger) {
@@ -176,7 +177,7 @@ export class MemberAdmissionCheck extends Guarantee {
     if (isLong && (hasLostData(machine) || hadFullDisk(world, machine))) return;
     // A seed may have met all members individually, and forgotten one after a long absence.
     if (monoUs > forgetUs) return;
-    if (this.taught.get(machine.index) !== machine.lives)
+    if (this.taught.get(machine.index) !== machine.startCount)
       this.violate(
         world,
         `${machine.spec.name} rejects ${other.spec.name} as not admitted before it has received a member list`,

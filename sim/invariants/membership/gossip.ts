@@ -37,7 +37,7 @@ export class MemberGossipCheck extends InternalCheck {
   private membership: Membership | null = null;
   private message: Handled<MemberGossipCheck> | null = null;
   /** The sampled updates. `before` has the table's previous value for each. */
-  private told: Member[] = [];
+  private sent: Member[] = [];
   private before: number[] = [];
   /** The stored member list before the message, or null if it is being written. */
   private known: Machine['node']['known'] | null = null;
@@ -62,11 +62,11 @@ export class MemberGossipCheck extends InternalCheck {
     this.membership = membership;
     this.message = { ...envelope };
     this.known = membership.storing === 0 ? known : null;
-    this.told = [];
+    this.sent = [];
     this.before = [];
     for (let i = 0; i < Math.min(SAMPLE_SIZE, updates.length); i++) {
       const update = updates[(world.events + i) % updates.length];
-      this.told.push(update);
+      this.sent.push(update);
       this.before.push(storedRankOf(table, update.peer));
     }
   }
@@ -76,17 +76,17 @@ export class MemberGossipCheck extends InternalCheck {
   }
 
   private checkStep(world: World, machine: Machine, membership: Membership): void {
-    const { told } = this;
+    const { sent } = this;
     const { kind, from, body } = this.message!;
     this.membership = null;
     if (machine.node.membership !== membership) return;
     this.checked++;
-    for (let i = 0; i < told.length; i++) {
-      const fault = this.findFault(world, machine, membership, told[i], this.before[i]);
-      if (fault !== null)
+    for (let i = 0; i < sent.length; i++) {
+      const error = this.findError(world, machine, membership, sent[i], this.before[i]);
+      if (error !== null)
         this.violate(
           world,
-          `${machine.spec.name} receives an update about ${world.identities.names[told[i].peer]} ${fault}`,
+          `${machine.spec.name} receives an update about ${world.identities.names[sent[i].peer]} ${error}`,
         );
     }
     const { table } = membership;
@@ -103,11 +103,11 @@ export class MemberGossipCheck extends InternalCheck {
   }
 
   override onTick(world: World): void {
-    const unsaid = this.owed.takeUnsaid(world);
-    if (unsaid !== null) this.violate(world, unsaid);
+    const unsent = this.owed.takeUnsent(world);
+    if (unsent !== null) this.violate(world, unsent);
   }
 
-  private findFault(
+  private findError(
     world: World,
     machine: Machine,
     { table, queue, isLeaving }: Membership,

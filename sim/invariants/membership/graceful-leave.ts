@@ -25,12 +25,12 @@ export class GracefulLeaveCheck extends InternalCheck {
     ticks: true,
   } as const;
   /** When, and in which boot, each leaving node was told to leave. */
-  private readonly leaving = new Map<number, { readonly life: number; readonly atUs: number }>();
+  private readonly leaving = new Map<number, { readonly startCount: number; readonly atUs: number }>();
 
   /** Leaving members that have not yet sent enough goodbye messages. */
-  private readonly unsaid = new Map<
+  private readonly unannounced = new Map<
     number,
-    { readonly life: number; readonly atUs: number; said: number; readonly membership: Membership }
+    { readonly startCount: number; readonly atUs: number; announced: number; readonly membership: Membership }
   >();
   /** The event in which a leaving node receives a new request. */
   private newEvent = -1;
@@ -38,13 +38,13 @@ export class GracefulLeaveCheck extends InternalCheck {
   private readonly drained = new Map<number, number>();
 
   override onHandled(world: World, { kind, from, to, origin, originBoot, n }: Envelope): void {
-    const { index, lives: life, node, wire } = world.machines[to];
+    const { index, startCount, node, wire } = world.machines[to];
     if (kind === DRAIN) {
-      if (node.phase === READY && node.config.orderedBy.includes(from)) this.drained.set(index, life);
+      if (node.phase === READY && node.config.orderedBy.includes(from)) this.drained.set(index, startCount);
       return;
     }
     if (kind !== LEAVE) {
-      if (!(isDraining(node) || this.drained.get(index) === life) || wire !== null) return;
+      if (!(isDraining(node) || this.drained.get(index) === startCount) || wire !== null) return;
       const isOpen =
         kind === RUN
           ? node.compute?.jobs.some((job) => job.origin === origin && job.n === n)
@@ -53,11 +53,16 @@ export class GracefulLeaveCheck extends InternalCheck {
       return;
     }
     if (node.membership?.isLeaving === false)
-      this.unsaid.set(index, { life, atUs: world.nowUs, said: 0, membership: node.membership });
+      this.unannounced.set(index, {
+        startCount,
+        atUs: world.nowUs,
+        announced: 0,
+        membership: node.membership,
+      });
     // A node that is no longer a member has nothing to drain.
     const isMember = node.membership !== null || node.config.detector === 'heartbeat';
     if (isMember && (node.affiliation?.leaving ?? null) === null)
-      this.leaving.set(index, { life, atUs: world.nowUs });
+      this.leaving.set(index, { startCount, atUs: world.nowUs });
   }
 
   override onSent(world: World, envelope: Sent<GracefulLeaveCheck>): void {
@@ -68,38 +73,40 @@ export class GracefulLeaveCheck extends InternalCheck {
         this.violate(world, `${machine.spec.name} accepts a new request while leaving`);
       return;
     }
-    const unsaid = this.unsaid.size === 0 ? undefined : this.unsaid.get(from);
-    if (unsaid === undefined) return;
-    const { table } = unsaid.membership;
+    const unannounced = this.unannounced.size === 0 ? undefined : this.unannounced.get(from);
+    if (unannounced === undefined) return;
+    const { table } = unannounced.membership;
     const { leaveUs, retransmitMult } = machine.node.config.parameters;
     if (kind !== LEFT) {
       if (!updatesOf(envelope).some(({ peer, state }) => peer === from && state === HAS_LEFT)) return;
       // One message may be lost, so the node must send several, unless it knows no other live member.
-      if (++unsaid.said >= retransmitMult || table.liveCount === 0) this.unsaid.delete(from);
+      if (++unannounced.announced >= retransmitMult || table.liveCount === 0) this.unannounced.delete(from);
       return;
     }
-    this.unsaid.delete(from);
+    this.unannounced.delete(from);
     this.checked++;
     // Without a goodbye message, members would suspect the node. Only a node whose admission has expired cannot send
     // one.
     const isAdmitted = world.stepper.clockOf(machine).wallUs < table.untilWallUsAt(0);
     // A node that was frozen may have run out of time for its goodbyes.
-    const hasTime = countedSinceUs(world, machine, unsaid.atUs) < leaveUs / 2;
-    const isSame = unsaid.life === machine.lives && !world.settlements.wasRemoved(machine, world.nowUs);
+    const hasTime = countedSinceUs(world, machine, unannounced.atUs) < leaveUs / 2;
+    const isSame =
+      unannounced.startCount === machine.startCount && !world.settlements.wasRemoved(machine, world.nowUs);
     if (isAdmitted && hasTime && machine.adversary === null && isSame && table.liveCount > 1)
       this.violate(
         world,
-        `${machine.spec.name} left after only ${unsaid.said} of ${retransmitMult} goodbye messages`,
+        `${machine.spec.name} left after only ${unannounced.announced} of ${retransmitMult} goodbye messages`,
       );
   }
 
   override onTick(world: World): void {
-    for (const [index, { life, atUs }] of this.leaving) {
+    for (const [index, { startCount, atUs }] of this.leaving) {
       const machine = world.machines[index];
       const stage = machine.node.affiliation?.leaving?.stage ?? null;
-      if (machine.lives === life && machine.isUp && (stage === null || stage === DRAINING)) continue;
+      if (machine.startCount === startCount && machine.isUp && (stage === null || stage === DRAINING))
+        continue;
       this.leaving.delete(index);
-      if (machine.lives !== life || !machine.isUp) continue;
+      if (machine.startCount !== startCount || !machine.isUp) continue;
       this.checked++;
       this.check(world, machine, countedSinceUs(world, machine, atUs));
     }

@@ -18,7 +18,7 @@ const KINDS: readonly (readonly [RegExp, ReasonCode])[] = [
 ];
 
 interface Order {
-  readonly life: number;
+  readonly startCount: number;
   readonly atUs: number;
   /** The keys on the node's disk when it was told to leave, except those that it has deleted since. */
   readonly keys: Set<string>;
@@ -44,11 +44,11 @@ export class HandoverCheck extends Guarantee {
     const machine = machines[to];
     this.orderEvent = events;
     if (kind === JOIN) for (const table of [this.orders, this.gone]) table.delete(machine);
-    else if (this.orders.get(machine)?.life !== machine.lives)
+    else if (this.orders.get(machine)?.startCount !== machine.startCount)
       this.orders.set(machine, {
-        life: machine.lives,
+        startCount: machine.startCount,
         atUs: nowUs,
-        keys: new Set(machine.platter.records.keys()),
+        keys: new Set(machine.disk.records.keys()),
       });
   }
 
@@ -62,7 +62,7 @@ export class HandoverCheck extends Guarantee {
     }
     this.orders.delete(leaver);
     // A node that replies at once was not a member.
-    if (order?.life !== leaver.lives || this.orderEvent === world.events) return;
+    if (order?.startCount !== leaver.startCount || this.orderEvent === world.events) return;
     this.gone.set(leaver, { atUs: world.nowUs, reported: (body.remaining ?? []).map(codeOf) });
     const cluster = world.machines.filter((one) => one.cluster === leaver.cluster);
     if (leaver.adversary !== null || hasLostPart(leaver)) return;
@@ -79,9 +79,9 @@ export class HandoverCheck extends Guarantee {
         );
       });
       if (heirs.includes(leaver)) continue;
-      const keys = [...order.keys].filter((key) => pattern.test(key) && leaver.platter.records.has(key));
+      const keys = [...order.keys].filter((key) => pattern.test(key) && leaver.disk.records.has(key));
       this.checked += keys.length;
-      const lost = keys.find((key) => !heirs.some(({ platter }) => platter.records.has(key)));
+      const lost = keys.find((key) => !heirs.some(({ disk }) => disk.records.has(key)));
       if (lost !== undefined)
         this.violate(
           world,

@@ -14,9 +14,9 @@ export class IncarnationsCheck extends InternalCheck {
     'only a member itself raises its incarnation, which increases across restarts, and a suspected member refutes the suspicion in its reply';
   readonly watches = { handled: [PING], sent: [PING, ACK, GOSSIP, MEMBERS, FIND_MEMBERS] } as const;
   /** The highest incarnation that each node has announced for itself, by peer number. */
-  private readonly told: number[] = [];
+  private readonly reported: number[] = [];
   /** Each node's highest announced incarnation before its current boot. */
-  private readonly boots: { readonly life: number; readonly beforeIt: number }[] = [];
+  private readonly boots: { readonly startCount: number; readonly beforeIt: number }[] = [];
   /** A suspicion that a probe has delivered to its target, which has not answered yet. */
   private doubt: { readonly event: number; readonly by: number; readonly incarnation: number } | null = null;
 
@@ -53,14 +53,14 @@ export class IncarnationsCheck extends InternalCheck {
     if (updates.length === 0) return;
     for (const { peer, incarnation } of updates) {
       if (peer === from) {
-        const before = this.told[peer] ?? 0;
+        const before = this.reported[peer] ?? 0;
         this.checkBoot(world, world.machines[from], before, incarnation);
-        this.told[peer] = Math.max(before, incarnation);
+        this.reported[peer] = Math.max(before, incarnation);
         continue;
       }
       if (isAdversary) continue;
       this.checked++;
-      if (incarnation <= (this.told[peer] ?? 0)) continue;
+      if (incarnation <= (this.reported[peer] ?? 0)) continue;
       const [speaker, subject] = [from, peer].map((number) => world.machines[number].spec.name);
       this.violate(
         world,
@@ -71,8 +71,8 @@ export class IncarnationsCheck extends InternalCheck {
 
   /** Checks restarts only. A node that leaves and rejoins without a restart learns from others which incarnation to exceed. */
   private checkBoot(world: World, machine: Machine, before: number, incarnation: number): void {
-    const { index, lives, adversary, diskLosses, spec } = machine;
-    if (this.boots[index]?.life !== lives) this.boots[index] = { life: lives, beforeIt: before };
+    const { index, startCount, adversary, diskLosses, spec } = machine;
+    if (this.boots[index]?.startCount !== startCount) this.boots[index] = { startCount, beforeIt: before };
     const { beforeIt } = this.boots[index];
     if (incarnation > beforeIt || beforeIt === 0 || adversary !== null || diskLosses > 0) return;
     if (!hasLostPart(machine))

@@ -46,8 +46,11 @@ export class JoinAndLeaveCheck extends InternalCheck {
   } as const;
   private readonly owed = new PendingReplies();
   /** The order or awaited admission that the current step handles. */
-  private heard: { readonly kind: number; readonly from: number; readonly shown: Certificate | null } | null =
-    null;
+  private received: {
+    readonly kind: number;
+    readonly from: number;
+    readonly shown: Certificate | null;
+  } | null = null;
   private readonly applications = new Map<number, Application>();
 
   override onHandled(
@@ -58,7 +61,7 @@ export class JoinAndLeaveCheck extends InternalCheck {
     if (machine === undefined || !isHonest(machine)) return;
     if (kind === JOIN || kind === LEAVE) {
       if (from >= world.machines.length)
-        this.heard = { kind, from, shown: kind === JOIN ? body.certificate : null };
+        this.received = { kind, from, shown: kind === JOIN ? body.certificate : null };
       return;
     }
     const application = this.applications.get(to);
@@ -66,17 +69,17 @@ export class JoinAndLeaveCheck extends InternalCheck {
     application.unanswered = 0;
     const isAwaited = machine.node.affiliation?.joining?.n === n && originBoot === machine.bootCount;
     if (kind === JOINED && isAwaited && world.machines[from].adversary === null)
-      this.heard = { kind, from, shown: body.certificate };
+      this.received = { kind, from, shown: body.certificate };
   }
 
   override onStep(world: World, machine: Machine): void {
-    if (this.heard !== null) this.checkStep(world, machine, this.heard);
+    if (this.received !== null) this.checkStep(world, machine, this.received);
   }
 
-  private checkStep(world: World, machine: Machine, heard: NonNullable<typeof this.heard>): void {
-    this.heard = null;
+  private checkStep(world: World, machine: Machine, received: NonNullable<typeof this.received>): void {
+    this.received = null;
     this.checked++;
-    const { kind, from, shown } = heard;
+    const { kind, from, shown } = received;
     const { node, spec } = machine;
     const { joining = null, leaving = null } = node.affiliation ?? {};
     if (kind === LEAVE) {
@@ -136,8 +139,8 @@ export class JoinAndLeaveCheck extends InternalCheck {
   }
 
   override onTick(world: World): void {
-    const unsaid = this.owed.takeUnsaid(world);
-    if (unsaid !== null) this.violate(world, unsaid);
+    const unsent = this.owed.takeUnsent(world);
+    if (unsent !== null) this.violate(world, unsent);
     for (const machine of world.machines) {
       const { membership, affiliation, config } = machine.node;
       const isGone = affiliation?.leaving?.stage === GONE;

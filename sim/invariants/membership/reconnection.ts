@@ -24,7 +24,7 @@ export class ReconnectionCheck extends InternalCheck {
   /** For each isolated member: since when it has been alone, its contacts at that time, and the nodes that it has contacted since. */
   private readonly alone = new Map<
     number,
-    { readonly sinceUs: number; readonly told: readonly number[]; readonly asked: Set<number> }
+    { readonly sinceUs: number; readonly contacts: readonly number[]; readonly asked: Set<number> }
   >();
 
   override onTick(world: World): void {
@@ -40,15 +40,15 @@ export class ReconnectionCheck extends InternalCheck {
   private checkAlone(world: World, machine: Machine): void {
     const { index, node, spec } = machine;
     const alone = this.alone.get(index);
-    const told = contactsOf(machine);
+    const contacts = contactsOf(machine);
     const withinUs =
-      (Math.ceil(told.length / ASKED_AT_ONCE) + 1) * LONGEST_REST * node.config.parameters.joinUs;
+      (Math.ceil(contacts.length / ASKED_AT_ONCE) + 1) * LONGEST_REST * node.config.parameters.joinUs;
     if (alone !== undefined && world.nowUs - alone.sinceUs < withinUs) return;
-    this.alone.set(index, { sinceUs: world.nowUs, told, asked: new Set() });
+    this.alone.set(index, { sinceUs: world.nowUs, contacts, asked: new Set() });
     if (alone === undefined || healthyForUs(world, machine) < withinUs || node.membership!.isLeaving) return;
     this.checked++;
-    const unasked = told
-      .filter((peer) => alone.told.includes(peer))
+    const unasked = contacts
+      .filter((peer) => alone.contacts.includes(peer))
       .map((peer) => worldPeerOf(world, machine, peer))
       .find((peer) => !alone.asked.has(peer));
     if (unasked !== undefined)
@@ -92,10 +92,10 @@ export class ReconnectionCheck extends InternalCheck {
 
 /** Returns the node's seeds and stored members. */
 function contactsOf({ node }: Machine): number[] {
-  const told = new Set<number>();
+  const contacts = new Set<number>();
   for (const { peer } of [...node.config.seeds, ...node.known])
-    if (peer !== null && peer !== node.self) told.add(peer);
-  return [...told];
+    if (peer !== null && peer !== node.self) contacts.add(peer);
+  return [...contacts];
 }
 
 /** Returns true if the node contacted a non-member in this step. The target may have become a member later in the step. */

@@ -29,7 +29,7 @@ interface Span {
 
 /** The round trips that a node observed in one boot, by peer. */
 interface Measured {
-  readonly life: number;
+  readonly startCount: number;
   readonly spans: Map<Peer, Span>;
 }
 
@@ -44,8 +44,8 @@ class Line {
   count = 0;
   /** The last delivered heartbeat: its duration, the sender's boot and the receiver's boot. 0 if there is none yet. */
   tripUs = 0;
-  tripLife = 0;
-  heardIn = 0;
+  tripStartCount = 0;
+  receivedIn = 0;
 
   /** Doubles the capacity. Must be called before the ring first wraps. */
   grow(): void {
@@ -56,15 +56,15 @@ class Line {
   }
 
   /** @param back the reverse direction, whose last trip in this boot completes the round trip */
-  add(sentUs: number, atUs: number, life: number, back: Line | undefined): void {
+  add(sentUs: number, atUs: number, startCount: number, back: Line | undefined): void {
     const { rows } = this;
     const at = (this.count++ & (this.room - 1)) * WIDTH;
-    const isHeard = back?.heardIn === life;
+    const isReceived = back?.receivedIn === startCount;
     rows[at] = sentUs;
     rows[at + 1] = atUs;
-    rows[at + 2] = life;
-    rows[at + 3] = isHeard ? back.tripUs : 0;
-    rows[at + 4] = isHeard ? back.tripLife : 0;
+    rows[at + 2] = startCount;
+    rows[at + 3] = isReceived ? back.tripUs : 0;
+    rows[at + 4] = isReceived ? back.tripStartCount : 0;
   }
 
   /** Returns the offset in `rows` of the latest heartbeat with this send time, or -1. */
@@ -122,7 +122,7 @@ export class RoundTripEstimateCheck extends InternalCheck {
         this.room += line.room;
         line.grow();
       }
-      line.add(body.sentUs, world.nowUs, machine.lives, this.lines[to]?.get(from));
+      line.add(body.sentUs, world.nowUs, machine.startCount, this.lines[to]?.get(from));
     } else this.asked.set(`${from} ${to} ${origin} ${originBoot} ${n} ${attempt}`, nowUs);
   }
 
@@ -159,11 +159,11 @@ export class RoundTripEstimateCheck extends InternalCheck {
     const { rows } = line;
     const us = world.nowUs - rows[at + 1];
     line.tripUs = us;
-    line.tripLife = rows[at + 2];
-    line.heardIn = machine.lives;
-    const backLife = rows[at + 4];
-    if (backLife === 0) return;
-    if (backLife === machine.lives) {
+    line.tripStartCount = rows[at + 2];
+    line.receivedIn = machine.startCount;
+    const backStartCount = rows[at + 4];
+    if (backStartCount === 0) return;
+    if (backStartCount === machine.startCount) {
       // A jump of this clock lengthens the measurement. One of the peer's lengthens the time that is subtracted from it.
       const tookUs = us + rows[at + 3];
       const sinceUs = world.nowUs - tookUs - heldUs - SLACK_US;
@@ -212,9 +212,10 @@ export class RoundTripEstimateCheck extends InternalCheck {
     return line;
   }
 
-  private note(what: Measure, { index, lives }: Machine, peer: Peer, tookUs: number): void {
+  private note(what: Measure, { index, startCount }: Machine, peer: Peer, tookUs: number): void {
     let measured = what.measured[index];
-    if (measured?.life !== lives) measured = what.measured[index] = { life: lives, spans: new Map() };
+    if (measured?.startCount !== startCount)
+      measured = what.measured[index] = { startCount, spans: new Map() };
     const span = measured.spans.get(peer);
     if (span === undefined) measured.spans.set(peer, { leastUs: tookUs, mostUs: tookUs });
     else {
@@ -226,7 +227,7 @@ export class RoundTripEstimateCheck extends InternalCheck {
   private check(world: World, machine: Machine, what: Measure, peer: Peer, rttUs: number): void {
     if (rttUs === 0) return;
     const measured = what.measured[machine.index];
-    const span = measured?.life === machine.lives ? measured.spans.get(peer) : undefined;
+    const span = measured?.startCount === machine.startCount ? measured.spans.get(peer) : undefined;
     // An adversary may replay old messages.
     if (span === undefined || world.machines[peer].adversary !== null) return;
     this.checked++;

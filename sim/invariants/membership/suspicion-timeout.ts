@@ -20,7 +20,7 @@ interface Suspicion {
   readonly fewest: number;
   readonly most: number;
   /** When the suspect was first notified, or Infinity. */
-  toldUs: number;
+  reportedUs: number;
 }
 
 /** The suspicion timeout depends on the number of members and of confirmations (R5.2-2). */
@@ -55,7 +55,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
     const [first] = body.items;
     if (first === undefined || first.peer !== to || first.state === ALIVE) return;
     const suspicion = this.suspicions.get(from * world.machines.length + to);
-    if (suspicion !== undefined) suspicion.toldUs = Math.min(suspicion.toldUs, world.nowUs);
+    if (suspicion !== undefined) suspicion.reportedUs = Math.min(suspicion.reportedUs, world.nowUs);
   }
 
   /** A suspicion that is already overdue still leaves the suspect one probe timeout to refute it. */
@@ -81,7 +81,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
   }
 
   override onNoted(world: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
-    const { note, chosen, struck } = body;
+    const { note, chosen, struck: rejected } = body;
     const { adversary, spec } = world.machines[from];
     const key = from * world.machines.length + chosen;
     this.accusations.add(key);
@@ -93,7 +93,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
       const fewest = Math.min(members, before);
       const most = Math.max(members, before, rows);
       const { parameters } = world.machines[from].node.config;
-      this.suspicions.set(key, { sinceUs: world.nowUs, parameters, fewest, most, toldUs: Infinity });
+      this.suspicions.set(key, { sinceUs: world.nowUs, parameters, fewest, most, reportedUs: Infinity });
       return;
     }
     const suspicion = this.suspicions.get(key);
@@ -105,7 +105,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
       this.violate(world, `${accused} without suspecting it first`);
       return;
     }
-    const accusers = new Set(struck.map(({ peer }) => peer));
+    const accusers = new Set(rejected.map(({ peer }) => peer));
     const silent = [...accusers].find(
       (accuser) => !this.accusations.has(accuser * world.machines.length + chosen),
     );
@@ -113,7 +113,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
     if (silent !== undefined && !hadAdversary(world, (one) => one.spec.cluster === spec.cluster))
       this.violate(world, `${accused} citing ${world.machines[silent].spec.name}, which made no accusation`);
     const [{ buddy, probeTimeoutUs }] = parameterRangesOf(world);
-    const { sinceUs, fewest, most, toldUs } = suspicion;
+    const { sinceUs, fewest, most, reportedUs } = suspicion;
     const passedUs = countedSinceUs(world, world.machines[from], sinceUs);
     const driftUs = ROUNDING_US + (passedUs * MAX_DRIFT_PPM) / 1_000_000;
     // Another member may have joined or left in the same step.
@@ -122,7 +122,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
       leastUs = Math.min(leastUs, lastsUs(parameterRangesOf(world)[0], count, accusers.size - 1));
     if (passedUs < leastUs - driftUs)
       this.violate(world, `${accused} after ${passedUs} µs instead of ${Math.floor(leastUs)} µs`);
-    else if (buddy > 0 && countedSinceUs(world, world.machines[from], toldUs) < probeTimeoutUs - driftUs)
+    else if (buddy > 0 && countedSinceUs(world, world.machines[from], reportedUs) < probeTimeoutUs - driftUs)
       this.violate(world, `${accused} without giving it time to refute`);
   }
 }

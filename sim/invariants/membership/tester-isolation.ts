@@ -46,7 +46,7 @@ export class TesterIsolationCheck extends Guarantee {
   }
 }
 
-function findRole({ platter: { records } }: Machine, tester: number): string | null {
+function findRole({ disk: { records } }: Machine, tester: number): string | null {
   if (records.get('membership')?.membership?.known.some(({ peer }) => peer === tester)) return 'a member';
   return records.get('pods')?.circle?.hosts.includes(tester) ? 'a pod host' : null;
 }

@@ -202,10 +202,10 @@ export class CanaryRolloutCheck extends InternalCheck {
       const isForward =
         current.id !== '' && current.id !== before.id && (current.previous !== '' || before.id === '');
       if (isForward) activity.trials.begin(timerUs(world, machine), current.id);
-      const fault = isForward
+      const error = isForward
         ? findWrongAdoption(world, machine, activity, before.previous, current)
         : findWrongDrop(world, machine, activity, before, current);
-      if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
+      if (error !== null) this.violate(world, `${machine.spec.name} ${error}`);
     }
   }
 
@@ -222,9 +222,9 @@ export class CanaryRolloutCheck extends InternalCheck {
       const isHealthy = healthyForUs(world, machine) > 0;
       for (const [name, { id, previous, isTrial, isWanted }] of models.currents) {
         activity.currents.set(name, { id, previous, isTrial, isWanted });
-        const fault = isHealthy ? findDelay(world, machine, activity, name) : '';
-        if (activity.timers.lastUs(world, name, fault) >= REVIEW_US)
-          this.violate(world, `${machine.spec.name} ${fault}`);
+        const error = isHealthy ? findDelay(world, machine, activity, name) : '';
+        if (activity.timers.lastUs(world, name, error) >= REVIEW_US)
+          this.violate(world, `${machine.spec.name} ${error}`);
       }
       for (const [id, isGood] of models.signing === null ? activity.verdicts : []) {
         const known = isGoodAt(machine, id);
@@ -239,9 +239,9 @@ export class CanaryRolloutCheck extends InternalCheck {
   }
 }
 
-function isKnownBad({ platter }: Machine, id: string): boolean {
+function isKnownBad({ disk }: Machine, id: string): boolean {
   const key = `model/verdict/${id}`;
-  return !platter.isRotten(key) && platter.records.get(key)?.model?.verdict?.isGood === false;
+  return !disk.isRotten(key) && disk.records.get(key)?.model?.verdict?.isGood === false;
 }
 
 /** Explains why a node must not adopt a version in this way, or returns null. `kept` is its former fallback version. */
@@ -295,7 +295,7 @@ function findWrongDrop(
       : null;
   const isBad = verdicts.get(before.id) === false || isGoodAt(machine, before.id) === false;
   if (!isBad && !isWithdrawnAt(world, machine, before.id))
-    return machine.platter.hasRotten ? null : `drops ${label}, which is neither bad nor withdrawn`;
+    return machine.disk.hasRotten ? null : `drops ${label}, which is neither bad nor withdrawn`;
   if (id !== '')
     return mayRun(world, machine, id)
       ? null

@@ -11,7 +11,7 @@ import { InternalCheck, type Handled } from '../support/invariant.ts';
 
 /** Matches the disk key of a version's chunks. */
 const HELD = /^model\/held\/([^/]+)\//;
-const MOST_TOLD = 64;
+const MAX_SENT = 64;
 /** Seconds between checks of a node. */
 const ROUND = 4;
 /** Time for a healthy disk to complete its writes. */
@@ -27,7 +27,7 @@ export class CatalogPersistenceCheck extends InternalCheck {
   readonly watches = { handled: [MODEL_NEWS], steps: true, ticks: true } as const;
   private turn = 0;
   /** Nodes already reported. A missing record stays missing, so each is reported once. */
-  private readonly told = new Set<Machine>();
+  private readonly reported = new Set<Machine>();
   /** The updates that the current step must apply. */
   private news: ModelNews | null = null;
 
@@ -36,10 +36,10 @@ export class CatalogPersistenceCheck extends InternalCheck {
     const machine = world.machines[to];
     if (machine === undefined || (sender?.adversary ?? null) !== null) return;
     const { models, phase } = machine.node;
-    if (models === null || phase !== READY || models.registry.entries.size >= MOST_TOLD) return;
+    if (models === null || phase !== READY || models.registry.entries.size >= MAX_SENT) return;
     const { entries, channels, withdrawals, verdicts } = body;
     const { registry } = models;
-    const heard = verdicts.map((verdict) => ({
+    const received = verdicts.map((verdict) => ({
       ...verdict,
       judge: ownPeerOf(world, machine, verdict.judge),
     }));
@@ -48,7 +48,7 @@ export class CatalogPersistenceCheck extends InternalCheck {
       entries,
       channels: [...channels, ...registry.channels.values()],
       withdrawals: [...withdrawals, ...registry.withdrawals.values()],
-      verdicts: [...heard, ...registry.verdicts.values()],
+      verdicts: [...received, ...registry.verdicts.values()],
       asks: false,
     };
   }
@@ -73,16 +73,16 @@ export class CatalogPersistenceCheck extends InternalCheck {
   override onTick(world: World): void {
     this.turn++;
     for (const machine of world.machines) {
-      const { index, node, platter, diskLosses, spec } = machine;
-      if (node.models === null || (index + this.turn) % ROUND !== 0 || platter.writes.length > 0) continue;
+      const { index, node, disk, diskLosses, spec } = machine;
+      if (node.models === null || (index + this.turn) % ROUND !== 0 || disk.writes.length > 0) continue;
       if (diskLosses > 0 || healthyForUs(world, machine) < KEPT_US || hasLostPart(machine)) continue;
       // Writes that failed on a full disk are not retried.
       if (hadFullDisk(world, machine)) continue;
       this.checked++;
       this.checkRollbackCopy(world, machine);
       const lost = findLost(machine);
-      if (lost === null || this.told.has(machine)) continue;
-      this.told.add(machine);
+      if (lost === null || this.reported.has(machine)) continue;
+      this.reported.add(machine);
       this.violate(world, `${spec.name} differs from its disk about ${lost}`);
     }
   }
@@ -114,10 +114,10 @@ function findMissed(machine: Machine, news: ModelNews): string | null {
 }
 
 /** Describes state that the node would lose in a crash, or returns null. */
-function findLost({ node, platter }: Machine): string | null {
-  const recordOf = (key: string): ModelRecord | null => platter.records.get(`model/${key}`)?.model ?? null;
+function findLost({ node, disk }: Machine): string | null {
+  const recordOf = (key: string): ModelRecord | null => disk.records.get(`model/${key}`)?.model ?? null;
   const { currents, registry, held } = node.models!;
-  for (const key of platter.records.keys()) {
+  for (const key of disk.records.keys()) {
     const [, id] = HELD.exec(key) ?? [];
     if (id !== undefined && registry.entries.has(id) && !held.has(id)) return 'a version that it has erased';
   }

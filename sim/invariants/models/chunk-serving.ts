@@ -88,13 +88,13 @@ export class ChunkServingCheck extends InternalCheck {
     if (this.searchedIn !== world.events) {
       this.settle(world);
       this.searchedIn = world.events;
-      const { liars } = machine.node.models!;
-      const hasIt = ({ session, other, isHeard, isOpen }: Border): boolean =>
-        isHeard &&
+      const { liars: byzantinePeers } = machine.node.models!;
+      const hasIt = ({ session, other, isReceived, isOpen }: Border): boolean =>
+        isReceived &&
         isOpen &&
         isExportedBy(other, entry.name) &&
         isCovered(session.region, entry.regions) &&
-        !liars.includes(session.peer);
+        !byzantinePeers.includes(session.peer);
       const sinceUs = world.nowUs - (this.relayRequests.of(machine).get(id)?.ownUs ?? -Infinity);
       const isWanted =
         currents.get(entry.name)?.isWanted === true ||
@@ -126,15 +126,15 @@ export class ChunkServingCheck extends InternalCheck {
     for (const machine of world.machines) {
       if (machine.node.bridge === null || modelsOf(machine) === null) continue;
       const timers = this.timers.of(machine);
-      const fault = healthyForUs(world, machine) > 0 ? this.findFault(world, machine) : '';
+      const error = healthyForUs(world, machine) > 0 ? this.findError(world, machine) : '';
       this.checked++;
-      if (timers.lastUs(world, 'passing', fault) >= REVIEW_US)
-        this.violate(world, `${machine.spec.name} ${fault}`);
+      if (timers.lastUs(world, 'passing', error) >= REVIEW_US)
+        this.violate(world, `${machine.spec.name} ${error}`);
     }
   }
 
   /** Returns '' if the bridge holds or is fetching exactly the recently requested versions, or else a description. */
-  private findFault(world: World, machine: Machine): string {
+  private findError(world: World, machine: Machine): string {
     const { pull, held, passing } = machine.node.models!;
     const [least] = parameterRangesOf(world);
     const relayRequests = this.relayRequests.of(machine);

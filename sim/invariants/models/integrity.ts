@@ -75,7 +75,7 @@ export class ModelIntegrityCheck extends Guarantee {
     const signed = world.library!.find(id)!.pages[page].hashes[place];
     const held = writes.find(({ key }) => key === `model/held/${id}/${page}`)?.record?.model?.held;
     if (
-      !machine.platter.holds(signed) &&
+      !machine.disk.holds(signed) &&
       held?.chunks.some(({ hash }) => hash === signed || hash === chunk.hash)
     )
       this.violate(world, `${machine.spec.name} keeps a chunk that its publisher has not signed`);
@@ -111,7 +111,7 @@ export class ModelIntegrityCheck extends Guarantee {
     const published = world.library?.find(id);
     if (published === undefined) return;
     this.checked++;
-    const hasAll = published.pages.every(({ hashes }) => hashes.every((hash) => machine.platter.holds(hash)));
+    const hasAll = published.pages.every(({ hashes }) => hashes.every((hash) => machine.disk.holds(hash)));
     if (!hasAll)
       this.violate(
         world,
@@ -146,7 +146,7 @@ export class ModelIntegrityCheck extends Guarantee {
     }
     const label = `version ${published.version} of ${published.model}`;
     const wanted = published.pages.flatMap(({ hashes }) => hashes);
-    const missing = wanted.filter((hash) => !machine.platter.holds(hash)).length;
+    const missing = wanted.filter((hash) => !machine.disk.holds(hash)).length;
     if (missing > 0)
       this.violate(world, `${name} loads ${label}, of which ${missing} chunks are not on its disk`);
     const isTrue = chunks.length === wanted.length && wanted.every((hash, i) => chunks[i].hash === hash);
@@ -171,6 +171,6 @@ function isFalse({ library }: World, { id, page, place, chunk }: ChunkReply): bo
   return hashes !== undefined && hashes[place] !== chunk.hash;
 }
 
-function keyOf({ index, lives }: Machine, id: string): string {
-  return `${index}/${lives}/${id}`;
+function keyOf({ index, startCount }: Machine, id: string): string {
+  return `${index}/${startCount}/${id}`;
 }

@@ -52,7 +52,7 @@ export class LastCopyCheck extends Guarantee {
         const isCached =
           machine.spec.types.includes('bridge') &&
           (this.relayed.has(`${machine.index} ${published.id}`) ||
-            (machine.lives > 1 && machine.spec.compute === null));
+            (machine.startCount > 1 && machine.spec.compute === null));
         if (!isCached) now.set(machine.index, machine.diskLosses);
       }
     }
@@ -73,11 +73,11 @@ export class LastCopyCheck extends Guarantee {
 }
 
 export function isWholeOn(
-  { platter }: Machine,
+  { disk }: Machine,
   { id, pages }: { id: string; pages: readonly unknown[] },
 ): boolean {
   return pages.every((_, page) => {
-    const held = platter.records.get(`model/held/${id}/${page}`)?.model?.held;
+    const held = disk.records.get(`model/held/${id}/${page}`)?.model?.held;
     return held !== undefined && held !== null && held.chunks.length === held.hashes.hashes.length;
   });
 }

@@ -117,11 +117,11 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
     if (order === undefined) return;
     ordered.open = ordered.open.filter((one) => one !== order);
     this.checked++;
-    const fault =
+    const error =
       kind === REFUSED
         ? findWrongRejection(world, machine, ordered, order)
         : findWrongConfirmation(machine, order, body);
-    if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
+    if (error !== null) this.violate(world, `${machine.spec.name} ${error}`);
     if (kind === MODEL_STATE && order.order !== CHECK)
       ordered.wanted.set(order.model, order.order !== REMOVE);
     // A model stays wanted even if its download failed.
@@ -154,8 +154,8 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
       const { open, timers, wanted } = this.ordered.of(machine);
       const { name } = machine.spec;
       for (const one of open) {
-        const fault = healthyForUs(world, machine) > 0 ? findUnanswered(world, machine, one) : '';
-        if (timers.lastUs(world, one.key, fault) >= REVIEW_US) this.violate(world, `${name} ${fault}`);
+        const error = healthyForUs(world, machine) > 0 ? findUnanswered(world, machine, one) : '';
+        if (timers.lastUs(world, one.key, error) >= REVIEW_US) this.violate(world, `${name} ${error}`);
       }
       for (const [model, isWanted] of wanted) {
         const isChanging = open.some((one) => one.model === model);

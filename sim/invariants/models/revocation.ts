@@ -16,14 +16,14 @@ export class ModelRevocationCheck extends Guarantee {
     'a node that has received a version’s withdrawal neither runs nor offers it after the deadline';
   readonly watches = { handled: [MODEL_NEWS], sent: [BEAT, INFER] };
   /** The earliest wall-clock deadline that a node has received for each version. */
-  private readonly told = new PerBoot(() => new Map<string, number>());
+  private readonly notified = new PerBoot(() => new Map<string, number>());
 
   override onHandled(world: World, { from, to, body }: Handled<ModelRevocationCheck>): void {
     const machine = world.machines[to];
     // An adversary's withdrawals may be forged.
     if ((world.machines[from]?.adversary ?? null) !== null) return;
     if (machine?.node.phase !== READY) return;
-    const bounds = this.told.of(machine);
+    const bounds = this.notified.of(machine);
     for (const { id, untilWallUs } of body.withdrawals)
       bounds.set(id, Math.min(untilWallUs, bounds.get(id) ?? Infinity));
   }
@@ -78,10 +78,10 @@ export class ModelRevocationCheck extends Guarantee {
 
   /** Returns the deadline that the node has received or stored, in simulated time. */
   private boundOf({ machines }: World, node: number, id: string): number {
-    const { platter } = machines[node];
+    const { disk } = machines[node];
     const key = `model/withdrawal/${id}`;
-    const kept = platter.isRotten(key) ? null : platter.records.get(key)?.model?.withdrawal;
-    const toldWallUs = this.told.of(machines[node]).get(id) ?? Infinity;
-    return Math.min(toldWallUs, kept?.untilWallUs ?? Infinity) - WALL_EPOCH_US;
+    const kept = disk.isRotten(key) ? null : disk.records.get(key)?.model?.withdrawal;
+    const notifiedWallUs = this.notified.of(machines[node]).get(id) ?? Infinity;
+    return Math.min(notifiedWallUs, kept?.untilWallUs ?? Infinity) - WALL_EPOCH_US;
   }
 }

@@ -110,8 +110,8 @@ export class VersionUpgradeCheck extends InternalCheck {
       const isHealthy = healthyForUs(world, machine) > 0;
       for (const [model, current] of models.currents) {
         this.checked++;
-        const fault = isHealthy ? this.findFault(world, machine, model, current) : '';
-        if (activity.timers.lastUs(world, model, fault) >= REVIEW_US) this.violate(world, `${name} ${fault}`);
+        const error = isHealthy ? this.findError(world, machine, model, current) : '';
+        if (activity.timers.lastUs(world, model, error) >= REVIEW_US) this.violate(world, `${name} ${error}`);
         this.checkTurn(world, machine, model, current, isHealthy);
       }
     }
@@ -140,7 +140,7 @@ export class VersionUpgradeCheck extends InternalCheck {
   }
 
   /** Describes a state that must not last more than a few seconds, or returns ''. */
-  private findFault(world: World, machine: Machine, model: string, current: ActiveVersion): string {
+  private findError(world: World, machine: Machine, model: string, current: ActiveVersion): string {
     const { id, previous, isWanted, isTrial } = current;
     const { pull, passing, loads } = machine.node.models!;
     const label = labelOfVersion(world, id);

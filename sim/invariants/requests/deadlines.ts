@@ -10,14 +10,14 @@ import { timerUs } from '../fault-model/clock-jumps.ts';
 
 /** A request that a gateway has accepted and not answered. */
 interface Taken {
-  readonly life: number;
+  readonly startCount: number;
   /** The request's latest possible expiry, on the slowest permitted clock. */
   readonly untilUs: number;
 }
 
 /** The deadline that a node received for a request, in any role. */
 interface Given {
-  readonly life: number;
+  readonly startCount: number;
   /** The request's earliest possible expiry, on the fastest permitted clock. */
   readonly soonestUs: number;
   readonly notAfterWallUs: number;
@@ -44,14 +44,14 @@ export class DeadlinesCheck extends Guarantee {
     const request = world.users.requestOf(envelope);
     if (request === null || envelope.to >= world.machines.length) return;
     const key = request.index * world.machines.length + envelope.to;
-    const life = world.machines[envelope.to].lives;
-    this.noteGiven(world, envelope, key, life);
+    const startCount = world.machines[envelope.to].startCount;
+    this.noteGiven(world, envelope, key, startCount);
     if (envelope.kind !== kinds.ASK) return;
     // A duplicate does not extend the deadline.
-    if (this.taken.get(key)?.life === life) return;
+    if (this.taken.get(key)?.startCount === startCount) return;
     const { timeLeftUs } = envelope.body;
     const driftUs = Math.ceil((timeLeftUs * (MAX_DRIFT_PPM + 1)) / 1_000_000) + 2;
-    this.taken.set(key, { life, untilUs: world.nowUs + timeLeftUs + driftUs });
+    this.taken.set(key, { startCount, untilUs: world.nowUs + timeLeftUs + driftUs });
   }
 
   /** Records the earliest deadline among duplicates. A node may also pass on a DEADLINE_EXCEEDED that it received. */
@@ -63,25 +63,25 @@ export class DeadlinesCheck extends Guarantee {
       body,
     }: Envelope<typeof kinds.ASK | typeof kinds.RUN | typeof kinds.CROSS | typeof kinds.REFUSED>,
     key: number,
-    life: number,
+    startCount: number,
   ): void {
     const before = this.given.get(key);
-    const isOfLife = before?.life === life;
+    const isOfStartCount = before?.startCount === startCount;
     if (kind === kinds.REFUSED) {
-      if (isOfLife && body.code === DEADLINE_EXCEEDED) this.given.set(key, { ...before, soonestUs: 0 });
+      if (isOfStartCount && body.code === DEADLINE_EXCEEDED) this.given.set(key, { ...before, soonestUs: 0 });
       return;
     }
     const { timeLeftUs, notAfterWallUs } = kind === kinds.CROSS ? body.want : body;
     const nowUs = timerUs(world, world.machines[to]);
     const leastUs = nowUs + timeLeftUs - 2 - (timeLeftUs * MAX_DRIFT_PPM) / 1_000_000;
-    const soonestUs = isOfLife ? Math.min(before.soonestUs, leastUs) : leastUs;
-    this.given.set(key, { life, soonestUs, notAfterWallUs });
+    const soonestUs = isOfStartCount ? Math.min(before.soonestUs, leastUs) : leastUs;
+    this.given.set(key, { startCount, soonestUs, notAfterWallUs });
   }
 
   private checkRefusal(world: World, { from }: Envelope, request: UserRequest, key: number): void {
     const machine = world.machines[from];
     const given = this.given.get(key);
-    if (given?.life !== machine.lives || machine.adversary !== null) return;
+    if (given?.startCount !== machine.startCount || machine.adversary !== null) return;
     const { soonestUs, notAfterWallUs } = given;
     // A duplicate of a rejected request gets the same error.
     this.given.set(key, { ...given, soonestUs: 0 });
@@ -107,7 +107,7 @@ export class DeadlinesCheck extends Guarantee {
       this.checkRefusal(world, envelope, request, key);
     if (to !== request.user || this.streaming.has(request)) return;
     const taken = this.taken.get(key);
-    if (taken === undefined || taken.life !== world.machines[from].lives) return;
+    if (taken === undefined || taken.startCount !== world.machines[from].startCount) return;
     this.taken.delete(key);
     if (kind === kinds.REFUSED) return;
     if (kind === kinds.PIECE) this.streaming.add(request);

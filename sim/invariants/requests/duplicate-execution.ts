@@ -8,7 +8,7 @@ import { LEAST_REMEMBERED } from './single-outcome.ts';
 
 /** The attempts that a node received for a request in one boot, and the runs that it made. */
 interface Work {
-  readonly life: number;
+  readonly startCount: number;
   /** Distinct pairs of caller and attempt number. */
   readonly attempts: Set<string>;
   runs: number;
@@ -42,10 +42,10 @@ export class DuplicateExecutionCheck extends InternalCheck {
     const request = world.users.requestOf(envelope);
     if (request === null) return;
     const key = keyOf(world, request, to);
-    const life = world.machines[to].lives;
+    const startCount = world.machines[to].startCount;
     let work = this.works.get(key);
-    if (work === undefined || work.life !== life)
-      this.works.set(key, (work = { life, attempts: new Set(), runs: 0, untilUs: 0 }));
+    if (work === undefined || work.startCount !== startCount)
+      this.works.set(key, (work = { startCount, attempts: new Set(), runs: 0, untilUs: 0 }));
     // An adversary that replays a message to itself makes a new attempt.
     const isRepeated = from === to && world.machines[to].adversary !== null;
     work.attempts.add(`${from} ${attempt} ${isRepeated ? world.events : ''}`);
@@ -72,8 +72,8 @@ export class DuplicateExecutionCheck extends InternalCheck {
     const [request] = requests;
     if ('agent' in request) return;
     const work = this.works.get(keyOf(world, request, from));
-    const { lives, spec, node } = world.machines[from];
-    if (work === undefined || work.life !== lives) return;
+    const { startCount, spec, node } = world.machines[from];
+    if (work === undefined || work.startCount !== startCount) return;
     if (world.nowUs > work.untilUs)
       this.violate(
         world,

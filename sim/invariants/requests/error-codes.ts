@@ -85,32 +85,32 @@ export class RejectionCodesCheck extends InternalCheck {
     if (request === null || from >= world.machines.length || world.machines[from].adversary !== null) return;
     const refused = envelope.body;
     const { run } = this;
-    let fault: string | null = null;
+    let error: string | null = null;
     if (to === request.user)
-      fault =
-        faultToUser(world, request, from, refused) ??
-        this.faultOfRetryDelay(world, refused) ??
-        this.faultWithoutSearch(world, request, from, refused);
+      error =
+        errorToUser(world, request, from, refused) ??
+        this.errorOfRetryDelay(world, refused) ??
+        this.errorWithoutSearch(world, request, from, refused);
     else if (run?.event === world.events && run.asked === keyOf(envelope, to))
-      fault = faultToAsker(world, from, refused, run.want);
+      error = errorToAsker(world, from, refused, run.want);
     else return;
     this.checked++;
-    if (fault !== null)
+    if (error !== null)
       this.violate(
         world,
-        `${labelOf(request)}: ${world.machines[from].spec.name} rejects it ${fault}`,
+        `${labelOf(request)}: ${world.machines[from].spec.name} rejects it ${error}`,
         request,
       );
   }
 
   /** Checks a rejection for which the gateway considered no candidates. Returns the fault, or null. */
-  private faultWithoutSearch(
+  private errorWithoutSearch(
     world: World,
     { index, want }: UserRequest,
     gateway: number,
     refused: Refused,
   ): string | null {
-    const { code, struck, retryAfterUs, detail } = refused;
+    const { code, struck: rejected, retryAfterUs, detail } = refused;
     if (code !== OVERLOADED && code !== TRUST_TOO_LOW) return null;
     // A duplicate gets the same error, whatever has changed since.
     const key = index * world.machines.length + gateway;
@@ -119,13 +119,13 @@ export class RejectionCodesCheck extends InternalCheck {
     const machine = world.machines[gateway];
     if (code === TRUST_TOO_LOW) {
       const hasLevel = trustFor(want) < PEER || ownLevelOf(world, machine) >= COMMUNITY;
-      return struck.length === 0 && hasLevel ? 'for its own trust level, which is sufficient' : null;
+      return rejected.length === 0 && hasLevel ? 'for its own trust level, which is sufficient' : null;
     }
     const question = `${gateway} ${want.model} ${trustFor(want)} ${want.allowedRegions.join()}`;
     const untilUs = this.fullUntilUs.get(question) ?? 0;
-    if (struck.length > 0 && want.pods.length === 0)
+    if (rejected.length > 0 && want.pods.length === 0)
       this.fullUntilUs.set(question, Math.max(untilUs, world.nowUs + retryAfterUs * 1.001));
-    if (struck.length > 0 || world.nowUs <= untilUs || codeOf(detail) === 'guest-quota') return null;
+    if (rejected.length > 0 || world.nowUs <= untilUs || codeOf(detail) === 'guest-quota') return null;
     // `capacity-used` checks this reason.
     if (codeOf(detail) === 'share-used') return null;
     const { gateway: own, config } = machine.node;
@@ -136,7 +136,7 @@ export class RejectionCodesCheck extends InternalCheck {
   }
 
   /** Checks the retry delay of a search that a rejection has ended in this event. */
-  private faultOfRetryDelay(world: World, { code, retryAfterUs }: Refused): string | null {
+  private errorOfRetryDelay(world: World, { code, retryAfterUs }: Refused): string | null {
     const { last } = this;
     if (code !== OVERLOADED || last?.event !== world.events) return null;
     const mostUs = Math.max(LEAST_WAIT_US, this.soonestUs.get(last.search)!);
@@ -165,18 +165,18 @@ function searchOf(
 }
 
 /** Describes what is wrong with the error that a user gets, or returns null. */
-function faultToUser(world: World, { want }: UserRequest, gateway: number, refused: Refused): string | null {
-  const { code, struck, retryAfterUs } = refused;
+function errorToUser(world: World, { want }: UserRequest, gateway: number, refused: Refused): string | null {
+  const { code, struck: rejected, retryAfterUs } = refused;
   if (retryAfterUs > 0 !== RETRYABLE.includes(code))
     return `with code ${code} and an inconsistent retry delay of ${retryAfterUs} µs`;
   const isOfReasons = BY_REASON.some(([named]) => named === code);
-  if (!isOfReasons || struck.length === 0) return null;
-  const [named] = BY_REASON.find(([, reasons]) => struck.some(({ reason }) => reasons.includes(reason))) ?? [
-    NO_CAPABLE_NODE,
-  ];
+  if (!isOfReasons || rejected.length === 0) return null;
+  const [named] = BY_REASON.find(([, reasons]) =>
+    rejected.some(({ reason }) => reasons.includes(reason)),
+  ) ?? [NO_CAPABLE_NODE];
   if (named !== code) return `with code ${code}, but its reasons imply code ${named}`;
   const required = world.scenario.models.find(({ name }) => name === want.model)?.requiredMemoryBytes ?? 0;
-  for (const { peer, reason } of struck) {
+  for (const { peer, reason } of rejected) {
     const machine = world.machines[peer];
     if (machine === undefined || machine.adversary !== null) continue;
     const { spec, cluster } = machine;
@@ -205,7 +205,7 @@ function hasForgingIndex(world: World, cluster: number): boolean {
 }
 
 /** Describes what is wrong with a compute node's rejection, or returns null. */
-function faultToAsker(
+function errorToAsker(
   world: World,
   from: number,
   { code, detail }: Refused,

@@ -41,12 +41,12 @@ export class FairSharesCheck extends Guarantee {
     const call = this.work.onSent(world, envelope);
     const machine = world.machines[envelope.from];
     if (call === undefined || machine.adversary !== null) return;
-    let fault: string | null = null;
-    if (envelope.kind === INFER && call.kind === RUN) fault = this.checkStart(world, machine, call);
+    let error: string | null = null;
+    if (envelope.kind === INFER && call.kind === RUN) error = this.checkStart(world, machine, call);
     const request = world.users.requestOf(call);
     if (request === null) return;
-    if (envelope.kind === REFUSED) fault = this.checkRefusal(world, machine, call, request, envelope.body);
-    if (fault !== null) this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${fault}`, request);
+    if (envelope.kind === REFUSED) error = this.checkRefusal(world, machine, call, request, envelope.body);
+    if (error !== null) this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${error}`, request);
   }
 
   private checkStart(world: World, machine: Machine, job: Job): string | null {
@@ -78,7 +78,7 @@ export class FairSharesCheck extends Guarantee {
     machine: Machine,
     call: Call,
     request: UserRequest,
-    { detail, struck }: Refused,
+    { detail, struck: rejected }: Refused,
   ): string | null {
     const reason = codeOf(detail);
     if (call.kind === RUN) {
@@ -102,8 +102,8 @@ export class FairSharesCheck extends Guarantee {
     if (world.treasurers.list.length > 0) return null;
     if (reason === 'too-many-requests' && routed.length >= LEAST_TABLE && this.isMonopoly(routed, call))
       return 'leaves its whole table to another member';
-    if (!struck.every((one) => one.reason === BUSY)) return null;
-    const skipped = struck
+    if (!rejected.every((one) => one.reason === BUSY)) return null;
+    const skipped = rejected
       .map(({ peer }) => world.machines[peer])
       .find((one) => one?.cluster === machine.cluster && this.hasHeavierBacklog(world, one, call));
     return skipped === undefined ? null : `does not ask ${skipped.spec.name}, which has a heavier backlog`;

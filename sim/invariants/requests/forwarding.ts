@@ -43,7 +43,7 @@ interface Holding {
   readonly request: UserRequest;
   readonly node: number;
   readonly role: number;
-  readonly life: number;
+  readonly startCount: number;
   /** By `timerUs`. */
   readonly takenUs: number;
   /** Extended to the limit for streams when the first piece is forwarded. */
@@ -59,7 +59,7 @@ interface Holding {
   readonly asked: number[];
   /** The attempts that a full or draining node refused, after which the next one is not a retry. */
   readonly redirects: number[];
-  saidUs: number;
+  sentUs: number;
 }
 
 /** Checks what each hop of a request owes to its caller (R5.3-1, R5.3-3). */
@@ -102,9 +102,9 @@ export class ForwardingCheck extends InternalCheck {
     const isOutward = kind === CROSS && body.path.length === 0;
     const role = kind === RUN ? COMPUTING : isOutward ? CROSSING : SEARCHING;
     const key = keyOf(world, request, to, role);
-    const life = world.machines[to].lives;
+    const startCount = world.machines[to].startCount;
     const before = this.holdings.get(key);
-    if (before?.life === life) {
+    if (before?.startCount === startCount) {
       before.askers.push(from);
       before.attempts.push(attempt);
       return;
@@ -114,12 +114,12 @@ export class ForwardingCheck extends InternalCheck {
       request,
       node: to,
       role,
-      life,
+      startCount,
       timeLeftUs,
       priority: kind === CROSS ? (body.priority ?? null) : undefined,
       isOffered: isOutward && body.waitUs !== null && !hasClusterPolicy(world.machines[to]),
       takenUs: timerUs(world, world.machines[to]),
-      saidUs: world.nowUs,
+      sentUs: world.nowUs,
       askers: [from],
       attempts: [attempt],
       asked: [],
@@ -171,7 +171,7 @@ export class ForwardingCheck extends InternalCheck {
       if (request === null) continue;
       for (let role = 0; role < ROLES; role++) {
         const holding = this.holdings.get(keyOf(world, request, from, role));
-        if (holding !== undefined && isAsker(holding, to, call.attempt)) holding.saidUs = world.nowUs;
+        if (holding !== undefined && isAsker(holding, to, call.attempt)) holding.sentUs = world.nowUs;
       }
     }
   }
@@ -180,9 +180,9 @@ export class ForwardingCheck extends InternalCheck {
   override onTick(world: World): void {
     const [, { workingUs }] = parameterRangesOf(world);
     for (const [key, holding] of this.holdings) {
-      const { node, life, role, request, takenUs, timeLeftUs, saidUs } = holding;
+      const { node, startCount, role, request, takenUs, timeLeftUs, sentUs } = holding;
       const machine = world.machines[node];
-      if (machine.lives !== life) {
+      if (machine.startCount !== startCount) {
         this.holdings.delete(key);
         continue;
       }
@@ -190,7 +190,7 @@ export class ForwardingCheck extends InternalCheck {
       if (healthyForUs(world, machine) <= LATE_US) continue;
       // A compute node checks a queued job's deadline only when the job's turn comes.
       const isLate = role !== COMPUTING && timerUs(world, machine) > takenUs + timeLeftUs + LATE_US;
-      const isSilent = world.nowUs > saidUs + workingUs + LATE_US;
+      const isSilent = world.nowUs > sentUs + workingUs + LATE_US;
       if (!isSilent && !isLate) continue;
       const how = isSilent ? 'without sending keep-alives' : 'beyond its deadline';
       this.violate(world, `${labelOf(request)}: ${machine.spec.name} holds it ${how}`);
@@ -211,7 +211,7 @@ export class ForwardingCheck extends InternalCheck {
       const [asking, asked] = [from, to].map((peer) => world.machines[peer].spec.name);
       this.violate(world, `${labelOf(request)}: ${asking} asks ${asked}${how}`);
     };
-    if (holding === undefined || holding.life !== world.machines[from].lives) {
+    if (holding === undefined || holding.startCount !== world.machines[from].startCount) {
       complain(' without having received the request');
       return;
     }

@@ -19,7 +19,7 @@ type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
 /** The jobs on a node's accelerator during one boot. */
 interface Work {
-  readonly life: number;
+  readonly startCount: number;
   /** Keyed by job number. */
   readonly begun: Map<number, Infer>;
   /** The pods fetched for the node's jobs, keyed by fetch number. */
@@ -60,9 +60,10 @@ export class JobExecutionCheck extends InternalCheck {
     else if (this.made?.event === world.events) this.checkAnswer(world, machine, body);
   }
 
-  private workOf({ index, lives: life }: Machine): Work {
+  private workOf({ index, startCount }: Machine): Work {
     let work = this.works[index];
-    if (work?.life !== life) this.works[index] = work = { life, begun: new Map(), found: new Map() };
+    if (work?.startCount !== startCount)
+      this.works[index] = work = { startCount, begun: new Map(), found: new Map() };
     return work;
   }
 

@@ -50,13 +50,13 @@ export class LoadBalancingCheck extends InternalCheck {
       // A timer can move several requests in one step, and the state is visible only after the last of them.
       if (search?.asked !== to || search.attempt !== attempt || search.foundUs !== search.askedUs) continue;
       this.checked++;
-      const fault = findFault(world, machine, request, searcher!, search);
-      if (fault !== null) this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${fault}`, request);
+      const error = findError(world, machine, request, searcher!, search);
+      if (error !== null) this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${error}`, request);
     }
   }
 }
 
-function findFault(
+function findError(
   world: World,
   router: Machine,
   request: UserRequest,

@@ -23,7 +23,7 @@ const OF_ONE_BRIDGE: readonly number[] = [5, NOT_READY];
 const NONE: readonly kinds.Candidate[] = [];
 
 interface RoutingState {
-  readonly life: number;
+  readonly startCount: number;
   /** The number of the node's last lookup or attempt. Replies to earlier attempts are stale. */
   attempt: number;
   /** The lookup's candidates, until the node calls one. Null if no lookup result came. */
@@ -83,10 +83,10 @@ export class RejectionCauseCheck extends InternalCheck {
       if (isLastWord) this.routings.delete(key);
       return;
     }
-    const { lives } = world.machines[from];
+    const { startCount } = world.machines[from];
     let routing = this.routings.get(key);
-    if (routing === undefined || routing.life !== lives) {
-      routing = createRoutingState(lives);
+    if (routing === undefined || routing.startCount !== startCount) {
+      routing = createRoutingState(startCount);
       if (kind !== kinds.REFUSED) this.routings.set(key, routing);
     }
     if (kind === kinds.FIND) {
@@ -141,7 +141,7 @@ export class RejectionCauseCheck extends InternalCheck {
       return;
     }
     const routing = this.routings.get(key);
-    if (routing === undefined || routing.life !== world.machines[envelope.to]?.lives) return;
+    if (routing === undefined || routing.startCount !== world.machines[envelope.to]?.startCount) return;
     if (envelope.kind === kinds.REFUSED) {
       const isOfLast = routing.tried.at(-1) === envelope.from && routing.triedAs === envelope.attempt;
       const { code } = envelope.body;
@@ -251,7 +251,7 @@ export class RejectionCauseCheck extends InternalCheck {
       ([key, one]) =>
         key % machines.length === node &&
         one !== but &&
-        one.life === but.life &&
+        one.startCount === but.startCount &&
         one.tried.length > 1 &&
         users.log.at(Math.floor(key / machines.length))?.endedUs === 0,
     ).length;
@@ -296,9 +296,9 @@ export class RejectionCauseCheck extends InternalCheck {
   }
 }
 
-function createRoutingState(life: number): RoutingState {
+function createRoutingState(startCount: number): RoutingState {
   return {
-    life,
+    startCount,
     attempt: 0,
     candidates: null,
     asked: 0,

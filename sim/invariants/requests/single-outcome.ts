@@ -22,7 +22,7 @@ export class SingleOutcomeCheck extends Guarantee {
   /** The gateway that released each request's answer. */
   private readonly released = new Map<number, Speaker>();
   /** The outcome sent to the user, keyed by request and gateway. */
-  private readonly told = new Map<number, Told>();
+  private readonly outcomes = new Map<number, ReportedOutcome>();
 
   override onNoted(world: World, envelope: Envelope<typeof kinds.NOTED>): void {
     const request = world.users.requestOf(envelope);
@@ -35,7 +35,7 @@ export class SingleOutcomeCheck extends Guarantee {
     }
     this.checked++;
     if (code !== OK) return;
-    const speaker = { peer: node, life: world.machines[node].lives };
+    const speaker = { peer: node, startCount: world.machines[node].startCount };
     const before = this.released.get(request.index);
     if (before === undefined) this.released.set(request.index, speaker);
     else if (!isAskedTwice(world, request, before, speaker))
@@ -54,64 +54,65 @@ export class SingleOutcomeCheck extends Guarantee {
     const outcome = kind === kinds.ANSWER ? body.answer.hash : body.code;
     if (typeof outcome === 'number' && NOT_ACCEPTED.includes(outcome)) return;
     this.checked++;
-    const said = { peer: node, life: world.machines[node].lives, outcome, atUs: world.nowUs };
+    const reported = { peer: node, startCount: world.machines[node].startCount, outcome, atUs: world.nowUs };
     const key = request.index * world.machines.length + node;
-    const before = this.told.get(key);
-    if (before === undefined || before.life !== said.life) this.told.set(key, said);
+    const before = this.outcomes.get(key);
+    if (before === undefined || before.startCount !== reported.startCount) this.outcomes.set(key, reported);
     else if (before.outcome !== outcome)
       this.violate(
         world,
-        `${labelOf(request)}: ${nameOf(world, said)} returned ${describeOutcome(before)} and then ${describeOutcome(said)}`,
+        `${labelOf(request)}: ${nameOf(world, reported)} returned ${describeOutcome(before)} and then ${describeOutcome(reported)}`,
         request,
       );
   }
 
   /** Checks that a duplicate of a finished request is not processed again while its outcome is remembered. */
   private checkOpened(world: World, request: UserRequest, node: number): void {
-    const told = this.told.get(request.index * world.machines.length + node);
-    const { lives } = world.machines[node];
+    const reported = this.outcomes.get(request.index * world.machines.length + node);
+    const { startCount } = world.machines[node];
     const [{ rememberUs, maxRemembered }] = parameterRangesOf(world);
-    if (told === undefined || told.life !== lives || maxRemembered < LEAST_REMEMBERED) return;
+    if (reported === undefined || reported.startCount !== startCount || maxRemembered < LEAST_REMEMBERED)
+      return;
     // A deadline of more than a minute extends the period.
-    const leftUs = request.askedUs + request.want.timeLeftUs - told.atUs;
+    const leftUs = request.askedUs + request.want.timeLeftUs - reported.atUs;
     const periodUs = rememberUs + Math.max(0, leftUs - 60_000_000 - SKEW_US);
-    const countedUs = countedSinceUs(world, world.machines[node], told.atUs);
+    const countedUs = countedSinceUs(world, world.machines[node], reported.atUs);
     if (countedUs >= periodUs - 2 - (periodUs * MAX_DRIFT_PPM) / 1_000_000) return;
     this.violate(
       world,
-      `${labelOf(request)}: ${nameOf(world, told)} returned ${describeOutcome(told)} and then processes the request again`,
+      `${labelOf(request)}: ${nameOf(world, reported)} returned ${describeOutcome(reported)} and then processes the request again`,
       request,
     );
   }
 
   override onReleased(requests: number, nodes: number): void {
     deleteKeysBelow(requests, this.released);
-    deleteKeysBelow(requests * nodes, this.told);
+    deleteKeysBelow(requests * nodes, this.outcomes);
   }
 }
 
 /** Returns true if a duplicated request may have reached two gateways after a failover, or one gateway in two boots. */
 function isAskedTwice({ scenario }: World, { gateway }: UserRequest, one: Speaker, other: Speaker): boolean {
   if (scenario.network.duplicatePpm === 0) return false;
-  return one.peer === other.peer ? one.life !== other.life : gateway > 0;
+  return one.peer === other.peer ? one.startCount !== other.startCount : gateway > 0;
 }
 
 /** A gateway in one boot. */
 interface Speaker {
   readonly peer: number;
-  readonly life: number;
+  readonly startCount: number;
 }
 
-interface Told extends Speaker {
+interface ReportedOutcome extends Speaker {
   /** The answer's hash, or the error code. */
   readonly outcome: string | number;
   readonly atUs: number;
 }
 
-function describeOutcome({ outcome }: Told): string {
+function describeOutcome({ outcome }: ReportedOutcome): string {
   return typeof outcome === 'string' ? `answer ${outcome}` : `refusal ${outcome}`;
 }
 
-function nameOf({ machines }: World, { peer, life }: Speaker): string {
-  return `${machines[peer].spec.name}, boot ${life}`;
+function nameOf({ machines }: World, { peer, startCount }: Speaker): string {
+  return `${machines[peer].spec.name}, boot ${startCount}`;
 }

@@ -66,7 +66,7 @@ export class SpareCapacityCheck extends Guarantee {
       this.times.of(by).onStarted(envelope.n, call, timerUs(world, by));
     const request = isRefusal ? world.users.requestOf(envelope) : null;
     if (!isRefusal || request === null || call === undefined) return;
-    const { code, detail, struck, retryAfterUs } = envelope.body;
+    const { code, detail, struck: rejected, retryAfterUs } = envelope.body;
     const reason = codeOf(detail) ?? '';
     const isRouter = call.kind !== RUN;
     const excused = this.excused.get(request) ?? [];
@@ -99,10 +99,10 @@ export class SpareCapacityCheck extends Guarantee {
     // The hosts of a request's pods have reasons of their own, which `pods-served` checks.
     if (!isFinal || !NO_NODE_CODES.includes(code) || request.want.pods.length > 0) return;
     // Failed attempts use up the retries, and a congested link causes them without any fault.
-    const failed = struck.filter((one) => FAILED_CANDIDATES.includes(one.reason));
+    const failed = rejected.filter((one) => FAILED_CANDIDATES.includes(one.reason));
     if (failed.some(({ peer }) => !lacksPath(world, by, world.machines[peer]))) return;
     if (
-      struck.some((one) => one.cluster !== by.spec.cluster) &&
+      rejected.some((one) => one.cluster !== by.spec.cluster) &&
       code !== OVERLOADED &&
       this.mayLackRetries(world, by)
     )

@@ -9,7 +9,7 @@ import { CANCELLED, NO_NODE_CODES, NOT_ACCEPTED } from '../support/constants.ts'
 
 /** The part of a stream that one gateway has sent during its current boot. */
 interface SentPieces {
-  readonly life: number;
+  readonly startCount: number;
   pieces: number;
   sizeBytes: number;
   /** The hash of the whole answer that the pieces are part of. */
@@ -46,15 +46,22 @@ export class StreamOrderCheck extends Guarantee {
     if (request === null || machine === undefined || machine.adversary !== null) return;
     const key = request.index * world.machines.length + from;
     let sent = this.streams.get(key);
-    if (sent?.life !== machine.lives) sent = undefined;
+    if (sent?.startCount !== machine.startCount) sent = undefined;
     if (sent === undefined && kind === kinds.PIECE && to === request.user) {
       const first = body.content.hash;
-      sent = { life: machine.lives, pieces: 0, sizeBytes: 0, whole: wholeOf(first), first, end: 'open' };
+      sent = {
+        startCount: machine.startCount,
+        pieces: 0,
+        sizeBytes: 0,
+        whole: wholeOf(first),
+        first,
+        end: 'open',
+      };
       this.streams.set(key, sent);
     }
-    const fault =
-      to === request.user ? this.findFault(sent, request, envelope) : this.findRetry(sent, envelope);
-    if (fault !== null) this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${fault}`, request);
+    const error =
+      to === request.user ? this.findError(sent, request, envelope) : this.findRetry(sent, envelope);
+    if (error !== null) this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${error}`, request);
   }
 
   private findRetry(sent: SentPieces | undefined, { kind, body }: Payload): string | null {
@@ -63,12 +70,12 @@ export class StreamOrderCheck extends Guarantee {
     return isOfGateway && sent?.end === 'open' ? 'retries it after the first piece' : null;
   }
 
-  private findFault(
+  private findError(
     sent: SentPieces | undefined,
     request: UserRequest,
     { kind, body }: Payload,
   ): string | null {
-    if (kind === kinds.PIECE) return this.findPieceFault(sent!, body);
+    if (kind === kinds.PIECE) return this.findPieceError(sent!, body);
     if (kind === RECEIPT) return sent?.end === 'refused' ? 'bills a stream that ended with an error' : null;
     if (kind === kinds.REFUSED) {
       const { code, detail = '' } = body;
@@ -95,7 +102,7 @@ export class StreamOrderCheck extends Guarantee {
     return isContinued ? null : 'sends an answer that does not continue its pieces';
   }
 
-  private findPieceFault(sent: SentPieces, { index, content }: kinds.Piece): string | null {
+  private findPieceError(sent: SentPieces, { index, content }: kinds.Piece): string | null {
     this.checked++;
     const expected = sent.pieces++;
     sent.sizeBytes += content.sizeBytes;

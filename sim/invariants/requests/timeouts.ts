@@ -11,14 +11,14 @@ import { callsIn } from '../support/open-work.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
 import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
-/** A call in progress. `heardUs` is the time of the call or its last keep-alive. */
+/** A call in progress. `receivedUs` is the time of the call or its last keep-alive. */
 interface Wait {
   readonly search: Search;
   readonly machine: Machine;
-  readonly life: number;
+  readonly startCount: number;
   readonly asked: number;
   readonly attempt: number;
-  heardUs: number;
+  receivedUs: number;
   /** When the connection was refused. Infinity: never. -Infinity: a message has arrived since. */
   refusedUs: number;
 }
@@ -44,8 +44,16 @@ export class TimeoutsCheck extends InternalCheck {
     for (const { searches } of searchersOf(machine.node)) {
       const search = searches.get(origin, originBoot, n);
       if (search?.asked !== to || search.attempt !== attempt) continue;
-      const life = machine.lives;
-      const wait = { search, machine, life, asked: to, attempt, heardUs: world.nowUs, refusedUs: Infinity };
+      const startCount = machine.startCount;
+      const wait = {
+        search,
+        machine,
+        startCount,
+        asked: to,
+        attempt,
+        receivedUs: world.nowUs,
+        refusedUs: Infinity,
+      };
       const key = keyOf(world, from, origin, n);
       const own = this.waits.get(key);
       if (own === undefined) this.waits.set(key, [wait]);
@@ -69,7 +77,7 @@ export class TimeoutsCheck extends InternalCheck {
       for (const wait of this.waits.get(keyOf(world, to, origin, n)) ?? []) {
         const { search, asked } = wait;
         if (asked === callee && search.n === n && search.origin === origin && wait.attempt === attempt) {
-          wait.heardUs = nowUs;
+          wait.receivedUs = nowUs;
           // A message sent before the node went down may arrive after the refusal.
           if (wait.refusedUs < Infinity) wait.refusedUs = -Infinity;
         }
@@ -86,7 +94,7 @@ export class TimeoutsCheck extends InternalCheck {
     if (wait === undefined || wait.refusedUs < Infinity) return;
     this.checked++;
     const { spec, node } = wait.machine;
-    const silentUs = countedSinceUs(world, wait.machine, wait.heardUs);
+    const silentUs = countedSinceUs(world, wait.machine, wait.receivedUs);
     if (silentUs < SURELY_UNEXPIRED * node.config.parameters.silenceUs)
       this.violate(
         world,
@@ -102,9 +110,9 @@ export class TimeoutsCheck extends InternalCheck {
     }
   }
 
-  private isOverdue(world: World, { machine, asked, heardUs, refusedUs }: Wait): boolean {
+  private isOverdue(world: World, { machine, asked, receivedUs, refusedUs }: Wait): boolean {
     this.checked++;
-    const silentUs = heardUs + machine.node.config.parameters.silenceUs;
+    const silentUs = receivedUs + machine.node.config.parameters.silenceUs;
     const dueUs = refusedUs < 0 ? silentUs : Math.min(silentUs, refusedUs);
     if (world.nowUs < dueUs + SECOND_US || healthyForUs(world, machine) <= LATE_US) return false;
     this.violate(
@@ -120,6 +128,8 @@ function keyOf({ machines }: World, caller: number, origin: number, n: number): 
   return ((origin * 31 + n) & 0x3ff) * machines.length + caller;
 }
 
-function isOpen({ search, machine, life, asked, attempt }: Wait): boolean {
-  return machine.isUp && machine.lives === life && search.asked === asked && search.attempt === attempt;
+function isOpen({ search, machine, startCount, asked, attempt }: Wait): boolean {
+  return (
+    machine.isUp && machine.startCount === startCount && search.asked === asked && search.attempt === attempt
+  );
 }

@@ -36,24 +36,24 @@ export class FinalAuditCheck extends Guarantee {
     const { fromUs, untilUs, models, pods, bills, sharings } = world.finalAudit;
     this.isWaiting = fromUs < Infinity && !this.isOver;
     if (!this.isWaiting || world.nowUs < fromUs) return;
-    const faults = [
-      ...models.map((task) => findModelFault(world, task)),
-      ...pods.map((task) => findPodFault(world, task)),
-      ...bills.map((task) => findBillFault(world, task)),
-      ...[...sharings.values()].map((sharing) => findSharingFault(world, sharing)),
+    const errors = [
+      ...models.map((task) => findModelError(world, task)),
+      ...pods.map((task) => findPodError(world, task)),
+      ...bills.map((task) => findBillError(world, task)),
+      ...[...sharings.values()].map((sharing) => findSharingError(world, sharing)),
     ];
-    const open = faults.filter((fault) => typeof fault === 'string');
+    const open = errors.filter((error) => typeof error === 'string');
     const isPending = open.length > 0 || world.finalAudit.isSharing;
     if (isPending && world.nowUs < untilUs) return;
     this.isOver = true;
     this.isWaiting = false;
-    this.checked += faults.filter((fault) => fault !== undefined).length;
-    for (const fault of open) this.violate(world, fault);
+    this.checked += errors.filter((error) => error !== undefined).length;
+    for (const error of open) this.violate(world, error);
   }
 }
 
 /** A description of the failure, null if the task succeeded, or undefined if it is excused. */
-type Fault = string | null | undefined;
+type Failure = string | null | undefined;
 
 function isAble(world: World, machine: Machine, trust: number): boolean {
   return (
@@ -71,7 +71,7 @@ function isDrained({ scenario }: World, { spec, anchorUs }: Machine): boolean {
   );
 }
 
-function findModelFault(world: World, task: ModelTask): Fault {
+function findModelError(world: World, task: ModelTask): Failure {
   const { gateway, ask, last } = task;
   if (last?.code === OK) return null;
   const server = world.machines.find((one) => hasModel(world, one, ask.model) && mayServe(world, task, one));
@@ -143,7 +143,7 @@ function mayServe(world: World, { gateway, ask }: ModelTask, server: Machine): b
   );
 }
 
-function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
+function findPodError(world: World, { gateway, pod, last }: PodTask): Failure {
   const through = `through ${gateway.spec.name}`;
   if (last !== null && last.askedUs > pod.certifiedUs && last.code >= OK)
     return last.found.length === 0 ? null : `pod ${pod.name} is read ${through} after its certified deletion`;
@@ -164,7 +164,7 @@ function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
   const holder = world.machines.find(
     (one) =>
       mayHandle(one) &&
-      !one.platter.isRotten(`pod/${pod.id}`) &&
+      !one.disk.isRotten(`pod/${pod.id}`) &&
       writes.some((write) => canRead(world, [one], write)),
   );
   if (holder === undefined || !mayHandle(gateway) || hasLostChunk(world, pod, hosts.filter(mayHandle)))
@@ -173,7 +173,7 @@ function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
   return `pod ${pod.name} cannot be read ${through}, although ${holder.spec.name} has its last write (${outcome})`;
 }
 
-function findSharingFault(world: World, { pod, offset, step, write, flow, visit }: SharingAudit): Fault {
+function findSharingError(world: World, { pod, offset, step, write, flow, visit }: SharingAudit): Failure {
   if (step === 'done') return null;
   if (step === 'revisit' && visit!.code === OK) return `pod ${pod.name} is read under a revoked grant`;
   const { nowUs, podOwners, client, machines, finalAudit } = world;
@@ -193,10 +193,10 @@ function findSharingFault(world: World, { pod, offset, step, write, flow, visit 
   if (!isPossible || (nowUs >= finalAudit.untilUs && !isSettled(world, cluster, nowUs))) return undefined;
   const failed = pod.requests.findLast(({ code, askedUs }) => code > OK && askedUs >= finalAudit.fromUs);
   const cause = failed === undefined ? '' : ` (last error: ${failed.code})`;
-  return `pod ${pod.name} ${SHARING_FAULTS[step]}${cause}`;
+  return `pod ${pod.name} ${SHARING_FAILURES[step]}${cause}`;
 }
 
-const SHARING_FAULTS = {
+const SHARING_FAILURES = {
   write: 'cannot be written',
   share: 'cannot be shared',
   visit: 'is shared, but the reader does not get its last write',
@@ -204,7 +204,7 @@ const SHARING_FAULTS = {
   revisit: 'has a revoked grant, but the reader is not told so',
 };
 
-function findBillFault(world: World, { gateway, user, missing, isKeeper, isMarked }: BillTask): Fault {
+function findBillError(world: World, { gateway, user, missing, isKeeper, isMarked }: BillTask): Failure {
   if (!isAble(world, gateway, 1)) return undefined;
   const who = world.identities.names[user];
   if (isKeeper === null) return `${gateway.spec.name} does not send ${who} a bill`;
@@ -218,8 +218,8 @@ function findBillFault(world: World, { gateway, user, missing, isKeeper, isMarke
     world.machines.some(
       (one) =>
         one.cluster === gateway.cluster &&
-        one.platter.records.has(`usage/${id}`) &&
-        !one.platter.isRotten(`usage/${id}`) &&
+        one.disk.records.has(`usage/${id}`) &&
+        !one.disk.isRotten(`usage/${id}`) &&
         isAble(world, one, 1),
     ),
   );

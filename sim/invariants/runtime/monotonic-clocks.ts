@@ -15,15 +15,15 @@ export class MonotonicClocksCheck extends InternalCheck {
     'a monotonic clock starts at each boot, jumps only forward with the wall clock, and drifts by at most 200 ppm';
   readonly watches = { steps: true } as const;
   /** The values at each node's last step. */
-  private lives = new Int32Array(0);
+  private startCounts = new Int32Array(0);
   private runningUs = new Float64Array(0);
   private worldUs = new Float64Array(0);
 
   override onStep(world: World, machine: Machine, monoUs: number): void {
-    const { index, lives } = machine;
+    const { index, startCount } = machine;
     const runningUs = monoUs - machine.jumpedUs;
-    if (this.lives.length === 0) this.prepare(world.machines.length);
-    if (this.lives[index] === lives) {
+    if (this.startCounts.length === 0) this.prepare(world.machines.length);
+    if (this.startCounts[index] === startCount) {
       this.checked++;
       const passedUs = world.nowUs - this.worldUs[index];
       const shownUs = runningUs - this.runningUs[index];
@@ -34,13 +34,13 @@ export class MonotonicClocksCheck extends InternalCheck {
           `the monotonic clock of ${machine.spec.name} advanced by ${shownUs} µs while ${passedUs} µs passed`,
         );
     }
-    this.lives[index] = lives;
+    this.startCounts[index] = startCount;
     this.runningUs[index] = runningUs;
     this.worldUs[index] = world.nowUs;
   }
 
   private prepare(nodes: number): void {
-    this.lives = new Int32Array(nodes).fill(-1);
+    this.startCounts = new Int32Array(nodes).fill(-1);
     this.runningUs = new Float64Array(nodes);
     this.worldUs = new Float64Array(nodes);
   }

@@ -14,7 +14,7 @@ const SLACK_US = 20_000;
 
 /** The requests that a node accepted in one boot, and the time at which its rate limit has fully refilled. */
 interface Served {
-  readonly life: number;
+  readonly startCount: number;
   readonly taken: Set<string>;
   evenUs: number;
 }
@@ -52,11 +52,11 @@ export class RateLimitsCheck extends InternalCheck {
       asked.hasTurn ||= kind === REFUSED && this.served.get(from)?.taken.delete(key) === true;
       return;
     }
-    const { spec, lives, node } = world.machines[from];
+    const { spec, startCount, node } = world.machines[from];
     this.asked = null;
     let served = this.served.get(from);
-    if (served?.life !== lives)
-      this.served.set(from, (served = { life: lives, taken: new Set(), evenUs: 0 }));
+    if (served?.startCount !== startCount)
+      this.served.set(from, (served = { startCount, taken: new Set(), evenUs: 0 }));
     if (served.taken.has(asked.key)) return;
     const { publicEveryUs, publicBurst } = node.config.parameters;
     const nowUs = timerUs(world, world.machines[from]);

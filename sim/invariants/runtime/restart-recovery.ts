@@ -32,7 +32,7 @@ interface Kept {
 
 /** The records that a node has read from disk during startup. */
 interface Reading {
-  readonly life: number;
+  readonly startCount: number;
   records: DiskRecord[];
   isOver: boolean;
 }
@@ -45,24 +45,24 @@ export class RestartRecoveryCheck extends InternalCheck {
     'a node stores the cluster state that it must not forget, restores that state on restart, and never reuses a boot number';
   readonly watches = { handled: [LOADED], sent: [STORE, JOINED], notes: [NOTE_READY], ticks: true } as const;
   private readonly readings = new Map<Peer, Reading>();
-  private readonly boots = new Map<Peer, { readonly life: number; readonly number: number }>();
+  private readonly boots = new Map<Peer, { readonly startCount: number; readonly number: number }>();
   /** The `hasLeft` flag that each node last wrote to disk. */
-  private readonly left = new Map<Peer, { readonly life: number; readonly hasLeft: boolean }>();
+  private readonly left = new Map<Peer, { readonly startCount: number; readonly hasLeft: boolean }>();
 
   /** For each node and boot: the last write number of each feature key, and the writes not yet seen on disk. */
   private readonly kept = new Map<
     Peer,
-    { readonly life: number; readonly keys: Map<string, number>; readonly asked: Map<string, Kept> }
+    { readonly startCount: number; readonly keys: Map<string, number>; readonly asked: Map<string, Kept> }
   >();
 
   override onHandled(world: World, { to, body }: Handled<RestartRecoveryCheck>): void {
     const { entries, next, condition } = body;
     const before = this.readings.get(to);
-    const { lives: life } = world.machines[to];
-    const isFirst = before?.life !== life || before.isOver || condition !== 0;
+    const { startCount } = world.machines[to];
+    const isFirst = before?.startCount !== startCount || before.isOver || condition !== 0;
     const records = condition === 0 ? entries.map(({ record }) => record) : [];
     this.readings.set(to, {
-      life,
+      startCount,
       records: isFirst ? records : [...before.records, ...records],
       isOver: next === '' || condition !== 0,
     });
@@ -84,10 +84,10 @@ export class RestartRecoveryCheck extends InternalCheck {
   }
 
   /** Boot numbers must increase, because other nodes use them to detect that a node has lost its state. */
-  private checkBoot(world: World, { peer, lives, bootCount, spec }: Machine): void {
+  private checkBoot(world: World, { peer, startCount, bootCount, spec }: Machine): void {
     const before = this.boots.get(peer);
-    if (before?.life === lives) return;
-    this.boots.set(peer, { life: lives, number: bootCount });
+    if (before?.startCount === startCount) return;
+    this.boots.set(peer, { startCount, number: bootCount });
     if (before !== undefined && bootCount <= before.number)
       this.violate(world, `${spec.name} reuses boot number ${bootCount}`);
   }
@@ -98,27 +98,27 @@ export class RestartRecoveryCheck extends InternalCheck {
       if (to >= world.machines.length) this.checkJoined(world, world.machines[from], body);
       return;
     }
-    const { lives } = world.machines[from];
+    const { startCount } = world.machines[from];
     for (const { key, record } of body.writes) {
       const document = record?.feature?.document ?? null;
       let kept = this.kept.get(from);
-      if (document !== null && kept?.life !== lives)
-        this.kept.set(from, (kept = { life: lives, keys: new Map(), asked: new Map() }));
+      if (document !== null && kept?.startCount !== startCount)
+        this.kept.set(from, (kept = { startCount, keys: new Map(), asked: new Map() }));
       if (document !== null || kept?.keys.has(key) === true) {
         kept!.keys.set(key, n);
         kept!.asked.set(key, { document, askedUs: world.nowUs });
       }
       const affiliation = key === AFFILIATION ? (record?.affiliation ?? null) : null;
-      if (affiliation !== null) this.left.set(from, { life: lives, hasLeft: affiliation.hasLeft });
+      if (affiliation !== null) this.left.set(from, { startCount, hasLeft: affiliation.hasLeft });
     }
   }
 
   /** An admission must be on disk before it is confirmed, because operators take no further action after that. */
   private checkJoined(world: World, machine: Machine, { certificate }: Joined): void {
-    const { node, spec, platter, wire, adversary } = machine;
+    const { node, spec, disk, wire, adversary } = machine;
     const { subject, untilWallUs } = certificate;
     if (subject !== machine.peer || wire !== null || adversary !== null || hasLostPart(machine)) return;
-    const kept = platter.records.get(AFFILIATION)?.affiliation?.certificate;
+    const kept = disk.records.get(AFFILIATION)?.affiliation?.certificate;
     this.checked++;
     if (Math.max(node.config.certificate?.untilWallUs ?? 0, kept?.untilWallUs ?? 0) < untilWallUs)
       this.violate(world, `${spec.name} confirms an admission that is not on its disk`);
@@ -126,9 +126,9 @@ export class RestartRecoveryCheck extends InternalCheck {
 
   override onTick(world: World): void {
     this.checkFeatureWrites(world);
-    for (const [peer, { life, hasLeft }] of this.left) {
-      const { isUp, lives, node, spec } = world.machines[peer];
-      if (!isUp || lives !== life) continue;
+    for (const [peer, { startCount, hasLeft }] of this.left) {
+      const { isUp, startCount: currentStartCount, node, spec } = world.machines[peer];
+      if (!isUp || currentStartCount !== startCount) continue;
       this.checked++;
       this.checkAffiliation(world, world.machines[peer]);
       const isGone = node.affiliation?.leaving?.stage === GONE;
@@ -147,8 +147,7 @@ export class RestartRecoveryCheck extends InternalCheck {
       const { unsaved, flying } = index.keepsakes;
       for (const culprit of index.evidence.keys()) {
         this.checked++;
-        const isKept =
-          machine.platter.records.get(`evidence/${world.identities.idOf(culprit)}`) !== undefined;
+        const isKept = machine.disk.records.get(`evidence/${world.identities.idOf(culprit)}`) !== undefined;
         if (isKept || unsaved.includes(culprit) || flying.includes(culprit)) continue;
         const { name } = world.machines[culprit].spec;
         this.violate(world, `${machine.spec.name} has not stored its proof against ${name}`);
@@ -158,10 +157,10 @@ export class RestartRecoveryCheck extends InternalCheck {
 
   /** Checks that a failed write of the membership status is retried. */
   private checkAffiliation(world: World, machine: Machine): void {
-    const { node, platter, spec } = machine;
+    const { node, disk, spec } = machine;
     const { storing, storeAtUs, leaving, certificate } = node.affiliation ?? {};
     if (storing !== 0 || storeAtUs! < NEVER_US || hasLostPart(machine)) return;
-    const kept = platter.records.get(AFFILIATION)?.affiliation;
+    const kept = disk.records.get(AFFILIATION)?.affiliation;
     if (
       kept?.hasLeft !== (leaving?.stage === GONE) ||
       kept.certificate?.untilWallUs !== certificate?.untilWallUs
@@ -171,12 +170,12 @@ export class RestartRecoveryCheck extends InternalCheck {
 
   /** Checks that uptime records are saved, because they take days to collect. */
   private checkConduct(world: World, machine: Machine): void {
-    const { node, platter, spec } = machine;
+    const { node, disk, spec } = machine;
     const everyUs = node.config.parameters.conductSaveUs + LATE_US;
     if (healthyForUs(world, machine) < everyUs + AGAIN_US || hasLostPart(machine)) return;
     if (![...node.index!.book!.conduct.values()].some(({ observedUs }) => observedUs > LATE_US)) return;
     this.checked++;
-    const keptWallUs = platter.records.get(CONDUCT)?.conduct?.atWallUs ?? -Infinity;
+    const keptWallUs = disk.records.get(CONDUCT)?.conduct?.atWallUs ?? -Infinity;
     if (world.stepper.clockOf(machine).wallUs - keptWallUs > everyUs)
       this.violate(world, `${spec.name} does not store the uptime of vouched nodes`);
   }
@@ -192,20 +191,21 @@ export class RestartRecoveryCheck extends InternalCheck {
   }
 
   private checkFeatureWrites(world: World): void {
-    for (const [peer, { life, keys, asked }] of this.kept) {
+    for (const [peer, { startCount, keys, asked }] of this.kept) {
       const machine = world.machines[peer];
-      const { lives, diskLosses, platter, spec } = machine;
-      if (machine.isUp && lives === life) this.checkRefused(world, machine, keys);
+      const { startCount: currentStartCount, diskLosses, disk, spec } = machine;
+      if (machine.isUp && currentStartCount === startCount) this.checkRefused(world, machine, keys);
       if (asked.size === 0) continue;
-      if (lives !== life || diskLosses > 0 || healthyForUs(world, machine) < AGAIN_US) continue;
+      if (currentStartCount !== startCount || diskLosses > 0 || healthyForUs(world, machine) < AGAIN_US)
+        continue;
       if (hasLostPart(machine)) continue;
       for (const [key, { document, askedUs }] of asked) {
         if (world.nowUs - askedUs < LATE_US) continue;
         // A disk that was stalled may still have the write queued.
-        const isAsked = platter.writes.some(({ writes }) => writes.some((write) => write.key === key));
+        const isAsked = disk.writes.some(({ writes }) => writes.some((write) => write.key === key));
         if (isAsked) continue;
         this.checked++;
-        const found = platter.records.get(key)?.feature?.document ?? null;
+        const found = disk.records.get(key)?.feature?.document ?? null;
         if (found !== document)
           this.violate(world, `${spec.name} wrote ${key}, but its disk has another value`);
         else asked.delete(key);

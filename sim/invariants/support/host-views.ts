@@ -16,7 +16,7 @@ class HostView {
   askedN = -1;
   askedUs = 0;
   reply: Leased | null = null;
-  heardUs = -Infinity;
+  receivedUs = -Infinity;
   /** Send time of the last request that was answered with all policies. */
   grantedUs = -Infinity;
   /** True if the node asked for the same policies again, because it had no room for them. */
@@ -26,7 +26,7 @@ class HostView {
 }
 
 interface Views {
-  readonly life: number;
+  readonly startCount: number;
   readonly hosts: Map<number, HostView>;
   /** The order to leave or drain that the node is following. */
   order: number | null;
@@ -43,8 +43,8 @@ const views = new WeakMap<Machine, Views>();
 
 function viewsOf(machine: Machine): Views {
   let known = views.get(machine);
-  if (known?.life !== machine.lives)
-    views.set(machine, (known = { life: machine.lives, hosts: new Map(), order: null }));
+  if (known?.startCount !== machine.startCount)
+    views.set(machine, (known = { startCount: machine.startCount, hosts: new Map(), order: null }));
   return known;
 }
 
@@ -86,7 +86,7 @@ export const hostViews = {
     if (view?.askedN !== n || view.askedBoot !== originBoot) return;
     view.askedN = -1;
     view.reply = body;
-    view.heardUs = stepper.clockOf(machines[to]).monoUs;
+    view.receivedUs = stepper.clockOf(machines[to]).monoUs;
     if (view.reply.isComplete && !view.isBehind) view.grantedUs = view.askedUs;
   },
 
@@ -131,6 +131,6 @@ export function refusesRequests(machine: Machine): boolean {
 }
 
 /** Returns the pod hosts that a host has stored as known. */
-export function circleOn({ platter }: Machine): readonly number[] {
-  return platter.records.get('pods')?.circle?.hosts ?? [];
+export function knownHostsOn({ disk }: Machine): readonly number[] {
+  return disk.records.get('pods')?.circle?.hosts ?? [];
 }

@@ -41,14 +41,14 @@ export function parameterRangesOf({ scenario }: World): readonly [least: Paramet
   let range = ranges.get(scenario);
   if (range === undefined) {
     const { parameters, orders = [] } = scenario;
-    const told = [
+    const parts = [
       ...orders.flatMap((order) => (order.kind === 'set' ? [order.parameters] : [])),
       ...proposedIn(scenario),
     ];
     const choose = (among: (one: number, other: number) => number): Parameters => {
-      if (told.length === 0) return parameters;
+      if (parts.length === 0) return parameters;
       const chosen = { ...parameters };
-      for (const others of told)
+      for (const others of parts)
         for (const [name, value] of Object.entries(others) as [ParameterName, number | null][])
           if (name in chosen) chosen[name] = among(chosen[name], value ?? chosen[name]);
       return chosen;

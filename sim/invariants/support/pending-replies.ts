@@ -29,7 +29,7 @@ export class PendingReplies {
   }
 
   /** Removes and describes one message that an earlier step failed to send, or returns null. */
-  takeUnsaid({ events, identities }: World): string | null {
+  takeUnsent({ events, identities }: World): string | null {
     if (this.debts.length === 0 || this.debts[0].event === events) return null;
     const { by, fails, to } = this.debts.shift()!;
     return to < 0 ? `${by.spec.name} ${fails}` : `${by.spec.name} ${fails} ${identities.names[to]}`;

@@ -3,16 +3,17 @@ import type { World } from '../../world/world.ts';
 
 /** Per-node state of an invariant that is reset when the node restarts. */
 export class PerBoot<T> {
-  private readonly noted = new Map<number, { readonly life: number; readonly what: T }>();
+  private readonly noted = new Map<number, { readonly startCount: number; readonly what: T }>();
   private readonly create: () => T;
 
   constructor(create: () => T) {
     this.create = create;
   }
 
-  of({ index, lives }: Machine): T {
+  of({ index, startCount }: Machine): T {
     let found = this.noted.get(index);
-    if (found?.life !== lives) this.noted.set(index, (found = { life: lives, what: this.create() }));
+    if (found?.startCount !== startCount)
+      this.noted.set(index, (found = { startCount, what: this.create() }));
     return found.what;
   }
 }

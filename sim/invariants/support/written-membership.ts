@@ -18,8 +18,8 @@ export function termAt({ writtenDecisions }: World, machine: Machine, wallUs: nu
 }
 
 /** Returns the record of the node's latest admission and of its departure, if its disk has one. */
-export function affiliationOnDisk({ platter }: Machine): AffiliationRecord | null {
-  return platter.isRotten('affiliation') ? null : (platter.records.get('affiliation')?.affiliation ?? null);
+export function affiliationOnDisk({ disk }: Machine): AffiliationRecord | null {
+  return disk.isRotten('affiliation') ? null : (disk.records.get('affiliation')?.affiliation ?? null);
 }
 
 /** Returns true if the node is admitted, was neither told to leave nor removed, and is a founder or has stored its joining. */

@@ -9,7 +9,7 @@ import type { Machine } from '../../world/machine.ts';
 
 /** The records that a node has loaded from its disk or sent to it since its boot, in its own peer numbers. */
 export interface WrittenRecords {
-  readonly life: number;
+  readonly startCount: number;
   /** By document name, and by the key of the scope. */
   readonly ledger: Map<string, LedgerDocument>;
   readonly logs: Map<string, DecisionLog>;
@@ -28,7 +28,7 @@ export const writtenRecords = new WeakMap<Machine, WrittenRecords>();
 
 export function writtenBy(machine: Machine): WrittenRecords | undefined {
   const written = writtenRecords.get(machine);
-  return machine.isUp && written?.life === machine.lives ? written : undefined;
+  return machine.isUp && written?.startCount === machine.startCount ? written : undefined;
 }
 
 export function writtenLogOf(machine: Machine, { key, cluster }: Scope): DecisionLog | undefined {

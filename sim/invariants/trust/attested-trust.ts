@@ -12,8 +12,8 @@ const spokenFor = new WeakMap<World, ReadonlySet<string> | null>();
 export function hasFixedTrust(world: World, peer: number): boolean {
   let spoken = spokenFor.get(world);
   if (spoken === undefined) {
-    const { vouches = [], audits = [], malice = [] } = world.scenario;
-    const isCaptured = malice.some((role) => role.as === 'captured-voucher');
+    const { vouches = [], audits = [], malice: adversaries = [] } = world.scenario;
+    const isCaptured = adversaries.some((role) => role.as === 'captured-voucher');
     spoken = isCaptured
       ? null
       : new Set([

@@ -26,7 +26,7 @@ import { auditsOf } from './trust-history.ts';
 import { COMMUNITY, MILLION, PEER, VERIFIED } from '../support/constants.ts';
 
 type Index = NonNullable<Machine['node']['index']>;
-type Book = NonNullable<Index['book']>;
+type TrustLog = NonNullable<Index['book']>;
 
 /** Recomputes trust levels from an index node's uptime records and documents, which `levels-earned` checks (R8.1-2, R8.1-3). */
 export class LevelAssignmentCheck extends InternalCheck {
@@ -42,9 +42,9 @@ export class LevelAssignmentCheck extends InternalCheck {
   } as const;
   private readonly owed = new PendingReplies();
   /** When each node was last told its level or needed no notice (it had its attested level), on the index node's clock. */
-  private readonly toldUs = new WeakMap<Book, Map<number, number>>();
+  private readonly reportedUs = new WeakMap<TrustLog, Map<number, number>>();
   /** The level notification that the current step handles. */
-  private heard: LevelReport | null = null;
+  private received: LevelReport | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Handled<LevelAssignmentCheck>): void {
     const machine = world.machines[to];
@@ -63,18 +63,18 @@ export class LevelAssignmentCheck extends InternalCheck {
       if (isWorth) this.owed.add(world, machine, FOUND, from, 'does not answer the lookup of');
       else this.owed.add(world, machine, REFUSED, from, 'does not reject the lookup of the untrusted node');
     } else if (!world.machines[from].spec.types.includes('index')) return;
-    else if (kind === LEVEL) this.heard = body;
+    else if (kind === LEVEL) this.received = body;
     else if (config.audits.length > 0 || latestVouchesOf(world, machine).length > 0)
       this.owed.add(world, machine, TESTIMONY, from, 'does not send its vouches or audits to');
   }
 
   override onStep(world: World, machine: Machine, monoUs: number): void {
-    const { heard } = this;
+    const { received } = this;
     const { index, presence, config } = machine.node;
-    if (heard !== null) {
-      this.heard = null;
-      const untilUs = monoUs + Math.min(heard.holdsUs, config.parameters.levelUs);
-      if (presence.toldLevel !== Math.max(1, heard.level) || presence.toldUntilUs !== untilUs)
+    if (received !== null) {
+      this.received = null;
+      const untilUs = monoUs + Math.min(received.holdsUs, config.parameters.levelUs);
+      if (presence.toldLevel !== Math.max(1, received.level) || presence.toldUntilUs !== untilUs)
         this.violate(world, `${machine.spec.name} does not adopt the trust level that it was sent`);
     }
     // The index node has just recomputed all levels.
@@ -93,7 +93,7 @@ export class LevelAssignmentCheck extends InternalCheck {
     const names = (peer: number, how: string): void =>
       this.violate(world, `${machine.spec.name} gives ${world.machines[peer].spec.name} ${how}`);
     if (kind === LEVEL) {
-      this.toldIn(index.book).set(to, monoUs);
+      this.reportTimesIn(index.book).set(to, monoUs);
       const { level, holdsUs } = body;
       const earned = index.book.earned.get(to);
       const dueUs = Math.min(machine.node.config.parameters.levelUs, (earned?.untilWallUs ?? 0) - wallUs);
@@ -109,43 +109,44 @@ export class LevelAssignmentCheck extends InternalCheck {
   }
 
   override onTick(world: World): void {
-    const unsaid = this.owed.takeUnsaid(world);
-    if (unsaid !== null) this.violate(world, unsaid);
+    const unsent = this.owed.takeUnsent(world);
+    if (unsent !== null) this.violate(world, unsent);
   }
 
-  private toldIn(book: Book): Map<number, number> {
-    let told = this.toldUs.get(book);
-    if (told === undefined) this.toldUs.set(book, (told = new Map()));
-    return told;
+  private reportTimesIn(trustLog: TrustLog): Map<number, number> {
+    let reported = this.reportedUs.get(trustLog);
+    if (reported === undefined) this.reportedUs.set(trustLog, (reported = new Map()));
+    return reported;
   }
 
   private checkLevels(world: World, machine: Machine, index: Index, monoUs: number): void {
-    const book = index.book!;
+    const trustLog = index.book!;
     const { wallUs } = world.stepper.clockOf(machine);
-    const toldUs = this.toldIn(book);
+    const reportedUs = this.reportTimesIn(trustLog);
     const judge = (peer: number): void => {
       const subject = world.machines[peer];
       if (!index.directory.has(peer) || wasDemoted(world, subject) || wasVerified(world, subject)) {
-        toldUs.delete(peer);
+        reportedUs.delete(peer);
         return;
       }
       this.checked++;
       const due = levelOf(world, machine, peer, wallUs);
-      const earned = book.earned.get(peer);
+      const earned = trustLog.earned.get(peer);
       const level = earned !== undefined && earned.untilWallUs > wallUs ? earned.level : 0;
       if (level !== due)
         this.violate(
           world,
           `${machine.spec.name} assigns ${world.machines[peer].spec.name} level ${level}, but it has earned ${due}`,
         );
-      else if (due === attestedIn(world, index, peer, wallUs) || !toldUs.has(peer)) toldUs.set(peer, monoUs);
-      else if (monoUs - toldUs.get(peer)! > (machine.node.config.parameters.levelUs * 3) / 4) {
-        toldUs.set(peer, monoUs);
+      else if (due === attestedIn(world, index, peer, wallUs) || !reportedUs.has(peer))
+        reportedUs.set(peer, monoUs);
+      else if (monoUs - reportedUs.get(peer)! > (machine.node.config.parameters.levelUs * 3) / 4) {
+        reportedUs.set(peer, monoUs);
         this.owed.add(world, machine, LEVEL, peer, 'does not renew the trust level of');
       }
     };
-    for (const peer of book.conduct.keys()) if (isVouchedFor(book, peer)) judge(peer);
-    for (const peer of book.speakers.keys()) judge(peer);
+    for (const peer of trustLog.conduct.keys()) if (isVouchedFor(trustLog, peer)) judge(peer);
+    for (const peer of trustLog.speakers.keys()) judge(peer);
   }
 }
 
@@ -156,7 +157,7 @@ function mayYetHear({ directory }: Index, { model }: Find): boolean {
   return loads.includes(null) && !loads.some((load) => load?.installedModels.includes(model) === true);
 }
 
-function isVouchedFor({ speakers }: Book, peer: number): boolean {
+function isVouchedFor({ speakers }: TrustLog, peer: number): boolean {
   for (const { vouches } of speakers.values())
     if (vouches.some(({ subject }) => subject === peer)) return true;
   return false;
@@ -188,8 +189,8 @@ function worthOf(world: World, index: Index, peer: number, wallUs: number): numb
 /** Computes a node's level by the steps of R8.1-3. */
 function levelOf(world: World, machine: Machine, peer: number, wallUs: number): number {
   const { node } = machine;
-  const { book, evidence } = node.index!;
-  const { speakers, conduct } = book!;
+  const { book: trustLog, evidence } = node.index!;
+  const { speakers, conduct } = trustLog!;
   const rules = node.config.parameters;
   const inForceBy = (voucher: number) =>
     speakers.get(voucher)?.vouches.filter((one) => one.level > 0 && isInForce(one, wallUs)) ?? [];

@@ -14,7 +14,7 @@ import { COMMUNITY } from '../support/constants.ts';
 import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 
 /** Time for a voucher to announce a change. */
-const SAID_US = 4_000_000;
+const SENT_US = 4_000_000;
 
 /** Checks the vouches and uptime from which `levels-due` recomputes an index node's trust levels (R8.1-3). */
 export class LevelEvidenceCheck extends InternalCheck {
@@ -42,7 +42,7 @@ export class LevelEvidenceCheck extends InternalCheck {
   /** When each due vouch was first seen at its voucher. A submitted vouch may be accepted after its start date. */
   private readonly heldUs = new Map<string, number>();
   /** When each voucher last knew no index node. */
-  private readonly unheardUs: number[] = [];
+  private readonly missedUs: number[] = [];
 
   override onHandled(world: World, { from, to, body }: Handled<LevelEvidenceCheck>): void {
     const machine = world.machines[to];
@@ -51,9 +51,9 @@ export class LevelEvidenceCheck extends InternalCheck {
     if (from !== speaker && !world.machines[from].spec.types.includes('index')) return;
     // Only an attested level entitles a node to vouch. A level earned through vouches does not.
     if (world.machines[speaker].spec.attestedTrust < COMMUNITY) return;
-    const heard = machine.node.index.book?.speakers;
-    const isRoom = heard === undefined || heard.size < machine.node.config.parameters.maxSpeakers;
-    const isTaken = isRoom || heard.has(ownPeerOf(world, machine, speaker));
+    const speakers = machine.node.index.book?.speakers;
+    const isRoom = speakers === undefined || speakers.size < machine.node.config.parameters.maxSpeakers;
+    const isTaken = isRoom || speakers.has(ownPeerOf(world, machine, speaker));
     // A leaving node still accepts its own messages.
     if (!isTaken || (from !== to && !acceptsFrom(world, machine, from))) return;
     const received = this.received.of(machine);
@@ -72,11 +72,11 @@ export class LevelEvidenceCheck extends InternalCheck {
     const { note, chosen, code } = body;
     // A voucher may be without index nodes for less than a tick.
     if (note === kinds.NOTE_DEAD || note === kinds.NOTE_LEFT) {
-      this.noteUnheard(world, world.machines[from]);
+      this.noteMissed(world, world.machines[from]);
       return;
     }
     this.settle(world);
-    const key = `${from} ${world.machines[from].lives} ${chosen}`;
+    const key = `${from} ${world.machines[from].startCount} ${chosen}`;
     const before = this.levels.get(key);
     if (note === kinds.NOTE_REMOVED) this.levels.delete(key);
     else this.levels.set(key, code);
@@ -93,19 +93,19 @@ export class LevelEvidenceCheck extends InternalCheck {
     if (world.scenario.vouches === undefined) return;
     for (const machine of world.machines) {
       if (machine.node.config.vouches.length === 0) continue;
-      this.noteUnheard(world, machine);
-      const isHeard = world.nowUs - (this.unheardUs[machine.index] ?? -Infinity) > 2 * SAID_US;
-      if (isHeard && healthyForUs(world, machine) > SAID_US) this.checkSilence(world, machine);
+      this.noteMissed(world, machine);
+      const isReceived = world.nowUs - (this.missedUs[machine.index] ?? -Infinity) > 2 * SENT_US;
+      if (isReceived && healthyForUs(world, machine) > SENT_US) this.checkSilence(world, machine);
     }
   }
 
-  private noteUnheard({ nowUs }: World, { node, index }: Machine): void {
-    if ((node.membership?.indexNodes.length ?? 0) === 0) this.unheardUs[index] = nowUs;
+  private noteMissed({ nowUs }: World, { node, index }: Machine): void {
+    if ((node.membership?.indexNodes.length ?? 0) === 0) this.missedUs[index] = nowUs;
   }
 
   private checkConduct(world: World, machine: Machine): void {
-    const { book, directory } = machine.node.index!;
-    for (const { vouches } of book!.speakers.values())
+    const { book: trustLog, directory } = machine.node.index!;
+    for (const { vouches } of trustLog!.speakers.values())
       for (const vouch of vouches) {
         const [by, of] = [vouch.voucher, vouch.subject].map((peer) => worldPeerOf(world, machine, peer));
         if (
@@ -118,7 +118,7 @@ export class LevelEvidenceCheck extends InternalCheck {
           );
         const countedUs = countedSinceUs(world, machine, this.firstUs.get(of) ?? 0);
         const mostUs = countedUs * (1 + MAX_DRIFT_PPM / 1_000_000) + 2;
-        if ((book!.conduct.get(vouch.subject)?.observedUs ?? 0) > mostUs)
+        if ((trustLog!.conduct.get(vouch.subject)?.observedUs ?? 0) > mostUs)
           this.violate(
             world,
             `${machine.spec.name} counts uptime of ${world.identities.names[of]} from before its first vouch`,
@@ -127,9 +127,9 @@ export class LevelEvidenceCheck extends InternalCheck {
     let conduct = this.conduct.get(machine.index);
     if (conduct === undefined) this.conduct.set(machine.index, (conduct = new UptimeAudit()));
     this.checked++;
-    const fault = conduct.findFault(machine, book!, directory);
-    if (fault === null) return;
-    const [subject, what] = fault;
+    const error = conduct.findError(machine, trustLog!, directory);
+    if (error === null) return;
+    const [subject, what] = error;
     const { name } = world.machines[worldPeerOf(world, machine, subject)].spec;
     this.violate(world, `${machine.spec.name} miscounts the uptime of ${name}: it ${what}`);
   }
@@ -146,7 +146,7 @@ export class LevelEvidenceCheck extends InternalCheck {
       if (fromWallUs > wallUs || this.signed.has(signature)) continue;
       if (!this.heldUs.has(signature)) this.heldUs.set(signature, world.nowUs);
       const waitedUs = world.nowUs - this.heldUs.get(signature)!;
-      if (waitedUs < SAID_US || waitedUs >= 2 * SAID_US) continue;
+      if (waitedUs < SENT_US || waitedUs >= 2 * SENT_US) continue;
       const isOld = vouches.some(
         (other) => other.subject === subject && other.version > version && other.fromWallUs <= wallUs,
       );
@@ -167,10 +167,10 @@ export class LevelEvidenceCheck extends InternalCheck {
 
   override onSent(world: World, { kind, from, to, body }: Sent<LevelEvidenceCheck>): void {
     if (kind === kinds.LEVEL && this.due?.by === from && this.due.subject === to) this.due = null;
-    if (kind === kinds.TESTIMONY) this.onSaid(world, from, body);
+    if (kind === kinds.TESTIMONY) this.onReported(world, from, body);
   }
 
-  private onSaid({ nowUs }: World, from: number, { testimony }: TestimonyMessage): void {
+  private onReported({ nowUs }: World, from: number, { testimony }: TestimonyMessage): void {
     if (testimony.speaker !== from) return;
     for (const { subject, signature } of testimony.vouches) {
       this.signed.add(signature);

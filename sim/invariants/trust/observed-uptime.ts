@@ -16,22 +16,26 @@ interface Seen {
 
 /** Checks one index node's uptime accounting. All elapsed time counts as up while a subject is listed, and as down otherwise. */
 export class UptimeAudit {
-  private life = -1;
+  private startCount = -1;
   private countedUs = 0;
   private seen = new Map<number, Seen>();
 
   /** Returns a node whose uptime was miscounted since the last check (by local peer number) and a description, or null. */
-  findFault({ node, lives }: Machine, book: StandingLog, directory: Directory): [number, string] | null {
+  findError(
+    { node, startCount }: Machine,
+    trustLog: StandingLog,
+    directory: Directory,
+  ): [number, string] | null {
     const { risePeerUs, riseCommunityUs } = node.config.parameters;
-    const passedUs = this.life === lives ? book.countedUs - this.countedUs : 0;
+    const passedUs = this.startCount === startCount ? trustLog.countedUs - this.countedUs : 0;
     const now = new Map<number, Seen>();
-    let fault: [number, string] | null = null;
-    for (const subject of vouchedIn(book)) {
-      const conduct = book.conduct.get(subject);
+    let error: [number, string] | null = null;
+    for (const subject of vouchedIn(trustLog)) {
+      const conduct = trustLog.conduct.get(subject);
       if (conduct === undefined) continue;
       const { observedUs, awayUs } = conduct;
       const isListed = directory.has(subject);
-      const before = this.life === lives ? this.seen.get(subject) : undefined;
+      const before = this.startCount === startCount ? this.seen.get(subject) : undefined;
       // Old history is halved.
       const mostUs = 2 * Math.max(risePeerUs, riseCommunityUs);
       const isHalved =
@@ -43,25 +47,25 @@ export class UptimeAudit {
       const isHalvedOnce =
         isHalved && observedUs < before.observedUs && before.observedUs < mostUs && passedUs < mostUs / 2;
       if (isHalvedOnce && Math.abs(awayUs - before.awayUs / 2) > passedUs)
-        fault = [subject, 'decays uptime and downtime unequally'];
+        error = [subject, 'decays uptime and downtime unequally'];
       if (before === undefined || isHalved) continue;
       const steadyUs = observedUs - sinceUs;
       const steadyAwayUs = awayUs - awaySinceUs;
       if (observedUs - before.observedUs !== passedUs)
-        fault = [
+        error = [
           subject,
           `has observed the node for ${passedUs} µs more but counts ${observedUs - before.observedUs}`,
         ];
       else if (steadyUs >= STEADY_US && steadyAwayUs > steadyUs / 2 === isListed)
-        fault = [
+        error = [
           subject,
           `${isListed ? 'lists the node' : 'does not list the node'} but counts the opposite`,
         ];
     }
-    this.life = lives;
-    this.countedUs = book.countedUs;
+    this.startCount = startCount;
+    this.countedUs = trustLog.countedUs;
     this.seen = now;
-    return fault;
+    return error;
   }
 }
 

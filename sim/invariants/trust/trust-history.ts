@@ -9,7 +9,7 @@ import { parameterRangesOf } from '../support/node-conditions.ts';
 import { mayHaveRisen } from './attested-trust.ts';
 import { jumpsSinceUs } from '../fault-model/clock-jumps.ts';
 
-interface Said {
+interface SentVouch {
   readonly level: number;
   readonly untilWallUs: number;
   readonly sinceUs: number;
@@ -21,7 +21,7 @@ interface Said {
  */
 export class TrustUpperBound {
   /** The highest vouch ever sent, by subject and then by voucher. */
-  private readonly said = new Map<number, Map<number, Said>>();
+  private readonly sent = new Map<number, Map<number, SentVouch>>();
 
   /** Records a testimony sent by its own speaker, whether or not that node is honest. */
   onTestimony(world: World, { from, body }: Envelope<typeof TESTIMONY>): void {
@@ -29,8 +29,8 @@ export class TrustUpperBound {
     if (from !== speaker) return;
     for (const { subject, voucher, level, untilWallUs } of vouches) {
       if (voucher !== speaker || level === 0) continue;
-      let ofSubject = this.said.get(subject);
-      if (ofSubject === undefined) this.said.set(subject, (ofSubject = new Map()));
+      let ofSubject = this.sent.get(subject);
+      if (ofSubject === undefined) this.sent.set(subject, (ofSubject = new Map()));
       const before = ofSubject.get(voucher);
       ofSubject.set(voucher, {
         level: Math.max(level, before?.level ?? 0),
@@ -48,12 +48,12 @@ export class TrustUpperBound {
   }
 
   private earnedBy(world: World, peer: number): number {
-    if (!this.said.has(peer)) return 1;
+    if (!this.sent.has(peer)) return 1;
     const [{ risePeerUs, riseCommunityUs, communityVouches, communityControllers }, { levelUs }] =
       parameterRangesOf(world);
     // An assigned level stays valid for `levelUs`.
     const wallUs = WALL_EPOCH_US + world.nowUs - levelUs;
-    const ever = [...(this.said.get(peer) ?? [])].filter(
+    const ever = [...(this.sent.get(peer) ?? [])].filter(
       ([voucher, { level }]) => world.machines[voucher].spec.attestedTrust >= 3 && level >= 2,
     );
     const counted = ever.filter(([, { untilWallUs }]) => untilWallUs > wallUs);

@@ -3,14 +3,14 @@ import type { Machine } from '../../world/machine.ts';
 /** Records which node has accepted a person's action. The person repeats the action only if that node crashes. */
 export interface Receipt {
   readonly machine: Machine;
-  readonly life: number;
+  readonly startCount: number;
 }
 
 export function receiptFrom(machine: Machine): Receipt {
-  return { machine, life: machine.lives };
+  return { machine, startCount: machine.startCount };
 }
 
 /** Returns true if there is a receipt, and its node has not crashed since. */
 export function isStanding(receipt: Receipt | undefined): boolean {
-  return receipt !== undefined && receipt.machine.isUp && receipt.machine.lives === receipt.life;
+  return receipt !== undefined && receipt.machine.isUp && receipt.machine.startCount === receipt.startCount;
 }

@@ -29,7 +29,7 @@ type Message =
 
 interface OpenRound {
   readonly caller: Replica;
-  readonly life: number;
+  readonly startCount: number;
   readonly round: Round;
   /** The number of calls that have ended, and of those that have failed. */
   ended: number;
@@ -55,7 +55,7 @@ export class Calls implements Actor {
   }
 
   begin(caller: Replica, round: Round): void {
-    const open = { caller, life: caller.machine.lives, round, ended: 0, failed: 0 };
+    const open = { caller, startCount: caller.machine.startCount, round, ended: 0, failed: 0 };
     if (round.contacts.length === 0) caller.plan.finish(round, true, this.world.nowUs);
     else if (round.route === 'sync') round.contacts.forEach((_, place) => this.call(open, place));
     else this.call(open, 0);
@@ -65,7 +65,7 @@ export class Calls implements Actor {
     const flight = this.flights.get(slot)!;
     const { open, from, to } = flight;
     this.flights.delete(slot);
-    if (!open.caller.machine.isUp || open.caller.machine.lives !== open.life) return;
+    if (!open.caller.machine.isUp || open.caller.machine.startCount !== open.startCount) return;
     if (this.world.nowUs > flight.untilUs) this.end(open, false);
     else if (flight.isLost) this.send(flight);
     else if (!to.isRunning) this.end(open, false);

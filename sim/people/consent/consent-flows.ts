@@ -336,28 +336,28 @@ export class ConsentFlows implements Actor {
   }
 
   /** Signs the owner's or delegate's response at one lock. It counts as given from now, before any host receives it. */
-  private sign(flow: ConsentFlow, round: ConsentRound, lock: 1 | 2, said: number): void {
+  private sign(flow: ConsentFlow, round: ConsentRound, lock: 1 | 2, decision: number): void {
     const { identities, nowUs } = this.world;
     const { owner, id } = flow.pod;
     const last = lock === FIRST_LOCK ? [round.understood] : [round.decided, round.veto];
     const version = Math.max(...last.map((word) => word?.version ?? 0), flow.pod.revokedTo) + 1;
-    const detail = said === 0 ? '' : 'the owner has a wish';
+    const detail = decision === 0 ? '' : 'the owner has a wish';
     const wallUs = this.world.podOwners.deviceWallUs(flow.pod, flow.index);
     const plain = { by: owner, wallUs, untilWallUs: endOf(flow, wallUs) };
     const { by, ...rest } = flow.pattern === null ? plain : delegateReplyTerms(this.world, flow);
     const word = signConsentReply(identities, lock, id, round.proposal, by, {
       version,
-      said,
+      said: decision,
       detail,
       ...rest,
     });
     if (lock === FIRST_LOCK) {
       round.understood = word;
-      if (said === 0) round.understoodUs = nowUs;
+      if (decision === 0) round.understoodUs = nowUs;
       return;
     }
     round.decided = word;
-    if (said === 0) this.noteAuthorised(flow, round);
+    if (decision === 0) this.noteAuthorised(flow, round);
   }
 
   private noteAuthorised(flow: ConsentFlow, round: ConsentRound): void {
@@ -408,8 +408,8 @@ export class ConsentFlows implements Actor {
       signWithdrawal(identities, pod.owner, pod.id, hash, WALL_EPOCH_US + nowUs),
     );
     const { withdrawnWith } = flow;
-    const told = { withdrawals: withdrawnWith === null ? withdrawals : [withdrawnWith] };
-    this.requests.say(flow, 'withdraw', pod.owner, told);
+    const consentLog = { withdrawals: withdrawnWith === null ? withdrawals : [withdrawnWith] };
+    this.requests.say(flow, 'withdraw', pod.owner, consentLog);
   }
 
   /** Withdraws all existing consents for a pod, sending the withdrawal once per affected flow. */

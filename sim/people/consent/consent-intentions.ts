@@ -76,9 +76,9 @@ const FATES: Readonly<Record<Fate, string>> = {
 /** Returns one witness name per owner response and per consented access. */
 export function witnessesOfConsent({ consentFlows, podOwners, owners }: World): string[] {
   const seen = consentFlows.all.flatMap(({ fate, rounds, withdrawnUs }) => {
-    const isSaid = rounds[0].understood !== null || rounds[0].authorisedUs < Infinity;
+    const isSent = rounds[0].understood !== null || rounds[0].authorisedUs < Infinity;
     return [
-      isSaid ? FATES[fate] : '',
+      isSent ? FATES[fate] : '',
       rounds.some(({ authorisedUs }) => authorisedUs < Infinity) ? 'consent-given' : '',
       withdrawnUs < Infinity ? 'consent-withdrawn' : '',
       rounds.some(({ vetoedUs }) => vetoedUs < Infinity) ? 'consent-vetoed' : '',

@@ -84,6 +84,6 @@ export function permissionUnder(
 ): Permission | null {
   const pattern = patterns.find(({ authorised }) => authorised === flow.pattern?.authorised);
   if (pattern === undefined) return null;
-  const isSaid = remainingLocks(flow).every((lock) => (lock === FIRST_LOCK ? understood : decided) !== null);
-  return isSaid ? ({ proposal, pattern, understood, decided } as Permission) : null;
+  const isSent = remainingLocks(flow).every((lock) => (lock === FIRST_LOCK ? understood : decided) !== null);
+  return isSent ? ({ proposal, pattern, understood, decided } as Permission) : null;
 }

@@ -52,8 +52,8 @@ export class ConsentRequests {
     this.world = world;
   }
 
-  say(flow: ConsentFlow, act: ConsentAction, person: Peer, told: Partial<ConsentLog>): void {
-    this.open({ pod: flow.pod, flow, act, person }, told, []);
+  say(flow: ConsentFlow, act: ConsentAction, person: Peer, consentLog: Partial<ConsentLog>): void {
+    this.open({ pod: flow.pod, flow, act, person }, consentLog, []);
   }
 
   /** Fetches a pod's receipts, or acknowledges them up to `taken`. */
@@ -63,7 +63,7 @@ export class ConsentRequests {
 
   private open(
     { pod, flow, act, person }: Pick<PendingRequest, 'pod' | 'flow' | 'act' | 'person'>,
-    told: Partial<ConsentLog>,
+    consentLog: Partial<ConsentLog>,
     taken: readonly Dot[],
   ): void {
     const { nowUs } = this.world;
@@ -79,7 +79,7 @@ export class ConsentRequests {
       person,
       n: own.length + 1,
       dueUs: nowUs + TIMEOUT_US,
-      body: { owner, number, told: { ...EMPTY_CONSENT_LOG, ...told }, taken, ...time },
+      body: { owner, number, told: { ...EMPTY_CONSENT_LOG, ...consentLog }, taken, ...time },
       gateway: 0,
       attempt: 0,
       endedUs: 0,

@@ -44,9 +44,9 @@ export function signConsentReply(
 ): ConsentReply {
   const plain = { version: 1, said: lock === FIRST_LOCK ? UNDERSTOOD : EXECUTE, authorisation: EXPLICIT };
   const { untilWallUs } = proposal.terms;
-  const said = { by, ...plain, detail: '', untilWallUs, wallUs: 0, ...changes };
-  const hash = lockDecisionHash(notary, lock, pod, proposedHash(notary, proposal.terms), said);
-  return { ...said, signature: notary.mint(by, hash) };
+  const terms = { by, ...plain, detail: '', untilWallUs, wallUs: 0, ...changes };
+  const hash = lockDecisionHash(notary, lock, pod, proposedHash(notary, proposal.terms), terms);
+  return { ...terms, signature: notary.mint(by, hash) };
 }
 
 export function signPattern(notary: UniversalSigner, terms: PatternTerms, by = terms.owner): Pattern {
@@ -65,8 +65,8 @@ export function signWithdrawal(
   target: string,
   wallUs: number,
 ): Withdrawal {
-  const said = { target, wallUs };
-  return { ...said, signature: notary.mint(owner, withdrawalHash(notary, pod, said)) };
+  const terms = { target, wallUs };
+  return { ...terms, signature: notary.mint(owner, withdrawalHash(notary, pod, terms)) };
 }
 
 /** Signs the owner's approval of one proposal at both locks. `revoked` is the latest blanket withdrawal (see `EVERYTHING`). */
@@ -78,12 +78,12 @@ export function permit(
   wallUs: number,
   revoked = 0,
 ): Permission {
-  const said = { wallUs, version: revoked + 1 };
+  const terms = { wallUs, version: revoked + 1 };
   return {
     proposal,
     pattern: null,
-    understood: signConsentReply(notary, FIRST_LOCK, pod, proposal, owner, said),
-    decided: signConsentReply(notary, SECOND_LOCK, pod, proposal, owner, said),
+    understood: signConsentReply(notary, FIRST_LOCK, pod, proposal, owner, terms),
+    decided: signConsentReply(notary, SECOND_LOCK, pod, proposal, owner, terms),
   } as Permission;
 }
 

@@ -31,7 +31,7 @@ interface Claim {
   /** The number of the last statement that was paid from the creditor's own solidarity levy. */
   levied: number;
   /** Reply key of the pending request, or '' if there is none. */
-  saidAs: string;
+  sentAs: string;
   /** The amount of the last payment entered in the ledger. */
   micros: number;
   /** The record of the statement that is being collected, or null if there is none. */
@@ -98,7 +98,7 @@ export class Creditors implements Actor {
       number: 1,
       place: 0,
       levied: 0,
-      saidAs: '',
+      sentAs: '',
       micros: 0,
       debt: null,
     }));
@@ -117,7 +117,7 @@ export class Creditors implements Actor {
   act(slot: number): void {
     const claim = this.claims[slot];
     // Fail over if the previous request got no reply.
-    if (claim.saidAs !== '') claim.place++;
+    if (claim.sentAs !== '') claim.place++;
     const { account, number } = claim;
     this.say(claim, SETTLEMENT_QUERY, { account, number, untilWallUs: 0, after: '' });
     this.plan(slot);
@@ -125,13 +125,13 @@ export class Creditors implements Actor {
 
   private say<K extends Kind>(claim: Claim, kind: K, body: BodyFor<K>): void {
     const { creditor, bridges, place } = claim;
-    claim.saidAs = this.world.operators.say(creditor, bridges[place % bridges.length], kind, body);
+    claim.sentAs = this.world.operators.say(creditor, bridges[place % bridges.length], kind, body);
   }
 
   hear(key: string, { kind, body }: Envelope): void {
-    const claim = this.claims.find(({ saidAs }) => saidAs === key);
+    const claim = this.claims.find(({ sentAs }) => sentAs === key);
     if (claim === undefined) return;
-    claim.saidAs = '';
+    claim.sentAs = '';
     if (kind === SETTLEMENT_PAGE) this.read(claim, body.statement);
     else if (kind === REMITTANCE_RESULT && body.fault === '') {
       claim.number++;

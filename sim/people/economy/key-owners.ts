@@ -119,9 +119,9 @@ export class KeyOwners {
       const revocation = isRevoking ? identities.mint(grant.owner, revocationHash(identities, id)) : null;
       operators.order(gateway, KEY_SUBMIT, { grant, revocation }, ({ kind, body }) => {
         if (kind !== KEY_SUBMITTED || key.isRevoking !== isRevoking) return;
-        const { fault, stored, needed } = body;
+        const { fault: error, stored, needed } = body;
         key.isSettled ||= stored >= needed;
-        if (isRevoking && fault === '' && stored >= needed) key.revokedUs ??= this.world.nowUs;
+        if (isRevoking && error === '' && stored >= needed) key.revokedUs ??= this.world.nowUs;
       });
     }
     return open.length > 0;
@@ -143,8 +143,8 @@ export class KeyOwners {
     return keyStatusOf(node, now, id);
   }
 
-  isRevokedOnDisk({ platter, node }: Machine, id: string): boolean {
-    const stored = platter.records.get(`api-keys/${id}`)?.feature?.document;
+  isRevokedOnDisk({ disk, node }: Machine, id: string): boolean {
+    const stored = disk.records.get(`api-keys/${id}`)?.feature?.document;
     return (
       stored !== undefined && typeof readDocument(node.pure, savedShape, stored)?.key?.revocation === 'string'
     );

@@ -28,8 +28,8 @@ export class MoneyCourier {
   place = 0;
   private readonly deliveries = new Set<Delivery>();
   /** The batch that awaits a reply. */
-  private told: Delivery[] = [];
-  private toldUs = 0;
+  private submitted: Delivery[] = [];
+  private deliveredUs = 0;
 
   bring(document: LedgerDocument, dueUs: number): void {
     this.deliveries.add({ document, dueUs, refusals: 0 });
@@ -37,7 +37,7 @@ export class MoneyCourier {
 
   /** Returns the time at which `speak` should be called next. */
   nextUs(nowUs: number): number {
-    if (this.told.length > 0) return this.toldUs + FAILOVER_US;
+    if (this.submitted.length > 0) return this.deliveredUs + FAILOVER_US;
     let nextUs = Infinity;
     for (const { dueUs } of this.deliveries) {
       if (dueUs <= nowUs) return nowUs;
@@ -47,30 +47,30 @@ export class MoneyCourier {
   }
 
   speak(nowUs: number): readonly LedgerDocument[] {
-    if (this.told.length > 0) this.place++;
-    this.told = [];
+    if (this.submitted.length > 0) this.place++;
+    this.submitted = [];
     for (const delivery of this.deliveries)
-      if (delivery.dueUs <= nowUs && this.told.length < MAX_PER_MESSAGE) this.told.push(delivery);
-    this.toldUs = nowUs;
-    return this.told.map(({ document }) => document);
+      if (delivery.dueUs <= nowUs && this.submitted.length < MAX_PER_MESSAGE) this.submitted.push(delivery);
+    this.deliveredUs = nowUs;
+    return this.submitted.map(({ document }) => document);
   }
 
   /** Handles the reply to the last batch, and returns the accepted documents. */
-  hear({ faults }: LedgerSubmitted, nowUs: number): LedgerDocument[] {
-    const { told } = this;
-    this.told = [];
-    if (faults.some((fault) => fault !== '')) this.place++;
-    return told.flatMap((delivery, i) => {
-      if (faults[i] !== '') this.refuse(delivery, explain(faults[i]), nowUs);
+  hear({ faults: errors }: LedgerSubmitted, nowUs: number): LedgerDocument[] {
+    const { submitted } = this;
+    this.submitted = [];
+    if (errors.some((error) => error !== '')) this.place++;
+    return submitted.flatMap((delivery, i) => {
+      if (errors[i] !== '') this.refuse(delivery, explain(errors[i]), nowUs);
       else if (this.deliveries.delete(delivery)) return [delivery.document];
       return [];
     });
   }
 
-  private refuse(delivery: Delivery, fault: string, atUs: number): void {
+  private refuse(delivery: Delivery, error: string, atUs: number): void {
     delivery.dueUs = atUs + FAILOVER_US;
     if (++delivery.refusals < MAX_REFUSALS) return;
     this.deliveries.delete(delivery);
-    this.refused.push({ atUs, document: delivery.document, fault });
+    this.refused.push({ atUs, document: delivery.document, fault: error });
   }
 }

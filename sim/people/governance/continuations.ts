@@ -32,7 +32,9 @@ function listUsableNodes({ machines, scenario: { calm }, nowUs }: World, { clust
 }
 
 export function hasLostQuorum({ electorate }: Chain, reached: readonly Machine[]): boolean {
-  const running = reached.filter(({ peer }) => electorate.some(({ teller }) => teller === peer));
+  const running = reached.filter(({ peer }) =>
+    electorate.some(({ teller: validator }) => validator === peer),
+  );
   const recovering = running.filter(({ node }) => logHealthOf(node)?.isRecovering === true);
   return !canCountVotes(electorate.length, running.length, recovering.length);
 }
@@ -50,7 +52,9 @@ export function chooseContinuation(
     .map(({ entry }) => entry)
     .sort((left, right) => right.continuedWallUs! - left.continuedWallUs!)
     .at(0);
-  const canWork = waiting?.appointments.every(({ teller }) => reached.some(({ peer }) => peer === teller));
+  const canWork = waiting?.appointments.every(({ teller: validator }) =>
+    reached.some(({ peer }) => peer === validator),
+  );
   const entry = canWork ? waiting! : makeContinuation(chain, chooseSeats(chain, reached), wallUs);
   return entry?.appointments.some((one) => one.operator === operator) ? entry : null;
 }
@@ -59,10 +63,10 @@ export function chooseContinuation(
 function chooseSeats(chain: Chain, reached: readonly Machine[]): NewSeat[] {
   const seats: NewSeat[] = [];
   for (const keepsNode of [true, false])
-    for (const { operator, teller } of chain.electorate) {
+    for (const { operator, teller: validator } of chain.electorate) {
       const node = reached.find(
         ({ peer }) =>
-          (peer === teller) === keepsNode &&
+          (peer === validator) === keepsNode &&
           findOtherSeat(chain, operator, peer) === undefined &&
           seats.every((one) => one.operator !== operator && one.teller !== peer),
       );

@@ -1,4 +1,4 @@
-import { findChangeFault } from '../../../core/governance/log/change-validation.ts';
+import { findChangeError } from '../../../core/governance/log/change-validation.ts';
 import type { Chain } from '../../../core/governance/log/chain.ts';
 import { CHANGES, type Change } from '../../../core/governance/documents/changes.ts';
 import { SEATS_TRACK } from '../../../core/governance/documents/tracks.ts';
@@ -15,5 +15,5 @@ export function findSeatChanges(council: Chain, region: Chain, operator: Peer): 
       if (CHANGES[what] === 'seat') return subject === operator;
       return CHANGES[what] === 'recall' && isSeated;
     })
-    .filter((change) => findChangeFault(change, track, council.rules) === null);
+    .filter((change) => findChangeError(change, track, council.rules) === null);
 }

@@ -254,9 +254,9 @@ function readChain(
 ): LogView {
   const isCouncil = archive.charter.scope.startsWith('council ');
   let effects: Effect[] = [];
-  const founders = archive.charter.tellers.map(({ operator, teller }, at): Seat => ({
+  const founders = archive.charter.tellers.map(({ operator, teller: validator }, at): Seat => ({
     whom: idOf(operator),
-    teller: idOf(teller),
+    teller: idOf(validator),
     votesFromWallUs: 0,
     place: archive.charter.council?.clusters[at] ?? placeAt(archive.charter.scope, at),
   }));
@@ -272,9 +272,9 @@ function readChain(
     datesUs.push(judgedUs);
     const seats = seatsAt(founders, effects, judgedUs);
     voters.push(votersAmong(seats, appointed, judgedUs));
-    for (const { operator, teller } of appointments) {
+    for (const { operator, teller: validator } of appointments) {
       appointed.delete(idOf(operator));
-      appointed.set(idOf(operator), idOf(teller));
+      appointed.set(idOf(operator), idOf(validator));
     }
     const track = tracks.find(({ name }) => name === proposal?.track);
     if (proposal === null || count?.outcome !== PASSED || track === undefined) return;
@@ -291,10 +291,10 @@ function readChain(
       votesFromWallUs: wallUs + timelockUs + probationUs,
     };
     for (const change of proposal.changes) effects = endTrial(effects, change, wallUs);
-    for (const { what, name, value, subject, teller } of proposal.changes) {
+    for (const { what, name, value, subject, teller: validator } of proposal.changes) {
       const whom = subject === null ? '' : idOf(subject);
       const isCounting = ({ whom: one, teller: own }: Seat): boolean =>
-        (appointed.get(one) ?? own) === idOf(teller!);
+        (appointed.get(one) ?? own) === idOf(validator!);
       // Skip changes that another entry has invalidated since they were proposed.
       if (what === ADMIT && seats.some((seat) => seat.whom === whom || isCounting(seat))) continue;
       if (
@@ -311,7 +311,7 @@ function readChain(
         // An appointed council's vote on a seat has no timelock.
         const seat = { ...terms, name, value, whom, fromWallUs: wallUs, votesFromWallUs: 0 };
         effects.push(
-          value === 1 ? { ...seat, what: SEAT, teller: idOf(teller!) } : { ...seat, what: RECALL },
+          value === 1 ? { ...seat, what: SEAT, teller: idOf(validator!) } : { ...seat, what: RECALL },
         );
       } else if (what === RELEASE) {
         const [first, version] = name.split(' ');
@@ -321,7 +321,7 @@ function readChain(
         effects.push({ ...terms, what: MODEL, name: version, value });
       } else {
         const one = { ...terms, what, name, value, whom };
-        effects.push(teller === null ? one : { ...one, teller: idOf(teller) });
+        effects.push(validator === null ? one : { ...one, teller: idOf(validator) });
       }
     }
     // The sort is stable, so simultaneous effects stay in log order.
@@ -377,7 +377,8 @@ function seatsAt(founders: readonly Seat[], effects: readonly Effect[], wallUs: 
     const [place] = one.name.split('@');
     const left = (one.what === SEAT ? others : seats).filter((seat) => seat.place !== place);
     if (one.what === RECALL) seats = left.length > 0 ? left : seats;
-    else if (left.every(({ teller }) => teller !== one.teller)) seats = [...left, { ...one, place }];
+    else if (left.every(({ teller: validator }) => validator !== one.teller))
+      seats = [...left, { ...one, place }];
   }
   return seats;
 }
@@ -391,7 +392,7 @@ function votersAmong(
   appointed: ReadonlyMap<string, string>,
   wallUs: number,
 ): Voter[] {
-  const choices = new Map(seats.map(({ whom, teller }) => [whom, teller]));
+  const choices = new Map(seats.map(({ whom, teller: validator }) => [whom, validator]));
   for (const [whom, validator] of appointed) if (choices.delete(whom)) choices.set(whom, validator);
   const last = new Map([...choices].map(([whom, validator]) => [validator, whom]));
   const entitled = seats.filter(

@@ -84,22 +84,22 @@ export class Messenger {
   speak(nowUs: number): OutgoingMessage[] {
     if (this.waitsSinceUs !== null && nowUs >= this.waitsSinceUs + FAILOVER_US) this.turnToNext(nowUs);
     this.deliveries = this.deliveries.filter(({ untilUs }) => nowUs < untilUs);
-    const said: OutgoingMessage[] = [];
+    const messages: OutgoingMessage[] = [];
     for (const delivery of this.deliveries) {
       if (nowUs < delivery.dueUs) continue;
       delivery.dueUs = nowUs + this.everyUs + FAILOVER_US;
       if (this.isAccepted(delivery.paper.name)) continue;
       delivery.n = ++this.n;
       const body = { documents: [delivery.paper.document] };
-      said.push({ kind: GOVERNANCE_SUBMIT, n: delivery.n, place: this.place + delivery.aside, body });
+      messages.push({ kind: GOVERNANCE_SUBMIT, n: delivery.n, place: this.place + delivery.aside, body });
     }
     if (nowUs >= this.lookUs) {
       this.lookUs = nowUs + this.everyUs;
       this.read.begin();
-      said.push(this.askFrom(0));
+      messages.push(this.askFrom(0));
     }
-    if (said.length > 0) this.waitsSinceUs ??= nowUs;
-    return said;
+    if (messages.length > 0) this.waitsSinceUs ??= nowUs;
+    return messages;
   }
 
   private askFrom(from: number): OutgoingMessage {
@@ -111,10 +111,10 @@ export class Messenger {
   hear({ kind, n, body }: Envelope, from: Machine, nowUs: number): OutgoingMessage | boolean {
     if (kind === GOVERNANCE_SUBMITTED) {
       this.waitsSinceUs = null;
-      const [fault] = body.faults;
+      const [error] = body.faults;
       const delivery = this.deliveries.find((one) => one.n === n);
       if (delivery === undefined) return false;
-      if (fault === '' || codeOf(fault) === 'already-recorded')
+      if (error === '' || codeOf(error) === 'already-recorded')
         this.receipts.set(delivery.paper.name, receiptFrom(from));
       // The node may lack a document that this one depends on, so try another node.
       else this.turnToNext(nowUs);

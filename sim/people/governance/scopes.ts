@@ -64,7 +64,7 @@ function scopeOfCluster({ name, operators, governance }: ResolvedCluster): Scope
 }
 
 function scopeOfAssembly(assembly: ResolvedAssembly, identities: Identities, seed: number): Scope {
-  const { name, scope, tracks, tellers } = assembly;
+  const { name, scope, tracks, tellers: validators } = assembly;
   const members = assembly.members.map(({ cluster, number }) => `operator ${number} of ${cluster}`);
   const charter = signCharter(identities, {
     scope,
@@ -72,7 +72,7 @@ function scopeOfAssembly(assembly: ResolvedAssembly, identities: Identities, see
     council: assembly.council ?? null,
     // The charter's hash seeds the lottery of the first election, so its date must depend on the run's seed.
     wallUs: WALL_EPOCH_US - drawKeyed(createRoots(seed).users, keyOfName(name), CHARTER_DATE),
-    tellers: tellers.map((validator, i) => ({
+    tellers: validators.map((validator, i) => ({
       operator: identities.find(members[i])!,
       teller: identities.find(validator)!,
       boot: FIRST_BOOT,

@@ -114,7 +114,7 @@ export class Voter {
   }
 
   private say(all: readonly OutgoingMessage[]): void {
-    for (const said of all) this.voters.say(this, said);
+    for (const message of all) this.voters.say(this, message);
     this.plan();
   }
 

@@ -81,9 +81,9 @@ export class Voters implements Population {
       .flatMap(({ changes }) => changes)
       .filter(({ what }) => what === 'admit-operator')
       .sort((left, right) => left.operator! - right.operator!)
-      .map(({ operator, teller }) => {
+      .map(({ operator, teller: validator }) => {
         const peer = world.addPeer(scope.nameOf(operator!));
-        return { peer, operator: peer, cluster: clusterOf(teller!.split('/')[0]) };
+        return { peer, operator: peer, cluster: clusterOf(validator!.split('/')[0]) };
       });
     return [...founders, ...newcomers].map((who, i) => new Voter(this, deciding, { ...who, number: i + 1 }));
   }
@@ -268,7 +268,7 @@ export class Voters implements Population {
 
   /** Converts a planned change to document form. Returns null if it refers to an entry that does not exist yet. */
   private changeOf(voter: Voter, planned: ResolvedChange): Change | null {
-    const { what, name, value, operator, teller, node } = planned;
+    const { what, name, value, operator, teller: validator, node } = planned;
     const { machines, library, identities } = this.world;
     const change = { what: numberOfChange(what), name, value, subject: null, teller: null };
     if (what === 'confirm') {
@@ -291,15 +291,15 @@ export class Voters implements Population {
     if (what === 'cluster') {
       const isSeat = value === 1 && voter.deciding.charter!.document.charter!.council !== null;
       const subject = isSeat ? identities.find(`operator 1 of ${name}`)! : null;
-      return { ...change, subject, teller: identities.find(teller!)! };
+      return { ...change, subject, teller: identities.find(validator!)! };
     }
     if (what === 'implementation') return this.implement(voter, change);
     if (node !== undefined) return { ...change, subject: identities.find(node)! };
     if (operator === undefined) return change;
     const subject = this.operatorOf(voter.deciding, operator);
     if (what === 'stand') return { ...change, subject, teller: this.nodeFor(voter.deciding, operator) };
-    if (teller === undefined) return { ...change, subject };
-    const { peer, bootCount } = machines.find(({ spec }) => spec.name === teller)!;
+    if (validator === undefined) return { ...change, subject };
+    const { peer, bootCount } = machines.find(({ spec }) => spec.name === validator)!;
     return { ...change, subject, teller: peer, value: bootCount };
   }
 

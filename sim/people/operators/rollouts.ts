@@ -102,9 +102,9 @@ export class Rollouts {
   private tell(news: ModelNews): void {
     const { scenario, own, operators } = this.world;
     for (let cluster = 0; cluster < scenario.clusters.length; cluster++) {
-      const isTold = (machine: Machine): boolean =>
+      const isInformed = (machine: Machine): boolean =>
         machine.cluster === cluster && machine.isUp && machine.node.compute !== null;
-      for (const machine of own.filter(isTold).slice(0, NOTIFIED_NODES))
+      for (const machine of own.filter(isInformed).slice(0, NOTIFIED_NODES))
         operators.order(machine, MODEL_NEWS, news, null);
     }
   }

@@ -207,6 +207,6 @@ function isHost({ spec }: Machine): boolean {
   return spec.types.includes('pod-host');
 }
 
-function stores({ platter }: Machine, name: string): boolean {
-  return platter.records.has(`ledger/${name}`) && !platter.isRotten(`ledger/${name}`);
+function stores({ disk }: Machine, name: string): boolean {
+  return disk.records.has(`ledger/${name}`) && !disk.isRotten(`ledger/${name}`);
 }

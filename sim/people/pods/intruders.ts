@@ -101,10 +101,10 @@ const under =
   };
 
 function rejected({ notary, pod, wallUs }: Scene, permission: Permission): Permission {
-  const said = { said: NOT_UNDERSTOOD, wallUs, version: pod.revokedTo + 1 };
+  const terms = { said: NOT_UNDERSTOOD, wallUs, version: pod.revokedTo + 1 };
   return {
     ...permission,
-    understood: signConsentReply(notary, FIRST_LOCK, pod.id, permission.proposal, pod.owner, said),
+    understood: signConsentReply(notary, FIRST_LOCK, pod.id, permission.proposal, pod.owner, terms),
   } as Permission;
 }
 
@@ -130,8 +130,8 @@ const decidedWith =
   (scene) => {
     const { notary, pod, wallUs } = scene;
     const permission = forOther(() => ({}))(scene)!;
-    const { by = pod.owner, ...said } = { wallUs, version: pod.revokedTo + 1, ...change(scene) };
-    const decided = signConsentReply(notary, SECOND_LOCK, pod.id, permission.proposal, by, said);
+    const { by = pod.owner, ...decision } = { wallUs, version: pod.revokedTo + 1, ...change(scene) };
+    const decided = signConsentReply(notary, SECOND_LOCK, pod.id, permission.proposal, by, decision);
     return { ...permission, decided } as Permission;
   };
 
@@ -257,11 +257,11 @@ export function sendForgedChange(world: World, { pod, person, index }: PodReques
   const withdrawals = [signWithdrawal(identities, person, id, WITHDRAW_ALL, wallUs)];
   const taken = write.context.map((dot) => ({ ...dot, n: FORGED_FROM }));
   const time = { timeLeftUs: 2 * SECOND_US, notAfterWallUs: wallUs + 2 * SECOND_US };
-  const told = { ...EMPTY_CONSENT_LOG, withdrawals };
+  const consentLog = { ...EMPTY_CONSENT_LOG, withdrawals };
   const changes: readonly (readonly [sender: Peer, Payload])[] = [
     [person, payloadOf(POD_WRITE, { ...write, ...time })],
     [person, payloadOf(POD_CONSENT, { owner, number, told: EMPTY_CONSENT_LOG, taken, ...time })],
-    [owner, payloadOf(POD_CONSENT, { owner, number, told, taken: [], ...time })],
+    [owner, payloadOf(POD_CONSENT, { owner, number, told: consentLog, taken: [], ...time })],
     [owner, payloadOf(POD_RULE, { policy, ...time })],
     [owner, payloadOf(POD_DELETE, { deletion, circle: [], ...time })],
   ];

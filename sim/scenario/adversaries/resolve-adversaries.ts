@@ -6,7 +6,7 @@ import {
   REGION_LIAR_ROLES,
   TYPE_OF_ROLE,
   UNDEFENDED_ROLES,
-  type ResolvedMalice,
+  type ResolvedAdversary,
 } from './resolved-adversaries.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';
@@ -16,8 +16,11 @@ const MOST_MALICIOUS = 32;
 
 type Written = z.output<typeof adversarySchema>;
 
-export function resolveAdversaries(items: readonly Item<Written>[], stage: ResolveContext): ResolvedMalice[] {
-  const found = new Map<string, ResolvedMalice>();
+export function resolveAdversaries(
+  items: readonly Item<Written>[],
+  stage: ResolveContext,
+): ResolvedAdversary[] {
+  const found = new Map<string, ResolvedAdversary>();
   for (const item of items) {
     for (const adversary of resolveEntry(item, stage)) {
       if (found.has(adversary.node))
@@ -34,7 +37,7 @@ export function resolveAdversaries(items: readonly Item<Written>[], stage: Resol
   return [...found.values()];
 }
 
-function resolveEntry({ place, value }: Item<Written>, stage: ResolveContext): ResolvedMalice[] {
+function resolveEntry({ place, value }: Item<Written>, stage: ResolveContext): ResolvedAdversary[] {
   if (value === null) return [];
   const { problems, durationUs } = stage;
   const { as, share, region, exempt = false, until = null, from = 0 } = value;

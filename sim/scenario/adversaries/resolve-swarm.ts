@@ -47,7 +47,7 @@ export function resolveSwarm(
     kinds,
     most = usual.most,
     from = usual.fromUs,
-    malice = usual.malice,
+    malice: maxAdversaries = usual.malice,
     orders = usual.orders ?? 0,
   } = value;
   if (kinds !== 'all' && kinds?.includes('cutLink') === true && topology === undefined)
@@ -71,7 +71,7 @@ export function resolveSwarm(
     most,
     fromUs: from,
     untilUs: until,
-    malice,
+    malice: maxAdversaries,
     orders,
     named: (['kinds', 'most', 'fromUs', 'untilUs', 'malice', 'orders'] as const).filter(
       (key) => written[key] !== undefined,

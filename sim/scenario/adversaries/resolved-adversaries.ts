@@ -63,7 +63,7 @@ export const UNDEFENDED_ROLES: readonly MaliciousRole[] = [
 ];
 
 /** One Byzantine node, either scripted or randomly generated. */
-export interface ResolvedMalice {
+export interface ResolvedAdversary {
   readonly node: string;
   readonly as: MaliciousRole;
   readonly fromUs: number;
@@ -76,3 +76,6 @@ export interface ResolvedMalice {
   /** Invariants excuse the effects of this node's attack that the protocol cannot prevent. */
   readonly isExempt?: boolean;
 }
+
+/** @deprecated Use `ResolvedAdversary`. */
+export type ResolvedMalice = ResolvedAdversary;

@@ -197,16 +197,16 @@ function checkSize(
     ...(scenario.assemblies ?? []),
   ];
   let ballots = 0;
-  for (const { name, tellers, members = tellers, people, proposals } of bodies) {
+  for (const { name, tellers: validators, members = validators, people, proposals } of bodies) {
     const weights = new Map(
       people.flatMap(({ operators, weight = 1 }) => operators.map((one) => [one, weight] as const)),
     );
     // In a council, only the seat holders vote.
-    const seats = members.length > tellers.length ? tellers.length : Infinity;
+    const seats = members.length > validators.length ? validators.length : Infinity;
     const total = [...weights.values()]
       .sort((a, b) => b - a)
       .slice(0, seats)
-      .reduce((sum, weight) => sum + weight - 1, tellers.length);
+      .reduce((sum, weight) => sum + weight - 1, validators.length);
     if (total > MAX_WEIGHT)
       problems.add(
         root.at('fidelity'),

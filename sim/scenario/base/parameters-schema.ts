@@ -15,15 +15,15 @@ export function keyOfParameter(name: string): string {
 
 function parameterField({ unit, least, most, about, source, default: usual }: ParameterEntry) {
   const shown = unit === 'us' ? formatDuration(usual) : unit === 'ppm' ? `${usual / 10_000}%` : usual;
-  const said = `${about} (${source}). Default ${shown}.`;
-  if (unit === 'count') return countField(said, least, most).optional();
+  const description = `${about} (${source}). Default ${shown}.`;
+  if (unit === 'count') return countField(description, least, most).optional();
   if (unit === 'ppm') {
     // Released scenarios may have any share up to 100%, even outside the parameter's range.
     const mostPpm = Math.max(most, 1_000_000);
-    return shareField(said, 0, mostPpm, `a share between 0% and ${mostPpm / 10_000}%`).optional();
+    return shareField(description, 0, mostPpm, `a share between 0% and ${mostPpm / 10_000}%`).optional();
   }
   const bounds = `a time from ${formatDuration(least)} to ${formatDuration(most)}`;
-  return durationField(said, least, most, bounds).optional();
+  return durationField(description, least, most, bounds).optional();
 }
 
 export const parametersSchema = mapField(

@@ -59,7 +59,7 @@ export function textOf(input: string | Uint8Array): string {
   if (input[0] === 0x1f && input[1] === 0x8b) throw new DataError(0, 'this file is compressed; unpack it');
   const decoded = decodeText(input);
   if ('text' in decoded) return decoded.text;
-  throw new DataError(0, `${decoded.fault}; ${SAVE_AS_UTF8}`);
+  throw new DataError(0, `${decoded.error}; ${SAVE_AS_UTF8}`);
 }
 
 /**

@@ -255,11 +255,11 @@ function resolveSpending(
   operators: number,
   { problems, durationUs }: ResolveContext,
 ): ResolvedSpending {
-  const said = [amount, share, price].filter((one) => one !== undefined);
-  if (said.length !== 1)
+  const given = [amount, share, price].filter((one) => one !== undefined);
+  if (given.length !== 1)
     problems.add(
       place,
-      said.length === 0 ? 'this payment has no amount' : 'this payment has several amounts',
+      given.length === 0 ? 'this payment has no amount' : 'this payment has several amounts',
       'exactly one of amount, share and price',
     );
   if (at >= durationUs)

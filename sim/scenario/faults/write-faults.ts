@@ -1,6 +1,6 @@
 import type { LinkFaultBase, Sides } from './resolved-link-faults.ts';
 import type { FaultWithDuration, InstantFault, ResolvedFault, ResolvedFlap } from './resolved-faults.ts';
-import type { ResolvedMalice } from '../adversaries/resolved-adversaries.ts';
+import type { ResolvedAdversary } from '../adversaries/resolved-adversaries.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { writeNodes, writeNames } from '../places/write-places.ts';
 import { writeBandwidth, writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
@@ -33,7 +33,7 @@ export function writeAdversaries({
   sharePpm,
   region,
   isExempt,
-}: ResolvedMalice): Written {
+}: ResolvedAdversary): Written {
   return {
     node,
     as,

@@ -13,7 +13,7 @@ import {
   APPOINTED_TRACKS,
   DEFAULT_IMPLEMENTATIONS,
   DEFAULT_REVIEWERS,
-  findCouncilFault,
+  findCouncilError,
 } from '../../../core/governance/rules/appointed-council.ts';
 import { explain } from '../../../core/wording/reason.ts';
 
@@ -54,7 +54,7 @@ export function resolveAssemblies(
         : isCouncil
           ? findSeats(scope, own, clusters, common)
           : membersOf(own, clusters);
-    const fault = seats === undefined ? findFault(scope, members, common) : null;
+    const fault = seats === undefined ? findError(scope, members, common) : null;
     if (fault !== null) {
       common.problems.addOfKey(place, ...fault);
       return [];
@@ -129,11 +129,11 @@ function withCouncilTerms(
   { problems }: Common,
 ): ResolvedAssembly {
   const council = { clusters: seats!, reviewers, implementations };
-  const fault = findCouncilFault(
+  const error = findCouncilError(
     { scope: assembly.scope, tracks: [...assembly.tracks], council },
     seats!.length,
   );
-  if (fault !== null) problems.addOfKey(place, explain(fault), 'a valid charter for an appointed council');
+  if (error !== null) problems.addOfKey(place, explain(error), 'a valid charter for an appointed council');
   return { ...assembly, council };
 }
 
@@ -173,7 +173,7 @@ function findSeats(
 }
 
 /** Validates the membership of a region or council. Returns null if it is valid. */
-function findFault(
+function findError(
   scope: string,
   members: ResolvedAssembly['members'],
   common: Common,

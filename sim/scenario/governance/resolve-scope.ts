@@ -1,7 +1,7 @@
 import { MAX_CHANGES, MAX_TRACKS } from '../../../core/governance/documents/documents.ts';
 import {
   CLUSTER_TRACKS,
-  findTrackFault,
+  findTrackError,
   MEMBERSHIP_TRACK,
   POLICY_TRACK,
   type Track,
@@ -133,8 +133,8 @@ function resolveTracks(
   return [...names].map((name) => {
     const usual = usualTracks.find((track) => track.name === name) ?? { ...PLAIN, name, decides: [] };
     // Settings for one track override settings for all tracks, even if those come from a more specific section.
-    const said = [...all.map(({ value }) => value), ...all.map(({ value }) => value.tracks?.[name])];
-    const written = Object.assign({}, ...said) as WrittenTrack;
+    const spellings = [...all.map(({ value }) => value), ...all.map(({ value }) => value.tracks?.[name])];
+    const written = Object.assign({}, ...spellings) as WrittenTrack;
     const own = all.findLast(({ value }) => value.tracks?.[name] !== undefined)?.place.at('tracks', name);
     if (usual.decides.length === 0 && written.decides === undefined)
       problems.add(
@@ -143,9 +143,9 @@ function resolveTracks(
         'a list of the changes that it can decide',
       );
     const track = trackFrom(usual, written);
-    const fault = findTrackFault(track);
-    if (fault !== null)
-      problems.add(own ?? place, explain(fault), 'passes of at most half of passesUnheard and 50%');
+    const error = findTrackError(track);
+    if (error !== null)
+      problems.add(own ?? place, explain(error), 'passes of at most half of passesUnheard and 50%');
     return track;
   });
 }

@@ -25,8 +25,8 @@ export function withGovernance(
 ): Written {
   const of = (name: string): Written => (name in deciding ? writeGovernance(deciding[name]) : {});
   const validatorsOf = (section: unknown): Written => {
-    const { tellers } = (section ?? {}) as Written;
-    return tellers === undefined ? {} : { tellers };
+    const { tellers: validators } = (section ?? {}) as Written;
+    return validators === undefined ? {} : { tellers: validators };
   };
   const { regions = {}, council } = (governance ?? {}) as Written;
   const terms = Object.entries(council ?? {}).filter(([key]) =>
@@ -145,7 +145,7 @@ const KEYS = Object.fromEntries(Object.entries(TRACK_FIELDS).map(([key, field]) 
 
 /** Maps each kind of change to its proposal field. Scenarios cannot propose the kinds that are missing here. */
 const CHANGED: { readonly [K in ChangeName]?: Write } = {
-  'admit-operator': ({ teller }) => ['admit', teller],
+  'admit-operator': ({ teller: validator }) => ['admit', validator],
   'remove-operator': ({ operator }) => ['remove', operator],
   threshold: ({ value }) => ['threshold', value],
   parameter: ({ name, value }) => ['parameters', writeParameters({ [name]: value! })],

@@ -1,4 +1,4 @@
-import { findPolicyFault } from '../../../core/schema/location-policy.ts';
+import { findPolicyError } from '../../../core/schema/location-policy.ts';
 import { podNamesOf } from '../../people/pods/pod-names.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import { ORDER_KINDS, type WrittenOrder } from './order-schema.ts';
@@ -176,9 +176,9 @@ const RESOLVE: Resolve = {
     const policy = policyOf(written);
     const found = findPods(pods, place.at('pods'), stage);
     for (const { homeRegion } of found) {
-      const fault = findPolicyFault(homeRegion, policy);
-      if (fault !== null)
-        stage.problems.add(place, explain(fault), 'a policy that allows at least one region');
+      const error = findPolicyError(homeRegion, policy);
+      if (error !== null)
+        stage.problems.add(place, explain(error), 'a policy that allows at least one region');
     }
     return [{ kind: 'setPolicy', pods: found.map(({ number }) => `p${number}`), policy }];
   },

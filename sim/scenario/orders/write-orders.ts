@@ -19,12 +19,12 @@ type OfKind<K extends OrderKind> = ResolvedOrder extends infer Order
       : never
     : never
   : never;
-type Write<K extends OrderKind> = (order: OfKind<K>, told: OrderTargets) => unknown;
+type Write<K extends OrderKind> = (order: OfKind<K>, targets: OrderTargets) => unknown;
 
-export function writeOrder(order: ResolvedOrder, told: OrderTargets): Record<string, unknown> {
+export function writeOrder(order: ResolvedOrder, targets: OrderTargets): Record<string, unknown> {
   // TypeScript cannot correlate the kind with the type of the order.
-  const write = ORDERS[order.kind] as (order: ResolvedOrder, told: OrderTargets) => unknown;
-  return { at: writeDuration(order.atUs), [order.kind]: write(order, told) };
+  const write = ORDERS[order.kind] as (order: ResolvedOrder, targets: OrderTargets) => unknown;
+  return { at: writeDuration(order.atUs), [order.kind]: write(order, targets) };
 }
 
 const toNodes: Write<
@@ -37,34 +37,34 @@ const toNodes: Write<
   | 'refuseMember'
   | 'releasePods'
   | 'resetMajority'
-> = ({ nodes }, told) => writeNodes(nodes, told);
-const onModel: Write<'pull' | 'remove' | 'check' | 'update'> = ({ nodes, model }, told) => ({
-  nodes: writeNodes(nodes, told),
+> = ({ nodes }, targets) => writeNodes(nodes, targets);
+const onModel: Write<'pull' | 'remove' | 'check' | 'update'> = ({ nodes, model }, targets) => ({
+  nodes: writeNodes(nodes, targets),
   model,
 });
 const inClusters = ({ clusters }: { readonly clusters: readonly string[] }): unknown => writeNames(clusters);
-const ofPods = ({ pods }: { readonly pods: readonly string[] }, told: OrderTargets): unknown =>
-  writePods(pods, told);
+const ofPods = ({ pods }: { readonly pods: readonly string[] }, targets: OrderTargets): unknown =>
+  writePods(pods, targets);
 
 const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
   join: toNodes,
   leave: toNodes,
   drain: toNodes,
   supplyDocuments: toNodes,
-  set: ({ nodes, parameters }, told) => ({
-    nodes: writeNodes(nodes, told),
+  set: ({ nodes, parameters }, targets) => ({
+    nodes: writeNodes(nodes, targets),
     parameters: writeParameters(parameters),
   }),
   inviteTester: toNodes,
   inviteMember: toNodes,
   refuseMember: toNodes,
-  verify: ({ nodes, auditor, uptimePpm, forUs }, told) => ({
-    nodes: writeNodes(nodes, told),
+  verify: ({ nodes, auditor, uptimePpm, forUs }, targets) => ({
+    nodes: writeNodes(nodes, targets),
     ...(auditor === null ? {} : { auditor }),
     uptime: writeShare(uptimePpm),
     for: writeDuration(forUs),
   }),
-  demote: ({ nodes, level }, told) => ({ nodes: writeNodes(nodes, told), to: TRUST_LEVELS[level - 1] }),
+  demote: ({ nodes, level }, targets) => ({ nodes: writeNodes(nodes, targets), to: TRUST_LEVELS[level - 1] }),
   peer: ({ between, exports, untilUs, maxInFlight, price }) => ({
     between: [...between],
     exports: writeExports(between, exports),
@@ -79,7 +79,7 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
   update: onModel,
   release: ({ model, version }) => ({ model, version }),
   recall: ({ model, version, afterUs }) => ({ model, version, after: writeDuration(afterUs) }),
-  setPolicy: ({ pods, policy }, told) => ({ pods: writePods(pods, told), ...writePolicy(policy) }),
+  setPolicy: ({ pods, policy }, targets) => ({ pods: writePods(pods, targets), ...writePolicy(policy) }),
   deletePods: ofPods,
   withdrawConsents: ofPods,
   releasePods: toNodes,

@@ -30,11 +30,11 @@ export function majoritiesRing(names: readonly string[]): Shape | null {
   const majority = Math.floor(names.length / 2) + 1;
   const leftmost = Math.floor(majority / 2);
   const pairs = names.map((to, i) => {
-    const heard = Array.from(
+    const samples = Array.from(
       { length: majority },
       (_, k) => names[(i + k - leftmost + names.length) % names.length],
     );
-    return { from: names.filter((name) => !heard.includes(name)), to: [to] };
+    return { from: names.filter((name) => !samples.includes(name)), to: [to] };
   });
   return together(pairs, false);
 }

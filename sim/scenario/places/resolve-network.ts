@@ -84,10 +84,10 @@ export function resolveNetwork(
       return measured(from, to) ?? (from === to ? found?.us : undefined) ?? insideUs ?? INTRA_REGION_US;
     if (found !== undefined) return found.us;
     if (from === to) return insideUs ?? INTRA_REGION_US;
-    const isTold = roundTrips.some(({ name, value }) => value === null && (name === from || name === to));
+    const isGiven = roundTrips.some(({ name, value }) => value === null && (name === from || name === to));
     const isFirst =
       regions.findIndex(({ path }) => path === from) < regions.findIndex(({ path }) => path === to);
-    if (!isTold && isFirst && problems.areNamesKnown) {
+    if (!isGiven && isFirst && problems.areNamesKnown) {
       const place = known.get(from)!.place;
       problems.addOfKey(
         place,

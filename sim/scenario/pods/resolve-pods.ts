@@ -1,4 +1,4 @@
-import { findPolicyFault, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
+import { findPolicyError, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import { CHUNK_BYTES, MAX_CHUNKS } from '../../../core/schema/pod-version.ts';
 import { leastChunkBytesOf } from '../../base/pod-sizes.ts';
 import type { PodPolicyWritten, Pods } from './pods-schema.ts';
@@ -59,9 +59,9 @@ export function resolvePods({ place, value }: Item<Pods>, town: WorkloadContext)
   return names.map((cluster) => {
     const homeRegion = value.home ?? clusters.get(cluster)?.value?.region ?? '';
     policies.forEach((policy, i) => {
-      const fault = homeRegion === '' ? null : findPolicyFault(homeRegion, policy);
+      const error = homeRegion === '' ? null : findPolicyError(homeRegion, policy);
       const at = i === 0 ? place.at('policy') : place.at('policies', i - 1);
-      if (fault !== null) problems.add(at, explain(fault), 'a policy that allows at least one region');
+      if (error !== null) problems.add(at, explain(error), 'a policy that allows at least one region');
     });
     const hosts = nodes.get(cluster) ?? null;
     if (hosts !== null && !hosts.some(({ types }) => types.includes('pod-host')))

@@ -19,13 +19,13 @@ describe('watershed view', function () {
   afterEach(() => running?.kill('SIGKILL'));
   after(() => rmSync(folder, { recursive: true }));
 
-  function view(...args: string[]): { child: ChildProcess; said: () => string; errors: () => string } {
+  function view(...args: string[]): { child: ChildProcess; output: () => string; errors: () => string } {
     const child = spawn(process.execPath, [MAIN, 'view', ...args], { cwd: folder });
     running = child;
     const texts = { out: '', err: '' };
     child.stdout.on('data', (chunk: Buffer) => (texts.out += chunk.toString()));
     child.stderr.on('data', (chunk: Buffer) => (texts.err += chunk.toString()));
-    return { child, said: () => texts.out, errors: () => texts.err };
+    return { child, output: () => texts.out, errors: () => texts.err };
   }
 
   async function exitCode(child: ChildProcess): Promise<number | null> {
@@ -59,11 +59,11 @@ describe('watershed view', function () {
     const now = Date.now() / 1_000;
     utimesSync(join(folder, 'runs', 'older', 'frames.jsonl'), now - 60, now - 60);
     utimesSync(join(folder, 'runs', 'oldest', 'frames.jsonl'), now - 90, now - 90);
-    const { child, said, errors } = view('--port', '0');
-    while (!said().includes('\n')) {
+    const { child, output, errors } = view('--port', '0');
+    while (!output().includes('\n')) {
       await once(child.stdout!, 'data');
     }
-    const url = /http:\S+/.exec(said())![0];
+    const url = /http:\S+/.exec(output())![0];
     const header = (await (await fetch(`${url}api/header`)).json()) as { name: string };
     expect(header.name).to.equal('newer');
     expect(await (await fetch(url)).text()).to.contain('<title>Watershed</title>');

@@ -34,8 +34,8 @@ describe('an act that is hard to undo', function () {
 
   async function type(line: string, code = 0): Promise<string> {
     const ran = await cli(...wordsOf(line));
-    expect(ran.code, `${line}: ${ran.said}`).to.equal(code);
-    return flatten(ran.said);
+    expect(ran.code, `${line}: ${ran.output}`).to.equal(code);
+    return flatten(ran.output);
   }
 
   /** Expects one question, or none if `answer` is null. */
@@ -113,8 +113,8 @@ describe('an act that is hard to undo', function () {
     expect(words).to.match(/\(Uma\) .* covers 1 pod with \d+ bytes/);
     expect(first).to.contain(words);
     expect(await type('cluster sign --export board.json')).to.contain(words);
-    expect((await must('cluster', 'sign', 'board.json')).said).to.contain(words);
-    expect((await must('cluster', 'sign', '--folder', 'paris')).said).to.contain(
+    expect((await must('cluster', 'sign', 'board.json')).output).to.contain(words);
+    expect((await must('cluster', 'sign', '--folder', 'paris')).output).to.contain(
       `${words.slice(0, -1)} (other hosts may have more)`,
     );
     for (const line of [`cluster sign --approve ${fingerprint}`, /ledger sign \S+/.exec(first)![0]])

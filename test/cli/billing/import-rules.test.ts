@@ -19,8 +19,8 @@ describe('the bank import', function () {
 
   async function type(line: string, code = 0): Promise<string> {
     const ran = await runCommandLine(`${line} --dir ~`, folder);
-    expect(ran.code, `${line}: ${ran.said}`).to.equal(code);
-    return ran.said.replace(/\s+/g, ' ');
+    expect(ran.code, `${line}: ${ran.output}`).to.equal(code);
+    return ran.output.replace(/\s+/g, ' ');
   }
   /** Returns the new account's short id. */
   async function open(name: string): Promise<string> {
@@ -39,9 +39,9 @@ describe('the bank import', function () {
     const count = async (): Promise<number> =>
       (await type('ledger reverse --all')).split('EUR received').length;
     const before = await count();
-    const said = await run(`--enter ${options}`, expected.code);
-    expect((await count()) - before, said).to.equal(expected.added);
-    return said;
+    const output = await run(`--enter ${options}`, expected.code);
+    expect((await count()) - before, output).to.equal(expected.added);
+    return output;
   }
   const expectFlagged = async (reason: string, options = ''): Promise<void> => {
     expect(await enter(options, { added: 0, code: 1 })).to.contain(reason);

@@ -41,8 +41,8 @@ describe("moving a member's credit", function () {
     ]) {
       for (const name of names) await enrol(name);
       await ledger('accounts');
-      const { code, said } = await cli('ledger', 'replace', ...names, '--yes', ...as(1));
-      expect(said).to.contain('different members');
+      const { code, output } = await cli('ledger', 'replace', ...names, '--yes', ...as(1));
+      expect(output).to.contain('different members');
       expect(code).to.equal(1);
     }
   });
@@ -52,45 +52,45 @@ describe("moving a member's credit", function () {
     const { id } = ephemeralIdentity();
     await ledger('subscribe', id);
     await ledger('pay', id, '13EUR');
-    const { code, said } = await cli('ledger', 'replace', 'Ida', id, '--yes', ...as(1));
-    expect(said).to.contain('different members');
+    const { code, output } = await cli('ledger', 'replace', 'Ida', id, '--yes', ...as(1));
+    expect(output).to.contain('different members');
     expect(code).to.equal(1);
   });
 
   it('says that reopening a replaced account does not move its name back', async () => {
     const old = await enrol('Wen');
     await enrol('Wen (new)');
-    const { said } = await ledger('replace', 'Wen', 'Wen (new)');
-    expect(said).to.contain('does not move the name or any credit back').and.not.contain('To undo it');
-    await ledger('reverse', /ledger reverse (\w+)/.exec(said)![1]);
-    expect((await ledger('accounts')).said).to.match(new RegExp(`- +${old} +open`));
+    const { output } = await ledger('replace', 'Wen', 'Wen (new)');
+    expect(output).to.contain('does not move the name or any credit back').and.not.contain('To undo it');
+    await ledger('reverse', /ledger reverse (\w+)/.exec(output)![1]);
+    expect((await ledger('accounts')).output).to.match(new RegExp(`- +${old} +open`));
   });
 
   it('warns of a transfer to a closed account', async () => {
     await ledger('pay', await enrol('Jo'), '5EUR');
     await ledger('subscribe', await enrol('Kai'), '--end');
-    expect((await ledger('transfer', 'Jo', 'Kai', '1EUR')).said).to.contain('(Kai) is closed');
+    expect((await ledger('transfer', 'Jo', 'Kai', '1EUR')).output).to.contain('(Kai) is closed');
   });
 
   it('is not promised by the verdict that a gateway is safe to stop', async () => {
     const status = await eventually('the verdict', async () => {
-      const { said } = await cli('node', 'status', lyon.folder);
-      expect(said).to.contain('Safe to stop: yes.');
-      return said;
+      const { output } = await cli('node', 'status', lyon.folder);
+      expect(output).to.contain('Safe to stop: yes.');
+      return output;
     });
     expect(status).to.match(/No stored pod .* Services may still stop.* refunds need every gateway/);
   });
 
   it('refuses a co-signature while a gateway is silent, and warns where it cannot check', async () => {
     await ledger('pay', await enrol('Vic'), '50EUR');
-    const draft = (await ledger('refund', 'Vic')).said;
+    const draft = (await ledger('refund', 'Vic')).output;
     const approve = /--approve \S+/.exec(draft)![0].split(' ');
     await must('cluster', 'sign', '--export', 'board.json', ...as(1));
     await lyon.stop('SIGKILL');
     await eventually('the gap', async () => (await cli('ledger', 'refund', 'Vic', ...as(1))).code === 75);
     for (const words of [['cluster', 'sign', ...approve], /ledger sign \S+/.exec(draft)![0].split(' ')]) {
-      const { code, said } = await cli(...words, ...as(2));
-      expect(said).to.contain('no credit was moved');
+      const { code, output } = await cli(...words, ...as(2));
+      expect(output).to.contain('no credit was moved');
       expect(code).to.equal(75);
     }
     for (const words of [
@@ -98,6 +98,8 @@ describe("moving a member's credit", function () {
       ['--folder', 'paris', ...approve],
       ['board.json', '--folder', 'paris'],
     ])
-      expect((await must('cluster', 'sign', ...words, ...keyOf(2))).said).to.contain('balance is unchecked');
+      expect((await must('cluster', 'sign', ...words, ...keyOf(2))).output).to.contain(
+        'balance is unchecked',
+      );
   });
 });

@@ -47,7 +47,7 @@ describe('the runbooks for accounts', function () {
     if (day === 0) return cli(...all);
     const command = [...launcher.slice(1), process.execPath, paris.program, ...all];
     const { status, stdout, stderr } = spawnSync('env', command, { encoding: 'utf8' });
-    return { code: status ?? -1, out: stdout, said: stdout + stderr };
+    return { code: status ?? -1, out: stdout, output: stdout + stderr };
   }
 
   /** Runs a line for a member, who replaces the guide's Uma. The second operator signs whatever it drafts. */
@@ -62,21 +62,21 @@ describe('the runbooks for accounts', function () {
       ...words,
       ...(words[0] === 'ledger' ? ['--key', hosts.key('town-1')] : ['--owner', hosts.key(member)]),
     ]);
-    expect(ran.code, `${line}: ${ran.said}`).to.equal(code);
+    expect(ran.code, `${line}: ${ran.output}`).to.equal(code);
     for (const [, draft] of ran.out.matchAll(/--approve (\S+)/g)) {
       const signed = await run(['cluster', 'sign', '--approve', draft, '--key', hosts.key('town-2')]);
-      expect(signed.code, signed.said).to.equal(0);
+      expect(signed.code, signed.output).to.equal(0);
     }
-    return ran.said.replace(/\s+/g, ' ');
+    return ran.output.replace(/\s+/g, ' ');
   }
   const soon = (member: string, line: string, code = 0) =>
     eventually(line, () => type(member, line, code), 90_000);
 
   /** Runs a runbook's next commands, by default all, and returns their output. */
   async function follow(runbook: string, member: string, count = Infinity): Promise<string> {
-    let said = '';
-    for (const line of remaining.get(runbook)!.splice(0, count)) said += await soon(member, line);
-    return said;
+    let output = '';
+    for (const line of remaining.get(runbook)!.splice(0, count)) output += await soon(member, line);
+    return output;
   }
 
   async function enrol(member: string): Promise<void> {
@@ -228,8 +228,8 @@ describe('the runbooks for accounts', function () {
     for (const member of ['Finn', 'Gus'])
       await eventually('the notice on both hosts', async () => {
         const { out } = await cli('ledger', 'pods', member, '--key', hosts.key('town-1'), ...lyon.gateway);
-        const { said } = await cli('account', '--owner', hosts.key(member), ...lyon.gateway);
-        return out.includes('Notice') && said.includes('may erase');
+        const { output } = await cli('account', '--owner', hosts.key(member), ...lyon.gateway);
+        return out.includes('Notice') && output.includes('may erase');
       });
   });
 

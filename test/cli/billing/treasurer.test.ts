@@ -21,8 +21,8 @@ describe('the treasurer', function () {
 
   async function type(line: string, code = 0): Promise<string> {
     const ran = await runCommandLine(`${line} --dir ~`, folder);
-    expect(ran.code, `${line}: ${ran.said}`).to.equal(code);
-    return ran.said.replace(/\s+/g, ' ');
+    expect(ran.code, `${line}: ${ran.output}`).to.equal(code);
+    return ran.output.replace(/\s+/g, ' ');
   }
   const invite = async (words: string): Promise<string> =>
     /http\S+/.exec(await type(`ledger invite ${words}`))![0];

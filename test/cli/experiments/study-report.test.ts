@@ -222,13 +222,13 @@ describe('the caveats in a study report', () => {
   it('compares the same variants in JSON as in the table', () => {
     const parts = partsOf(...[1, 10, 100, 1_000].map((messages) => ({ messages })));
     const outcome = outcomeOf(variants, parts);
-    const told = reportStudy(outcome, analyse(variants, outcome.results)) as Json;
-    expect(told.variants.map((one: Json) => one.differences?.messages.mean)).to.deep.equal([
+    const reported = reportStudy(outcome, analyse(variants, outcome.results)) as Json;
+    expect(reported.variants.map((one: Json) => one.differences?.messages.mean)).to.deep.equal([
       undefined,
       undefined,
       99,
       990,
     ]);
-    expect(told.variants[3].base).to.equal(variants[1]!.name);
+    expect(reported.variants[3].base).to.equal(variants[1]!.name);
   });
 });

@@ -252,8 +252,8 @@ describe('commands in scripts', function () {
         closing: await listen(createServer((socket) => socket.destroy())),
         silent: await listen(createServer((socket) => socket.resume())),
       };
-      const attempts = Object.entries(hosts).flatMap(([fault, host]) => {
-        const folder = join(root, fault);
+      const attempts = Object.entries(hosts).flatMap(([error, host]) => {
+        const folder = join(root, error);
         cpSync(home, folder, { recursive: true });
         const invitation = formatInvitation({
           purpose: 'join',
@@ -264,10 +264,10 @@ describe('commands in scripts', function () {
         });
         // Orders on the admin socket may take hours, so silence is no failure there.
         return COMMANDS.filter(
-          ({ server }) => server !== 'none' && (server !== 'socket' || fault !== 'silent'),
+          ({ server }) => server !== 'none' && (server !== 'socket' || error !== 'silent'),
         ).map(({ path, line }) => ({
           path,
-          fault,
+          error,
           words: wordsOf(
             line.replaceAll('HOST', host).replace('INVITATION', invitation),
             `http://${host}`,
@@ -280,11 +280,11 @@ describe('commands in scripts', function () {
         join(root, 'closing', ADMIN_SOCKET),
       );
       const results = await runAtOnce(attempts.map(({ words }) => words));
-      const wrong = attempts.flatMap(({ path, fault }, i) => {
+      const wrong = attempts.flatMap(({ path, error }, i) => {
         const { code, err } = results[i];
         // `conform` has its own documented code, and a grant is signed locally.
         const expected = { conform: 64, 'pod grant': 0 }[path] ?? 75;
-        return code === expected && err !== '' ? [] : [`${path} (${fault}) exited with ${code}: ${err}`];
+        return code === expected && err !== '' ? [] : [`${path} (${error}) exited with ${code}: ${err}`];
       });
       expect(wrong.length, wrong.join('\n')).to.equal(0);
     });

@@ -9,14 +9,14 @@ import { events, ScriptedServer, type Script } from '../../live/upstream/scripte
 const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
 const KEY = 'sk-profile-0123456789';
 
-function profile(line: string): Promise<{ status: number; stdout: string; stderr: string; said: string }> {
+function profile(line: string): Promise<{ status: number; stdout: string; stderr: string; output: string }> {
   return new Promise((resolve) =>
     execFile(
       process.execPath,
       [CLI, 'profile', ...line.split(' ')],
       { env: { ...process.env, KEY } },
       (error, stdout, stderr) =>
-        resolve({ status: Number(error?.code ?? 0), stdout, stderr, said: stderr.replace(/\s+/g, ' ') }),
+        resolve({ status: Number(error?.code ?? 0), stdout, stderr, output: stderr.replace(/\s+/g, ' ') }),
     ),
   );
 }
@@ -47,7 +47,7 @@ describe('watershed profile with a URL', function () {
 
   it('fits a profile within its bounds, and says what it could not measure', async () => {
     const origin = server.url.replace('/v1', '');
-    const { status, stdout, stderr, said } = await profile(
+    const { status, stdout, stderr, output } = await profile(
       `${origin} --api-key-env KEY --max-batch 2 --max-prompt 512 --rounds 1`,
     );
     expect(status, stderr).to.equal(0);
@@ -56,8 +56,8 @@ describe('watershed profile with a URL', function () {
     expect(prefill.map(([tokens]) => tokens)).to.deep.equal([32, 64, 128, 256]);
     expect(prefill[0][1]).to.be.within(95_000, 400_000);
     expect(decode[0][1]).to.be.within(10_000, 50_000);
-    expect(said).to.include('at most 9 requests').and.include('round 1 of 1, batch 2, prompt 128');
-    expect(said).to.include(
+    expect(output).to.include('at most 9 requests').and.include('round 1 of 1, batch 2, prompt 128');
+    expect(output).to.include(
       "Not measured: From batch 1, prompt 512 upwards: the prompt exceeds the server's context",
     );
     expect(stderr.split('\n').filter((line) => line.length > 80)).to.deep.equal([]);
@@ -73,8 +73,8 @@ describe('watershed profile with a URL', function () {
       return baseModel(response, request);
     });
     const options = '--model m --api-key-env KEY --max-batch 1 --max-prompt 32 --rounds 2';
-    const { said } = await profile(`${slowing.url} ${options}`).finally(() => slowing.stop());
-    expect(said).to.match(
+    const { output } = await profile(`${slowing.url} ${options}`).finally(() => slowing.stop());
+    expect(output).to.match(
       /Drift between rounds: prefill [\d.]+%, decode [\d.]+%\. note: the server's speed varied/,
     );
   });
@@ -82,9 +82,11 @@ describe('watershed profile with a URL', function () {
   it('names the remedy for a missing key or model, and prints no profile', async () => {
     const keyless = await profile(server.url);
     expect([keyless.status, keyless.stdout]).to.deep.equal([1, '']);
-    expect(keyless.said).to.include('HTTP 401; give a valid API key with --api-key-env').and.not.include(KEY);
+    expect(keyless.output)
+      .to.include('HTTP 401; give a valid API key with --api-key-env')
+      .and.not.include(KEY);
     models.push({ id: 'other' });
-    expect((await profile(server.url)).said).to.include(
+    expect((await profile(server.url)).output).to.include(
       'lists org/Base-1B, other; choose a model with --model',
     );
   });
@@ -98,9 +100,9 @@ describe('watershed profile with a URL', function () {
       [server.url.replace('http://', ''), 'must start with http://'],
       ['times.csv --rounds 2', '--rounds applies only to a URL'],
     ]) {
-      const { status, said } = await profile(line);
+      const { status, output } = await profile(line);
       expect(status).to.equal(64);
-      expect(said).to.include(message).and.not.include(KEY);
+      expect(output).to.include(message).and.not.include(KEY);
     }
     expect(server.connections).to.equal(0);
   });

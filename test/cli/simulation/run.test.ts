@@ -185,7 +185,7 @@ describe('the command line', function () {
     writeFileSync(join(folder, 'changed.json'), stdout.replace('"seed": 1', '"seed": 2'));
     const good = watershed('validate', 'resolved.json');
     expect([good.status, good.stdout]).to.satisfy(
-      ([status, said]: [number, string]) => status === 0 && /^resolved\.json: well-formed/.test(said),
+      ([status, output]: [number, string]) => status === 0 && /^resolved\.json: well-formed/.test(output),
     );
     const bad = watershed('validate', 'changed.json');
     expect(bad.status).to.equal(64);

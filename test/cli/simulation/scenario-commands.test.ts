@@ -16,14 +16,14 @@ const FOLDER = fileURLToPath(new URL('../../../scenarios/', import.meta.url));
 
 /** Runs `act` and returns its result and printed output. */
 async function printed<T>(act: () => T | Promise<T>): Promise<{ gave: T; out: string; err: string }> {
-  const said = { out: '', err: '' };
+  const sent = { out: '', err: '' };
   const { log, error } = console;
   const write = process.stdout.write.bind(process.stdout);
-  console.log = (...parts: unknown[]) => void (said.out += `${parts.join(' ')}\n`);
-  console.error = (...parts: unknown[]) => void (said.err += `${parts.join(' ')}\n`);
-  process.stdout.write = ((text: string) => ((said.out += text), true)) as typeof process.stdout.write;
+  console.log = (...parts: unknown[]) => void (sent.out += `${parts.join(' ')}\n`);
+  console.error = (...parts: unknown[]) => void (sent.err += `${parts.join(' ')}\n`);
+  process.stdout.write = ((text: string) => ((sent.out += text), true)) as typeof process.stdout.write;
   try {
-    return { gave: await act(), ...said };
+    return { gave: await act(), ...sent };
   } finally {
     console.log = log;
     console.error = error;

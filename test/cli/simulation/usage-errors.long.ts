@@ -26,20 +26,20 @@ describe('simulator commands after user mistakes', function () {
   });
   after(() => removeFolder(folder));
 
-  function run(line: string): { status: number | null; said: string } {
+  function run(line: string): { status: number | null; output: string } {
     const script = `set -o pipefail; "$0" "$1" ${line}`;
     const { status, stdout, stderr } = spawnSync('bash', ['-c', script, process.execPath, CLI], {
       cwd: folder,
       encoding: 'utf8',
     });
-    return { status, said: stdout + stderr };
+    return { status, output: stdout + stderr };
   }
 
   it('a study samples the same swarm faults for each seed as a single run', () => {
     run('run drawn.yaml --seeds 2..4 --out study');
     for (const seed of [2, 3, 4])
       expect(read('study/runs.csv')).to.contain(
-        JSON.parse(run(`run drawn.yaml --seed ${seed} --json`).said).digest,
+        JSON.parse(run(`run drawn.yaml --seed ${seed} --json`).output).digest,
       );
   });
 
@@ -68,13 +68,13 @@ describe('simulator commands after user mistakes', function () {
   });
 
   it('fuzz divides its time between scenarios, and reports a skipped baseline comparison', () => {
-    const { said } = run('fuzz calm.yaml drawn.yaml --seeds 1..100000 --minutes 1 --keep');
-    expect(said)
+    const { output } = run('fuzz calm.yaml drawn.yaml --seeds 1..100000 --minutes 1 --keep');
+    expect(output)
       .to.match(/^calm.yaml: seeds 1\.\.\d+/m)
       .and.to.match(/^drawn.yaml: seeds 1\.\.\d+/m);
-    expect(run('fuzz calm.yaml --seeds 1..2').said).to.contain('not compared with the baseline');
+    expect(run('fuzz calm.yaml --seeds 1..2').output).to.contain('not compared with the baseline');
     write('usual/calm.json', `<<<<<<< ours\n${read('usual/calm.json')}`);
-    expect(run('fuzz calm.yaml --seeds 1..2').said)
+    expect(run('fuzz calm.yaml --seeds 1..2').output)
       .to.contain('nothing found')
       .and.to.contain('is not valid JSON');
   });

@@ -41,12 +41,12 @@ describe('the folder of a run', () => {
   it('holds the newest run, and moves a different earlier run to a numbered folder', () => {
     expect(run('first')).to.equal(null);
     expect(run('edited')).to.deep.equal({
-      told: `${wanted} held a different run, which was moved to ${wanted}.1`,
+      notice: `${wanted} held a different run, which was moved to ${wanted}.1`,
       isLost: false,
     });
     // The same scenario gives another digest, as after a code change.
     writeFileSync(join(wanted, 'notes.md'), 'what I make of it');
-    expect(run('edited', false, 'b')?.told).to.include(`${wanted}.2`);
+    expect(run('edited', false, 'b')?.notice).to.include(`${wanted}.2`);
     expect([existsSync(join(wanted, 'notes.md')), existsSync(`${wanted}.2/notes.md`)]).to.deep.equal([
       false,
       true,
@@ -81,7 +81,7 @@ describe('the folder of a run', () => {
     expect(scenarioIn(join(wanted, 'earlier-1'))).to.equal('first');
     write(place, 'second');
     expect(place.settle()).to.deep.equal({
-      told: `${wanted}: replaced the run of first with seed 1`,
+      notice: `${wanted}: replaced the run of first with seed 1`,
       isLost: true,
     });
     expect(existsSync(join(wanted, 'earlier-1'))).to.equal(false);

@@ -15,14 +15,14 @@ const HOST = 'compute-1';
 /** Sends messages to an agent host as its gateway would, and records the replies. */
 class Gateway {
   readonly rig = new Rig().start();
-  readonly heard: Envelope[] = [];
+  readonly received: Envelope[] = [];
 
   constructor() {
     const front = this.rig.peer('front');
     const passed = [kinds.AGENT_STATE, kinds.STEP_RESULT, kinds.AGENTS_FOUND, kinds.REFUSED];
     this.rig.drops = (envelope) => {
       if (envelope.to !== front || !hasKind(envelope, passed)) return false;
-      this.heard.push(envelope);
+      this.received.push(envelope);
       return true;
     };
     this.rig.isInferring = false;
@@ -54,7 +54,7 @@ class Gateway {
 
   /** Returns one line for each message received since the last call. */
   lines(): string[] {
-    return this.heard.splice(0).map(({ kind, body }) => {
+    return this.received.splice(0).map(({ kind, body }) => {
       if (kind === kinds.STEP_RESULT) {
         const { step, answer } = body;
         return `step ${step}: ${answer.hash}`;
@@ -180,7 +180,7 @@ describe('an agent host', () => {
       const host = gateway.rig.peer(HOST);
       gateway.rig.advance(SECOND_US);
       gateway.say(kinds.AGENT_STOP, { host, isRevoked });
-      const { leftUs } = gateway.heard.at(-1)!.body as AgentState;
+      const { leftUs } = gateway.received.at(-1)!.body as AgentState;
       expect(plan.plan.budgetUs - leftUs, 'time before the stop counts against the budget').to.be.at.least(
         SECOND_US,
       );

@@ -53,10 +53,10 @@ function decide(
   return verdict.failedLock === 0 ? 'granted' : `${verdict.failedLock}: ${inEnglish(verdict.reason)}`;
 }
 
-const first = (said: number, version = 1, by = ann) =>
-  signConsentReply(cast, FIRST_LOCK, pod, proposal, by, { said, version, wallUs: NOW });
-const second = (said: number, version = 1, by = ann, changes = {}) =>
-  signConsentReply(cast, SECOND_LOCK, pod, proposal, by, { said, version, wallUs: NOW, ...changes });
+const first = (sent: number, version = 1, by = ann) =>
+  signConsentReply(cast, FIRST_LOCK, pod, proposal, by, { said: sent, version, wallUs: NOW });
+const second = (sent: number, version = 1, by = ann, changes = {}) =>
+  signConsentReply(cast, SECOND_LOCK, pod, proposal, by, { said: sent, version, wallUs: NOW, ...changes });
 const known = (changes: Partial<ConsentRequest>): Partial<ConsentLog> => ({
   matters: [{ proposal, understood: null, decided: null, ...changes } as ConsentLog['matters'][number]],
 });

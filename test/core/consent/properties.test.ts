@@ -56,11 +56,11 @@ const word = (lock: 1 | 2, of: number): fc.Arbitrary<ConsentReply | null> =>
         version: fc.integer({ min: 1, max: 3 }),
         isOwn: fc.boolean(),
       })
-      .map(({ said, version, isOwn }) => {
+      .map(({ said: sent, version, isOwn }) => {
         const authorisation = isOwn ? 0 : DELEGATED;
         const by = isOwn ? ann : doctor;
         return signConsentReply(cast, lock, pod, PROPOSALS[of]!, by, {
-          said,
+          said: sent,
           version,
           authorisation,
           wallUs: NOW,
@@ -98,8 +98,8 @@ const permissions = PROPOSALS.flatMap((proposal) => [
   }),
 ]);
 const use = { pod, owner: ann, reader: ben, use: 0, plan: '', region: 'eu/fr' };
-const isGranted = (i: number, book: ConsentLog): boolean =>
-  decideUse(cast, { wallUs: NOW + 10, emergencyUs: 1 }, use, permissions[i]!, book).failedLock === 0;
+const isGranted = (i: number, consentLog: ConsentLog): boolean =>
+  decideUse(cast, { wallUs: NOW + 10, emergencyUs: 1 }, use, permissions[i]!, consentLog).failedLock === 0;
 
 /** The distance from a limit. At 1 the limit just allows the use, and at 0 it just forbids it. */
 const margin = fc.constantFrom(0, 1, 1, 1, 1, 1, 2, 2);
@@ -181,13 +181,13 @@ describe('properties of consent', () => {
   itProperty(
     'R6.2-4: replaying, reordering or duplicating documents changes no decision',
     fc.tuple(sayings, fc.infiniteStream(fc.nat(1_000)), fc.nat(permissions.length - 1)),
-    ([said, order, i]) => {
-      const shuffled = said
-        .flatMap((book) => [book, book])
-        .map((book) => ({ book, at: order.next().value as number }))
+    ([sent, order, i]) => {
+      const shuffled = sent
+        .flatMap((consentLog) => [consentLog, consentLog])
+        .map((consentLog) => ({ book: consentLog, at: order.next().value as number }))
         .sort((left, right) => left.at - right.at)
-        .map(({ book }) => book);
-      expect(isGranted(i, all(shuffled))).to.equal(isGranted(i, all(said)));
+        .map(({ book: consentLog }) => consentLog);
+      expect(isGranted(i, all(shuffled))).to.equal(isGranted(i, all(sent)));
       return true;
     },
     { seed: 72, runs: 300 },
@@ -196,9 +196,9 @@ describe('properties of consent', () => {
   itProperty(
     'R6.2-4: only a later approval by the owner or delegate turns a refusal into a grant',
     fc.tuple(sayings, saying, fc.nat(permissions.length - 1)),
-    ([said, more, i]) => {
-      const before = isGranted(i, all(said));
-      const after = isGranted(i, all([...said, more]));
+    ([sent, more, i]) => {
+      const before = isGranted(i, all(sent));
+      const after = isGranted(i, all([...sent, more]));
       const words = more.matters.flatMap(({ understood, decided }) => [understood, decided]);
       if (!before && after) expect(words.some((word) => word?.said === 0)).to.equal(true);
       return !before || !after;
@@ -209,23 +209,23 @@ describe('properties of consent', () => {
   itProperty(
     'R6.2-4: a request for changes overrides all earlier authorisations of the proposal',
     fc.tuple(sayings, fc.integer({ min: 1, max: 3 }), fc.nat(PROPOSALS.length - 1)),
-    ([said, version, of]) => {
+    ([sent, version, of]) => {
       const proposal = PROPOSALS[of]!;
       const decided = signConsentReply(cast, SECOND_LOCK, pod, proposal, ann, {
         said: 2,
         version,
         wallUs: NOW,
       });
-      const earlier = said.map((book) => ({
-        ...book,
-        matters: book.matters.filter(({ decided: word }) => (word?.version ?? 0) <= version) as Matters,
+      const earlier = sent.map((consentLog) => ({
+        ...consentLog,
+        matters: consentLog.matters.filter(({ decided: word }) => (word?.version ?? 0) <= version) as Matters,
       }));
       const modified = {
         ...EMPTY_CONSENT_LOG,
         matters: [{ proposal, understood: null, decided }] as Matters,
       };
-      const book = all([...earlier, modified]);
-      for (const i of [2 * of, 2 * of + 1]) expect(isGranted(i, book)).to.equal(false);
+      const consentLog = all([...earlier, modified]);
+      for (const i of [2 * of, 2 * of + 1]) expect(isGranted(i, consentLog)).to.equal(false);
       return true;
     },
     { seed: 74, runs: 200 },
@@ -234,11 +234,11 @@ describe('properties of consent', () => {
   itProperty(
     'R6.2-4: withdrawn consent stays withdrawn after the log is pruned',
     fc.tuple(sayings, fc.nat(PROPOSALS.length - 1), fc.nat(400)),
-    ([said, of, days]) => {
+    ([sent, of, days]) => {
       const withdrawal = signWithdrawal(cast, ann, pod, TARGETS[of]!, NOW + 5);
-      const book = all([...said, { ...EMPTY_CONSENT_LOG, withdrawals: [withdrawal] }]);
+      const consentLog = all([...sent, { ...EMPTY_CONSENT_LOG, withdrawals: [withdrawal] }]);
       const wallUs = NOW + days * 86_400_000_000;
-      const pruned = pruneLog(book, wallUs);
+      const pruned = pruneLog(consentLog, wallUs);
       const today = { wallUs, emergencyUs: 1 };
       for (const i of [2 * of, 2 * of + 1])
         expect(decideUse(cast, today, use, permissions[i]!, pruned).failedLock).to.be.above(0);

@@ -85,15 +85,15 @@ const hashOf = ({ manifest, version }: Announcement): string => JSON.stringify([
 interface Plain {
   announced: Announcement;
   load: Load | null;
-  heardUs: number;
+  receivedUs: number;
   isQuarantined: boolean;
 }
 
 function rebuilt(members: Iterable<Plain>): Directory {
   const directory = new Directory();
-  for (const { announced, load, heardUs, isQuarantined } of members) {
-    const slot = directory.put(cast, announced, hashOf(announced), 0, heardUs);
-    if (load !== null) directory.hear(cast, slot, load, heardUs);
+  for (const { announced, load, receivedUs, isQuarantined } of members) {
+    const slot = directory.put(cast, announced, hashOf(announced), 0, receivedUs);
+    if (load !== null) directory.hear(cast, slot, load, receivedUs);
     if (isQuarantined) directory.quarantine(cast, slot);
   }
   return directory;
@@ -132,7 +132,7 @@ function goThrough(script: readonly Change[]): { directory: Directory; members: 
       directory.put(cast, announced, hashOf(announced), 0, 3);
       const plain = members.get(change.who);
       if (plain === undefined)
-        members.set(change.who, { announced, load: null, heardUs: 3, isQuarantined: false });
+        members.set(change.who, { announced, load: null, receivedUs: 3, isQuarantined: false });
       else plain.announced = announced;
     } else {
       const slot = directory.slotOf(cast.peer(NAMES[change.who]));
@@ -141,7 +141,7 @@ function goThrough(script: readonly Change[]): { directory: Directory; members: 
       if (plain === undefined) continue;
       if (change.do === 'hear') {
         plain.load = loadWith(change.installed);
-        plain.heardUs = change.atUs;
+        plain.receivedUs = change.atUs;
         directory.hear(cast, slot, plain.load, change.atUs);
       } else if (change.do === 'quarantine') {
         plain.isQuarantined = true;

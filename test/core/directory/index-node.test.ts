@@ -110,11 +110,11 @@ describe('an index node', () => {
     expect(wanted(beat(rig, 'compute-1'))).to.deep.equal(expected);
     announce(rig, compute, { version: 2 });
     expect(wanted(beat(rig, 'compute-1', 3))).to.deep.equal(expected);
-    const heardUs = entryOf(rig, 'compute-1')!.lastHeardUs;
+    const receivedUs = entryOf(rig, 'compute-1')!.lastHeardUs;
     rig.nowUs += 1_000;
     expect(beat(rig, 'compute-1', 1), 'a heartbeat with an old version is ignored').to.deep.equal([]);
     expect([entryOf(rig, 'compute-1')!.lastHeardUs, entryOf(rig, 'compute-1')!.load]).to.deep.equal([
-      heardUs,
+      receivedUs,
       null,
     ]);
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { compareVersions, hasType, type Manifest } from '../../../core/schema/manifest.ts';
 import { hashManifest } from '../../../core/schema/manifest-hash.ts';
-import { findFault } from '../../../core/schema/manifest-faults.ts';
+import { findError } from '../../../core/schema/manifest-errors.ts';
 import { TestPeers } from '../../support/test-peers.ts';
 import { FEDERATION, manifestOf, namesOf, Rig } from '../../support/rig.ts';
 import { inEnglish } from '../../support/reasons.ts';
@@ -25,11 +25,11 @@ describe('a manifest', () => {
     ['without a node type', { types: [] }, /at least one type/],
     ['with an unknown node type', { types: ['orrery'], compute: null, podStorage: null }, null],
   ];
-  for (const [what, changes, fault] of cases) {
-    it(`${what} is ${fault === null ? 'valid' : 'refused with a reason'}`, () => {
-      const found = findFault({ ...good, ...changes });
-      if (fault === null) expect(found).to.equal(null);
-      else expect(inEnglish(found)).to.match(fault);
+  for (const [what, changes, error] of cases) {
+    it(`${what} is ${error === null ? 'valid' : 'refused with a reason'}`, () => {
+      const found = findError({ ...good, ...changes });
+      if (error === null) expect(found).to.equal(null);
+      else expect(inEnglish(found)).to.match(error);
     });
   }
 

@@ -48,14 +48,14 @@ const LOAD: Load = {
   draining: false,
 };
 
-interface Said {
+interface Sent {
   readonly version?: number;
   readonly trust?: number;
   readonly attested?: boolean;
   readonly signer?: string;
 }
 
-function say(rig: Rig, name: string, { version = 1, trust = 4, attested = true, signer = name }: Said = {}) {
+function say(rig: Rig, name: string, { version = 1, trust = 4, attested = true, signer = name }: Sent = {}) {
   const manifest: Manifest = { ...manifestOf(rig.cast, { ...compute, name }), claimedTrust: trust };
   const of = { epoch: 1, version };
   const signature = rig.cast.sign(rig.peer(signer), hashManifest({ pure: rig.cast }, manifest, of));
@@ -110,7 +110,7 @@ describe('the registry of a cluster', () => {
     ([script, shuffle]) => {
       const rig = startAlone([here, there], { exchangeUs: 60 * SECOND_US });
       rig.drops = () => true;
-      const announced = script.map(({ who, ...said }) => say(rig, EXTRAS[who], said));
+      const announced = script.map(({ who, ...sent }) => say(rig, EXTRAS[who], sent));
       for (const one of announced) bring(rig, 'index-1', one);
       const again = [...announced, ...shuffle.map((place) => announced[place % announced.length])];
       again.reverse();
@@ -180,13 +180,13 @@ describe('the registry of a cluster', () => {
     fc.array(says, { minLength: 3, maxLength: 14 }),
     (script) => {
       const rig = startAlone([here]);
-      for (const { who, ...said } of script) bring(rig, 'index-1', say(rig, EXTRAS[who], said));
+      for (const { who, ...sent } of script) bring(rig, 'index-1', say(rig, EXTRAS[who], sent));
       let guilty = 0;
       for (let who = 0; who < 4; who++) {
-        const own = script.filter((said) => said.who === who);
+        const own = script.filter((sent) => sent.who === who);
         const highest = Math.max(0, ...own.map(({ version }) => version));
         const bodiesOf = (version: number): number =>
-          new Set(own.filter((said) => said.version === version).map(({ trust }) => trust)).size;
+          new Set(own.filter((sent) => sent.version === version).map(({ trust }) => trust)).size;
         const isQuarantined = entryOf(rig, 'index-1', EXTRAS[who])?.isQuarantined ?? false;
         if (bodiesOf(highest) > 1) expect(isQuarantined).to.equal(true);
         if ([1, 2, 3].every((version) => bodiesOf(version) < 2)) expect(isQuarantined).to.equal(false);
@@ -218,12 +218,12 @@ describe('the registry of a cluster', () => {
 
   it('does not revive a timed-out node or extend its timeout because of a relayed entry', () => {
     const rig = startAlone([here, there]);
-    const told = say(rig, 'compute-1');
-    bringRows(rig, rig.peer('index-2'), 'index-1', [row(told, { ageUs: 5 * SECOND_US })]);
+    const reported = say(rig, 'compute-1');
+    bringRows(rig, rig.peer('index-2'), 'index-1', [row(reported, { ageUs: 5 * SECOND_US })]);
     expect(entryOf(rig, 'index-1', 'compute-1')).to.equal(undefined);
-    bringRows(rig, rig.peer('index-2'), 'index-1', [row(told, { ageUs: 3 * SECOND_US })]);
+    bringRows(rig, rig.peer('index-2'), 'index-1', [row(reported, { ageUs: 3 * SECOND_US })]);
     expect(entryOf(rig, 'index-1', 'compute-1')!.lastHeardUs).to.be.lessThan(0);
-    bringRows(rig, rig.peer('index-2'), 'index-1', [row(told)]);
+    bringRows(rig, rig.peer('index-2'), 'index-1', [row(reported)]);
     rig.advance(2_600_000);
     expect(
       entryOf(rig, 'index-1', 'compute-1'),

@@ -186,11 +186,11 @@ describe('documents that an owner supplies at run time', () => {
           const subject = rig.peer(isListed ? 'front' : 'compute-1');
           const authority = withRecordedAdmissions(changed, [{ subject, untilWallUs: recorded }]);
           const certificate = certify(rig, 'front', from, claimed);
-          const fault = admit(rig.cast, authority, certificate, rig.peer('front'), {
+          const error = admit(rig.cast, authority, certificate, rig.peer('front'), {
             monoUs: 0,
             wallUs,
           });
-          expect(fault === null).to.equal(from < 1_000 && isListed && wallUs < Math.min(claimed, recorded));
+          expect(error === null).to.equal(from < 1_000 && isListed && wallUs < Math.min(claimed, recorded));
         },
       ),
       { seed: 49, numRuns: 300 },

@@ -16,7 +16,7 @@ import { documentOf } from './fixtures.ts';
 import { inEnglish } from '../../support/reasons.ts';
 
 /** Last request number. It is shared so that no sender reuses a number. */
-let said = 1_000;
+let sent = 1_000;
 
 /** Signs and submits ledger documents as a cluster's operators, by default at one node. */
 export class Treasury {
@@ -71,7 +71,7 @@ export class Treasury {
 
   private say(kind: number, body: unknown, node: string, answer: number, by = 'ann'): unknown {
     const { rig } = this;
-    const n = ++said;
+    const n = ++sent;
     rig.deliver(envelopeOf(kind, rig.peer(by), rig.peer(node), body, { n }));
     rig.pump();
     return rig.mail.find((one) => one.kind === answer && one.n === n)?.body ?? null;

@@ -124,8 +124,8 @@ export class Assembly {
     };
     const name = nameOf(this.rig.cast, 'proposal', terms);
     const proposal: Proposal = { ...terms, signature: this.sign(terms.author, name) };
-    const fault = this.bring({ proposal }, node);
-    if (fault !== '') throw new Error(fault);
+    const error = this.bring({ proposal }, node);
+    if (error !== '') throw new Error(error);
     return name;
   }
 

@@ -154,8 +154,8 @@ export class Federation {
     };
     const proposal = nameOf(this.rig.cast, 'proposal', terms);
     const signature = this.rig.cast.sign(terms.author, proposal);
-    const fault = this.bring({ proposal: { ...terms, signature } }, author);
-    if (fault !== '') throw new Error(fault);
+    const error = this.bring({ proposal: { ...terms, signature } }, author);
+    if (error !== '') throw new Error(error);
     this.advance(chain === CLUSTER ? 2 : 10);
     return proposal;
   }
@@ -163,8 +163,8 @@ export class Federation {
   vote(by: string, proposal: string, choice: readonly number[]): void {
     const terms = { proposal, operator: this.operator(by), choice: [...choice] };
     const signature = this.rig.cast.sign(terms.operator, nameOf(this.rig.cast, 'ballot', terms));
-    const fault = this.bring({ ballot: { ...terms, signature } }, by);
-    if (fault !== '') throw new Error(`${by}: ${fault}`);
+    const error = this.bring({ ballot: { ...terms, signature } }, by);
+    if (error !== '') throw new Error(`${by}: ${error}`);
   }
 
   /** Submits a document. Returns the reason for rejection, or ''. */

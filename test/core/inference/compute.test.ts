@@ -216,11 +216,11 @@ describe('a compute node', () => {
     run(rig, 2);
     rig.sent.length = 0;
     rig.advance(3 * SECOND_US);
-    const said = rig.sent.filter(
+    const sent = rig.sent.filter(
       ({ kind, from }) => kind === kinds.WORKING && from === rig.peer('compute-1'),
     );
     expect(
-      said
+      sent
         .filter((one) => one.kind === kinds.WORKING)
         .flatMap(splitKeepAlive)
         .map(({ n, body }) => [n, body.ahead]),

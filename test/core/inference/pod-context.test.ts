@@ -89,10 +89,10 @@ function beginAgent(
 }
 
 function stateOf({ rig, ben }: Stage, n: number): AgentState | undefined {
-  const said = rig.mail.findLast(
+  const sent = rig.mail.findLast(
     ({ kind, to, n: of }) => kind === kinds.AGENT_STATE && to === ben.peer && of === n,
   );
-  return said?.body as AgentState | undefined;
+  return sent?.body as AgentState | undefined;
 }
 
 describe('pod data as model context', () => {
@@ -121,9 +121,9 @@ describe('pod data as model context', () => {
       const proposal = proposedHash(rig.cast, permission.proposal.terms);
       return { owner: ann.peer, number: i + 1, proposal };
     });
-    const told = rig.mail.filter(({ kind, to }) => kind === kinds.STEP_RESULT && to === ben.peer);
+    const reported = rig.mail.filter(({ kind, to }) => kind === kinds.STEP_RESULT && to === ben.peer);
     expect(
-      told.map(({ body }) => (body as StepResult).used),
+      reported.map(({ body }) => (body as StepResult).used),
       'step results list the pods used',
     ).to.deep.equal(Array(3).fill(used));
     for (const receipt of receipts) expect(receipt.proposal).to.equal(used[0]!.proposal);
@@ -153,8 +153,8 @@ describe('pod data as model context', () => {
     begin(2, (own) => ({ ...own, understood: null }));
     beginAgent(play, 3, (number, use) => allow(number, { ...use, regions: ['eu/de'] }));
     refusals.push(rig.mail.find(({ kind, n }) => kind === kinds.REFUSED && n === 3)!.body as kinds.Refused);
-    const told = refusals.map(({ code, detail }) => [code, detail]);
-    expect(inEnglish(told)).to.deep.equal([
+    const reported = refusals.map(({ code, detail }) => [code, detail]);
+    expect(inEnglish(reported)).to.deep.equal([
       [
         CONSENT_REQUIRED,
         'the second consent check (authorisation) failed: the owner has not authorised this use',
@@ -275,8 +275,11 @@ describe('pod data as model context', () => {
     // Both jobs fetch the pod, but only one runs at a time.
     for (const n of [1, 2]) rig.ask('ben', 'front', n, { pods: [pod] });
     rest();
-    const told = { ...EMPTY_CONSENT_LOG, all: signWithdrawal(rig.cast, ann.peer, ann.podId(), '', wallUs()) };
-    const n = ann.send(kinds.POD_CONSENT, { owner: ann.peer, number: 1, told, taken: [] });
+    const reported = {
+      ...EMPTY_CONSENT_LOG,
+      all: signWithdrawal(rig.cast, ann.peer, ann.podId(), '', wallUs()),
+    };
+    const n = ann.send(kinds.POD_CONSENT, { owner: ann.peer, number: 1, told: reported, taken: [] });
     rig.pump();
     rig.advance(SECOND_US);
     expect(ann.answerTo(n), 'the second job could still start').to.equal(null);
@@ -521,8 +524,8 @@ describe('pod data as model context', () => {
       envelopeOf(kinds.CROSS, front, front, body, { origin: federation.peer('ann'), n: 9 }),
     );
     federation.pump();
-    const said = federation.sent.filter(({ kind, n }) => kind === kinds.REFUSED && n === 9);
-    expect((said[0]!.body as kinds.Refused).code).to.equal(NO_ELIGIBLE_NODE);
-    expect(inEnglish((said[0]!.body as kinds.Refused).detail)).to.match(/may not leave its cluster/);
+    const sent = federation.sent.filter(({ kind, n }) => kind === kinds.REFUSED && n === 9);
+    expect((sent[0]!.body as kinds.Refused).code).to.equal(NO_ELIGIBLE_NODE);
+    expect(inEnglish((sent[0]!.body as kinds.Refused).detail)).to.match(/may not leave its cluster/);
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { findPlanUpstreamFault, findUpstreamFault } from '../../../core/inference/upstreams.ts';
+import { findPlanUpstreamError, findUpstreamError } from '../../../core/inference/upstreams.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Upstream } from '../../../core/schema/config.ts';
 import { planOf } from '../../support/agent-plans.ts';
@@ -42,11 +42,11 @@ describe('a model on an upstream server', () => {
   });
 
   it('gets pod data only with permission, and only in the region of its node', () => {
-    const faultOf = (upstream: Upstream) =>
-      findUpstreamFault(start(1, upstream).node('proxy-0').config, 'a', ['eu', 'americas'], true);
-    expect(faultOf({ ...ABROAD, region: 'eu/fr' })).to.equal(null);
-    expect(inEnglish(faultOf(ABROAD))).to.equal('the upstream server may not receive pod data');
-    expect(faultOf({ model: 'a', region: 'eu/fr', mayReceivePods: false })).to.deep.equal(faultOf(ABROAD));
+    const errorOf = (upstream: Upstream) =>
+      findUpstreamError(start(1, upstream).node('proxy-0').config, 'a', ['eu', 'americas'], true);
+    expect(errorOf({ ...ABROAD, region: 'eu/fr' })).to.equal(null);
+    expect(inEnglish(errorOf(ABROAD))).to.equal('the upstream server may not receive pod data');
+    expect(errorOf({ model: 'a', region: 'eu/fr', mayReceivePods: false })).to.deep.equal(errorOf(ABROAD));
   });
 
   it('gets no step of an agent whose input derives from a pod', () => {
@@ -54,12 +54,12 @@ describe('a model on an upstream server', () => {
     const { plan } = planOf(rig, 'ann');
     const [given, derived] = plan.steps;
     const reading = { ...given, model: 'b', pods: [{ owner: rig.peer('ann'), number: 1 }] };
-    const faultOf = (...steps: typeof plan.steps) =>
-      findPlanUpstreamFault(rig.node('proxy-0').config, { ...plan, steps });
-    expect(inEnglish(faultOf(reading, { ...derived, model: 'b' }, derived))).to.equal(
+    const errorOf = (...steps: typeof plan.steps) =>
+      findPlanUpstreamError(rig.node('proxy-0').config, { ...plan, steps });
+    expect(inEnglish(errorOf(reading, { ...derived, model: 'b' }, derived))).to.equal(
       'the upstream server may not receive pod data',
     );
-    expect(faultOf(reading, given, derived)).to.equal(null);
+    expect(errorOf(reading, given, derived)).to.equal(null);
   });
 
   it('makes a host decline an agent that may not use the server, which another host then takes on', () => {

@@ -77,9 +77,9 @@ describe('gossip', () => {
         items = items.filter((item) => item.peer !== peer);
       } else {
         const most = drawBelow(random, 24);
-        const said = items.splice(0, most);
-        expect(take(queue, most, 4)).to.deep.equal(said.map((item) => item.peer));
-        for (const item of said) if (++item.sent < 4) items.push(item);
+        const sent = items.splice(0, most);
+        expect(take(queue, most, 4)).to.deep.equal(sent.map((item) => item.peer));
+        for (const item of sent) if (++item.sent < 4) items.push(item);
         items.sort((left, right) => left.sent - right.sent);
       }
       expect(queue.size).to.equal(items.length);

@@ -8,8 +8,8 @@ const ADMISSION = { genesis: '', subject: 0, fromWallUs: 0, untilWallUs: 0, sign
 const rankOf = (peer: number): number => 1_000_003 * (peer + 1);
 
 function memberOf(peer: number): Member {
-  const said = { incarnation: peer * 10, state: ALIVE, types: peer % 32, address: `${peer}` };
-  return { peer, ...said, from: null, certificate: null };
+  const sent = { incarnation: peer * 10, state: ALIVE, types: peer % 32, address: `${peer}` };
+  return { peer, ...sent, from: null, certificate: null };
 }
 
 function tableOf(peers: readonly number[]): MemberTable {
@@ -84,20 +84,20 @@ describe('a table of members', () => {
 
   it('stores a member’s update by reference, and recognises the same object again', () => {
     const table = tableOf([0, 1]);
-    const said = memberOf(2);
-    expect([table.findHeard(said), table.add(rankOf(2), said), table.findHeard(said)]).to.deep.equal([
+    const sent = memberOf(2);
+    expect([table.findHeard(sent), table.add(rankOf(2), sent), table.findHeard(sent)]).to.deep.equal([
       -1, 2, 2,
     ]);
     const others = [0, 1].map((row) => table.saidAt(row));
-    expect([table.skipHeard([...others, said], 0), table.skipHeard([said, { ...said }], 0)]).to.deep.equal([
+    expect([table.skipHeard([...others, sent], 0), table.skipHeard([sent, { ...sent }], 0)]).to.deep.equal([
       3, 1,
     ]);
-    expect(table.findHeard({ ...said }), 'a copy is not recognised').to.equal(-1);
+    expect(table.findHeard({ ...sent }), 'a copy is not recognised').to.equal(-1);
     table.setState(2, rankOf(2), 25, SUSPECT);
-    expect([table.findHeard(said), table.incarnationAt(2), table.stateAt(2)]).to.deep.equal([2, 25, SUSPECT]);
-    const denial = { ...said, incarnation: 26, types: 3, address: 'elsewhere' };
+    expect([table.findHeard(sent), table.incarnationAt(2), table.stateAt(2)]).to.deep.equal([2, 25, SUSPECT]);
+    const denial = { ...sent, incarnation: 26, types: 3, address: 'elsewhere' };
     table.revive(2, rankOf(2), denial);
-    expect([table.findHeard(said), table.findHeard(denial)]).to.deep.equal([-1, 2]);
+    expect([table.findHeard(sent), table.findHeard(denial)]).to.deep.equal([-1, 2]);
     const now = [table.incarnationAt(2), table.stateAt(2), table.typesAt(2), table.addressAt(2)];
     expect(now).to.deep.equal([26, ALIVE, 3, 'elsewhere']);
     expect(table.saidAt(2)).to.equal(denial);

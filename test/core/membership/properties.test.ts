@@ -50,11 +50,11 @@ describe('properties of membership', () => {
   function hearAll(updates: readonly Saying[]): Node {
     const hearer = cloneNode(node);
     const out = new Outbox();
-    for (const said of updates)
+    for (const sent of updates)
       mergeUpdate(
         { node: hearer, now: rig.nowOf(rig.station('a')), out },
         hearer.membership!,
-        memberOf(said),
+        memberOf(sent),
         rig.peer('e'),
       );
     return hearer;
@@ -147,11 +147,11 @@ describe('properties of membership', () => {
         const row = table.find(rig.peer(name));
         let incarnation = table.incarnationAt(row);
         let state = table.stateAt(row);
-        for (const told of updates.filter(({ about }) => about === name).map(memberOf)) {
-          const toldState = told.state === DEAD ? SUSPECT : told.state;
-          if (isNewer(told.incarnation, toldState, incarnation, state)) {
-            incarnation = told.incarnation;
-            state = toldState;
+        for (const reported of updates.filter(({ about }) => about === name).map(memberOf)) {
+          const reportedState = reported.state === DEAD ? SUSPECT : reported.state;
+          if (isNewer(reported.incarnation, reportedState, incarnation, state)) {
+            incarnation = reported.incarnation;
+            state = reportedState;
           }
         }
         const shown = updates.filter(({ about }) => about === name).map(({ shows }) => shows);

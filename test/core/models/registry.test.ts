@@ -78,7 +78,7 @@ describe('the registry of models', () => {
     expect(mergeWithdrawal(node, create(), { ...terms, signature })).to.equal(false);
   });
 
-  const said = [
+  const output = [
     ...releases.map(
       ({ entry }) =>
         (of: ReturnType<typeof create>) =>
@@ -97,14 +97,14 @@ describe('the registry of models', () => {
   itProperty(
     'R7.2-2: reaches the same state regardless of document order and duplicates',
     fc.tuple(
-      fc.shuffledSubarray(said, { minLength: said.length }),
-      fc.array(fc.nat(said.length - 1), { maxLength: 5 }),
+      fc.shuffledSubarray(output, { minLength: output.length }),
+      fc.array(fc.nat(output.length - 1), { maxLength: 5 }),
     ),
     ([order, again]) => {
       const one = create();
       const other = create();
-      for (const say of said) say(one);
-      for (const say of [...again.map((i) => said[i]), ...order]) say(other);
+      for (const say of output) say(one);
+      for (const say of [...again.map((i) => output[i]), ...order]) say(other);
       expect(registryChecksum(other)).to.equal(registryChecksum(one));
       return true;
     },

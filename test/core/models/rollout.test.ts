@@ -541,8 +541,8 @@ describe('rolling out a version', () => {
     const station = rig.station('c1');
     const load = station.node.models!.loads.find(({ id }) => id === first.id)!;
     load.state = 0;
-    const told = { origin: station.node.self, originBoot: station.bootCount };
-    rig.wire.push(envelopeOf(kinds.MODEL_LOADED, ACCELERATOR, station.node.self, body, told));
+    const reported = { origin: station.node.self, originBoot: station.bootCount };
+    rig.wire.push(envelopeOf(kinds.MODEL_LOADED, ACCELERATOR, station.node.self, body, reported));
     rig.pump();
     expect(versionAt(rig, 'c1')).to.equal(0);
     rig.advance(20 * SECOND_US);
@@ -601,13 +601,13 @@ describe('rolling out a version', () => {
     rig.advance(75 * SECOND_US);
     expect(versions(rig)).to.deep.equal([2, 2, 2]);
     for (const name of NODES) {
-      const told = rig.sent
+      const reported = rig.sent
         .filter(
           ({ from, kind }) =>
             from === rig.peer(name) && hasKind({ kind }, [kinds.LOAD_MODEL, kinds.UNLOAD_MODEL]),
         )
         .map(({ kind, body }) => [kind, (body as { id: string }).id]);
-      expect(told).to.deep.equal([
+      expect(reported).to.deep.equal([
         [kinds.LOAD_MODEL, first.id],
         [kinds.UNLOAD_MODEL, first.id],
         [kinds.LOAD_MODEL, second.id],
@@ -689,9 +689,9 @@ describe('model commands', () => {
   it('R7.2-1: a later pull cancels a pending removal', () => {
     const { rig } = start({}, { keptIn: ['eu'] });
     const operator = rig.peer('operator 1 of france');
-    const told = { kind: kinds.MODEL, from: operator, origin: operator, to: rig.peer('c1') };
+    const reported = { kind: kinds.MODEL, from: operator, origin: operator, to: rig.peer('c1') };
     for (const [i, which] of [ORDER_REMOVE, ORDER_PULL].entries())
-      Object.assign(rig.ask('ann', 'front', 50 + i), told, { body: { order: which, model: 'm' } });
+      Object.assign(rig.ask('ann', 'front', 50 + i), reported, { body: { order: which, model: 'm' } });
     rig.pump();
     rig.advance(10 * SECOND_US);
     const answers = rig.sent.filter(({ to }) => to === operator).map(({ kind, n }) => [n, kind]);

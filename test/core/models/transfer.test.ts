@@ -98,10 +98,10 @@ describe('pulling a model', () => {
     rig.advance(20 * SECOND_US);
     expect(versionAt(rig, 'c4')).to.equal(1);
     expect(lies).to.equal(1);
-    const told = rig.notes
+    const reported = rig.notes
       .map(({ body }) => body as kinds.Noted)
       .filter(({ note }) => note === kinds.NOTE_LIED);
-    expect(told.map(({ chosen }) => chosen)).to.deep.equal([rig.peer('c2')]);
+    expect(reported.map(({ chosen }) => chosen)).to.deep.equal([rig.peer('c2')]);
   });
 
   it('R7.2-1: stops using a holder whose bytes do not match the declared hash', () => {
@@ -117,8 +117,8 @@ describe('pulling a model', () => {
       }
       falsified++;
       // Act as the driver, which drops the envelope and reports the mismatch.
-      const told = { origin: to, originBoot, n };
-      rig.wire.push(envelopeOf(kinds.CONTENT_FALSE, NETWORK, to, { peer: from }, told));
+      const reported = { origin: to, originBoot, n };
+      rig.wire.push(envelopeOf(kinds.CONTENT_FALSE, NETWORK, to, { peer: from }, reported));
       return true;
     };
     rig.start();
@@ -126,19 +126,25 @@ describe('pulling a model', () => {
     expect(versionAt(rig, 'c4')).to.equal(1);
     expect(falsified).to.equal(1);
     expect([...others].sort()).to.deep.equal([rig.peer('c1'), rig.peer('c3')].sort());
-    const told = rig.notes
+    const reported = rig.notes
       .map(({ body }) => body as kinds.Noted)
       .filter(({ note }) => note === kinds.NOTE_LIED);
-    expect(told.map(({ chosen }) => chosen)).to.deep.equal([rig.peer('c2')]);
+    expect(reported.map(({ chosen }) => chosen)).to.deep.equal([rig.peer('c2')]);
   });
 
   it('R7.2-1: blames no holder for a corruption report that is unmatched or forged', () => {
     const rig = start(3, 8);
     rig.start();
-    const told = { origin: rig.peer('c3'), originBoot: rig.node('c3').bootCount, n: 77 };
+    const reported = { origin: rig.peer('c3'), originBoot: rig.node('c3').bootCount, n: 77 };
     rig.wire.push(
-      envelopeOf(kinds.CONTENT_FALSE, NETWORK, rig.peer('c3'), { peer: rig.peer('c1') }, told),
-      envelopeOf(kinds.CONTENT_FALSE, rig.peer('mallory'), rig.peer('c3'), { peer: rig.peer('c1') }, told),
+      envelopeOf(kinds.CONTENT_FALSE, NETWORK, rig.peer('c3'), { peer: rig.peer('c1') }, reported),
+      envelopeOf(
+        kinds.CONTENT_FALSE,
+        rig.peer('mallory'),
+        rig.peer('c3'),
+        { peer: rig.peer('c1') },
+        reported,
+      ),
     );
     rig.pump();
     expect(rig.node('c3').models!.liars).to.deep.equal([]);

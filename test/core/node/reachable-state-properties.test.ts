@@ -162,12 +162,12 @@ describe('properties of reachable node states', () => {
       for (const user of ['ann', 'ben']) {
         for (const gateway of ['front', 'brazil-front']) {
           for (let n = 1; n <= 12; n++) {
-            const told = rig
+            const reported = rig
               .outcomes(user, n)
               .filter(({ from }) => from === rig.peer(gateway))
               .map(({ kind, body }) => JSON.stringify([kind, body]));
-            expect(new Set(told).size, told.join(' | ')).to.be.at.most(1);
-            answered += told.length;
+            expect(new Set(reported).size, reported.join(' | ')).to.be.at.most(1);
+            answered += reported.length;
           }
         }
       }

@@ -136,19 +136,19 @@ describe('sender authorisation', () => {
 
   it('is defined for every kind in the protocol table', () => {
     // Features declare the allowed senders with each message. Nodes never accept messages meant for users.
-    const declared = new Map(MESSAGES.map(({ kind, saidBy = 'nobody' }) => [nameOfKind(kind), saidBy]));
+    const declared = new Map(MESSAGES.map(({ kind, sentBy = 'nobody' }) => [nameOfKind(kind), sentBy]));
     const settled = [...MEMBERS_ONLY.map(bare), ...Object.keys(OPEN), ...declared.keys()];
     const named = ALL_KINDS.filter(({ kind }) => KINDS[kind]!.type !== 'DEVICE').map(({ name }) => name);
     expect(new Set(settled)).to.deep.equal(new Set(named));
     expect(settled).to.have.length(new Set(settled).size);
     for (const { name, kind, isForMembers, isOfUsers } of ALL_KINDS) {
-      const saidBy = declared.get(name);
+      const sentBy = declared.get(name);
       const isOpen =
-        saidBy === undefined
+        sentBy === undefined
           ? OPEN[name] !== undefined && kind !== kinds.CROSS
-          : !['members', 'bridges', 'users'].includes(saidBy);
+          : !['members', 'bridges', 'users'].includes(sentBy);
       if (KINDS[kind]!.type !== 'DEVICE') expect(isForMembers, name).to.equal(!isOpen);
-      expect(isOfUsers, name).to.equal(saidBy === 'users' || MEMBERS_ONLY.includes(`${name} *`));
+      expect(isOfUsers, name).to.equal(sentBy === 'users' || MEMBERS_ONLY.includes(`${name} *`));
     }
   });
 
@@ -156,8 +156,8 @@ describe('sender authorisation', () => {
     ({ kind, isForMembers }) => KINDS[kind]!.type !== 'DEVICE' && isForMembers,
   )) {
     it(`refuses and counts ${entry.name} from a non-member acting for another user, without changing state`, () => {
-      const told = fc.sample(envelopesOfKind(entry, poolOf(rig)), { seed: entry.kind, numRuns: 10 });
-      for (const envelope of told) {
+      const reported = fc.sample(envelopesOfKind(entry, poolOf(rig)), { seed: entry.kind, numRuns: 10 });
+      for (const envelope of reported) {
         Object.assign(envelope, { from: stranger, to: node.self, origin: rig.peer('ann') });
         if (entry.kind === kinds.CROSS)
           Object.assign(envelope, { body: { ...(envelope.body as object), path: [], waitUs: null } });
@@ -180,15 +180,15 @@ describe('sender authorisation', () => {
   }
 
   it('refuses operator commands from other senders, and user-bound messages from all senders', () => {
-    for (const { kind, saidBy = 'nobody' } of MESSAGES) {
-      if (saidBy !== 'operators' && saidBy !== 'nobody') continue;
-      const why = saidBy === 'nobody' ? 'not for this node' : 'not admitted';
+    for (const { kind, sentBy = 'nobody' } of MESSAGES) {
+      if (sentBy !== 'operators' && sentBy !== 'nobody') continue;
+      const why = sentBy === 'nobody' ? 'not for this node' : 'not admitted';
       for (const from of ['mallory', 'ann', 'front', 'operator 1 of brazil']) {
-        const [told] = fc.sample(envelopesOfKind(KINDS[kind]!, poolOf(rig)), { seed: 1, numRuns: 1 });
-        Object.assign(told, { from: rig.peer(from), to: node.self, origin: rig.peer(from) });
+        const [reported] = fc.sample(envelopesOfKind(KINDS[kind]!, poolOf(rig)), { seed: 1, numRuns: 1 });
+        Object.assign(reported, { from: rig.peer(from), to: node.self, origin: rig.peer(from) });
         const state = foldNode({ ...node, refusals: [] }).hex();
         const before = countRefusals(node, why);
-        expect(rig.deliver(told)).to.deep.equal([]);
+        expect(rig.deliver(reported)).to.deep.equal([]);
         expect(countRefusals(node, why) - before, nameOfKind(kind)).to.equal(1);
         expect(foldNode({ ...node, refusals: [] }).hex()).to.equal(state);
       }
@@ -264,10 +264,10 @@ describe('sender authorisation', () => {
 
   it('refuses and counts device messages that come from another node', () => {
     for (const entry of ALL_KINDS.filter(({ kind }) => typeOfKind(kind) === typeOfKind(STORE))) {
-      const [told] = fc.sample(envelopesOfKind(entry, poolOf(rig)), { seed: 1, numRuns: 1 });
-      Object.assign(told, { from: rig.peer('front'), to: node.self, origin: node.self });
+      const [reported] = fc.sample(envelopesOfKind(entry, poolOf(rig)), { seed: 1, numRuns: 1 });
+      Object.assign(reported, { from: rig.peer('front'), to: node.self, origin: node.self });
       const before = countRefusals(node, 'of no device');
-      expect(rig.deliver(told)).to.deep.equal([]);
+      expect(rig.deliver(reported)).to.deep.equal([]);
       expect(countRefusals(node, 'of no device'), entry.name).to.equal(before + 1);
     }
   });

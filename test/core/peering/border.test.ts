@@ -215,7 +215,7 @@ describe('the border of a cluster', () => {
   it('refuses a session heartbeat that names another cluster’s genesis', () => {
     const rig = new Rig().start();
     const { sessions } = rig.node('front').bridge!.sessions;
-    const heardUs = sessions[0].lastHeardUs;
+    const receivedUs = sessions[0].lastHeardUs;
     const before = countRefusals(rig.node('front'), 'no peering');
     const body = {
       exportsVersion: 0,
@@ -228,7 +228,7 @@ describe('the border of a cluster', () => {
     };
     rig.advance(SECOND_US / 2);
     rig.deliver(envelopeOf(kinds.SESSION, rig.peer('brazil-front'), rig.peer('front'), body));
-    expect(sessions[0].lastHeardUs).to.be.within(heardUs, heardUs + SECOND_US);
+    expect(sessions[0].lastHeardUs).to.be.within(receivedUs, receivedUs + SECOND_US);
     expect(countRefusals(rig.node('front'), 'no peering')).to.equal(before + 1);
   });
 

@@ -144,10 +144,10 @@ describe('a bridge', () => {
       );
       rig.isInferring = true;
       rig.pump();
-      const told = rig.sent.filter(
+      const reported = rig.sent.filter(
         ({ kind, from }) => kind === kinds.ANSWER && from === rig.peer('brazil-front'),
       );
-      expect(told.map(({ to, attempt }) => [to, attempt])).to.deep.equal([[rig.peer('front-2'), 7]]);
+      expect(reported.map(({ to, attempt }) => [to, attempt])).to.deep.equal([[rig.peer('front-2'), 7]]);
     });
 
     it('searches again if it refused the first attempt', () => {

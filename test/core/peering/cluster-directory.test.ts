@@ -43,7 +43,7 @@ function tell(
 }
 
 const directoryOf = (rig: Rig, name = 'front'): ClusterDirectory => rig.node(name).bridge!.directory;
-const heardOf = (rig: Rig, name = 'front'): string[] =>
+const receivedOf = (rig: Rig, name = 'front'): string[] =>
   byKey(directoryOf(rig, name))
     .map(([, { record }]) => record.genesis.cluster)
     .sort((left, right) => (left < right ? -1 : 1));
@@ -57,10 +57,10 @@ const small = (maxClusters: number): NodeSpec[] =>
 describe('the directory of clusters', () => {
   it('learns a peered cluster from its seed bridge', () => {
     const rig = new Rig().start();
-    expect(heardOf(rig)).to.deep.equal(['brazil', 'france']);
+    expect(receivedOf(rig)).to.deep.equal(['brazil', 'france']);
     const key = genesisHash(rig.cast, recordFor(rig.cast, FEDERATION, 'brazil').genesis);
-    const heard = directoryOf(rig).entries.get(key)!;
-    expect([heard.source, heard.hops]).to.deep.equal([rig.peer('brazil-front'), 1]);
+    const received = directoryOf(rig).entries.get(key)!;
+    expect([received.source, received.hops]).to.deep.equal([rig.peer('brazil-front'), 1]);
   });
 
   it('forwards new records once, in a batch, without looping', () => {
@@ -72,14 +72,14 @@ describe('the directory of clusters', () => {
     tell(rig, 'mallory', 'front', [japan]);
     rig.sent.length = 0;
     rig.advance(SECOND_US);
-    const told = news(rig.sent).filter(({ from }) => from === rig.peer('front'));
-    expect(told.map(({ to }) => to)).to.deep.equal([rig.peer('brazil-front')]);
-    const { records } = told[0].body as kinds.ClusterNews;
+    const reported = news(rig.sent).filter(({ from }) => from === rig.peer('front'));
+    expect(reported.map(({ to }) => to)).to.deep.equal([rig.peer('brazil-front')]);
+    const { records } = reported[0].body as kinds.ClusterNews;
     expect(records.map(({ record, hops }) => [record.genesis.cluster, hops])).to.deep.equal([
       ['japan', 2],
       ['korea', 2],
     ]);
-    expect(heardOf(rig, 'brazil-front')).to.deep.equal(['brazil', 'france', 'japan', 'korea']);
+    expect(receivedOf(rig, 'brazil-front')).to.deep.equal(['brazil', 'france', 'japan', 'korea']);
     rig.sent.length = 0;
     rig.advance(10 * SECOND_US);
     expect(news(rig.sent), 'known records are not forwarded again').to.deep.equal([]);
@@ -89,9 +89,9 @@ describe('the directory of clusters', () => {
     const rig = new Rig().start();
     rig.sent.length = 0;
     rig.advance(60 * SECOND_US);
-    const told = news(rig.sent).filter(({ from }) => from === rig.peer('front'));
-    expect(told).to.have.length(2);
-    const { records } = told[1].body as kinds.ClusterNews;
+    const reported = news(rig.sent).filter(({ from }) => from === rig.peer('front'));
+    expect(reported).to.have.length(2);
+    const { records } = reported[1].body as kinds.ClusterNews;
     expect(records.map(({ record, ageUs }) => [record.genesis.cluster, ageUs > 0])).to.deep.equal([
       ['france', false],
       ['brazil', true],
@@ -103,26 +103,26 @@ describe('the directory of clusters', () => {
     tell(rig, 'mallory', 'front', [foundedBy(rig, 'mallory', 'near')], { hops: 2 });
     tell(rig, 'mallory', 'front', [foundedBy(rig, 'mallory', 'far')], { hops: 3 });
     rig.advance(65 * SECOND_US);
-    expect(heardOf(rig)).to.deep.equal(['brazil', 'far', 'france', 'near']);
-    expect(heardOf(rig, 'brazil-front')).to.deep.equal(['brazil', 'france', 'near']);
+    expect(receivedOf(rig)).to.deep.equal(['brazil', 'far', 'france', 'near']);
+    expect(receivedOf(rig, 'brazil-front')).to.deep.equal(['brazil', 'france', 'near']);
   });
 
   it('keeps the highest version, and the freshest report of that version', () => {
     const rig = new Rig().start();
     const key = genesisHash(rig.cast, foundedBy(rig, 'mallory', 'japan').genesis);
-    const heard = () => directoryOf(rig).entries.get(key)!;
-    const age = () => ageOf(heard(), rig.nowOf(rig.station('front')));
+    const received = () => directoryOf(rig).entries.get(key)!;
+    const age = () => ageOf(received(), rig.nowOf(rig.station('front')));
     tell(rig, 'mallory', 'front', [foundedBy(rig, 'mallory', 'japan', 2)], { ageUs: 60 * SECOND_US });
     tell(rig, 'ben', 'front', [foundedBy(rig, 'mallory', 'japan', 1)]);
-    expect([heard().record.version.version, heard().source]).to.deep.equal([2, rig.peer('mallory')]);
+    expect([received().record.version.version, received().source]).to.deep.equal([2, rig.peer('mallory')]);
     rig.advance(SECOND_US);
     expect(age()).to.equal(61 * SECOND_US);
     tell(rig, 'ben', 'front', [foundedBy(rig, 'mallory', 'japan', 2)], { ageUs: 90 * SECOND_US });
-    expect([age(), heard().source]).to.deep.equal([61 * SECOND_US, rig.peer('mallory')]);
+    expect([age(), received().source]).to.deep.equal([61 * SECOND_US, rig.peer('mallory')]);
     tell(rig, 'ben', 'front', [foundedBy(rig, 'mallory', 'japan', 2)], { ageUs: 5, hops: 2 });
-    expect([age(), heard().source, heard().hops]).to.deep.equal([5, rig.peer('ben'), 2]);
+    expect([age(), received().source, received().hops]).to.deep.equal([5, rig.peer('ben'), 2]);
     tell(rig, 'ben', 'front', [foundedBy(rig, 'mallory', 'japan', 3)]);
-    expect(heard().record.version.version).to.equal(3);
+    expect(received().record.version.version).to.equal(3);
   });
 
   it('refuses and counts a forged record from any sender', () => {
@@ -145,13 +145,13 @@ describe('the directory of clusters', () => {
     const rig = new Rig(small(3));
     rig.drops = ({ kind, from }) => kind === kinds.CLUSTER_NEWS && from === rig.peer('brazil-front');
     rig.start();
-    expect(heardOf(rig)).to.deep.equal(['france']);
+    expect(receivedOf(rig)).to.deep.equal(['france']);
     for (const cluster of ['japan', 'korea', 'australia'])
       tell(rig, 'mallory', 'front', [foundedBy(rig, 'mallory', cluster)]);
-    expect(heardOf(rig)).to.deep.equal(['france', 'japan', 'korea']);
+    expect(receivedOf(rig)).to.deep.equal(['france', 'japan', 'korea']);
     expect(countRefusals(rig.node('front'), 'no room')).to.equal(1);
     tell(rig, 'brazil-front', 'front', [recordFor(rig.cast, FEDERATION, 'brazil')]);
-    expect(heardOf(rig)).to.have.length(3).and.include.members(['brazil', 'france']);
+    expect(receivedOf(rig)).to.have.length(3).and.include.members(['brazil', 'france']);
   });
 
   it('limits signature checks per second, with one budget per known bridge and one for all others', () => {
@@ -162,12 +162,12 @@ describe('the directory of clusters', () => {
       Array.from({ length: 4 }, (_, i) => foundedBy(rig, 'mallory', `${prefix}-${i}`));
     tell(rig, 'mallory', 'front', many('fake').slice(0, 2));
     tell(rig, 'eve', 'front', many('other'));
-    expect(heardOf(rig), 'unknown senders share three checks').to.have.length(2 + 3);
+    expect(receivedOf(rig), 'unknown senders share three checks').to.have.length(2 + 3);
     tell(rig, 'brazil-front', 'front', many('true'));
-    expect(heardOf(rig), 'a known bridge has three of its own').to.have.length(2 + 3 + 3);
+    expect(receivedOf(rig), 'a known bridge has three of its own').to.have.length(2 + 3 + 3);
     rig.advance(SECOND_US);
     tell(rig, 'eve', 'front', many('later'));
-    expect(heardOf(rig), 'the budget refills after a second').to.have.length(2 + 3 + 3 + 3);
+    expect(receivedOf(rig), 'the budget refills after a second').to.have.length(2 + 3 + 3 + 3);
   });
 
   it('expires a record after ten minutes without a refresh, unless the cluster is peered', () => {
@@ -175,10 +175,10 @@ describe('the directory of clusters', () => {
     tell(rig, 'mallory', 'front', [foundedBy(rig, 'mallory', 'japan')]);
     rig.crash('brazil-front');
     rig.advance(9 * 60 * SECOND_US);
-    expect(heardOf(rig)).to.deep.equal(['brazil', 'france', 'japan']);
+    expect(receivedOf(rig)).to.deep.equal(['brazil', 'france', 'japan']);
     rig.advance(2 * 60 * SECOND_US);
-    expect(heardOf(rig)).to.deep.equal(['brazil', 'france']);
+    expect(receivedOf(rig)).to.deep.equal(['brazil', 'france']);
     tell(rig, 'mallory', 'front', [foundedBy(rig, 'mallory', 'japan')], { ageUs: 10 * 60 * SECOND_US });
-    expect(heardOf(rig), 'an expired report is ignored').to.deep.equal(['brazil', 'france']);
+    expect(receivedOf(rig), 'an expired report is ignored').to.deep.equal(['brazil', 'france']);
   });
 });

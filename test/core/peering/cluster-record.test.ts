@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
-import { clusterRecordHash, findRecordFault } from '../../../core/peering/cluster-record.ts';
+import { clusterRecordHash, findRecordError } from '../../../core/peering/cluster-record.ts';
 import { recordFor, signByOperators } from '../../support/agreements.ts';
 import { TestPeers } from '../../support/test-peers.ts';
 import { FEDERATION, namesOf, type NodeSpec } from '../../support/rig.ts';
@@ -12,7 +12,7 @@ const UNSIGNED = /not signed by the operators/;
 
 describe('the record of a cluster', () => {
   it('is valid when signed by its operators', () => {
-    expect(findRecordFault(cast, recordFor(cast, FEDERATION, 'brazil'))).to.equal(null);
+    expect(findRecordError(cast, recordFor(cast, FEDERATION, 'brazil'))).to.equal(null);
   });
 
   const changes: readonly [string, (record: ClusterRecord) => Partial<ClusterRecord>][] = [
@@ -26,7 +26,7 @@ describe('the record of a cluster', () => {
   for (const [what, change] of changes) {
     it(`is refused after tampering with ${what}`, () => {
       const record = recordFor(cast, FEDERATION, 'brazil');
-      expect(inEnglish(findRecordFault(cast, { ...record, ...change(record) }))).to.match(UNSIGNED);
+      expect(inEnglish(findRecordError(cast, { ...record, ...change(record) }))).to.match(UNSIGNED);
     });
   }
 
@@ -35,29 +35,29 @@ describe('the record of a cluster', () => {
     const hash = clusterRecordHash(cast, record);
     const france = genesisOf(cast, FEDERATION[0]);
     expect(
-      inEnglish(findRecordFault(cast, { ...record, signatures: signByOperators(cast, france, hash) })),
+      inEnglish(findRecordError(cast, { ...record, signatures: signByOperators(cast, france, hash) })),
     ).to.match(UNSIGNED);
-    expect(inEnglish(findRecordFault(cast, { ...record, signatures: [] }))).to.match(UNSIGNED);
+    expect(inEnglish(findRecordError(cast, { ...record, signatures: [] }))).to.match(UNSIGNED);
   });
 
   it('needs signatures from the genesis threshold of distinct operators', () => {
     const specs: NodeSpec[] = FEDERATION.map((spec) => ({ ...spec, operators: 3 }));
     const many = new TestPeers(namesOf(specs));
     const record = recordFor(many, specs, 'brazil');
-    expect(findRecordFault(many, record)).to.equal(null);
+    expect(findRecordError(many, record)).to.equal(null);
     const [first, second] = record.signatures;
     for (const signatures of [
       [first, second],
       [first, second, second],
     ])
-      expect(inEnglish(findRecordFault(many, { ...record, signatures }))).to.match(UNSIGNED);
+      expect(inEnglish(findRecordError(many, { ...record, signatures }))).to.match(UNSIGNED);
   });
 
   it('is refused with a duplicate bridge or without a region', () => {
     const [bridge] = recordFor(cast, FEDERATION, 'brazil').bridges;
     const twice = recordFor(cast, FEDERATION, 'brazil', { bridges: [bridge, bridge] });
-    expect(inEnglish(findRecordFault(cast, twice))).to.match(/named twice/);
-    expect(inEnglish(findRecordFault(cast, recordFor(cast, FEDERATION, 'brazil', { region: '' })))).to.match(
+    expect(inEnglish(findRecordError(cast, twice))).to.match(/named twice/);
+    expect(inEnglish(findRecordError(cast, recordFor(cast, FEDERATION, 'brazil', { region: '' })))).to.match(
       /region/,
     );
   });

@@ -55,8 +55,8 @@ describe('sessions of bridges', () => {
     const rig = new Rig().start();
     const sent = rig.sent.filter(({ kind, from }) => kind === kinds.SESSION && from === rig.peer('front'));
     const { echoUs, heldUs, sentUs } = sent.at(-1)!.body as kinds.Session;
-    const heard = rig.sent.filter(({ kind, to }) => kind === kinds.SESSION && to === rig.peer('front'));
-    const echoed = heard.findIndex(({ body }) => (body as kinds.Session).sentUs === echoUs);
+    const received = rig.sent.filter(({ kind, to }) => kind === kinds.SESSION && to === rig.peer('front'));
+    const echoed = received.findIndex(({ body }) => (body as kinds.Session).sentUs === echoUs);
     expect(echoed, 'the echo is a timestamp that the peer sent').to.be.at.least(0);
     expect(heldUs).to.be.within(1, SECOND_US);
     expect(sentUs).to.be.greaterThan(heldUs);
@@ -75,8 +75,10 @@ describe('sessions of bridges', () => {
     far.models = [];
     rig.advance(2 * SECOND_US);
     expect([far.models, far.exportsVersion]).to.deep.equal([['a'], ownVersion]);
-    const told = rig.sent.filter(({ kind, from }) => kind === kinds.EXPORTS && from === rig.peer('front'));
-    expect(told).to.have.length(1);
+    const reported = rig.sent.filter(
+      ({ kind, from }) => kind === kinds.EXPORTS && from === rig.peer('front'),
+    );
+    expect(reported).to.have.length(1);
   });
 
   it('raise the exports version on each boot, so that stale exports are replaced', () => {
@@ -127,9 +129,9 @@ describe('sessions of bridges', () => {
     const rig = new Rig().start();
     const station = rig.station('front');
     const session = sessionsOf(rig, 'front').sessions[0];
-    const heardUs = session.lastHeardUs;
+    const receivedUs = session.lastHeardUs;
     const at = (monoUs: number): boolean => isSessionLive(station.node, session, { monoUs, wallUs: 0 });
-    expect([at(heardUs), at(heardUs + 2_999_999), at(heardUs + 3_000_000)]).to.deep.equal([
+    expect([at(receivedUs), at(receivedUs + 2_999_999), at(receivedUs + 3_000_000)]).to.deep.equal([
       true,
       true,
       false,
@@ -157,19 +159,20 @@ describe('sessions of bridges', () => {
 
     expect(choose({}).session!.peer).to.equal(near.peer);
     expect(choose({}, ['france'], [near.peer]).session!.peer).to.equal(far.peer);
-    expect(choose({}, ['brazil'])).to.deep.equal({ session: null, struck: [] });
-    expect(choose({ model: 'c' })).to.deep.equal({ session: null, struck: [] });
+    expect(choose({}, ['brazil'])).to.deep.equal({ session: null, rejected: [] });
+    expect(choose({ model: 'c' })).to.deep.equal({ session: null, rejected: [] });
 
-    const struckBy = (reason: number) => [near, far].map(({ peer }) => ({ peer, cluster: 'brazil', reason }));
+    const rejectedBy = (reason: number) =>
+      [near, far].map(({ peer }) => ({ peer, cluster: 'brazil', reason }));
     expect(choose({ allowedRegions: ['eu'] })).to.deep.equal({
       session: null,
-      struck: struckBy(REJECTED_REGION),
+      rejected: rejectedBy(REJECTED_REGION),
     });
     expect(
-      choose({ allowedRegions: ['americas/br/bahia'] }).struck,
+      choose({ allowedRegions: ['americas/br/bahia'] }).rejected,
       'the bridge itself must be in an allowed region',
-    ).to.deep.equal(struckBy(REJECTED_REGION));
+    ).to.deep.equal(rejectedBy(REJECTED_REGION));
     near.lastHeardUs = far.lastHeardUs = now.monoUs - 3 * SECOND_US;
-    expect(choose({})).to.deep.equal({ session: null, struck: struckBy(REJECTED_UNREACHABLE) });
+    expect(choose({})).to.deep.equal({ session: null, rejected: rejectedBy(REJECTED_UNREACHABLE) });
   });
 });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { mergeReceipts, shareOfLimit } from '../../../core/pods/base/receipts.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import { allowsStorage, compilePolicy, findPolicyFault } from '../../../core/schema/location-policy.ts';
+import { allowsStorage, compilePolicy, findPolicyError } from '../../../core/schema/location-policy.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import { mergeMetadata } from '../../../core/pods/metadata/metadata.ts';
 import { desiredHolders } from '../../../core/pods/base/placement.ts';
@@ -196,9 +196,9 @@ describe('properties of pods', () => {
         encryptionRequired: fc.boolean(),
         pod: fc.nat(0xffffff),
       })
-      .filter(({ home, ...said }) => findPolicyFault(home, { ...AT_HOME, ...said }) === null),
-    ({ home, places, heardUs, levels, pod, ...said }) => {
-      const policy = { ...AT_HOME, ...said };
+      .filter(({ home, ...sent }) => findPolicyError(home, { ...AT_HOME, ...sent }) === null),
+    ({ home, places, heardUs, levels, pod, ...sent }) => {
+      const policy = { ...AT_HOME, ...sent };
       const rule = compilePolicy(home, policy);
       const { node } = rig.station('host-1');
       const none = {
@@ -219,8 +219,8 @@ describe('properties of pods', () => {
         const peer = 100 + i;
         const signed = { subject: peer, level: levels[i], issuer: 1, runBy: '', signature: '' };
         const attestations = [{ ...signed, fromWallUs: 0, untilWallUs: 1 }];
-        const heard = { heardUs: heardUs[i] * SECOND_US, askedUs: 0, askedN: 0 };
-        peerHosts.set(peer, { ...none, ...heard, region, trust: 4, attestations });
+        const received = { heardUs: heardUs[i] * SECOND_US, askedUs: 0, askedN: 0 };
+        peerHosts.set(peer, { ...none, ...received, region, trust: 4, attestations });
       }
       const rankless = {
         ...node,
@@ -231,7 +231,7 @@ describe('properties of pods', () => {
       expect(holders.length).to.be.at.most(node.config.parameters.podCopies);
       for (const { region, level } of holders) {
         expect(allowsStorage(rule, region)).to.equal(true);
-        expect(level).to.be.at.least(said.encryptionRequired ? PEER : COMMUNITY);
+        expect(level).to.be.at.least(sent.encryptionRequired ? PEER : COMMUNITY);
       }
       // Removing the unselected hosts does not change the placement.
       const chosen = new Set(holders.map(({ peer }) => peer));
@@ -262,8 +262,8 @@ describe('properties of pods', () => {
       stage.drops = ({ from, to }) => from >= 0 && to >= 0 && cut.has(from) !== cut.has(to);
       let isCertified = false;
       const look = (): void => {
-        const told = stage.mail.filter(({ kind }) => kind === kinds.POD_DELETED);
-        isCertified ||= told.some(({ body }) => (body as PodDeleted).isCertified);
+        const reported = stage.mail.filter(({ kind }) => kind === kinds.POD_DELETED);
+        isCertified ||= reported.some(({ body }) => (body as PodDeleted).isCertified);
         if (isCertified) expect(holdersOf(stage, ann.podId())).to.deep.equal([]);
       };
       for (const { what, host } of script) {

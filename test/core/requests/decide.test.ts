@@ -62,11 +62,11 @@ function asker(changes: Partial<CallerState> = {}): CallerState {
 const want = deepFreeze(new Rig().want({ allowedRegions: ['eu'], minTrust: 3 }));
 
 function decide(candidates: readonly Candidate[], caller: CallerState, random: RandomState) {
-  const { eligible, struck } = filterCandidates(want, 8e9, candidates, caller);
+  const { eligible, rejected } = filterCandidates(want, 8e9, candidates, caller);
   return {
     chosen: eligible.length === 0 ? null : chooseNode(eligible, [], random).candidate,
     eligible,
-    struck,
+    struck: rejected,
   };
 }
 
@@ -174,18 +174,18 @@ describe('compute node selection', () => {
     const targets = new Map([[1, { ...target, ejectedUntilUs: 11 }]]);
     const random = createRandom([1, 2, 3, 4]);
     for (let i = 0; i < 20; i++) {
-      const { chosen, struck } = decide(candidates, asker({ targets }), random);
+      const { chosen, struck: rejected } = decide(candidates, asker({ targets }), random);
       expect(chosen).to.equal(candidates[1]);
-      expect(struck).to.deep.equal([{ peer: 1, cluster: 'france', reason: outcomes.REJECTED_EJECTED }]);
+      expect(rejected).to.deep.equal([{ peer: 1, cluster: 'france', reason: outcomes.REJECTED_EJECTED }]);
     }
-    const { struck } = decide(candidates, asker({ targets, monoUs: 11 }), random);
-    expect(struck, 'the ejection has ended').to.deep.equal([]);
+    const { struck: rejected } = decide(candidates, asker({ targets, monoUs: 11 }), random);
+    expect(rejected, 'the ejection has ended').to.deep.equal([]);
   });
 
   it('reports at most MAX_REJECTED rejections', () => {
     const many = Array.from({ length: 200 }, (_, peer) => candidate({ peer, trust: 1 }));
-    const { struck } = decide(many, asker(), createRandom([1, 2, 3, 4]));
-    expect(struck).to.have.length(MAX_REJECTED);
+    const { struck: rejected } = decide(many, asker(), createRandom([1, 2, 3, 4]));
+    expect(rejected).to.have.length(MAX_REJECTED);
   });
 
   it('tries an idle, unmeasured node even if its last round trip was slow', () => {
@@ -236,8 +236,8 @@ describe('compute node selection', () => {
       [[REJECTED_UNREACHABLE, REJECTED_BUSY], outcomes.OVERLOADED],
     ];
     for (const [reasons, code] of cases) {
-      const struck = reasons.map((reason) => ({ peer: 1, cluster: 'france', reason }));
-      expect(outcomes.ERROR_CODES[errorOfRejections(struck)]).to.equal(outcomes.ERROR_CODES[code]);
+      const rejected = reasons.map((reason) => ({ peer: 1, cluster: 'france', reason }));
+      expect(outcomes.ERROR_CODES[errorOfRejections(rejected)]).to.equal(outcomes.ERROR_CODES[code]);
     }
   });
 });

@@ -8,7 +8,7 @@ import { envelopeOf, FEDERATION, Rig, SECOND_US, countRefusals } from '../../sup
 import { inEnglish } from '../../support/reasons.ts';
 
 /** Returns the kind and recipient of each sent message, excluding observer notes. */
-function saidOf(rig: Rig, sent: readonly Envelope[]): string[] {
+function sentOf(rig: Rig, sent: readonly Envelope[]): string[] {
   return sent
     .filter(({ to }) => to !== OBSERVER)
     .map(({ kind, to }) => `${nameOfKind(kind)} to ${rig.cast.nameOf(to)}`);
@@ -23,12 +23,12 @@ describe('a gateway', () => {
   it('sends a keep-alive, queries an index node, calls a compute node and relays the answer', () => {
     const rig = new Rig().start();
     const { gateway } = rig.node('front');
-    expect(saidOf(rig, rig.deliver(askOf(rig, 1)))).to.deep.equal([
+    expect(sentOf(rig, rig.deliver(askOf(rig, 1)))).to.deep.equal([
       'RESPONSE/working to ann',
       'DISCOVER/find to front',
     ]);
     const found = rig.deliver(rig.wire.find(({ kind }) => kind === kinds.FIND)!);
-    expect(saidOf(rig, found)).to.deep.equal(['RESPONSE/found to front']);
+    expect(sentOf(rig, found)).to.deep.equal(['RESPONSE/found to front']);
     const [run] = rig.deliver(found[0]);
     expect([run.kind, run.origin, run.n, run.attempt]).to.deep.equal([kinds.RUN, rig.peer('ann'), 1, 2]);
     expect([...gateway!.searcher.inFlight]).to.deep.equal([[run.to, 1]]);
@@ -49,7 +49,7 @@ describe('a gateway', () => {
     const { origin, originBoot, n, attempt } = run;
     const id = { origin, originBoot, n, attempt };
     const sent = rig.deliver(envelopeOf(kinds.ANSWER, run.to, run.from, answer, id));
-    expect(saidOf(rig, sent)).to.deep.equal(['RESPONSE/answer to ann']);
+    expect(sentOf(rig, sent)).to.deep.equal(['RESPONSE/answer to ann']);
     expect(sent[0].body, 'the gateway sets the stage').to.deep.equal({
       ...answer,
       stage: outcomes.STAGE_CLUSTER,
@@ -110,7 +110,7 @@ describe('a gateway', () => {
     rig.ask('ann', 'front', 1);
     rig.pump();
     const runs = rig.sent.filter(({ kind }) => kind === kinds.RUN).length;
-    expect(saidOf(rig, rig.deliver(askOf(rig, 1)))).to.deep.equal(['RESPONSE/answer to ann']);
+    expect(sentOf(rig, rig.deliver(askOf(rig, 1)))).to.deep.equal(['RESPONSE/answer to ann']);
     rig.pump();
     const [first, second] = rig.outcomes('ann', 1);
     expect(second.body).to.deep.equal(first.body);
@@ -132,8 +132,8 @@ describe('a gateway', () => {
     rig.infer('compute-1') || rig.infer('compute-2');
     rig.pump();
     expect(rig.outcomes('ann', 1)[0].kind).to.equal(kinds.ANSWER);
-    const [told] = stealAsAnn();
-    expect([told.kind, (told.body as kinds.Refused).code]).to.deep.equal([
+    const [reported] = stealAsAnn();
+    expect([reported.kind, (reported.body as kinds.Refused).code]).to.deep.equal([
       kinds.REFUSED,
       outcomes.NOT_ADMITTED,
     ]);
@@ -150,11 +150,11 @@ describe('a gateway', () => {
     expect(rig.node('front').gateway!.searcher.searches.size).to.equal(2);
     rig.isInferring = true;
     rig.pump();
-    const told = rig
+    const reported = rig
       .outcomes('ann', 1)
       .map(({ originBoot, body }) => [originBoot, (body as kinds.Answer).answer.hash]);
-    expect(Object.fromEntries(told)).to.deep.equal({ 1: 'a(prompt)', 2: 'b(prompt)' });
-    for (const [originBoot, hash] of told) {
+    expect(Object.fromEntries(reported)).to.deep.equal({ 1: 'a(prompt)', 2: 'b(prompt)' });
+    for (const [originBoot, hash] of reported) {
       const [again] = rig.deliver(ask(originBoot as number));
       expect((again.body as kinds.Answer).answer.hash).to.equal(hash);
     }
@@ -218,7 +218,7 @@ describe('a gateway', () => {
     rig.advance(5 * SECOND_US);
     const signs = rig.mail.filter(({ kind, to }) => kind === kinds.WORKING && to === rig.peer('ann'));
     expect(signs).to.have.length(5);
-    expect(saidOf(rig, rig.deliver(askOf(rig, 1)))).to.deep.equal(['RESPONSE/working to ann']);
+    expect(sentOf(rig, rig.deliver(askOf(rig, 1)))).to.deep.equal(['RESPONSE/working to ann']);
   });
 
   it('tries the next index node after a timeout, and returns NOT_READY if none replies', () => {

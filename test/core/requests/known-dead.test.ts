@@ -23,13 +23,13 @@ function askAtOnce(rig: Rig, model: string): { code: string; struck: string[]; a
   rig.sent.length = 0;
   rig.ask('ann', 'front', 1, { model });
   rig.pump();
-  const [told] = rig.outcomes('ann', 1);
-  expect(told, 'the outcome is immediate').not.to.equal(undefined);
-  const { code, struck } = told.body as kinds.Refused;
+  const [reported] = rig.outcomes('ann', 1);
+  expect(reported, 'the outcome is immediate').not.to.equal(undefined);
+  const { code, struck: rejected } = reported.body as kinds.Refused;
   const isAsked = ({ kind }: { kind: number }): boolean => kind === kinds.CROSS || kind === kinds.RUN;
   return {
     code: ERROR_CODES[code],
-    struck: struck.map(({ peer }) => rig.cast.nameOf(peer)),
+    struck: rejected.map(({ peer }) => rig.cast.nameOf(peer)),
     asked: rig.sent.filter(isAsked).map(({ to }) => rig.cast.nameOf(to)),
   };
 }

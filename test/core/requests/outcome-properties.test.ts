@@ -10,14 +10,14 @@ const REMEMBERING = ['front', 'brazil-front'];
 
 /** Returns the distinct outcomes received, keyed by user, gateway and request number. */
 function outcomesOf(rig: Rig): Map<string, Set<string>> {
-  const told = new Map<string, Set<string>>();
+  const reported = new Map<string, Set<string>>();
   for (const { kind, from, to, n, body } of rig.mail) {
     if ((kind !== ANSWER && kind !== REFUSED) || !REMEMBERING.includes(rig.cast.nameOf(from))) continue;
     const key = `${rig.cast.nameOf(to)} of ${rig.cast.nameOf(from)}, ${n}`;
-    if (!told.has(key)) told.set(key, new Set());
-    told.get(key)!.add(JSON.stringify([kind, body]));
+    if (!reported.has(key)) reported.set(key, new Set());
+    reported.get(key)!.add(JSON.stringify([kind, body]));
   }
-  return told;
+  return reported;
 }
 
 function settle(rig: Rig): void {
@@ -40,12 +40,12 @@ describe('properties of request outcomes', () => {
       for (const action of script) applyAction(rig, action);
       settle(rig);
       const before = outcomesOf(rig);
-      const said = [...rig.sent, ...asked].filter(({ from, to }) => from >= 0 && rig.stations.has(to));
-      for (const envelope of said) rig.deliver(copyEnvelope(envelope, new Envelope()));
+      const sent = [...rig.sent, ...asked].filter(({ from, to }) => from >= 0 && rig.stations.has(to));
+      for (const envelope of sent) rig.deliver(copyEnvelope(envelope, new Envelope()));
       settle(rig);
       expect(asked.length).to.be.at.least(before.size);
-      for (const [request, told] of outcomesOf(rig)) {
-        if (before.has(request)) expect([...told], request).to.deep.equal([...before.get(request)!]);
+      for (const [request, reported] of outcomesOf(rig)) {
+        if (before.has(request)) expect([...reported], request).to.deep.equal([...before.get(request)!]);
       }
       return before.size > 2;
     },

@@ -205,9 +205,9 @@ describe('vouching on a running node', () => {
   const vouch = (rig: Rig, subject: string, changes = {}, by = 'operator 1 of france') => {
     const terms = { subject, untilWallUs: rig.nowUs + rig.wallOffsetUs + 3_600 * SECOND_US, ...changes };
     const body = { vouch: vouchFor(rig.cast, rig.peer('compute-2'), terms) };
-    const fault = send(rig, VOUCH, rig.peer(by), 'compute-2', body);
+    const error = send(rig, VOUCH, rig.peer(by), 'compute-2', body);
     rig.advance(5 * SECOND_US);
-    return fault;
+    return error;
   };
 
   it('raises the subject, survives a restart, and can be withdrawn', () => {

@@ -3,7 +3,7 @@ import {
   allowsStorage,
   compilePolicy,
   expiryOf,
-  findPolicyFault,
+  findPolicyError,
   isDurablePlace,
   type DataLocationPolicy,
 } from '../../../core/schema/location-policy.ts';
@@ -48,10 +48,10 @@ const CELLS: Cell[] = [
 ];
 
 describe('a location policy', () => {
-  for (const [said, region, isAllowed, isDurable] of CELLS) {
-    it(`${JSON.stringify(said)} at home in ${HOME}: ${region} ${isAllowed ? 'is' : 'is not'} allowed`, () => {
-      expect(findPolicyFault(HOME, policy(said))).to.equal(null);
-      const rule = compilePolicy(HOME, policy(said));
+  for (const [sent, region, isAllowed, isDurable] of CELLS) {
+    it(`${JSON.stringify(sent)} at home in ${HOME}: ${region} ${isAllowed ? 'is' : 'is not'} allowed`, () => {
+      expect(findPolicyError(HOME, policy(sent))).to.equal(null);
+      const rule = compilePolicy(HOME, policy(sent));
       expect(allowsStorage(rule, region)).to.equal(isAllowed);
       expect(isDurablePlace(rule, region)).to.equal(isDurable);
     });
@@ -68,14 +68,14 @@ describe('a location policy', () => {
     [{ retention: { maxDays: 0, legalHold: false } }, /at least 1 day/],
     [{ retention: { maxDays: 400_000, legalHold: false } }, /at most 365000 days/],
   ];
-  for (const [said, why] of refused) {
-    it(`${JSON.stringify(said)} is refused`, () => {
-      expect(inEnglish(findPolicyFault(HOME, policy(said)))).to.match(why);
+  for (const [sent, why] of refused) {
+    it(`${JSON.stringify(sent)} is refused`, () => {
+      expect(inEnglish(findPolicyError(HOME, policy(sent)))).to.match(why);
     });
   }
 
   it('is refused without a home region', () => {
-    expect(inEnglish(findPolicyFault('', policy()))).to.match(/home region/);
+    expect(inEnglish(findPolicyError('', policy()))).to.match(/home region/);
   });
 
   it('sets an expiry date from its retention period, unless there is a legal hold', () => {

@@ -17,11 +17,11 @@ describe('settings', () => {
     rig.pump();
   }
   const retries = (): number => rig.node('front').config.parameters.retries;
-  const told = (): unknown => rig.mail.findLast(({ kind }) => kind === SETTINGS)?.body;
+  const reported = (): unknown => rig.mail.findLast(({ kind }) => kind === SETTINGS)?.body;
 
   it('R8.2-3: a parameter set by the node’s operator applies immediately and survives a crash', () => {
     set('retries', 7);
-    expect([retries(), told()]).to.deep.equal([7, { changed: [{ name: 'retries', value: 7 }] }]);
+    expect([retries(), reported()]).to.deep.equal([7, { changed: [{ name: 'retries', value: 7 }] }]);
     rig.crash('front');
     rig.boot('front');
     expect(retries(), 'before the disk is loaded').to.equal(rig.node('front').given.parameters.retries);
@@ -33,7 +33,7 @@ describe('settings', () => {
     const usual = retries();
     set('retries', 7);
     set('retries', null);
-    expect([retries(), told()]).to.deep.equal([usual, { changed: [] }]);
+    expect([retries(), reported()]).to.deep.equal([usual, { changed: [] }]);
     expect(rig.node('front').features['settings']).to.equal(null);
     expect([...rig.station('front').disk.keys()].filter((key) => key.startsWith('settings/'))).to.deep.equal(
       [],

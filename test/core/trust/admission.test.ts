@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { admit, isAdmitted } from '../../../core/trust/admission.ts';
 import type { Certificate, Genesis } from '../../../core/schema/admission-documents.ts';
-import { findGenesisFault, genesisHash } from '../../../core/trust/genesis.ts';
+import { findGenesisError, genesisHash } from '../../../core/trust/genesis.ts';
 import { TestPeers } from '../../support/test-peers.ts';
 import { certifyFor } from '../../support/rig.ts';
 import { genesisOf, WALL_START_US } from '../../support/genesis.ts';
@@ -91,13 +91,13 @@ describe('a genesis record', () => {
   it('needs a name, a region, distinct operators and a reachable threshold', () => {
     const genesis = france(2);
     const [first] = genesis.operators;
-    expect(findGenesisFault(genesis)).to.equal(null);
-    expect(inEnglish(findGenesisFault({ ...genesis, operators: [] }))).to.match(/at least one operator/);
-    expect(inEnglish(findGenesisFault({ ...genesis, operators: [first, first] }))).to.match(/twice/);
-    expect(inEnglish(findGenesisFault({ ...genesis, threshold: 0 }))).to.match(/threshold/);
-    expect(inEnglish(findGenesisFault({ ...genesis, threshold: 6 }))).to.match(/threshold/);
-    expect(inEnglish(findGenesisFault({ ...genesis, cluster: '' }))).to.match(/name/);
-    expect(inEnglish(findGenesisFault({ ...genesis, region: '' }))).to.match(/region/);
+    expect(findGenesisError(genesis)).to.equal(null);
+    expect(inEnglish(findGenesisError({ ...genesis, operators: [] }))).to.match(/at least one operator/);
+    expect(inEnglish(findGenesisError({ ...genesis, operators: [first, first] }))).to.match(/twice/);
+    expect(inEnglish(findGenesisError({ ...genesis, threshold: 0 }))).to.match(/threshold/);
+    expect(inEnglish(findGenesisError({ ...genesis, threshold: 6 }))).to.match(/threshold/);
+    expect(inEnglish(findGenesisError({ ...genesis, cluster: '' }))).to.match(/name/);
+    expect(inEnglish(findGenesisError({ ...genesis, region: '' }))).to.match(/region/);
   });
 
   it('has a different hash after any field changes', () => {

@@ -71,17 +71,17 @@ function levelsOf(log: StandingLog): number[] {
 }
 
 const many = fc.array(sayings, { minLength: 4, maxLength: 30 });
-const shuffled = many.chain((said) =>
-  fc.tuple(fc.constant(said), fc.shuffledSubarray([...said, ...said], { minLength: said.length })),
+const shuffled = many.chain((sent) =>
+  fc.tuple(fc.constant(sent), fc.shuffledSubarray([...sent, ...sent], { minLength: sent.length })),
 );
 
 describe('properties of earned trust', () => {
   itProperty(
     'the log and trust levels do not depend on testimony order or duplicates (R8.1-3)',
     shuffled,
-    ([said, again]) => {
-      const log = listen(createStandingLog(0), said);
-      const other = listen(createStandingLog(0), [...again, ...said].reverse());
+    ([sent, again]) => {
+      const log = listen(createStandingLog(0), sent);
+      const other = listen(createStandingLog(0), [...again, ...sent].reverse());
       expect(hashOf(other)).to.equal(hashOf(log));
       expect(levelsOf(other)).to.deep.equal(levelsOf(log));
       return log.speakers.size > 1;
@@ -92,8 +92,8 @@ describe('properties of earned trust', () => {
   itProperty(
     'replayed testimony changes no trust level (R8.1-3)',
     shuffled,
-    ([said, again]) => {
-      const log = listen(createStandingLog(0), said);
+    ([sent, again]) => {
+      const log = listen(createStandingLog(0), sent);
       const before = levelsOf(log);
       for (const update of again) {
         expect(mergeTestimony(cast, log, testimonyOf(update), 256)).to.equal(false);
@@ -107,10 +107,10 @@ describe('properties of earned trust', () => {
   itProperty(
     'k captured vouchers raise at most 5k nodes to peer, and none to community without two organisations (R8.1-3)',
     fc.tuple(many, fc.subarray(VOUCHERS, { minLength: 1 })),
-    ([said, captured]) => {
+    ([sent, captured]) => {
       const log = listen(
         createStandingLog(0),
-        said.filter(({ voucher }) => captured.includes(voucher)),
+        sent.filter(({ voucher }) => captured.includes(voucher)),
       );
       const levels = levelsOf(log);
       expect(levels.filter((level) => level >= 2).length).to.be.at.most(5 * captured.length);

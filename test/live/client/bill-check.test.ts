@@ -50,8 +50,8 @@ describe('offline bill verification (R2-8)', () => {
     receipts: uses,
     bills: [{ month: JANUARY, fixedMicros: 5_000_000, micros: 8_000_000, lines, ...changed }],
   });
-  const differ = (told: ReportedAccount, receipts = uses): string[] =>
-    checkBill(ids, told, tariffs, receipts, JANUARY).differences.map(({ what }) => what);
+  const differ = (reported: ReportedAccount, receipts = uses): string[] =>
+    checkBill(ids, reported, tariffs, receipts, JANUARY).differences.map(({ what }) => what);
 
   it('accepts a matching bill, and reports each item that differs', () => {
     expect(checkBill(ids, account(), tariffs, uses, JANUARY).own!.micros).to.equal(8_000_000);

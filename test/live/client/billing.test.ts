@@ -31,7 +31,7 @@ describe('billing in a live cluster', function () {
   const folder = makeFolder();
   const [ann, ben] = ['ann', 'ben'].map((name) => openIdentity(join(folder, name))) as [Identity, Identity];
   let federation: Federation;
-  let said = '';
+  let output = '';
 
   before(async () => {
     const nodes = GATEWAYS.map((name, i) =>
@@ -57,12 +57,12 @@ describe('billing in a live cluster', function () {
   async function type(line: string): Promise<number> {
     const place = /^(ask|account|bill|receipts)\b/.test(line) ? '--at' : '--dir';
     const ran = await runCommandLine(`${line} ${place} ~`, folder);
-    said = ran.said;
+    output = ran.output;
     return ran.code;
   }
 
   async function done(line: string): Promise<void> {
-    expect(await type(line), `${line}: ${said}`).to.equal(0);
+    expect(await type(line), `${line}: ${output}`).to.equal(0);
   }
 
   /** Sends a signed GET request, and returns the JSON response or the refusal code. */
@@ -79,15 +79,15 @@ describe('billing in a live cluster', function () {
   it('R2-8: charges requests under a co-signed tariff, records a payment, and verifies the bill from receipts', async () => {
     expect(await type('ledger tariff'), 'the tariff has no price').to.equal(64);
     await done('ledger tariff --fixed 3,50EUR --lifeline 20 --block 0.004EUR --out ~/tariff.json');
-    expect(said).to.contain('1 more operator must sign');
+    expect(output).to.contain('1 more operator must sign');
     await done('ledger sign ~/tariff.json --key 2');
     await done(`ledger subscribe ${ann.id} --prepaid 0`);
     const isOpen = async (): Promise<boolean> => (await type('account --owner ~/ann')) === 0;
-    expect(await until(isOpen, 30_000), said).to.equal(true);
+    expect(await until(isOpen, 30_000), output).to.equal(true);
     for (let i = 0; i < 21; i++) await done(`ask "Question ${i}?" --model near --region eu --owner ~/ann`);
     const isKnown = async (): Promise<boolean> => (await type('bill --owner ~/ann')) === 0;
-    expect(await until(isKnown, 30_000), said).to.equal(true);
-    expect(said).to.match(/20 free answers .* The cluster's bill matches, item by item/);
+    expect(await until(isKnown, 30_000), output).to.equal(true);
+    expect(output).to.match(/20 free answers .* The cluster's bill matches, item by item/);
 
     await done(`ledger pay ${ann.id.slice(0, 6)} 10EUR --reference =1+1`);
     expect(
@@ -98,11 +98,11 @@ describe('billing in a live cluster', function () {
     await done(`ledger spend 1 jobs --to Berthe --out ~/spending.json --on ${day}`);
     await done(`ledger spend 1 jobs --to Berthe --out ~/twin.json --on ${day}T00:01`);
     await done('ledger --key 2 sign ~/spending.json');
-    expect(said, 'an option before the subcommand takes effect').to.contain('Entered in france');
+    expect(output, 'an option before the subcommand takes effect').to.contain('Entered in france');
     const isCounted = async (): Promise<boolean> =>
       (await type('ledger --csv ~/books.csv --force')) === 0 &&
       readFileSync(join(folder, 'books.csv'), 'utf8').includes('Berthe');
-    expect(await until(isCounted, 30_000), said).to.equal(true);
+    expect(await until(isCounted, 30_000), output).to.equal(true);
     expect(readFileSync(join(folder, 'books.csv'), 'utf8')).to.match(/,'=1\+1,cash,10,,EUR,/);
 
     await done('ledger --export ~/prices.json');
@@ -114,7 +114,7 @@ describe('billing in a live cluster', function () {
       JSON.stringify({ ...file, receipts: file['receipts'].slice(0, -1) }),
     );
     expect(await type('bill --receipts ~/fewer.json')).to.equal(1);
-    expect(said).to.contain('you have no receipt').and.to.contain('receipts --fetch');
+    expect(output).to.contain('you have no receipt').and.to.contain('receipts --fetch');
   });
 
   it("returns a receipt's line of the bill without the other lines", async () => {
@@ -148,9 +148,9 @@ describe('billing in a live cluster', function () {
     }
     expect(await read(operator, '/v1/ledger')).to.include.keys('documents', 'bills', 'tariffs');
     for (const who of [ann, mallory]) {
-      const told = await read(who, '/v1/ledger');
-      expect(told).to.include.keys('tariffs', 'balances').and.not.include.keys('documents', 'bills');
-      expect(JSON.stringify(told)).not.to.contain(ann.id);
+      const reported = await read(who, '/v1/ledger');
+      expect(reported).to.include.keys('tariffs', 'balances').and.not.include.keys('documents', 'bills');
+      expect(JSON.stringify(reported)).not.to.contain(ann.id);
     }
     // A stranger's protocol-level ledger query also returns only the tariff.
     const caller = await Caller.open(federation.gatewayUrls[0]!, mallory);
@@ -168,15 +168,15 @@ describe('billing in a live cluster', function () {
   });
 
   it("shows the ledger's totals on the dashboard, without subscriber ids", async () => {
-    const told = new Set<string>();
+    const reported = new Set<string>();
     // Wait for the gateways' cached totals to expire, so that each recomputes them.
     await new Promise((resolve) => setTimeout(resolve, 1_100));
     for (const name of GATEWAYS) {
       await done(`ledger --node france/${name}`);
-      told.add(/subscribers +\S+ +\S+/.exec(said)![0]);
+      reported.add(/subscribers +\S+ +\S+/.exec(output)![0]);
     }
-    expect(told, 'all gateways report the same totals').to.have.length(1);
-    const [, charged, paid] = [...told][0]!.split(/ +/);
+    expect(reported, 'all gateways report the same totals').to.have.length(1);
+    const [, charged, paid] = [...reported][0]!.split(/ +/);
     const { money, lifelines, tariffs } = await federation.source.readMoney();
     expect(money.map(({ cluster }) => cluster)).to.deep.equal(['france']);
     const { chargedMicros, fixedMicros, incomeMicros, spentMicros } = money[0]!;
@@ -223,13 +223,13 @@ describe('billing in a live cluster', function () {
     const ofYear = Date.UTC(year + 1, 0) * 1_000;
     const balance = balanceOf(await recordsOf(3), DEFAULT_PARAMETERS, ids.peerOf(cem.id), ofYear);
     expect(balance, 'January, February and June').to.equal(-3 * 3_500_000);
-    expect(said).to.contain('reopens the account');
+    expect(output).to.contain('reopens the account');
     expect(
       await type(`ledger subscribe ${cem.id} --end --from ${year}-04-15`),
       'the account has already ended',
     ).to.equal(64);
     await done(`ledger subscribe ${cem.id} --end --until ${year}-02-01`);
-    expect(said, 'the earlier end entry does not count as a reopening').to.match(
+    expect(output, 'the earlier end entry does not count as a reopening').to.match(
       /reopens the account at \d+-06-01 00:00 UTC/,
     );
     const less = balanceOf(await recordsOf(4), DEFAULT_PARAMETERS, ids.peerOf(cem.id), ofYear);
@@ -251,7 +251,7 @@ describe('billing in a live cluster', function () {
     ];
     for (const [line, why] of refused) {
       expect(await type(line), line).not.to.equal(0);
-      expect(said, line)
+      expect(output, line)
         .to.match(why)
         .and.not.match(/received from|paid to/);
     }
@@ -264,35 +264,35 @@ describe('billing in a live cluster', function () {
     const from = `ledger subscribe ${id} --from ${new Date().getUTCFullYear() + 2}`;
     await done(`${from}-03-01 --prepaid 500`);
     const isKnown = async (): Promise<boolean> =>
-      (await type('ledger')) === 0 && said.includes(id.slice(0, 8));
+      (await type('ledger')) === 0 && output.includes(id.slice(0, 8));
     expect(await until(isKnown, 30_000)).to.equal(true);
     expect(
       await type(`${from}-03-01 --prepaid 600`),
       'two changes with the same date would conflict',
     ).to.equal(64);
     await done(`${from}-04-01`);
-    expect(said).to.contain('with 500 tokens');
+    expect(output).to.contain('with 500 tokens');
     await done(`${from}-02-01 --prepaid 900`);
-    expect(said).to.contain('the account has 500 tokens a month from');
+    expect(output).to.contain('the account has 500 tokens a month from');
   });
 
   it('R2-12: calls no bill verified while a gateway is down, and does so again once it is back', async () => {
     await federation.kill('france/three');
     const isMarked = async (): Promise<boolean> =>
-      (await type('bill --owner ~/ann')) === 75 && said.includes('cannot reach');
-    expect(await until(isMarked, 40_000), said).to.equal(true);
-    expect(said).to.match(/total, in EUR.* This bill may be incomplete: .*three.* Try again/);
-    expect(said).not.to.contain('matches');
+      (await type('bill --owner ~/ann')) === 75 && output.includes('cannot reach');
+    expect(await until(isMarked, 40_000), output).to.equal(true);
+    expect(output).to.match(/total, in EUR.* This bill may be incomplete: .*three.* Try again/);
+    expect(output).not.to.contain('matches');
     for (const line of ['account', 'receipts --fetch --export ~/partial.json'])
-      expect([await type(`${line} --owner ~/ann`), /may be incomplete/.test(said)], line).to.deep.equal([
+      expect([await type(`${line} --owner ~/ann`), /may be incomplete/.test(output)], line).to.deep.equal([
         75,
         true,
       ]);
     await done('ledger');
-    expect(said).to.contain('The books may be incomplete');
+    expect(output).to.contain('The books may be incomplete');
     await federation.restart('france/three');
     const isVerified = async (): Promise<boolean> => (await type('bill --owner ~/ann')) === 0;
-    expect(await until(isVerified, 40_000), said).to.equal(true);
+    expect(await until(isVerified, 40_000), output).to.equal(true);
     expect(await type('bill --receipts ~/partial.json'), 'an export keeps the mark').to.equal(75);
   });
 });

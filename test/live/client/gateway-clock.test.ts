@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { ephemeralIdentity } from '../../../live/base/identity.ts';
-import { findTimeFault, readAuthorization } from '../../../live/base/signed-request.ts';
+import { findTimeError, readAuthorization } from '../../../live/base/signed-request.ts';
 import { AccountClient } from '../../../live/client/account-client.ts';
 import { reply, ScriptedServer } from '../upstream/scripted-server.ts';
 
@@ -22,7 +22,7 @@ describe('a client whose clock is wrong', () => {
     for (const minutes of [15, -15, 7, -2, 0]) {
       await askWithError(minutes);
       const { headers, body } = gateway.requests.pop()!;
-      expect(findTimeFault(readAuthorization(headers.authorization)!.untilMs, now())).to.equal(null);
+      expect(findTimeError(readAuthorization(headers.authorization)!.untilMs, now())).to.equal(null);
       expect(body['untilMs']).to.be.closeTo(now() + 60_000, 30_000);
     }
   });

@@ -19,7 +19,7 @@ describe('governance in a live cluster', function () {
   this.timeout(90_000);
   let folder: string;
   let federation: Federation;
-  let said = '';
+  let output = '';
 
   before(async () => {
     folder = makeFolder();
@@ -46,13 +46,13 @@ describe('governance in a live cluster', function () {
   /** Runs `watershed LINE`, with `~` standing for the test folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
     const ran = await runCommandLine(`${line} --dir ~`, folder);
-    said = ran.said;
+    output = ran.output;
     return ran.code;
   }
 
   async function decide(height: number): Promise<void> {
     const isDecided = async (): Promise<boolean> => (await type(`decisions ${height}`)) === 0;
-    expect(await until(isDecided, 30_000), said).to.equal(true);
+    expect(await until(isDecided, 30_000), output).to.equal(true);
   }
 
   it('R8.2-3: operators admit a fourth and change a parameter while a validator is paused, and the fourth can vote', async () => {
@@ -75,49 +75,50 @@ describe('governance in a live cluster', function () {
     ];
     for (const slip of slips) expect(await type(`charter ~/charter ${slip}`), slip).to.equal(64);
     for (const line of [`~/charter --rule ${rules}`, '~/charter --sign --key 1', '~/charter --sign --key 2'])
-      expect(await type(`charter ${line}`), said).to.equal(0);
-    expect(said).to.contain('operator 3 has not signed');
+      expect(await type(`charter ${line}`), output).to.equal(0);
+    expect(output).to.contain('operator 3 has not signed');
     expect(
       await type('charter ~/charter --rule policy.quorum=1%'),
       'a signed charter cannot be edited',
     ).to.equal(64);
-    expect(await type('charter ~/charter --sign --key 3'), said).to.equal(0);
-    expect(said).to.contain('in force');
+    expect(await type('charter ~/charter --sign --key 3'), output).to.equal(0);
+    expect(output).to.contain('in force');
 
     const third = federation.nodes[2]!;
     process.kill(third.pid, 'SIGSTOP');
-    expect(await type('apply ~/lena.json --name lena --key ~/lena --teller france/four'), said).to.equal(0);
-    expect(await type('apply ~/ben.json --name ben --key ~/ben --teller france/four'), said).to.equal(0);
-    expect(await type('propose "More of us" --admit ~/lena.json'), said).to.equal(0);
-    const admission = said.slice(0, 4);
+    expect(await type('apply ~/lena.json --name lena --key ~/lena --teller france/four'), output).to.equal(0);
+    expect(await type('apply ~/ben.json --name ben --key ~/ben --teller france/four'), output).to.equal(0);
+    expect(await type('propose "More of us" --admit ~/lena.json'), output).to.equal(0);
+    const admission = output.slice(0, 4);
     expect(
       await type('propose Ben --admit ~/ben.json'),
       'the validator is already proposed for another applicant',
     ).to.equal(64);
-    expect(said).to.contain('proposed as the validator for lena');
-    expect(await type('propose "Five tries" --set retries=5 --key 2'), said).to.equal(0);
-    const change = said.slice(0, 4);
-    expect(await type(`discuss ${change} "Three were too few." --key 2`), said).to.equal(0);
-    expect(await type(`decisions ${change}`), said).to.equal(0);
-    expect(said).to.match(/operator 2: “Three were too few.”/);
+    expect(output).to.contain('proposed as the validator for lena');
+    expect(await type('propose "Five tries" --set retries=5 --key 2'), output).to.equal(0);
+    const change = output.slice(0, 4);
+    expect(await type(`discuss ${change} "Three were too few." --key 2`), output).to.equal(0);
+    expect(await type(`decisions ${change}`), output).to.equal(0);
+    expect(output).to.match(/operator 2: “Three were too few.”/);
     for (const proposal of [admission, change])
-      for (const key of [1, 2]) expect(await type(`vote ${proposal} yes --key ${key}`), said).to.equal(0);
+      for (const key of [1, 2]) expect(await type(`vote ${proposal} yes --key ${key}`), output).to.equal(0);
     await decide(2);
     process.kill(third.pid, 'SIGCONT');
 
-    expect(await type('propose "Six tries" --set retries=6 --key 3'), said).to.equal(0);
-    const next = said.slice(0, 4);
-    for (const key of ['3', '~/lena']) expect(await type(`vote ${next} yes --key ${key}`), said).to.equal(0);
+    expect(await type('propose "Six tries" --set retries=6 --key 3'), output).to.equal(0);
+    const next = output.slice(0, 4);
+    for (const key of ['3', '~/lena'])
+      expect(await type(`vote ${next} yes --key ${key}`), output).to.equal(0);
     await decide(3);
-    expect(said).to.match(/yes: operator 3, lena/);
+    expect(output).to.match(/yes: operator 3, lena/);
     expect(
       await until(
-        async () => (await type('settings france/three')) === 0 && said.includes('retries is 6'),
+        async () => (await type('settings france/three')) === 0 && output.includes('retries is 6'),
         15_000,
       ),
-      said,
+      output,
     ).to.equal(true);
-    expect(said).to.match(/by decision 3 since \S+ \S+; previously 5/);
+    expect(output).to.match(/by decision 3 since \S+ \S+; previously 5/);
 
     const shown = (): string =>
       federation.source.decisions.proposals
@@ -145,8 +146,8 @@ describe('governance in a live cluster', function () {
       5,
     ]);
 
-    expect(await type('decisions --export ~/all.json'), said).to.equal(0);
-    expect(await type('decisions --verify ~/all.json'), said).to.equal(0);
+    expect(await type('decisions --export ~/all.json'), output).to.equal(0);
+    expect(await type('decisions --verify ~/all.json'), output).to.equal(0);
   });
 
   it('R8.2-2: forged proposals and votes are rejected, and conflicting votes are not counted', async () => {
@@ -154,7 +155,7 @@ describe('governance in a live cluster', function () {
     const key = openIdentity(join(folder, 'stranger'));
     const caller = await Caller.open(one!.url, key);
     const { ids } = caller;
-    const faultOf = (sort: 'proposal' | 'ballot', terms: object, signer: Identity): Promise<string> => {
+    const errorOf = (sort: 'proposal' | 'ballot', terms: object, signer: Identity): Promise<string> => {
       const signature = signHash(signer, nameOf(ids, sort, terms as never));
       return submitDocument(caller, { [sort]: { ...terms, signature } }).then(
         () => '',
@@ -162,14 +163,14 @@ describe('governance in a live cluster', function () {
       );
     };
     try {
-      expect(await type('propose "Seven tries" --set retries=7'), said).to.equal(0);
+      expect(await type('propose "Seven tries" --set retries=7'), output).to.equal(0);
       const log = new DecisionLog(await readFrom(one!.url, '/v1/decisions'), ids, 'answer');
       const [[name, proposal]] = log.proposals as [[string, Proposal]];
       const stranger = ids.peerOf(key.id);
-      expect(await faultOf('proposal', { ...proposal, author: stranger }, key)).to.match(
+      expect(await errorOf('proposal', { ...proposal, author: stranger }, key)).to.match(
         /no operator has signed it/,
       );
-      expect(await faultOf('proposal', { ...proposal, title: 'Mine' }, key)).to.match(
+      expect(await errorOf('proposal', { ...proposal, title: 'Mine' }, key)).to.match(
         /no operator has signed it/,
       );
       const operators = ['1', '2', '3'].map((n) => readIdentity(join(folder, 'operators', 'france', n)));
@@ -178,11 +179,11 @@ describe('governance in a live cluster', function () {
         operator: ids.peerOf(of.id),
         choice,
       });
-      expect(await faultOf('ballot', ballot(operators[0]!, [YES]), key)).to.match(/signature is invalid/);
-      expect(await faultOf('ballot', ballot(key, [YES]), key)).to.match(/not authorised/);
+      expect(await errorOf('ballot', ballot(operators[0]!, [YES]), key)).to.match(/signature is invalid/);
+      expect(await errorOf('ballot', ballot(key, [YES]), key)).to.match(/not authorised/);
       // Operator 1 equivocates by voting both yes and no.
       for (const choice of [[YES], [NO]])
-        expect(await faultOf('ballot', ballot(operators[0]!, choice), operators[0]!)).to.equal('');
+        expect(await errorOf('ballot', ballot(operators[0]!, choice), operators[0]!)).to.equal('');
       for (const { url } of federation.nodes) {
         const hasBoth = async (): Promise<boolean> => {
           const { archive } = new DecisionLog(await readFrom(url, '/v1/decisions'), ids, 'answer');
@@ -191,12 +192,12 @@ describe('governance in a live cluster', function () {
         expect(await until(hasBoth, 30_000), url).to.equal(true);
       }
       for (const n of [1, 2])
-        expect(await faultOf('ballot', ballot(operators[n]!, [YES]), operators[n]!)).to.equal('');
+        expect(await errorOf('ballot', ballot(operators[n]!, [YES]), operators[n]!)).to.equal('');
       await decide(4);
-      expect(said)
+      expect(output)
         .to.match(/passed .*2 yes, 0 no/)
         .and.to.match(/conflicting votes, not counted: operator 1/);
-      expect(await faultOf('ballot', ballot(operators[0]!, [YES]), operators[0]!)).to.contain(
+      expect(await errorOf('ballot', ballot(operators[0]!, [YES]), operators[0]!)).to.contain(
         'already decided',
       );
     } finally {
@@ -205,38 +206,38 @@ describe('governance in a live cluster', function () {
   });
 
   it('`decisions --verify` rejects an export with an altered vote', async () => {
-    expect(await type('decisions --export ~/false.json'), said).to.equal(0);
-    const told = readFileSync(join(folder, 'false.json'), 'utf8');
-    writeFileSync(join(folder, 'false.json'), told.replace(/("choice": \[\s+)0/, '$11'));
+    expect(await type('decisions --export ~/false.json'), output).to.equal(0);
+    const reported = readFileSync(join(folder, 'false.json'), 'utf8');
+    writeFileSync(join(folder, 'false.json'), reported.replace(/("choice": \[\s+)0/, '$11'));
     expect(await type('decisions --verify ~/false.json')).to.equal(1);
-    expect(said).to.match(/decision 4 is invalid/);
+    expect(output).to.match(/decision 4 is invalid/);
     expect(
       await type('decisions --verify ~/all.json --genesis ~/nodes/france.one/config.json'),
-      said,
+      output,
     ).to.equal(0);
   });
 
   it('a ballot without votes times out despite clock skew between validators', async () => {
-    expect(await type('propose "No tries" --set retries=0 --track emergency'), said).to.equal(0);
+    expect(await type('propose "No tries" --set retries=0 --track emergency'), output).to.equal(0);
     await decide(5);
-    expect(said).to.match(/no quorum .*0 yes, 0 no/);
+    expect(output).to.match(/no quorum .*0 yes, 0 no/);
   });
 
   it('a decided proposal can be found by its title, and accepts no more votes', async () => {
-    expect(await type('discuss "Five tries" "It helped."'), said).to.equal(0);
-    expect(await type('decisions "Five tries"'), said).to.equal(0);
-    expect(said).to.match(/passed {2}Five tries.*“Three were too few.”/);
+    expect(await type('discuss "Five tries" "It helped."'), output).to.equal(0);
+    expect(await type('decisions "Five tries"'), output).to.equal(0);
+    expect(output).to.match(/passed {2}Five tries.*“Three were too few.”/);
     expect(await type('vote "Five tries" yes')).to.equal(64);
-    expect(said).to.contain('Five tries has already been decided');
+    expect(output).to.contain('Five tries has already been decided');
   });
 
   it('R5.1-2: the current operators renew admissions after an operator is removed', async () => {
     const [one] = federation.nodes;
     const leftOf = async (): Promise<number> =>
       (await readMetric(one!.url, 'certificate_expires_seconds'))['']!;
-    expect(await type('propose "Two leaves" --remove 2'), said).to.equal(0);
+    expect(await type('propose "Two leaves" --remove 2'), output).to.equal(0);
     for (const key of ['1', '3', '~/lena'])
-      expect(await type(`vote "Two leaves" yes --key ${key}`), said).to.equal(0);
+      expect(await type(`vote "Two leaves" yes --key ${key}`), output).to.equal(0);
     await decide(6);
     const before = await leftOf();
     await federation.renew(366 * 24 * 3_600_000);
@@ -271,7 +272,9 @@ describe('governance in a live cluster', function () {
         const signature = signHash(first, nameOf(ids, 'appointment', terms));
         const entry = makeRoster(chain, [{ ...terms, signature }])!;
         const votes = signers.map((i): Vote => {
-          const { operator } = chain.electorate.find(({ teller }) => ids.idOf(teller) === keys[i]!.id)!;
+          const { operator } = chain.electorate.find(
+            ({ teller: validator }) => ids.idOf(validator) === keys[i]!.id,
+          )!;
           const vote = {
             chain: chain.id,
             height: entry.height,
@@ -285,13 +288,13 @@ describe('governance in a live cluster', function () {
         await submitDocument(caller, { decision: { entry, votes } });
         branch = extendChain(ids, chain, { entry, votes });
       }
-      expect(await type('decisions'), said).to.equal(0);
-      expect(said).to.contain('These decisions conflict');
+      expect(await type('decisions'), output).to.equal(0);
+      expect(output).to.contain('These decisions conflict');
       const chosen = branch.head.slice(0, 8);
-      const other = said
+      const other = output
         .match(/[0-9a-f]{8}(?= {2}france.one is the validator)/g)!
         .find((id) => id !== chosen);
-      expect(said).to.match(new RegExp(`${other} +france.one is the validator for operator 1\\s+then 8 `));
+      expect(output).to.match(new RegExp(`${other} +france.one is the validator for operator 1\\s+then 8 `));
       const steps: [line: string, code: number, answer: RegExp][] = [
         [`${other} --key 3`, 0, /then 8 .*not settled yet.*lena must run/],
         [`${chosen} --key ~/lena --yes`, 1, /Nothing was signed, because operator 3 chose/],
@@ -301,8 +304,8 @@ describe('governance in a live cluster', function () {
       ];
       for (const [line, code, answer] of steps) {
         expect(await type('decisions 7'), 'the decision is not in force yet').to.equal(64);
-        expect(await type(`settle ${line}`), said).to.equal(code);
-        expect(said).to.match(answer);
+        expect(await type(`settle ${line}`), output).to.equal(code);
+        expect(output).to.match(answer);
       }
       await decide(7);
     } finally {
@@ -311,24 +314,25 @@ describe('governance in a live cluster', function () {
   });
 
   it('`vote` rejects an ambiguous proposal name', async () => {
-    expect(await type('propose Again --set retries=3'), said).to.equal(0);
+    expect(await type('propose Again --set retries=3'), output).to.equal(0);
     expect(await type('vote "" yes')).to.equal(64);
     // Propose until an id starts with a digit, so that its prefix looks like a decision number.
     let name = '';
     for (let n = 0; !/^\d/.test(name); n++) {
-      expect(await type(`propose Again --set retries=${n} --key ${n % 2 === 0 ? 3 : 1}`), said).to.equal(0);
-      name = said.slice(0, 4);
+      expect(await type(`propose Again --set retries=${n} --key ${n % 2 === 0 ? 3 : 1}`), output).to.equal(0);
+      name = output.slice(0, 4);
     }
     expect(await type(`vote ${name[0]} yes`)).to.equal(64);
     expect(await type('vote Again yes')).to.equal(64);
-    expect(said).to.contain('matches several').and.to.contain(name);
+    expect(output).to.contain('matches several').and.to.contain(name);
   });
 
   it('`propose` warns of an unknown model or cluster', async () => {
-    expect(await type('propose Close --export my/modle=off --peering spian=off --key ~/lena'), said).to.equal(
-      0,
-    );
-    expect(said).to.contain('has the model my/modle').and.to.contain('is named spian');
+    expect(
+      await type('propose Close --export my/modle=off --peering spian=off --key ~/lena'),
+      output,
+    ).to.equal(0);
+    expect(output).to.contain('has the model my/modle').and.to.contain('is named spian');
   });
 
   it('commands reject ineffective proposals, ambiguous operator names and invalid arguments', async () => {
@@ -344,24 +348,24 @@ describe('governance in a live cluster', function () {
     ];
     for (const [line, why] of refused) {
       expect(await type(line), line).to.equal(64);
-      expect(said).to.match(why);
+      expect(output).to.match(why);
     }
   });
 
   it('`propose` refuses to remove every running node', async () => {
     const all = ['one', 'two', 'three', 'four'].map((name) => `--remove-node france/${name}`).join(' ');
-    expect(await type(`propose All ${all} --yes --key ~/lena`), said).to.equal(64);
-    expect(said).to.contain('every running node');
+    expect(await type(`propose All ${all} --yes --key ~/lena`), output).to.equal(64);
+    expect(output).to.contain('every running node');
   });
 
   it('`propose` reports a completed removal', async () => {
     const line = 'propose Expel --remove-node france/two --track membership --key ~/lena';
-    expect(await type(line), said).to.equal(0);
-    for (const key of ['3', '~/lena']) expect(await type(`vote Expel yes --key ${key}`), said).to.equal(0);
+    expect(await type(line), output).to.equal(0);
+    for (const key of ['3', '~/lena']) expect(await type(`vote Expel yes --key ${key}`), output).to.equal(0);
     await decide(8);
-    expect(await type(line), said).to.equal(0);
-    expect(said).to.contain('Decision 8 (Expel) has already removed france/two');
-    expect(await type('propose Twice --remove 2'), said).to.equal(1);
-    expect(said).to.contain('already passed; see watershed decisions 6');
+    expect(await type(line), output).to.equal(0);
+    expect(output).to.contain('Decision 8 (Expel) has already removed france/two');
+    expect(await type('propose Twice --remove 2'), output).to.equal(1);
+    expect(output).to.contain('already passed; see watershed decisions 6');
   });
 });

@@ -27,12 +27,12 @@ describe('corrections and repeats in a live ledger', function () {
 
   async function type(line: string, code = 0): Promise<string> {
     const ran = await runCommandLine(`${line} ${line.startsWith('account') ? '--at' : '--dir'} ~`, folder);
-    expect(ran.code, `${line}: ${ran.said}`).to.equal(code);
-    return ran.said;
+    expect(ran.code, `${line}: ${ran.output}`).to.equal(code);
+    return ran.output;
   }
 
   /** The command that the answer to an entry suggests for undoing it. */
-  const undoOf = (said: string): string => /ledger reverse [0-9a-f]{8}/.exec(said)![0];
+  const undoOf = (output: string): string => /ledger reverse [0-9a-f]{8}/.exec(output)![0];
 
   it('replaces a mistyped first tariff', async () => {
     await type(undoOf(await type('ledger tariff --fixed 0.35EUR')));

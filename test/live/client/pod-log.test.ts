@@ -31,7 +31,7 @@ describe("a pod's access log", () => {
     log.keep(1, uses.slice(0, 2));
     expect(log.keep(1, uses)).to.deep.equal(uses);
     expect(log.read(1)).to.deep.equal(uses);
-    const told = { taken: [{ host: host!, epoch: 1, n: 4 }] } as unknown as PodDescription;
-    expect(log.countElsewhere(1, told)).to.equal(2);
+    const reported = { taken: [{ host: host!, epoch: 1, n: 4 }] } as unknown as PodDescription;
+    expect(log.countElsewhere(1, reported)).to.equal(2);
   });
 });

@@ -101,8 +101,8 @@ describe('pods on live hosts', function () {
       [21, 2],
       [22, null],
     ]);
-    const book = new PodRecords(elsewhere, other);
-    expect([...book.heed(known)]).to.deep.equal([22]);
+    const records = new PodRecords(elsewhere, other);
+    expect([...records.heed(known)]).to.deep.equal([22]);
     expect(new PodRecords(elsewhere, other).find('pod-21').policy.signature).to.equal(next.signature);
     expect(await ownerCalled('nobody').pods()).to.deep.equal([]);
     const calls = new GatewayCalls(openIdentity(join(folder, 'people', 'ben')), urlsOf(HOSTS[0]!));
@@ -180,8 +180,8 @@ describe('pods on live hosts', function () {
       [ben.id, 'care'],
     ]);
     const target = patternHash(ann.ids, consent.terms);
-    const { book } = await ann.withdraw(3, target);
-    expect(book.withdrawals.map((one) => one.target)).to.deep.equal([target]);
+    const { book: consentLog } = await ann.withdraw(3, target);
+    expect(consentLog.withdrawals.map((one) => one.target)).to.deep.equal([target]);
     const withdrawn = await refusalOf(ben.read(3, ann.id, permission));
     expect(withdrawn).to.include({ code: 'CONSENT_REQUIRED', definite: true, retryable: false });
     expect(withdrawn.message).to.match(/second consent check .* failed: the owner has withdrawn consent/);

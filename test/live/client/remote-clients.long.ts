@@ -74,7 +74,7 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
 
   it('names the remedy for an untrusted certificate, a wrong file and a missing key or account', async () => {
     const untrusted = await cli('decisions', '--gateway', front.url, '--key', operator);
-    expect(untrusted.said).to.match(/certificate is not trusted .* --ca/);
+    expect(untrusted.output).to.match(/certificate is not trusted .* --ca/);
     const wrong = await cli(
       'decisions',
       '--gateway',
@@ -83,8 +83,8 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
       join(front.folder, 'node.yaml'),
     ).catch(String);
     expect(wrong).to.match(/expected a PEM file with a certificate/);
-    expect((await cli('decisions', ...front.gateway)).said).to.match(/only signed requests; .* --key/);
-    expect((await cli('decisions', ...front.gateway, '--key', ann)).said).to.include('ledger subscribe');
+    expect((await cli('decisions', ...front.gateway)).output).to.match(/only signed requests; .* --key/);
+    expect((await cli('decisions', ...front.gateway, '--key', ann)).output).to.include('ledger subscribe');
   });
 
   it('runs ledger commands', async () => {
@@ -92,11 +92,11 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     await asOperator('ledger', 'tariff', '--fixed', '3.50EUR');
     await must('ledger', ...front.gateway, '--key', operator, 'subscribe', id);
     await asOperator('ledger', 'pay', id, '10EUR', '--reference', 'Invoice 1');
-    expect((await asOperator('ledger')).said)
+    expect((await asOperator('ledger')).output)
       .to.match(/10\.00/)
       .and.not.match(/omitted|incomplete/);
-    expect((await asOperator('ledger', 'settle')).said).to.include('There are no debts');
-    expect((await asAnn('account')).said).to.include(`account ${id.slice(0, 8)}`);
+    expect((await asOperator('ledger', 'settle')).output).to.include('There are no debts');
+    expect((await asAnn('account')).output).to.include(`account ${id.slice(0, 8)}`);
   });
 
   it('publishes to the outbound-only node, from which another node gets large chunks', async () => {
@@ -112,14 +112,14 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
       '--node',
       'nat',
     ];
-    expect((await asOperator(...words)).said).to.match(/is version 1, at \S*nat/);
+    expect((await asOperator(...words)).output).to.match(/is version 1, at \S*nat/);
     await asOperator('ledger', 'subscribe', readIdentity(bo).id);
     const pulls = [
       await eventually('a pull', () => asBo('model', 'pull', MODEL, '--node', 'spare')),
       await must('model', 'pull', MODEL, '--node', nat.folder),
     ];
-    for (const { said } of pulls) expect(said).to.include('runs version 1, loaded');
-    expect((await asOperator('model', 'list')).said)
+    for (const { output } of pulls) expect(output).to.include('runs version 1, loaded');
+    expect((await asOperator('model', 'list')).output)
       .to.match(/nat\s+runs 1/)
       .and.match(/spare\s+runs 1/)
       .and.match(/from \S+: (routed|blocked|not checked)/);
@@ -137,23 +137,23 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
       ...ordersFor('nat').map((words) => [...words, '--key', bo]),
     ];
     for (const words of attempts) {
-      const { code, said } = await cli(...words, ...front.gateway);
-      expect(said, words.join(' ')).to.include('under `admins` in');
+      const { code, output } = await cli(...words, ...front.gateway);
+      expect(output, words.join(' ')).to.include('under `admins` in');
       expect(code).to.equal(1);
     }
     for (const verb of ['check', 'update'])
-      expect((await asBo('model', verb, MODEL, '--node', 'spare')).said).to.include('runs version 1');
-    expect((await asBo('pod', 'release', 'store')).said).to.include('it is not in quarantine');
-    expect((await asBo('pod', 'confirm-clock', 'store')).said).to.match(
+      expect((await asBo('model', verb, MODEL, '--node', 'spare')).output).to.include('runs version 1');
+    expect((await asBo('pod', 'release', 'store')).output).to.include('it is not in quarantine');
+    expect((await asBo('pod', 'confirm-clock', 'store')).output).to.match(
       /store shows [\d :-]+ UTC .*needs no confirmation/,
     );
-    expect((await asBo('trust', 'vouch', 'store', 'nat')).said).to.match(/store vouches for \S*nat/);
-    expect((await asBo('trust', 'vouch', 'store', 'nat', '--withdraw')).said).to.include('no longer');
+    expect((await asBo('trust', 'vouch', 'store', 'nat')).output).to.match(/store vouches for \S*nat/);
+    expect((await asBo('trust', 'vouch', 'store', 'nat', '--withdraw')).output).to.include('no longer');
   });
 
   it('lets the outbound-only node download large chunks', async () => {
     await must('model', 'remove', MODEL, '--node', nat.folder);
-    expect((await must('model', 'pull', MODEL, '--node', nat.folder)).said).to.include(
+    expect((await must('model', 'pull', MODEL, '--node', nat.folder)).output).to.include(
       'runs version 1, loaded',
     );
     await asBo('model', 'remove', MODEL, '--node', 'spare');
@@ -161,9 +161,9 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
 
   it('answers on the outbound-only node, and bills the answer', async () => {
     const asked = await eventually('an answer', () => asAnn('ask', 'Where is the river?', '--model', MODEL));
-    expect(asked.said).to.include('The receipt is saved');
-    expect((await asAnn('receipts', '--fetch')).said).to.match(/receipt/);
-    expect((await asAnn('bill')).said).to.match(/france/);
+    expect(asked.output).to.include('The receipt is saved');
+    expect((await asAnn('receipts', '--fetch')).output).to.match(/receipt/);
+    expect((await asAnn('bill')).output).to.match(/france/);
   });
 
   it('stores a pod, shows its hosts, and gives it to an agent on the outbound-only node', async () => {
@@ -173,12 +173,12 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     await asAnn('pod', 'read', 'diary', '--out', path('read.txt'));
     expect(readFileSync(path('read.txt'), 'utf8')).to.equal(DIARY);
     await asAnn('pod', 'export', 'diary', path('diary.zip'));
-    const { said } = await asAnn('pod', 'where', 'diary');
-    expect(said)
+    const { output } = await asAnn('pod', 'where', 'diary');
+    expect(output)
       .to.match(/spare\s+eu\/fr/)
       .and.match(/store\s+eu\/fr/);
-    expect((await asOperator('pod', 'hosts')).said).to.match(/spare\s+serving .*store\s+serving/);
-    expect((await must('pod', 'release', store.folder)).said).to.include('it is not in quarantine');
+    expect((await asOperator('pod', 'hosts')).output).to.match(/spare\s+serving .*store\s+serving/);
+    expect((await must('pod', 'release', store.folder)).output).to.include('it is not in quarantine');
     const step = { model: MODEL, text: 'What do I think of rivers?', pods: ['diary'] };
     writeFileSync(
       path('agent.json'),
@@ -186,7 +186,7 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     );
     const [agent] = (await asAnn('pod', 'agent', path('agent.json'))).out.split(' ');
     await eventually('the agent has read the pod', async () =>
-      expect((await asAnn('pod', 'agents', agent)).said).to.match(
+      expect((await asAnn('pod', 'agents', agent)).output).to.match(
         /1 of 1 steps, at \S*nat step \d read diary/,
       ),
     );
@@ -201,9 +201,9 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     await asBo('apply', path('bo.json'), '--name', 'Bo');
     await eventually('a vote', () => asOperator('vote', 'More retries', 'yes'));
     await eventually('store knows the proposal', async () =>
-      expect((await asOperator('decisions', '--node', 'store')).said).to.include('More retries'),
+      expect((await asOperator('decisions', '--node', 'store')).output).to.include('More retries'),
     );
-    expect((await asOperator('settings', 'nat', '--all')).said).to.include('retries');
+    expect((await asOperator('settings', 'nat', '--all')).output).to.include('retries');
   });
 
   it("relays to members only, and lends the caller none of the gateway's rights", async () => {
@@ -251,6 +251,6 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     await front.start().until(true);
     await eventually('an answer', () => asAnn('ask', 'Where is the sea?', '--model', MODEL));
     await nat.stop('SIGKILL');
-    expect((await asOperator('model', 'list')).said).to.match(/no answer from \S*nat/);
+    expect((await asOperator('model', 'list')).output).to.match(/no answer from \S*nat/);
   });
 });

@@ -29,7 +29,7 @@ describe('a signed inference request', function () {
   const folder = makeFolder();
   const ann = openIdentity(join(folder, 'ann'));
   let federation: Federation | undefined;
-  let said = '';
+  let output = '';
 
   after(async () => {
     await federation?.stop();
@@ -72,7 +72,7 @@ describe('a signed inference request', function () {
   /** Runs `watershed LINE`, with `~` standing for the test folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
     const ran = await runCommandLine(line, folder);
-    said = ran.said;
+    output = ran.output;
     return ran.code;
   }
 
@@ -104,12 +104,12 @@ describe('a signed inference request', function () {
     const { port } = busy.address() as AddressInfo;
     const code = await type(`ask Now? --model near --owner ~/ann --at 127.0.0.1:${port}`);
     busy.close();
-    expect([code, questions], said).to.deep.equal([75, 1]);
+    expect([code, questions], output).to.deep.equal([75, 1]);
   });
 
   it('`bill --receipts` suggests --export when given the receipt log in the key folder', async () => {
     expect(await type('bill --receipts ~/ann/receipts-0123abcd.jsonl')).to.equal(64);
-    expect(said).to.contain('--export');
+    expect(output).to.contain('--export');
   });
 
   itLong('returns the billed answer to a retry that arrives after the deadline', async () => {
@@ -133,11 +133,11 @@ describe('a signed inference request', function () {
 
   itLong('has its receipt saved even if the gateway does not store the account', async () => {
     for (const url of (await gateways()).slice(0, 3)) {
-      expect(await type(`ask Where? --model near --owner ~/ann --at ${url}`), said).to.equal(0);
-      expect(said).to.contain('The receipt is saved with your key');
+      expect(await type(`ask Where? --model near --owner ~/ann --at ${url}`), output).to.equal(0);
+      expect(output).to.contain('The receipt is saved with your key');
     }
     await type('receipts --owner ~/ann --at ~');
-    expect(said).to.contain('You have 3 receipts');
+    expect(output).to.contain('You have 3 receipts');
   });
 
   itLong('is sent abroad only with --region if the user has no account', async () => {
@@ -148,7 +148,7 @@ describe('a signed inference request', function () {
     expect(new Set(Object.values(await readMetric(brazil, 'questions_total')))).to.deep.equal(new Set([0]));
     const france = (await gateways())[0]!;
     const before = await readMetric(france, 'questions_total');
-    expect(await type(`${line} --region sa`), said).to.equal(0);
+    expect(await type(`${line} --region sa`), output).to.equal(0);
     expect(await readMetric(france, 'questions_total')).to.deep.equal(before);
   });
 

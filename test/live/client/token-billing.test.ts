@@ -45,8 +45,8 @@ describe('billing of generated text', function () {
       'ledger tariff --fixed 1EUR --lifeline 20 --block 1EUR',
       `ledger subscribe ${ann.id} --prepaid 0`,
     ]) {
-      const { code, said } = await runCommandLine(`${line} --dir ~`, folder);
-      expect(code, said).to.equal(0);
+      const { code, output } = await runCommandLine(`${line} --dir ~`, folder);
+      expect(code, output).to.equal(0);
     }
     for (const url of federation.gatewayUrls) {
       const isOpen = async () =>

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { findRecordFault } from '../../../core/peering/cluster-record.ts';
+import { findRecordError } from '../../../core/peering/cluster-record.ts';
 import { isSignedBySide } from '../../../core/peering/peering.ts';
 import type { Genesis } from '../../../core/schema/admission-documents.ts';
 import { admit } from '../../../core/trust/admission.ts';
@@ -102,7 +102,7 @@ class Town {
       revocations: relation?.ownRevocations ?? [],
       models: [],
       names: [],
-      issuedWallUs: wallUs() + ++told,
+      issuedWallUs: wallUs() + ++reported,
       ...changes,
     };
     other.board.mergeReport({
@@ -124,7 +124,7 @@ class Town {
     );
   }
 }
-let told = 0;
+let reported = 0;
 
 describe('a cluster’s board', () => {
   const { now } = Date;
@@ -147,7 +147,7 @@ describe('a cluster’s board', () => {
     pass(20);
     town.sign(town.agenda.list(CHOICES)[0]!.terms, [town.keys[2]]);
     expect(isAdmitted(town, terms)).to.equal(true);
-    expect(findRecordFault(ids, town.board.record!)).to.equal(null);
+    expect(findRecordError(ids, town.board.record!)).to.equal(null);
     expect(town.waiting).to.deep.equal([]);
   });
 

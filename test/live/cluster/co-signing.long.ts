@@ -21,10 +21,10 @@ describe('signing ledger entries and charters on the board', function () {
     cli('cluster', 'sign', ...as(key), '--approve', code, ...more);
   const draft = async (...words: string[]) =>
     /--approve (\S+)/.exec((await must('ledger', ...words, ...as(ann))).out)![1]!;
-  const ledger = async () => (await must('ledger', ...as(ann))).said;
-  function check({ code, said }: Ran, expected: number, text: string): void {
-    expect(said).to.contain(text);
-    expect(code, said).to.equal(expected);
+  const ledger = async () => (await must('ledger', ...as(ann))).output;
+  function check({ code, output }: Ran, expected: number, text: string): void {
+    expect(output).to.contain(text);
+    expect(code, output).to.equal(expected);
   }
 
   before(async () => {
@@ -59,7 +59,7 @@ describe('signing ledger entries and charters on the board', function () {
     const signed = await eventually('the draft reaches lyon', () =>
       must('cluster', 'sign', ...as(bo, lyon), '--approve', code),
     );
-    expect(signed.said).to.contain('7.77 EUR').and.contain('in the ledger');
+    expect(signed.output).to.contain('7.77 EUR').and.contain('in the ledger');
     await eventually('the tariff reaches paris', async () => (await ledger()).includes('7.77'));
   });
 
@@ -84,7 +84,7 @@ describe('signing ledger entries and charters on the board', function () {
     check(await sign(bo, await draft('tariff', '--fixed', '8EUR', '--from', from)), 0, 'in the ledger');
     const refused = await sign(ann, 'charter');
     check(refused, 1, 'reverse that tariff');
-    const entry = /tariff (\w+); reverse/.exec(refused.said)![1]!;
+    const entry = /tariff (\w+); reverse/.exec(refused.output)![1]!;
     check(await sign(cy, await draft('reverse', entry)), 0, '8.00 EUR a month');
   });
 
@@ -105,7 +105,7 @@ describe('signing ledger entries and charters on the board', function () {
     check(await sign(ann, 'charter', '--ballot', '3d'), 0, '2 more operators');
     const refused = await sign(bo, 'charter');
     check(refused, 1, 'other rules or validators');
-    const code = /--approve (\S+)/.exec(refused.said)![1]!;
+    const code = /--approve (\S+)/.exec(refused.output)![1]!;
     check(await sign(bo, code), 0, '1 more operator');
     const tariff = await draft('tariff', '--fixed', '7.80EUR');
     await must('cluster', 'sign', '--folder', paris.folder, '--export', 'waiting.json');

@@ -27,23 +27,23 @@ describe('a cluster of separately configured nodes', function () {
   const answered = (model: string) =>
     eventually(`${model} answers`, async () => {
       const ran = await ask(model);
-      expect(ran.code, ran.said).to.equal(0);
-      return ran.said;
+      expect(ran.code, ran.output).to.equal(0);
+      return ran.output;
     });
   const served = (name: string) => eventually(name, () => paris.log.includes(`"server":"${name}"`));
   const waits = (key: string, host: Host, text: string) =>
     eventually(`${text} waits`, async () => {
-      const { said } = await must('cluster', 'sign', ...as(key, host));
-      expect(said).to.contain(text);
-      return said;
+      const { output } = await must('cluster', 'sign', ...as(key, host));
+      expect(output).to.contain(text);
+      return output;
     });
 
   async function decide(height: number, voters: string[], ...change: string[]): Promise<string> {
-    const { said } = await must('propose', `Change ${height}`, ...change, ...as(voters[0]!));
+    const { output } = await must('propose', `Change ${height}`, ...change, ...as(voters[0]!));
     for (const key of voters)
       await eventually('voting', () => must('vote', `Change ${height}`, 'yes', ...as(key)));
     await eventually('the decision', () => must('decisions', `${height}`, ...as(voters[0]!)), 90_000);
-    return said;
+    return output;
   }
 
   it('is founded by three operators who exchange only public keys and a file', async () => {
@@ -61,12 +61,14 @@ describe('a cluster of separately configured nodes', function () {
       '--set',
       'offers=500ms',
     ];
-    expect((await cli(...found, '--operators', lines[0]!.slice(0, -1))).said).to.contain('the whole line');
-    expect((await cli(...found, '--operators', ...lines, '--threshold', '4')).said).to.contain(
+    expect((await cli(...found, '--operators', lines[0]!.slice(0, -1))).output).to.contain('the whole line');
+    expect((await cli(...found, '--operators', ...lines, '--threshold', '4')).output).to.contain(
       'threshold must be',
     );
-    expect((await must(...found, '--operators', ...lines, '--key', ann)).said).to.contain('2 of 3 operators');
-    expect((await cli(...found, '--key', ann)).said).to.contain('already belongs');
+    expect((await must(...found, '--operators', ...lines, '--key', ann)).output).to.contain(
+      '2 of 3 operators',
+    );
+    expect((await cli(...found, '--key', ann)).output).to.contain('already belongs');
     const file = join(hosts.root, 'founding.json');
     await must('cluster', 'sign', '--folder', paris.folder, '--export', file);
     const stranger = await cli(
@@ -78,10 +80,10 @@ describe('a cluster of separately configured nodes', function () {
       '--approve',
       paris.fingerprint,
     );
-    expect(stranger.said).to.contain('not belong to a current operator');
+    expect(stranger.output).to.contain('not belong to a current operator');
     await must('cluster', 'sign', file, '--key', bo, '--approve', paris.fingerprint);
     await paris.start().until(false);
-    expect((await cli('cluster', 'peer', '--invite', '--folder', paris.folder)).said).to.contain(
+    expect((await cli('cluster', 'peer', '--invite', '--folder', paris.folder)).output).to.contain(
       'not a member',
     );
     await must('cluster', 'sign', file, ...as(bo));
@@ -94,8 +96,8 @@ describe('a cluster of separately configured nodes', function () {
     nice = await hosts.init('nice', 'index');
     expect((await cli('cluster', 'invite', ...as(hosts.key('x')))).code).to.equal(1);
     const { out: line } = await must('cluster', 'invite', ...as(ann));
-    expect((await must('node', 'join', lyon.folder, line)).said).to.contain(lyon.fingerprint);
-    expect((await cli('node', 'join', nice.folder, line)).said).to.contain('already used');
+    expect((await must('node', 'join', lyon.folder, line)).output).to.contain(lyon.fingerprint);
+    expect((await cli('node', 'join', nice.folder, line)).output).to.contain('already used');
     await waits(ann, paris, `${lyon.fingerprint}  Admit a node`);
     const first = await must(
       'cluster',
@@ -106,7 +108,7 @@ describe('a cluster of separately configured nodes', function () {
       '--trust',
       'community',
     );
-    expect(first.said).to.contain('1 more operator');
+    expect(first.output).to.contain('1 more operator');
     await paris.stop('SIGKILL');
     await paris.start().until(true);
     await lyon.until(false);
@@ -153,15 +155,15 @@ describe('a cluster of separately configured nodes', function () {
     const { out: line } = await must('cluster', 'peer', '--invite', ...as(brazil.keys[0]!, rio));
     const terms = ['--import', FOREIGN, '--export', LOCAL, '--max-in-flight', '8'];
     const offered = await must('cluster', 'peer', line, ...as(ann, lyon), ...terms, '--price', '0.002EUR');
-    const code = /Signed (\S+)\./.exec(offered.said)![1]!;
+    const code = /Signed (\S+)\./.exec(offered.output)![1]!;
     await waits(brazil.keys[0]!, rio, 'Nothing needs');
     await eventually('signing', () => must('cluster', 'sign', ...as(bo), '--approve', code));
     expect(await waits(brazil.keys[0]!, rio, code)).to.contain(`brazil exports ${FOREIGN}, at 0.002 EUR`);
-    expect((await ask(FOREIGN)).said).to.contain('UNKNOWN_MODEL');
+    expect((await ask(FOREIGN)).output).to.contain('UNKNOWN_MODEL');
     await approve(brazil, code);
     await answered(FOREIGN);
     await served('brazil/rio');
-    expect((await ask(PRIVATE)).said).to.contain('UNKNOWN_MODEL');
+    expect((await ask(PRIVATE)).output).to.contain('UNKNOWN_MODEL');
   });
 
   it('adopts a charter and removes an operator, who can then sign nothing', async () => {
@@ -171,7 +173,7 @@ describe('a cluster of separately configured nodes', function () {
     for (const key of keys) await must('charter', file, '--sign', ...as(key));
     await decide(1, [bo, cy], '--remove', '1', '--track', 'emergency');
     await eventually('refusal', async () =>
-      /current operator|not an operator/.test((await cli('cluster', 'sign', ...as(ann))).said),
+      /current operator|not an operator/.test((await cli('cluster', 'sign', ...as(ann))).output),
     );
     const local = await cli(
       'cluster',
@@ -183,7 +185,7 @@ describe('a cluster of separately configured nodes', function () {
       '--approve',
       'renewal',
     );
-    expect(local.said).to.contain('not belong to a current operator');
+    expect(local.output).to.contain('not belong to a current operator');
     await waits(bo, paris, 'because the operators have changed');
     france.keys = [bo, cy];
     await approve(france, 'renewal');
@@ -201,11 +203,11 @@ describe('a cluster of separately configured nodes', function () {
   it('admits a node under the new operators, which leaves and returns', async () => {
     const metz = await hosts.init('metz', 'compute', '--address', 'none');
     await admit(france, metz);
-    expect((await must('node', 'leave', metz.folder)).said).to.contain('has left');
+    expect((await must('node', 'leave', metz.folder)).output).to.contain('has left');
     await metz.stop();
     await metz.start().until(false);
-    const { said } = await must('cluster', 'sign', ...as(bo), '--approve', 'renewal');
-    expect(said).to.contain('lyon').and.not.to.contain('metz');
+    const { output } = await must('cluster', 'sign', ...as(bo), '--approve', 'renewal');
+    expect(output).to.contain('lyon').and.not.to.contain('metz');
     await must('cluster', 'sign', ...as(cy), '--approve', 'renewal');
     await must('node', 'join', metz.folder, (await must('cluster', 'invite', nice.folder)).out);
     await metz.until(true);
@@ -219,8 +221,8 @@ describe('a cluster of separately configured nodes', function () {
       .and.contain('lapses after 30d');
     await eventually('no answer', async () => (await ask(LOCAL)).code !== 0);
     const again = await cli('node', 'join', lyon.folder, (await must('cluster', 'invite', paris.folder)).out);
-    expect(again.said).to.contain('have removed this node');
-    expect((await must('propose', 'Again', '--remove-node', 'lyon', ...as(bo))).said).to.match(
+    expect(again.output).to.contain('have removed this node');
+    expect((await must('propose', 'Again', '--remove-node', 'lyon', ...as(bo))).output).to.match(
       /already removed france\/lyon.*--confirm 2/s,
     );
   });
@@ -229,7 +231,7 @@ describe('a cluster of separately configured nodes', function () {
     await answered(FOREIGN);
     await must('cluster', 'peer', 'france', '--end', ...as(brazil.keys[0]!, rio));
     await eventually('ended', async () =>
-      (await must('cluster', 'peer', ...as(bo))).said.includes('brazil: ended'),
+      (await must('cluster', 'peer', ...as(bo))).output.includes('brazil: ended'),
     );
     // A node passes its board's documents to the core on the next tick.
     await eventually('the refusal', async () => (await ask(FOREIGN)).code !== 0);

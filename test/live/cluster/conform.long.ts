@@ -55,19 +55,19 @@ describe('conform on nodes made by `node init`', function () {
       ...lines.map((line) => `${line}; echo "exit $?"`),
     ];
     const options = { cwd: hosts.root, env: { ...process.env, NODE: process.execPath, CLI } };
-    const said = await new Promise<string>((resolve) => {
+    const output = await new Promise<string>((resolve) => {
       execFile('sh', ['-c', script.join('\n')], options, (_, out, errors) => resolve(out + errors));
     });
-    expect(said.match(/(?<=^exit )\d+/gm), said).to.deep.equal(['0', '2', '0', '0']);
-    expect(said.match(/^✓ /gm), said).to.have.length(4 + 5);
+    expect(output.match(/(?<=^exit )\d+/gm), output).to.deep.equal(['0', '2', '0', '0']);
+    expect(output.match(/^✓ /gm), output).to.have.length(4 + 5);
     const { report } = JSON.parse(readFileSync(join(hosts.root, 'report.json'), 'utf8')) as SignedReport;
     expect([report.verdict, report.node.id]).to.deep.equal(['conforms', paris.id]);
   });
 
   it('tests a gateway fully with only an invitation, and is called back at --host', async () => {
-    const { code, said } = await conform(await invite('lyon'), '--host', '127.0.0.1');
-    expect(code, said).to.equal(0);
-    expect(said).to.contain('✓ routes personal requests').and.contain('✓ stores a pod');
+    const { code, output } = await conform(await invite('lyon'), '--host', '127.0.0.1');
+    expect(code, output).to.equal(0);
+    expect(output).to.contain('✓ routes personal requests').and.contain('✓ stores a pod');
   });
 
   it('gives a joined tester no route and no users’ data, while users keep working', async () => {
@@ -105,7 +105,7 @@ describe('conform on nodes made by `node init`', function () {
       node.askMembers();
       await node.listen(({ kind }) => kind === kinds.MEMBERS, timeLeftUs);
       expect(node.members.size).to.equal(2);
-      const received = [...new Set([...node.heard, ...exam.person.heard].map(({ kind }) => kind))];
+      const received = [...new Set([...node.received, ...exam.person.received].map(({ kind }) => kind))];
       expect(received).to.have.members([
         kinds.JOINED,
         kinds.PING,
@@ -132,12 +132,14 @@ describe('conform on nodes made by `node init`', function () {
       ],
       [paris.url, 'its peer port'],
     ] as const) {
-      const { code, out, said } = await conform(subject);
-      expect([code, out], said).to.deep.equal([64, '']);
-      expect(said).to.contain(message);
+      const { code, out, output } = await conform(subject);
+      expect([code, out], output).to.deep.equal([64, '']);
+      expect(output).to.contain(message);
     }
     const words = ['cluster', 'invite', paris.folder, '--tester'];
-    expect((await cli(...words, 'nice', '--key', key)).said).to.contain('the nodes are lyon, paris');
-    expect((await cli(...words, 'lyon', '--key', hosts.key('other'))).said).to.contain('a current operator');
+    expect((await cli(...words, 'nice', '--key', key)).output).to.contain('the nodes are lyon, paris');
+    expect((await cli(...words, 'lyon', '--key', hosts.key('other'))).output).to.contain(
+      'a current operator',
+    );
   });
 });

@@ -14,9 +14,9 @@ describe('R8.2-12: `appoint --recover`', function () {
   const as = (number: number, at: Host): string[] => ['--key', keys[number - 1]!, ...at.gateway];
   const untilListed = (at: Host, text: RegExp): Promise<string> =>
     eventually(`${at.name} lists ${text}`, async () => {
-      const { said } = await must('decisions', ...as(1, at));
-      expect(said).to.match(text);
-      return said;
+      const { output } = await must('decisions', ...as(1, at));
+      expect(output).to.match(text);
+      return output;
     });
 
   /** Starts a node for each letter. The first ones are the validators. */
@@ -38,20 +38,20 @@ describe('R8.2-12: `appoint --recover`', function () {
   async function voteOn(title: string, at: Host): Promise<string> {
     await must('propose', title, '--set', 'retries=5', ...as(1, at));
     await must('vote', title, 'yes', ...as(1, at));
-    return (await must('vote', title, 'yes', ...as(2, at))).said;
+    return (await must('vote', title, 'yes', ...as(2, at))).output;
   }
 
   it('two of three operators replace two lost validators, and their waiting vote is counted', async () => {
     const [a, b, c] = (await start(3, 'abcd')) as [Host, Host, Host];
     const refusal = async (...words: string[]): Promise<string> => {
-      const { code, said } = await cli('appoint', ...words, '--recover', ...as(1, a));
-      expect(code, said).to.be.oneOf([1, 64]);
-      return said;
+      const { code, output } = await cli('appoint', ...words, '--recover', ...as(1, a));
+      expect(code, output).to.be.oneOf([1, 64]);
+      return output;
     };
     expect(await refusal('d')).to.contain('the validators can count votes');
     for (const node of [b, c]) await node.stop('SIGKILL');
     expect(await voteOn('Retries', a)).to.match(/your vote cannot be counted.*town\/b.*--recover/);
-    expect((await must('appoint', 'd', ...as(2, a))).said).to.match(
+    expect((await must('appoint', 'd', ...as(2, a))).output).to.match(
       /no appointment can be recorded.*--recover/,
     );
     expect(await refusal('a')).to.contain('--with 2=town/d');
@@ -61,7 +61,8 @@ describe('R8.2-12: `appoint --recover`', function () {
     expect(await refusal('a', '--scope', 'council')).to.contain('found a new council');
 
     const sign = async (number: number, node: string): Promise<string> =>
-      (await CURRENT.must(`appoint ${node} --recover ${as(number, a).join(' ')}`, { cwd: hosts.root })).said;
+      (await CURRENT.must(`appoint ${node} --recover ${as(number, a).join(' ')}`, { cwd: hosts.root }))
+        .output;
     const first = await sign(2, 'd');
     const [description] = /Continue the decision log.*may be missing.*upgraded/.exec(first)!;
     expect(first).to.contain('Waiting for operator 1 to run: watershed appoint town/a --recover');
@@ -75,7 +76,7 @@ describe('R8.2-12: `appoint --recover`', function () {
 
     const file = join(hosts.root, 'log.json');
     await must('decisions', '--export', file, ...as(1, a));
-    expect((await must('decisions', '--verify', file)).said).to.contain('continued by the operators');
+    expect((await must('decisions', '--verify', file)).output).to.contain('continued by the operators');
   });
 
   itLong('two removed validators that return together report that the members refuse them', async () => {
@@ -88,9 +89,9 @@ describe('R8.2-12: `appoint --recover`', function () {
     await untilListed(a, /passed +Removal/);
     for (const node of [b, c]) await node.start().until(true);
     await eventually('the report', async () => {
-      const { said } = await cli('node', 'status', b.folder);
-      expect(said).to.match(/refused by running members: [^.]*town\/a/);
-      expect(said).to.include('stop it and erase its folder').and.not.include('reset-majority');
+      const { output } = await cli('node', 'status', b.folder);
+      expect(output).to.match(/refused by running members: [^.]*town\/a/);
+      expect(output).to.include('stop it and erase its folder').and.not.include('reset-majority');
     });
   });
 
@@ -112,8 +113,9 @@ describe('R8.2-12: `appoint --recover`', function () {
     await untilListed(a, /These decisions conflict/);
     const [, id] = /(\w{8}) +continued by/.exec(await untilListed(c, /These decisions conflict/))!;
     const branch = /continued by .* then \d+ +passed +Later/s;
-    expect((await must('decisions', ...as(1, c))).said).to.match(branch);
-    for (const number of [1, 2]) expect((await must('settle', id!, ...as(number, c))).said).to.match(branch);
+    expect((await must('decisions', ...as(1, c))).output).to.match(branch);
+    for (const number of [1, 2])
+      expect((await must('settle', id!, ...as(number, c))).output).to.match(branch);
     expect(await untilListed(a, /passed +Later/)).to.not.contain('Hidden');
   });
 });

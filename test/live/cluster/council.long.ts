@@ -14,15 +14,15 @@ const WAIT_MS = 120_000;
 const rules = (...all: string[]): string[] => all.flatMap((rule) => ['--rule', rule]);
 const as = ({ hosts, keys }: Cluster, key = keys[0]): string[] => ['--key', key, ...hosts[0].gateway];
 const run = async (at: Cluster, ...words: string[]): Promise<string> =>
-  (await must(...words, ...as(at))).said;
+  (await must(...words, ...as(at))).output;
 const status = async ({ hosts }: Cluster): Promise<string> =>
-  (await cli('node', 'status', hosts[0].folder)).said;
+  (await cli('node', 'status', hosts[0].folder)).output;
 
 /** Waits until a command's output contains a text. */
 function shows(at: Cluster, text: string, ...words: string[]): Promise<void> {
   const check = async (): Promise<void> => {
-    const { said } = await cli(...words, ...as(at));
-    if (!said.replaceAll(/ +/g, ' ').includes(text)) throw new Error(said);
+    const { output } = await cli(...words, ...as(at));
+    if (!output.replaceAll(/ +/g, ' ').includes(text)) throw new Error(output);
   };
   return eventually(`${at.name} shows "${text}"`, check, WAIT_MS);
 }
@@ -44,7 +44,7 @@ async function decide(at: Cluster, title: string, ...changes: string[]): Promise
 
 function answers(at: Cluster, model: string, isAnswered: boolean): Promise<void> {
   const check = async (): Promise<void> => {
-    const { code, said } = await cli(
+    const { code, output } = await cli(
       'ask',
       'river',
       '--model',
@@ -53,7 +53,7 @@ function answers(at: Cluster, model: string, isAnswered: boolean): Promise<void>
       '--owner',
       at.keys[0],
     );
-    if (isAnswered ? code !== 0 : !said.includes('NO_CAPABLE_NODE')) throw new Error(said);
+    if (isAnswered ? code !== 0 : !output.includes('NO_CAPABLE_NODE')) throw new Error(output);
   };
   return eventually(`${at.name} ${isAnswered ? 'runs' : 'refuses'} ${model}`, check, WAIT_MS);
 }
@@ -102,8 +102,8 @@ describe('a council of three peered clusters', function () {
       ['propose Seat --seat 2', 'belongs to no council'],
       ['propose Overflow --rfc overflow', 'add --scope council'],
     ]) {
-      const { code, said } = await cli(...command.split(' '), ...as(france));
-      expect(said, command).to.contain(error);
+      const { code, output } = await cli(...command.split(' '), ...as(france));
+      expect(output, command).to.contain(error);
       expect(code, command).not.to.equal(0);
     }
   });
@@ -129,13 +129,13 @@ describe('a council of three peered clusters', function () {
       ...rules('protocol.endsEarly=yes', 'protocol.discussion=2s', 'protocol.timelock=35s'),
       ...rules('models.ballot=35s', 'models.swing=0s', 'models.timelock=2s'),
     ];
-    const said = await eventually('the draft', () => run(france, ...draft));
-    const [, code] = /Signed (\S+)\. 2 more seat holders/.exec(said)!;
-    [, joining] = /--join '(.+=on)'/.exec(said)!;
+    const output = await eventually('the draft', () => run(france, ...draft));
+    const [, code] = /Signed (\S+)\. 2 more seat holders/.exec(output)!;
+    [, joining] = /--join '(.+=on)'/.exec(output)!;
     expect(await run(france, ...draft)).to.contain(`Signed ${code}`);
-    expect((await cli('cluster', 'sign', '--approve', code, ...as(france, france.keys[1]))).said).to.contain(
-      'only the seat holders sign',
-    );
+    expect(
+      (await cli('cluster', 'sign', '--approve', code, ...as(france, france.keys[1]))).output,
+    ).to.contain('only the seat holders sign');
     await decide(france, 'Join', '--join', joining);
     await councilShows(france, 'charter has not arrived');
     for (const at of [spain, italy]) await approve(at, code);
@@ -219,7 +219,7 @@ describe('a council of three peered clusters', function () {
     writeFileSync(report, 'No findings.');
     const terms = ['--report', report, '--disclosure', report, '--uptime', '99.9%'];
     const early = await cli('trust', 'audit', 'madrid', ...terms, ...as(spain, auditor));
-    expect(early.said).to.contain('not an accredited auditor');
+    expect(early.output).to.contain('not an accredited auditor');
     await decide(spain, 'Accredit', '--auditor', `${readIdentity(auditor).id}=on`);
     await eventually(
       'the auditor',
@@ -276,7 +276,7 @@ describe('a council of three peered clusters', function () {
   it('exports a log that verifies offline', async () => {
     const file = join(hosts.root, 'council.json');
     await run(france, 'decisions', '--export', file, ...COUNCIL);
-    expect((await must('decisions', '--verify', file)).said).to.match(
+    expect((await must('decisions', '--verify', file)).output).to.match(
       /^council pilot, charter .* counts are valid/,
     );
   });

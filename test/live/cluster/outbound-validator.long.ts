@@ -18,9 +18,9 @@ describe('an applicant without an address', function () {
     home.start();
     await eventually('the applicant polls', () => home.log.includes('waits for the signatures'));
     await must(...sign, ...ann);
-    expect((await must(...sign, ...bo)).said).to.contain('The charter is in force');
+    expect((await must(...sign, ...bo)).output).to.contain('The charter is in force');
     expect(whileStopped.code).to.equal(1);
-    expect(whileStopped.said).to.contain('sign the charter after it has joined');
+    expect(whileStopped.output).to.contain('sign the charter after it has joined');
 
     // A decision needs both validators.
     await home.until(true);

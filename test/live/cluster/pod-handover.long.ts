@@ -23,14 +23,14 @@ describe('pod hosts that leave one after the other', function () {
     await metz.stop();
     const leaving = cli('node', 'leave', lyon.folder);
     await eventually('the reason', async () =>
-      expect((await cli('node', 'status', lyon.folder)).said).to.include(
+      expect((await cli('node', 'status', lyon.folder)).output).to.include(
         'hand over 1 pod, and waits for france/metz',
       ),
     );
     metz.start();
-    const { code, said } = await leaving;
-    expect(code, said).to.equal(0);
-    expect(said).not.to.include('only one replica');
-    expect((await must('node', 'leave', metz.folder)).said).to.include('left 1 pod with only one replica');
+    const { code, output } = await leaving;
+    expect(code, output).to.equal(0);
+    expect(output).not.to.include('only one replica');
+    expect((await must('node', 'leave', metz.folder)).output).to.include('left 1 pod with only one replica');
   });
 });

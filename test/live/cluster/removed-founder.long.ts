@@ -26,7 +26,7 @@ describe('a founder who was voted out of a cluster', function () {
     for (const key of [ann, cy])
       await eventually('voting', () => must('vote', 'Removal', 'yes', ...key, ...paris.gateway));
     await eventually('the decision', async () =>
-      /passed +Removal/.test((await must('decisions', ...byAnn)).said),
+      /passed +Removal/.test((await must('decisions', ...byAnn)).output),
     );
 
     const [inParis, inMadrid] = [paris, madrid].map(({ folder }) => ['--folder', folder]);
@@ -40,8 +40,8 @@ describe('a founder who was voted out of a cluster', function () {
       ...inParis,
       ...cy,
     );
-    expect(offered.code, offered.said).to.not.equal(0);
-    expect(offered.said).to.contain('does not belong to a current operator of france');
+    expect(offered.code, offered.output).to.not.equal(0);
+    expect(offered.output).to.contain('does not belong to a current operator of france');
 
     const { out } = await must(
       'cluster',
@@ -58,8 +58,8 @@ describe('a founder who was voted out of a cluster', function () {
       (await cli('cluster', 'sign', ...inParis, ...ann)).out.includes(code),
     );
     const accepted = await cli('cluster', 'sign', '--approve', code, ...inParis, ...cy);
-    expect(accepted.code, accepted.said).to.not.equal(0);
-    expect(accepted.said).to.contain('does not belong to a current operator of france');
+    expect(accepted.code, accepted.output).to.not.equal(0);
+    expect(accepted.output).to.contain('does not belong to a current operator of france');
     const isPeered = async () =>
       (await must('cluster', 'peer', ...inMadrid)).out.includes('france: in force');
     expect(await isPeered()).to.equal(false);

@@ -17,7 +17,7 @@ describe('a cluster whose operator has removed a pod host', function () {
     await eventually('the pod', () => must('pod', 'create', 'diary', '--home', 'eu/fr', ...owner));
     await eventually('a replica on each host', async () => {
       await must('pod', 'write', 'diary', gate.ca, ...owner);
-      return /france\/doomed/.test((await must('pod', 'where', 'diary', ...owner)).said);
+      return /france\/doomed/.test((await must('pod', 'where', 'diary', ...owner)).output);
     });
     const charter = join(hosts.root, 'charter.json');
     await must('charter', charter, '--validator', 'gate', ...operator);
@@ -26,17 +26,17 @@ describe('a cluster whose operator has removed a pod host', function () {
     await eventually('proposing', () => must('propose', 'Removal', '--remove-node', id, ...operator));
     await eventually('voting', () => must('vote', 'Removal', 'yes', ...operator));
     await eventually('the decision', async () =>
-      /passed +Removal/.test((await must('decisions', ...operator)).said),
+      /passed +Removal/.test((await must('decisions', ...operator)).output),
     );
     // The certificate is qualified only if the host does not confirm the deletion.
     await doomed.stop();
-    const { said: printed } = await eventually('the deletion', () =>
+    const { output: printed } = await eventually('the deletion', () =>
       must('pod', 'delete', 'diary', ...owner),
     );
     expect(printed, printed).to.contain(
       'may still hold a copy: france/doomed qualified certificate by france/gate',
     );
-    expect((await must('pod', 'list', ...owner)).said).to.contain(
+    expect((await must('pod', 'list', ...owner)).output).to.contain(
       'diary  deleted from all but the former pod hosts',
     );
   });

@@ -26,7 +26,7 @@ describe('deadlines and renewals on shifted clocks', function () {
   });
 
   const run = async (key: string, line: string): Promise<string> =>
-    (await must(...wordsOf(line), ...paris.gateway, '--key', key)).said;
+    (await must(...wordsOf(line), ...paris.gateway, '--key', key)).output;
   const renew = (key: string): Promise<string> => run(key, 'cluster sign --approve renewal');
 
   async function goToDay(day: number): Promise<void> {
@@ -117,18 +117,18 @@ describe('deadlines and renewals on shifted clocks', function () {
     const file = join(hosts.root, 'waiting.json');
     await run(ann, `cluster sign --export ${file}`);
     for (const key of [ann, bo])
-      expect((await must('cluster', 'sign', file, '--approve', 'renewal', '--key', key)).said).to.match(
+      expect((await must('cluster', 'sign', file, '--approve', 'renewal', '--key', key)).output).to.match(
         /gpu: trust level verified restores the promotion by operator 2.*spain must sign.*Signed/,
       );
     await run(ann, `cluster sign ${file}`);
     await expectLevels({ gpu: 'verified', old: 'verified' });
     await expectProblems([/^warning: The peering with spain.*Ask the operators of spain/]);
     await eventually('the offer', async () =>
-      (await must('cluster', 'sign', '--folder', madrid.folder)).said.includes('Renew a peering'),
+      (await must('cluster', 'sign', '--folder', madrid.folder)).output.includes('Renew a peering'),
     );
     await approve(spain, 'renewal');
     for (const host of [paris, madrid]) await expectProblems([], host);
-    expect((await must('cluster', 'sign', '--folder', gpu.folder)).said).to.contain('extends no promotion');
+    expect((await must('cluster', 'sign', '--folder', gpu.folder)).output).to.contain('extends no promotion');
   });
 
   it('keeps a demotion that is made between two signatures', async () => {
@@ -219,9 +219,9 @@ describe('deadlines and renewals on shifted clocks', function () {
     const inSpain = (line: string) =>
       eventually(line, () => must(...wordsOf(line), ...madrid.gateway, '--key', spain.keys[0]!));
     await inSpain('cluster sign --approve charter --ballot 8s --rule membership.swing=0s');
-    const said = await run(ann, 'cluster sign --approve charter --scope council --name eu --seat spain');
-    await inSpain(`cluster sign --approve ${/Signed (\S+)\./.exec(said)![1]}`);
-    const [joining] = /--join '.+=on'/.exec(said)!;
+    const output = await run(ann, 'cluster sign --approve charter --scope council --name eu --seat spain');
+    await inSpain(`cluster sign --approve ${/Signed (\S+)\./.exec(output)![1]}`);
+    const [joining] = /--join '.+=on'/.exec(output)!;
     await inSpain(`propose Join ${joining}`);
     await inSpain('vote Join yes');
     await decide(8, joining);

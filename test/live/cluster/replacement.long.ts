@@ -37,7 +37,7 @@ describe('a pilot that starts on one node, grows to three, and replaces each of 
   const asOperator = (...words: string[]) => run([...words, '--key', town.keys[0]]);
   const asAnn = (...words: string[]) => run([...words, '--owner', ann]);
   const shows = (pattern: RegExp, ...words: string[]) =>
-    eventually(words.join(' '), async () => expect((await asOperator(...words)).said).to.match(pattern));
+    eventually(words.join(' '), async () => expect((await asOperator(...words)).output).to.match(pattern));
   const pull = (host: Host) =>
     eventually('a pull', () => must('model', 'pull', MODEL, '--node', host.folder));
 
@@ -132,12 +132,12 @@ describe('a pilot that starts on one node, grows to three, and replaces each of 
     );
     const [agent] = (await asAnn('pod', 'agent', path('agent.json'))).out.split(' ');
     await eventually('the agent', async () =>
-      expect((await asAnn('pod', 'agents', agent)).said).to.include('1 of 1 steps'),
+      expect((await asAnn('pod', 'agents', agent)).output).to.include('1 of 1 steps'),
     );
   });
 
   it('names everything that its only node would take along, and keeps that node', async () => {
-    const { code, said } = await cli('node', 'leave', town.hosts[0].folder);
+    const { code, output } = await cli('node', 'leave', town.hosts[0].folder);
     const kinds = [
       'pod replicas (2)',
       'consents',
@@ -149,7 +149,7 @@ describe('a pilot that starts on one node, grows to three, and replaces each of 
       'debts',
     ];
     for (const kind of ['has not left', ...kinds, 'model registry', `version 1 of ${MODEL}`])
-      expect(said).to.include(kind);
+      expect(output).to.include(kind);
     expect(code).to.equal(1);
     expect(await readPod(ann, 'diary')).to.equal(DIARY);
   });
@@ -162,14 +162,16 @@ describe('a pilot that starts on one node, grows to three, and replaces each of 
     await eventually(
       'the refusal',
       async () => {
-        const { code, said } = await cli('node', 'leave', town.hosts[0].folder);
-        expect(said).to.match(/has not left, [^:]*: - version 1 of town\/embed/);
+        const { code, output } = await cli('node', 'leave', town.hosts[0].folder);
+        expect(output).to.match(/has not left, [^:]*: - version 1 of town\/embed/);
         expect(code).to.equal(1);
       },
       180_000,
     );
     await eventually('the node is a full member again', async () =>
-      expect((await cli('node', 'status', town.hosts[0].folder)).said).not.to.match(/handing over|has left/),
+      expect((await cli('node', 'status', town.hosts[0].folder)).output).not.to.match(
+        /handing over|has left/,
+      ),
     );
   });
 
@@ -195,7 +197,7 @@ describe('a pilot that starts on one node, grows to three, and replaces each of 
     await eventually('the records', async () => expect(await readRecords()).to.deep.equal(records));
     await shows(/Six tries .* passed +Five tries/, 'decisions');
     await shows(/new-1 +community/, 'trust', 'show');
-    expect((await asAnn('pod', 'log', 'diary')).said).to.include(readIdentity(ben).id.slice(0, 8));
+    expect((await asAnn('pod', 'log', 'diary')).output).to.include(readIdentity(ben).id.slice(0, 8));
   });
 
   it('still serves pods, consents, API keys, models and the peering', async () => {
@@ -203,7 +205,7 @@ describe('a pilot that starts on one node, grows to three, and replaces each of 
     expect(await readPod(ben, grant)).to.equal(DIARY);
     await eventually('the refusal', async () => {
       const refused = await cli('pod', 'read', withdrawnGrant, '--owner', ben, ...town.hosts[0].gateway);
-      expect(refused.said).to.match(/withdrawn|revoked/);
+      expect(refused.output).to.match(/withdrawn|revoked/);
     });
     for (const host of town.hosts) {
       for (const model of [MODEL, FOREIGN])
@@ -216,7 +218,7 @@ describe('a pilot that starts on one node, grows to three, and replaces each of 
     await asOperator('cluster', 'sign', '--approve', 'renewal');
     await asOperator('vote', 'Six tries', 'yes');
     await shows(/passed +Six tries/, 'decisions');
-    expect((await asAnn('pod', 'delete', 'secret')).said).to.include('qualified certificate');
+    expect((await asAnn('pod', 'delete', 'secret')).output).to.include('qualified certificate');
     await town.hosts[2].stop('SIGKILL');
     await asAnn('pod', 'unshare', 'diary');
   });

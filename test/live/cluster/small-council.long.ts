@@ -18,26 +18,26 @@ const WAIT_MS = 90_000;
 const rules = (rule: string) => ['policy', 'membership'].flatMap((track) => ['--rule', `${track}.${rule}`]);
 const as = ({ hosts, keys }: Cluster) => ['--key', keys[0], ...hosts[0].gateway];
 const run = async (at: Cluster, ...words: string[]) =>
-  (await must(...words, ...as(at))).said.replaceAll(/ +/g, ' ');
+  (await must(...words, ...as(at))).output.replaceAll(/ +/g, ' ');
 const retry = (at: Cluster, ...words: string[]) =>
   eventually(words.join(' '), () => run(at, ...words), WAIT_MS);
-const status = async ({ hosts }: Cluster) => (await cli('node', 'status', hosts[0].folder)).said;
+const status = async ({ hosts }: Cluster) => (await cli('node', 'status', hosts[0].folder)).output;
 const shows = (at: Cluster, text: string) =>
   eventually(
     text,
     async () => {
-      const said = await run(at, 'decisions', ...COUNCIL);
-      if (!said.includes(text)) throw new Error(said);
+      const output = await run(at, 'decisions', ...COUNCIL);
+      if (!output.includes(text)) throw new Error(output);
     },
     WAIT_MS,
   );
 
 /** Passes a council proposal, and returns the output of the commands. */
 async function pass(voters: readonly Cluster[], title: string, ...changes: string[]): Promise<string[]> {
-  const said = [await retry(voters[0], 'propose', title, ...changes, ...COUNCIL)];
-  for (const at of voters) said.push(await retry(at, 'vote', title, 'yes', ...COUNCIL));
+  const output = [await retry(voters[0], 'propose', title, ...changes, ...COUNCIL)];
+  for (const at of voters) output.push(await retry(at, 'vote', title, 'yes', ...COUNCIL));
   for (const at of voters) await shows(at, `passed ${title} (`);
-  return said;
+  return output;
 }
 
 async function restartWith(host: Host, setting: string[], value: unknown): Promise<void> {
@@ -96,16 +96,21 @@ describe('a council of three one-node clusters', function () {
 
   it('warns the founders that peer only with the drafter', async () => {
     const draft = 'cluster sign --approve charter --scope council --name pilot --seat spain --seat italy';
-    const said = await retry(france, ...draft.split(' '), ...rules('endsEarly=yes'), ...rules('timelock=0s'));
-    expect(said).not.to.contain('has no peering');
+    const output = await retry(
+      france,
+      ...draft.split(' '),
+      ...rules('endsEarly=yes'),
+      ...rules('timelock=0s'),
+    );
+    expect(output).not.to.contain('has no peering');
     for (const at of [spain, italy])
-      expect(await retry(at, 'cluster', 'sign', '--approve', /Signed (\S+)\./.exec(said)![1]))
+      expect(await retry(at, 'cluster', 'sign', '--approve', /Signed (\S+)\./.exec(output)![1]))
         .to.contain(`${at.name} has no peering with`)
         .and.contain('watershed cluster peer LINE --export none');
     // A restart between the draft and the vote makes this validator run recovery.
     await restartWith(spain.hosts[0], ['users', 'memberPage'], true);
     for (const at of all) {
-      await retry(at, 'propose', 'Join', '--join', /--join '(.+=on)'/.exec(said)![1]);
+      await retry(at, 'propose', 'Join', '--join', /--join '(.+=on)'/.exec(output)![1]);
       await run(at, 'vote', 'Join', 'yes');
     }
     for (const at of all) await shows(at, 'Seats');
@@ -116,9 +121,9 @@ describe('a council of three one-node clusters', function () {
   it('ends the recovery of a validator by the command that status prints', async () => {
     expect(await status(france)).not.to.contain(RECOVERING);
     for (const height of ['1', '2']) {
-      const said = await status(spain);
-      expect(said).to.contain(RECOVERING);
-      await run(spain, .../appoint \S+ --scope council/.exec(said)![0].split(' '));
+      const output = await status(spain);
+      expect(output).to.contain(RECOVERING);
+      await run(spain, .../appoint \S+ --scope council/.exec(output)![0].split(' '));
       await retry(spain, 'decisions', height, ...COUNCIL);
     }
     expect(await status(spain)).not.to.contain(RECOVERING);
@@ -136,7 +141,9 @@ describe('a council of three one-node clusters', function () {
     italy.keys[0] = join(hosts.root, 'new-key');
     const { out } = await must('cluster', 'key', italy.keys[0]);
     const file = join(hosts.root, 'italy.json');
-    expect((await cli('apply', file, ...COUNCIL, ...as(italy))).said).to.contain('`admins` in its node.yaml');
+    expect((await cli('apply', file, ...COUNCIL, ...as(italy))).output).to.contain(
+      '`admins` in its node.yaml',
+    );
     await restartWith(italy.hosts[0], ['admins'], [out.trim()]);
     expect(await run(italy, 'apply', file, ...COUNCIL)).to.contain('rome as your validator');
     await pass([france, spain], 'New key', '--admit', file);
@@ -230,8 +237,8 @@ describe('a council of three one-node clusters', function () {
       expect(await run(italy, 'apply', file, ...COUNCIL)).to.contain('italy has no peering with spain');
     });
     expect(await status(spain)).not.to.contain('has no peering');
-    const said = await pass([spain, france], 'Return', '--admit', file);
-    expect(said.map((one) => one.includes('spain has no peering with italy'))).to.deep.equal([
+    const output = await pass([spain, france], 'Return', '--admit', file);
+    expect(output.map((one) => one.includes('spain has no peering with italy'))).to.deep.equal([
       true,
       true,
       false,

@@ -13,7 +13,7 @@ describe('a cluster of three operators with one node each', function () {
   let cy = '';
   let freshKey = '';
   const as = (key: string) => ['--key', key, ...paris.gateway];
-  const status = async () => (await cli('node', 'status', paris.folder)).said;
+  const status = async () => (await cli('node', 'status', paris.folder)).output;
   const governance = async () =>
     (JSON.parse((await cli('node', 'status', paris.folder, '--json')).out) as NodeStatus).governance!;
   const warnings = async () => (await governance()).warnings.map(({ code }) => code);
@@ -23,7 +23,7 @@ describe('a cluster of three operators with one node each', function () {
     for (const key of voters) await eventually('voting', () => must('vote', title, 'yes', ...as(key)));
     await eventually(
       `${title} passes`,
-      async () => new RegExp(`passed +${title}`).test((await must('decisions', ...as(ann))).said),
+      async () => new RegExp(`passed +${title}`).test((await must('decisions', ...as(ann))).output),
       120_000,
     );
   }
@@ -46,8 +46,8 @@ describe('a cluster of three operators with one node each', function () {
       ...['paris', 'lyon', 'nice'].flatMap((name) => ['--validator', name]),
       ...['yes=0%', 'endsEarly=yes', 'probation=0s'].flatMap((rule) => ['--rule', `membership.${rule}`]),
     ];
-    const { said } = await eventually('the draft', () => must('charter', file, ...options, ...as(ann)));
-    expect(said).to.contain('lets a minority');
+    const { output } = await eventually('the draft', () => must('charter', file, ...options, ...as(ann)));
+    expect(output).to.contain('lets a minority');
     for (const key of [ann, bo, cy]) await must('charter', file, '--sign', ...as(key));
     expect(await warnings()).to.deep.equal(['minority-control']);
     const [, command] = /watershed (propose .*%)/.exec(await status())!;
@@ -80,8 +80,8 @@ describe('a cluster of three operators with one node each', function () {
       [`--replace-key 3=${freshKey.slice(0, -1)}`, /expected OPERATOR=KEY/],
     ];
     for (const [options, error] of refusals) {
-      const { code, said } = await cli('propose', 'Muddle', ...options.split(' '), ...as(ann));
-      expect(said, options).to.match(error);
+      const { code, output } = await cli('propose', 'Muddle', ...options.split(' '), ...as(ann));
+      expect(output, options).to.match(error);
       expect(code, options).to.equal(64);
     }
     const twice = cli('propose', 'Muddle', '--threshold', '1', '--threshold', '2', ...as(ann));
@@ -91,13 +91,13 @@ describe('a cluster of three operators with one node each', function () {
 
   it('warns the proposer and the voters if a lost key would become final', async () => {
     const warning = 'if this passes: Changing the operators needs all 2 votes';
-    expect((await must('propose', 'Two', '--remove', '3', ...as(ann))).said).to.contain(warning);
-    expect((await must('decisions', ...as(bo))).said).to.contain(warning);
+    expect((await must('propose', 'Two', '--remove', '3', ...as(ann))).output).to.contain(warning);
+    expect((await must('decisions', ...as(bo))).output).to.contain(warning);
   });
 
   it('replaces a lost key by vote, without a spare node', async () => {
-    const { said } = await must('propose', 'Rekey', '--replace-key', `3=${freshKey}`, ...as(ann));
-    expect(said).to.contain(`the key of operator 3 is replaced by`).and.contain('watershed appoint');
+    const { output } = await must('propose', 'Rekey', '--replace-key', `3=${freshKey}`, ...as(ann));
+    expect(output).to.contain(`the key of operator 3 is replaced by`).and.contain('watershed appoint');
     await pass('Rekey', [ann, bo]);
     await eventually('the new key invites', () => must('cluster', 'invite', ...as(fresh)));
     await eventually(
@@ -109,18 +109,18 @@ describe('a cluster of three operators with one node each', function () {
     await eventually('the appointment', async () => (await warnings()).length === 0, 120_000);
     for (const key of [ann, fresh])
       await eventually('renewing', () => must('cluster', 'sign', '--approve', 'renewal', ...as(key)));
-    expect((await must('delegate', '3', ...as(bo))).said).to.contain('operator 3 votes for you');
+    expect((await must('delegate', '3', ...as(bo))).output).to.contain('operator 3 votes for you');
   });
 
   it('warns about an unknown council, before and after the vote', async () => {
-    const { said } = await must(
+    const { output } = await must(
       'propose',
       'Join',
       '--join',
       `council a b c@${'0'.repeat(64)}=on`,
       ...as(fresh),
     );
-    expect(said).to.contain('warning: council a b c is unknown');
+    expect(output).to.contain('warning: council a b c is unknown');
     await pass('Join', [ann, fresh]);
     await eventually('the warning', async () => (await warnings()).includes('log-missing'));
   });

@@ -69,7 +69,7 @@ describe('trust on separately configured nodes', function () {
     expect(await runAgent(france)).to.equal('TRUST_TOO_LOW');
     expect(await runAgent(france, { minTrust: 'peer' })).to.equal('started');
 
-    expect((await trust('attest', 'gpu', '--level', 'community')).said).to.contain(
+    expect((await trust('attest', 'gpu', '--level', 'community')).output).to.contain(
       'In force on 2 of 2 nodes',
     );
     for (const cluster of [france, spain]) await expectOutcome(cluster, 'answer');
@@ -77,10 +77,13 @@ describe('trust on separately configured nodes', function () {
     expect((await trust('show')).out).to.match(/france\/gpu +community +\d{4}-\d\d-\d\d +operator 1/);
 
     await gpu.stop('SIGKILL');
-    expect((await trust('revoke', 'gpu')).said).to.contain('not confirmed by france/gpu');
+    expect((await trust('revoke', 'gpu')).output).to.contain('not confirmed by france/gpu');
     await paris!.stop('SIGKILL');
     for (const host of [paris!, gpu]) await host.start().until(true);
-    await eventually('the node is listed', async () => !(await trust('show')).said.includes('no index node'));
+    await eventually(
+      'the node is listed',
+      async () => !(await trust('show')).output.includes('no index node'),
+    );
     for (const cluster of [france, spain]) await expectOutcome(cluster, 'TRUST_TOO_LOW');
   });
 });

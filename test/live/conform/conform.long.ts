@@ -158,29 +158,29 @@ describe('R9-1: the five conformance suites against a live node', function () {
 
   it('R9-1: without a publisher key, the model suite is skipped and the report suggests --publisher', async () => {
     const report = await exams.get('no publisher')!;
-    const told = formatReport(report).join('\n');
-    expect(suitesWithOutcome(report, 'failed'), told).to.deep.equal([]);
-    expect(suitesWithOutcome(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
+    const reported = formatReport(report).join('\n');
+    expect(suitesWithOutcome(report, 'failed'), reported).to.deep.equal([]);
+    expect(suitesWithOutcome(report, 'not tested'), reported).to.deep.equal(['pull-update-roll-back']);
     expect(report.verdict).to.equal('not fully tested');
-    expect(told).to.include(
+    expect(reported).to.include(
       'pulls a model on request (R7.2-1): not tested, because the tester has no trusted publisher key; pass its folder with --publisher',
     );
   });
 
   it('R9-1: with an untrusted publisher key, the model suite is skipped and no suite fails', async () => {
     const report = await exams.get('unknown publisher')!;
-    const told = formatReport(report).join('\n');
-    expect(suitesWithOutcome(report, 'failed'), told).to.deep.equal([]);
-    expect(suitesWithOutcome(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
-    expect(told).to.include('check that it trusts this publisher');
+    const reported = formatReport(report).join('\n');
+    expect(suitesWithOutcome(report, 'failed'), reported).to.deep.equal([]);
+    expect(suitesWithOutcome(report, 'not tested'), reported).to.deep.equal(['pull-update-roll-back']);
+    expect(reported).to.include('check that it trusts this publisher');
   });
 
   it('R9-1: without an operator key, the report explains that the test node was not admitted', async () => {
     const report = await exams.get('no operator')!;
-    const told = formatReport(report).join('\n');
-    expect(suitesWithOutcome(report, 'failed'), told).to.deep.equal([]);
-    expect(told).to.include('the tester has no invitation').and.include('✓ exposes Prometheus metrics');
-    expect(told).to.include('not tested, because the test node has not been admitted');
+    const reported = formatReport(report).join('\n');
+    expect(suitesWithOutcome(report, 'failed'), reported).to.deep.equal([]);
+    expect(reported).to.include('the tester has no invitation').and.include('✓ exposes Prometheus metrics');
+    expect(reported).to.include('not tested, because the test node has not been admitted');
   });
 
   it('R9-1: with an unknown operator key, the node is not fully tested and no suite fails', async () => {

@@ -27,26 +27,26 @@ export async function readProblems({ victim }: Pilot): Promise<string> {
     .join('');
 }
 
-export async function checkRevocations(pilot: Pilot, told: string): Promise<void> {
+export async function checkRevocations(pilot: Pilot, reported: string): Promise<void> {
   const checks = [...pilot.revoked].map(async ([name, works]) => {
-    const isExcused = pilot.nodes.length === 1 && UNDONE[name]?.test(told) === true;
+    const isExcused = pilot.nodes.length === 1 && UNDONE[name]?.test(reported) === true;
     if (!isExcused) expect(await works(), `the ${name} works again`).to.equal(false);
   });
   await Promise.all(checks);
 }
 
 /** Waits until each asset works, or matches `mayLose` and is reported as lost. Nothing revoked may work meanwhile. */
-export async function audit(pilot: Pilot, mayLose: RegExp | undefined, told: string): Promise<void> {
+export async function audit(pilot: Pilot, mayLose: RegExp | undefined, reported: string): Promise<void> {
   const pending = new Map(pilot.assets);
   for (const endMs = Date.now() + WAIT_MS; pending.size > 0; await sleep(200)) {
     const probes = [...pending].map(async ([name, works]) => (await works()) && pending.delete(name));
-    await Promise.all([...probes, checkRevocations(pilot, told)]);
+    await Promise.all([...probes, checkRevocations(pilot, reported)]);
     if (pending.size === 0) break;
-    const reports = `${told}\n${await readProblems(pilot)}`;
+    const reports = `${reported}\n${await readProblems(pilot)}`;
     for (const name of pending.keys())
       if (mayLose?.test(name) && reportOf(name).test(reports)) pending.delete(name);
     if (Date.now() > endMs) expect([...pending.keys()].join(), `lost, after ${reports}`).to.equal('');
   }
   // A node that is still starting refuses everything, so only this last check is conclusive.
-  await checkRevocations(pilot, told);
+  await checkRevocations(pilot, reported);
 }

@@ -220,14 +220,14 @@ export class Pilot {
 
   private async backUp(name: string): Promise<void> {
     await this.settle();
-    const { code, said } = await this.run(
+    const { code, output } = await this.run(
       'backup',
       this.victim.folder,
       join(this.backups, name),
       '--pod-keys',
       join(this.backups, 'paris.keys'),
     );
-    if (code !== 0) throw new Error(said);
+    if (code !== 0) throw new Error(output);
   }
 
   private asOperator(...words: string[]): Promise<Ran> {

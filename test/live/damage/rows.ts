@@ -43,9 +43,14 @@ export function describeRows(size: 1 | 3, sample?: readonly string[]): void {
         await pilot.rollBack();
         rmSync(victim.folder, { recursive: true });
         const options = ['--pod-keys', join(backups, 'paris.keys'), '--void-access'];
-        const { said } = await pilot.run('restore', join(backups, 'older.backup'), victim.folder, ...options);
+        const { output } = await pilot.run(
+          'restore',
+          join(backups, 'older.backup'),
+          victim.folder,
+          ...options,
+        );
         await victim.start().until(true);
-        await audit(pilot, /grant|API key/, said);
+        await audit(pilot, /grant|API key/, output);
         await checkRevocations(pilot, '');
       });
   });
@@ -56,7 +61,7 @@ class Row {
   private readonly folder: string;
   private readonly isSole: boolean;
   /** The output that the operator has read. */
-  private told = '';
+  private reported = '';
 
   constructor(pilot: Pilot) {
     this.pilot = pilot;
@@ -74,14 +79,15 @@ class Row {
       damageAll(folder, kind.after, 'flipped bit');
       if (!(await this.start())) await this.salvage();
       // Deleting the loss report ends the reporting, so the operator has only this earlier status.
-      else if (kind.name === 'loss report' && fault === 'deletion') this.told += await readProblems(pilot);
+      else if (kind.name === 'loss report' && fault === 'deletion')
+        this.reported += await readProblems(pilot);
       await pilot.kill();
     }
     await (BACKUP_FILES.includes(kind) ? this.restore(kind, fault) : this.damageNode(kind, fault));
     for (const peer of pilot.nodes.slice(1)) peer.start();
     await this.recover();
     const mayLose = kind.after ? kind.after.mayLose?.['flipped bit'] : kind.mayLose?.[fault];
-    await audit(pilot, this.isSole ? mayLose : kind.mayLoseWithPeers?.[fault], this.told);
+    await audit(pilot, this.isSole ? mayLose : kind.mayLoseWithPeers?.[fault], this.reported);
     if (!this.isSole) {
       // The other hosts may have answered the audit, so check that the victim has recovered too.
       const isRepaired = (name: string, i: number) => readFileSync(join(folder, name)).equals(podBytes[i]);
@@ -103,7 +109,7 @@ class Row {
     if (await this.start()) {
       // Requests make the node notice what is missing.
       await Promise.all([...this.pilot.assets.values()].map((works) => works()));
-      await checkRevocations(this.pilot, this.told);
+      await checkRevocations(this.pilot, this.reported);
     }
     await this.pilot.kill();
     mount();
@@ -114,15 +120,15 @@ class Row {
     const { pilot, folder } = this;
     const mount = damageAll(pilot.backups, kind, fault);
     const restore = async (archive: string, ...options: string[]): Promise<boolean> => {
-      const { code, said } = await pilot.run('restore', join(pilot.backups, archive), folder, ...options);
-      this.told += said;
-      expect(existsSync(folder), said).to.equal(code !== 1);
+      const { code, output } = await pilot.run('restore', join(pilot.backups, archive), folder, ...options);
+      this.reported += output;
+      expect(existsSync(folder), output).to.equal(code !== 1);
       return code !== 1;
     };
     const keys = ['--pod-keys', join(pilot.backups, 'paris.keys')];
     rmSync(folder, { recursive: true });
-    if (await restore('newest.backup', ...keys)) return void expect(this.told).to.contain('is damaged');
-    if (this.told.includes('--salvage')) await restore('newest.backup', ...keys, '--salvage');
+    if (await restore('newest.backup', ...keys)) return void expect(this.reported).to.contain('is damaged');
+    if (this.reported.includes('--salvage')) await restore('newest.backup', ...keys, '--salvage');
     else if (fault === 'late mount') {
       mount();
       await restore('newest.backup', ...keys);
@@ -134,7 +140,7 @@ class Row {
     const isRunning = await this.start();
     if (!this.isSole) return void expect(isRunning, 'the node runs').to.equal(true);
     if (isRunning && !(await readProblems(this.pilot)).includes('node salvage')) return;
-    if (isRunning) await checkRevocations(this.pilot, this.told);
+    if (isRunning) await checkRevocations(this.pilot, this.reported);
     await this.salvage();
     expect(await this.start(), 'the salvaged node runs').to.equal(true);
   }
@@ -144,16 +150,16 @@ class Row {
     const { pilot, folder } = this;
     this.checkKinds();
     const archive = join(pilot.backups, 'refused.backup');
-    for (const { code, said } of [
+    for (const { code, output } of [
       await cli('node', 'status', folder),
       await pilot.run('backup', folder, archive),
     ]) {
-      expect(code, said).not.to.equal(0);
-      expect(said).to.contain('node salvage');
+      expect(code, output).not.to.equal(0);
+      expect(output).to.contain('node salvage');
     }
     expect(existsSync(archive), 'a backup was written').to.equal(false);
     await pilot.victim.stop();
-    this.told += (await cli('node', 'salvage', folder, '--yes')).said;
+    this.reported += (await cli('node', 'salvage', folder, '--yes')).output;
   }
 
   /** Resolves to true once the victim has booted, or to false if it refuses to start. */

@@ -172,11 +172,11 @@ describe('the journal of a live node', function () {
   });
 
   it('`replay` reports each outcome in its output and its exit code', async () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     const log = console.log;
     const error = console.error;
     const codeOf = async (file: string): Promise<number> => {
-      console.log = console.error = (text: string) => void told.push(text);
+      console.log = console.error = (text: string) => void reported.push(text);
       try {
         return await replayJournalFile(file);
       } finally {
@@ -185,32 +185,35 @@ describe('the journal of a live node', function () {
       }
     };
     expect(await codeOf(path)).to.equal(0);
-    expect(told[0]).to.match(/^equal: \d+ inputs, \d+ outputs$/);
+    expect(reported[0]).to.match(/^equal: \d+ inputs, \d+ outputs$/);
     // The node appears to be running. Replay its current journal, then an older one.
     const own = join(folder, 'running');
     mkdirSync(own);
     writeFileSync(join(own, 'pid'), `${process.pid}\n`);
     for (const n of [1, 2]) copyFileSync(writeLines(lines.slice(0, -1)), join(own, `journal-${n}.jsonl`));
-    told.length = 0;
+    reported.length = 0;
     for (const n of [2, 1]) expect(await codeOf(join(own, `journal-${n}.jsonl`))).to.equal(0);
-    expect(told.join(' ')).to.match(/gateway is still running .* was killed, or the end of/);
-    told.length = 0;
+    expect(reported.join(' ')).to.match(/gateway is still running .* was killed, or the end of/);
+    reported.length = 0;
     expect(await codeOf(path)).to.equal(0);
     expect(await codeOf(writeLines(lines.toSpliced(7, 1)))).to.equal(5);
-    expect(told[2]).to.contain('not equal: france/gateway, entry 7');
+    expect(reported[2]).to.contain('not equal: france/gateway, entry 7');
     expect(await codeOf(join(folder, 'nothing'))).to.equal(64);
-    told.length = 0;
+    reported.length = 0;
     expect(await codeOf(writeLines(lines.slice(0, -1)))).to.equal(0);
-    expect(told[0]).to.match(/^equal up to entry \d+, where the journal ends: \d+ inputs, \d+ outputs$/);
+    expect(reported[0]).to.match(/^equal up to entry \d+, where the journal ends: \d+ inputs, \d+ outputs$/);
   });
 
   it('`replay` names another version instead of reporting a difference, but still detects changes', async () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     const run = async (changed: readonly string[]): Promise<[number, string]> => {
       const { log } = console;
-      console.log = (text: string) => void told.push(text);
+      console.log = (text: string) => void reported.push(text);
       try {
-        return [await replayJournalFile(writeLines(changed)), told.splice(0).join(' ').replace(/ +/g, ' ')];
+        return [
+          await replayJournalFile(writeLines(changed)),
+          reported.splice(0).join(' ').replace(/ +/g, ' '),
+        ];
       } finally {
         console.log = log;
       }

@@ -49,7 +49,7 @@ class Asked {
 
   ask<T>(kind: number, body: unknown): T {
     let answer: unknown;
-    this.keys.handle(testEnvelope({ kind, body }), (_kind, said) => (answer = said));
+    this.keys.handle(testEnvelope({ kind, body }), (_kind, sent) => (answer = sent));
     return answer as T;
   }
 

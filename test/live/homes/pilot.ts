@@ -57,7 +57,11 @@ export class HomePilot {
     const node = machines.start(machine, line, variables);
     this.nodes.set(machine, node);
     const printed = (pattern: RegExp) =>
-      eventually(line, () => node.said.match(pattern) ?? Promise.reject(new Error(node.said)), PATIENCE_MS);
+      eventually(
+        line,
+        () => node.output.match(pattern) ?? Promise.reject(new Error(node.output)),
+        PATIENCE_MS,
+      );
     await printed(/"msg"/);
     variables[machine.toUpperCase()] ??= (await printed(/fingerprint is ([\w-]+)/))[1];
     if (!line.includes('--found')) return;
@@ -78,7 +82,7 @@ export class HomePilot {
       const code = await job.ended;
       const isExpected =
         code === 1 && job.out.match(/^warning: .*/gm)?.every((line) => NO_HAIRPIN.test(line));
-      if (code !== 0 && !isExpected) throw new Error(job.said);
+      if (code !== 0 && !isExpected) throw new Error(job.output);
       await this.run(ask);
     };
     await eventually('a healthy cluster', check, PATIENCE_MS);
@@ -124,7 +128,7 @@ export class HomePilot {
   /** Starts a TypeScript file of the checkout on a machine, and waits for its first output. */
   async startProgram(machine: string, words: string): Promise<Job> {
     const job = this.machines.start(machine, `cd "$ROOT" && exec node --import tsx/esm ${words}`, { ROOT });
-    await eventually(words, () => job.said !== '', PATIENCE_MS);
+    await eventually(words, () => job.output !== '', PATIENCE_MS);
     return job;
   }
 

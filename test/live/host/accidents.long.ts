@@ -77,8 +77,8 @@ describe('a node whose folder is copied', function () {
 
   it('leaves with --force although no other node can take its data', async () => {
     await must('node', 'leave', copy.folder);
-    const { code, said } = await cli('node', 'leave', first.folder, '--force');
-    expect(said).to.match(/has left .* no other node has taken over: - API keys/);
+    const { code, output } = await cli('node', 'leave', first.folder, '--force');
+    expect(output).to.match(/has left .* no other node has taken over: - API keys/);
     expect(code).to.equal(1);
     await first.until(false);
   });

@@ -87,7 +87,7 @@ describe('a damaged backup', function () {
   const run = (line: string) =>
     runCommandLine(`node ${line} --passphrase-file "${released('passphrase.txt')}"`, folder);
   const restore = (flags = '') => run(`restore ~/backup ~/restored --pod-keys ~/keys ${flags}`);
-  const countLost = (said: string) => said.match(/pod \d+ of the owner/g)?.length ?? 0;
+  const countLost = (output: string) => output.match(/pod \d+ of the owner/g)?.length ?? 0;
 
   function use(pathOf: (name: string) => string): void {
     removeFolder(at('restored'));
@@ -95,16 +95,16 @@ describe('a damaged backup', function () {
   }
 
   async function salvage(): Promise<string> {
-    const { code, said } = await restore('--salvage');
-    expect(code, said).to.equal(3);
-    expect(said).to.contain('Salvaged parts').and.contain('grants and API keys are void');
-    return said;
+    const { code, output } = await restore('--salvage');
+    expect(code, output).to.equal(3);
+    expect(output).to.contain('Salvaged parts').and.contain('grants and API keys are void');
+    return output;
   }
 
   async function expectRefusal(cause: string): Promise<void> {
-    const { code, said } = await restore();
+    const { code, output } = await restore();
     expect([code, existsSync(at('restored'))]).to.deep.equal([1, false]);
-    expect(said).to.contain(cause).and.contain('--salvage');
+    expect(output).to.contain(cause).and.contain('--salvage');
   }
 
   after(() => removeFolder(folder));
@@ -114,18 +114,18 @@ describe('a damaged backup', function () {
       use(released);
       expect((await restore()).code).to.equal(0);
       cpSync(at('keys'), at('porto.keys'));
-      const { code, said } = await run('backup ~/restored ~/porto.backup --pod-keys ~/porto.keys');
-      expect(code, said).to.equal(0);
+      const { code, output } = await run('backup ~/restored ~/porto.backup --pod-keys ~/porto.keys');
+      expect(code, output).to.equal(0);
     });
     beforeEach(() => use(at));
 
     it('loses nothing to a zeroed first sector in both files, and the next backup rewrites the key file', async () => {
       for (const name of ['backup', 'keys']) damage(at(name), 'zeroed sector', 0);
-      const { code, said } = await restore();
-      expect(code, said).to.equal(0);
-      expect(said).to.match(/key file is damaged, but nothing.*backup is damaged, but nothing/);
-      expect(said).to.match(/warning: .*revocations.* are undone.*node salvage \S+ --yes/);
-      expect((await run('backup ~/restored ~/keys --force')).said).to.contain('is a key file');
+      const { code, output } = await restore();
+      expect(code, output).to.equal(0);
+      expect(output).to.match(/key file is damaged, but nothing.*backup is damaged, but nothing/);
+      expect(output).to.match(/warning: .*revocations.* are undone.*node salvage \S+ --yes/);
+      expect((await run('backup ~/restored ~/keys --force')).output).to.contain('is a key file');
       expect((await run('backup ~/restored ~/next --pod-keys ~/keys')).code).to.equal(0);
       expect((await readKeyFile(at('keys'), passphrase)).condition).to.equal('intact');
     });
@@ -154,9 +154,9 @@ describe('a damaged backup', function () {
 
     it('keeps its records and the node key if it is truncated, and lists the lost pods', async () => {
       damage(at('backup'), 'truncation');
-      const said = await salvage();
-      expect(countLost(said), said).to.be.above(0);
-      expect(said).not.to.match(/records\.log is|key\.pem/);
+      const output = await salvage();
+      expect(countLost(output), output).to.be.above(0);
+      expect(output).not.to.match(/records\.log is|key\.pem/);
     });
   });
 
@@ -181,8 +181,11 @@ describe('a damaged backup', function () {
       )!;
       for (const offset of [0, offsets.get(chunk)!, offsets.get('node.yaml')! + 9])
         damage(at('backup'), 'flipped bit', offset);
-      const said = await salvage();
-      expect([countLost(said), said.match(/\S+ is lost/g)], said).to.deep.equal([1, ['node.yaml is lost']]);
+      const output = await salvage();
+      expect([countLost(output), output.match(/\S+ is lost/g)], output).to.deep.equal([
+        1,
+        ['node.yaml is lost'],
+      ]);
     });
 
     it('keeps the intact lines of its record log', async () => {

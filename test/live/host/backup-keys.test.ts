@@ -40,9 +40,9 @@ describe("a node's key file", function () {
   const blobOf = (pod: string) => at('node', 'contents', hashBytes(`data of ${pod}`));
 
   async function must(line: string): Promise<string> {
-    const { code, said } = await run(line);
-    expect(code, said).to.equal(0);
-    return said;
+    const { code, output } = await run(line);
+    expect(code, output).to.equal(0);
+    return output;
   }
 
   function addPod(pod: string): void {
@@ -126,9 +126,9 @@ describe("a node's key file", function () {
       ['backup ~/node ~/second --pod-keys -', 'needs a regular file'],
       ['restore ~/node.keys ~/restored', 'this is a key file, not a backup'],
     ]) {
-      const { code, said } = await run(line, secret);
+      const { code, output } = await run(line, secret);
       expect(code, line).to.be.oneOf([1, 64]);
-      expect(said).to.contain(expected);
+      expect(output).to.contain(expected);
     }
     expect([readFileSync(at('node.keys')), readdirSync(folder)]).to.deep.equal([before, files]);
   });
@@ -142,9 +142,9 @@ describe("a node's key file", function () {
       ['other', 'each node needs its own'],
       ['cut', 'the key file is incomplete'],
     ]) {
-      const { code, said } = await run(`restore ~/first ~/restored --pod-keys ~/${name}.keys`);
+      const { code, output } = await run(`restore ~/first ~/restored --pod-keys ~/${name}.keys`);
       expect([code, existsSync(at('restored'))]).to.deep.equal([1, false]);
-      expect(said).to.contain(expected);
+      expect(output).to.contain(expected);
     }
   });
 
@@ -168,12 +168,12 @@ describe("a node's key file", function () {
     const damaged = new RegExp(`missing or damaged.* pod ${PHOTO.slice(0, 12)}`);
     const backup = await run(`backup ~/node ~/second ${KEYS}`);
     expect(backup.code).to.equal(3);
-    expect(backup.said).to.contain('2 of 3 pods').and.match(damaged);
+    expect(backup.output).to.contain('2 of 3 pods').and.match(damaged);
     for (const line of ['verify-backup ~/second', 'restore ~/second ~/restored']) {
-      const { code, said } = await run(`${line} --pod-keys ~/old.keys`);
+      const { code, output } = await run(`${line} --pod-keys ~/old.keys`);
       expect(code).to.equal(3);
-      expect(said).to.contain('1 of 3 pods').and.match(damaged);
-      expect(said).to.match(new RegExp(`lacks the key.* pod ${letter.slice(0, 12)}`));
+      expect(output).to.contain('1 of 3 pods').and.match(damaged);
+      expect(output).to.match(new RegExp(`lacks the key.* pod ${letter.slice(0, 12)}`));
     }
     expect(podsWithKeys('restored')).to.have.members([DIARY, PHOTO]);
   });
@@ -217,9 +217,9 @@ describe("a node's key file", function () {
           fs.readSync = readSync;
           syncBuiltinESMExports();
         });
-        for (const { code, said } of [backup, await run(`restore ~/first ~/restored ${KEYS}`)]) {
+        for (const { code, output } of [backup, await run(`restore ~/first ~/restored ${KEYS}`)]) {
           expect(code).to.equal(3);
-          expect(said).to.match(new RegExp(`2 of 3 pods.*missing or damaged.* pod ${film.slice(0, 12)}`));
+          expect(output).to.match(new RegExp(`2 of 3 pods.*missing or damaged.* pod ${film.slice(0, 12)}`));
         }
         expect(restoredChunks()).to.deep.equal(['first', 'last']);
       });
@@ -228,9 +228,9 @@ describe("a node's key file", function () {
   it('is not written, nor is an archive, until a damaged record log has been salvaged', async () => {
     const path = at('node', 'records.log');
     writeFileSync(path, readFileSync(path).fill('!', 30, 31));
-    const { code, said } = await run(`backup ~/node ~/first ${KEYS}`);
+    const { code, output } = await run(`backup ~/node ~/first ${KEYS}`);
     expect([code, existsSync(at('first')), existsSync(at('node.keys'))]).to.deep.equal([1, false, false]);
-    expect(said).to.contain('node restore').and.contain('node salvage');
+    expect(output).to.contain('node restore').and.contain('node salvage');
     await runCommandLine('node salvage ~/node --yes', folder);
     await must(`backup ~/node ~/first ${KEYS}`);
   });
@@ -239,9 +239,9 @@ describe("a node's key file", function () {
     knowHosts(self, ids.peerOf(hashBytes('another host')));
     renameSync(at('node', 'keys'), at('withheld'));
     for (const line of ['backup ~/node ~/first', 'verify-backup ~/first']) {
-      const { code, said } = await run(`${line} ${KEYS}`);
+      const { code, output } = await run(`${line} ${KEYS}`);
       expect(code, line).to.equal(4);
-      expect(said).to.match(
+      expect(output).to.match(
         /0 of 2 pods.*2 encrypted pods cannot be restored: the node did not have the key/,
       );
     }

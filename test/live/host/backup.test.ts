@@ -33,11 +33,11 @@ describe('node backup and node restore', function () {
     const record = recordOf({ affiliation: { certificate: null, hasLeft: true } });
     new RecordLog(at('node', 'records.log'), new LiveIds([])).append([{ key: 'affiliation', record }]);
     writeFileSync(at('secret'), `${PASSPHRASE}\n`);
-    const { code, said } = await runCommandLine(
+    const { code, output } = await runCommandLine(
       'node backup ~/node ~/backup --passphrase-file ~/secret',
       folder,
     );
-    expect(code, said).to.equal(0);
+    expect(code, output).to.equal(0);
     backup = readFileSync(at('backup'));
   });
   afterEach(() => removeFolder(at('restored')));
@@ -81,9 +81,9 @@ describe('node backup and node restore', function () {
         [`verify-backup "${file}"`, 3],
         [`restore "${file}" ~/restored`, 0],
       ] as const) {
-        const { code, said } = await runCommandLine(`node ${line} --passphrase-file "${secret}"`, folder);
+        const { code, output } = await runCommandLine(`node ${line} --passphrase-file "${secret}"`, folder);
         expect(code).to.equal(expected);
-        expect(said).to.contain('2 of 3 pods').and.contain('warning: 1 encrypted pod cannot be restored');
+        expect(output).to.contain('2 of 3 pods').and.contain('warning: 1 encrypted pod cannot be restored');
       }
     });
 
@@ -101,23 +101,23 @@ describe('node backup and node restore', function () {
   ] as const)
     it(`refuses ${what} and leaves nothing behind`, async () => {
       writeFileSync(at('bad'), await make());
-      const { code, said } = await restore('bad');
+      const { code, output } = await restore('bad');
       expect([code, existsSync(at('restored'))]).to.deep.equal([1, false]);
-      expect(said).to.contain(expected);
+      expect(output).to.contain(expected);
     });
 
   it('refuses a wrong or short passphrase, and overwrites nothing', async () => {
     writeFileSync(at('short'), 'short');
-    expect((await restore('backup', 'short')).said).to.contain('the passphrase is wrong');
+    expect((await restore('backup', 'short')).output).to.contain('the passphrase is wrong');
     for (const [line, expected] of [
       ['backup ~/node ~/other --passphrase-file ~/short', 'at least 12 characters'],
       ['backup ~/node ~/backup --passphrase-file ~/secret', 'already exists'],
       ['backup ~/node ~/node/backup --passphrase-file ~/secret', "inside the node's folder"],
       ['restore ~/backup ~/node --passphrase-file ~/secret', 'is not empty'],
     ]) {
-      const { code, said } = await runCommandLine(`node ${line.replaceAll('~', folder)}`, folder);
+      const { code, output } = await runCommandLine(`node ${line.replaceAll('~', folder)}`, folder);
       expect(code).not.to.equal(0);
-      expect(said).to.contain(expected);
+      expect(output).to.contain(expected);
     }
   });
 });

@@ -94,8 +94,8 @@ describe('nodes that run from their own folders', function () {
     await eventually(
       'an answer',
       async () => {
-        const { code, said } = await ask();
-        expect(code, said).to.equal(0);
+        const { code, output } = await ask();
+        expect(code, output).to.equal(0);
       },
       20_000,
     );
@@ -120,9 +120,9 @@ describe('nodes that run from their own folders', function () {
     const release = await Promise.race([
       finish,
       open.then(
-        ({ said }) =>
+        ({ output }) =>
           () =>
-            expect.fail(said),
+            expect.fail(output),
       ),
     ]);
     const exited = Promise.all([paris, lyon].map((host) => once(host.process!, 'exit')));

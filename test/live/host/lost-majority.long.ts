@@ -59,7 +59,7 @@ describe('a pilot that has lost two of three hosts', function () {
 
     const preview = await cli('node', 'reset-majority', paris.folder);
     expect(preview.code).to.equal(1);
-    expect(preview.said).to.match(/2 pod hosts[^]*2 key hosts[^]*Nothing has changed/);
+    expect(preview.output).to.match(/2 pod hosts[^]*2 key hosts[^]*Nothing has changed/);
     expect(await lacking()).to.have.length(2);
     await must('node', 'reset-majority', paris.folder, '--yes');
     await asOwner('pod', 'unshare', 'note');

@@ -20,7 +20,7 @@ describe('R6.1-12: a node that loses records', function () {
   const asOwner = (host: Host): string[] => [...host.gateway, '--owner', cluster.keys[0]!];
   const patiently = (host: Host, ...words: string[]) =>
     eventually(words.join(' '), () => must(...words, ...asOwner(host)), 90_000);
-  const statusOf = async ({ folder }: Host): Promise<string> => (await cli('node', 'status', folder)).said;
+  const statusOf = async ({ folder }: Host): Promise<string> => (await cli('node', 'status', folder)).output;
   const recovered = ({ folder }: Host) =>
     eventually('recovery', () => expect(findLosses(folder)[0]?.message).to.equal(undefined), 90_000);
 
@@ -50,10 +50,10 @@ describe('R6.1-12: a node that loses records', function () {
     expect(await statusOf(lyon)).to.include('watershed node salvage');
     expect((await cli('node', 'salvage', lyon.folder)).code).to.equal(1);
     expect(readFileSync(logOf(lyon))).to.deep.equal(damaged);
-    expect((await must('node', 'salvage', lyon.folder, '--yes')).said).to.include('1 of 1 pod');
+    expect((await must('node', 'salvage', lyon.folder, '--yes')).output).to.include('1 of 1 pod');
     await patiently(lyon.start(), 'pod', 'read', 'diary', '--out', join(hosts.root, 'read'));
     expect(readFileSync(join(hosts.root, 'read'), 'utf8')).to.equal('Dear diary');
-    expect((await cli('node', 'salvage', lyon.folder, '--yes')).said).to.include('stop the node first');
+    expect((await cli('node', 'salvage', lyon.folder, '--yes')).output).to.include('stop the node first');
   });
 
   it('refuses users while its peers are down, and recovers once they return', async () => {

@@ -19,9 +19,9 @@ describe('the note about a restore', () => {
     await must('node', 'backup', host.folder, archive, '--passphrase-file', secret, '--force');
     await host.stop('SIGKILL');
     rmSync(host.folder, { recursive: true });
-    const { said } = await must('node', 'restore', archive, host.folder, '--passphrase-file', secret);
-    const date = /as it was at (\S+)\./.exec(said)![1];
-    expect(said).to.include(`the backup is from ${date}`).and.include(ENTRIES).and.include(NOTICES);
+    const { output } = await must('node', 'restore', archive, host.folder, '--passphrase-file', secret);
+    const date = /as it was at (\S+)\./.exec(output)![1];
+    expect(output).to.include(`the backup is from ${date}`).and.include(ENTRIES).and.include(NOTICES);
     return date;
   }
 
@@ -31,18 +31,18 @@ describe('the note about a restore', () => {
     const first = await backUpAndRestore(host);
     const second = await backUpAndRestore(host);
     host.start();
-    const { said } = await eventually('exit code 0', () => must('node', 'status', host.folder));
-    expect(said).to.include(ENTRIES).and.include(first).and.include(second);
-    expect(said).to.include(NOTICES).and.include('deletions are undone');
+    const { output } = await eventually('exit code 0', () => must('node', 'status', host.folder));
+    expect(output).to.include(ENTRIES).and.include(first).and.include(second);
+    expect(output).to.include(NOTICES).and.include('deletions are undone');
     await must('node', 'acknowledge-restore', host.folder);
     expect((await statusOf(host.folder)).notes).to.deep.equal([]);
-    expect((await must('node', 'acknowledge-restore', host.folder)).said).to.include('Nothing changed');
+    expect((await must('node', 'acknowledge-restore', host.folder)).output).to.include('Nothing changed');
   });
 
   it('survives damage to its file', async () => {
     const { folder } = await hosts.init('lyon', 'index');
     writeFileSync(join(folder, 'restores.txt'), Buffer.alloc(25));
-    expect((await cli('node', 'status', folder)).said).to.include('an unknown date');
+    expect((await cli('node', 'status', folder)).output).to.include('an unknown date');
   });
 
   it('is not acknowledged in a folder without a node', async () => {

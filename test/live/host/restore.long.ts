@@ -53,11 +53,11 @@ describe('a pod host that is restored from its backup', function () {
     const backup = await runCommandLine(`node backup ${paris!.folder} ~/paris.backup ${flags}`, folder);
     isWriting = false;
     await writing;
-    expect(backup.code, backup.said).to.equal(0);
-    expect(backup.said.match(/warning: [^.]*/g)).to.deep.equal([
+    expect(backup.code, backup.output).to.equal(0);
+    expect(backup.output.match(/warning: [^.]*/g)).to.deep.equal([
       'warning: 2 encrypted pods cannot be restored: no pod keys were saved',
     ]);
-    expect(backup.said).to.contain('only from another host');
+    expect(backup.output).to.contain('only from another host');
 
     for (const number of [1, 2]) await ann.remove(number, 20_000);
     await federation.kill(paris!.name);

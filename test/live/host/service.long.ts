@@ -36,7 +36,7 @@ async function isHealthy(host: Host): Promise<void> {
 
 async function answers(at: Cluster, isAnswered: boolean, model = MODEL): Promise<void> {
   await eventually(`the request ${isAnswered ? 'succeeds' : 'fails'}`, async () => {
-    const { code, said } = await cli(
+    const { code, output } = await cli(
       'ask',
       'hi',
       '--model',
@@ -45,7 +45,7 @@ async function answers(at: Cluster, isAnswered: boolean, model = MODEL): Promise
       'community',
       ...as(at, '--owner'),
     );
-    expect(code === 0, said).to.equal(isAnswered);
+    expect(code === 0, output).to.equal(isAnswered);
   });
 }
 
@@ -159,11 +159,11 @@ describe('node status in a cluster that fails its members', function () {
   });
 
   it('lets commands show and name the dead node, until it is removed', async () => {
-    expect((await cli('pod', 'hosts', ...as(town))).said).to.match(/town\/lyon +does not answer/);
-    expect((await cli('pod', 'where', 'note', ...as(town, '--owner'))).said).to.contain('town/lyon');
+    expect((await cli('pod', 'hosts', ...as(town))).output).to.match(/town\/lyon +does not answer/);
+    expect((await cli('pod', 'where', 'note', ...as(town, '--owner'))).output).to.contain('town/lyon');
     expect((await must('trust', 'show', ...as(town))).out).to.match(/town\/lyon .*operator 1/);
     await run(town, 'trust', 'attest', lyon.fingerprint, '--level', 'verified');
-    expect((await cli('appoint', lyon.fingerprint, ...as(town))).said).to.contain('cannot reach town/lyon');
+    expect((await cli('appoint', lyon.fingerprint, ...as(town))).output).to.contain('cannot reach town/lyon');
     await eventually('the advice to reset', async () =>
       expect((await reports(paris, /town\/lyon at/)).remedy).to.contain('node reset-majority'),
     );
@@ -225,10 +225,10 @@ describe('node status in a council whose seats peer with one hub', function () {
 
   it('warns of a seat without a peering', async () => {
     const terms = ['--scope', 'council', '--name', 'pilot', '--seat', 'east', '--seat', 'west'];
-    const { said } = await must('cluster', 'sign', '--approve', 'charter', ...terms, ...as(hub));
-    for (const at of [east, west]) await approve(at, /Signed (\S+)\./.exec(said)![1]);
+    const { output } = await must('cluster', 'sign', '--approve', 'charter', ...terms, ...as(hub));
+    for (const at of [east, west]) await approve(at, /Signed (\S+)\./.exec(output)![1]);
     for (const at of [hub, east, west])
-      await run(at, 'propose', 'Join', '--join', /council pilot@\w+=on/.exec(said)![0]);
+      await run(at, 'propose', 'Join', '--join', /council pilot@\w+=on/.exec(output)![0]);
     await reports(east.hosts[0], /no peering with west/);
     await isHealthy(hub.hosts[0]);
   });
@@ -240,8 +240,10 @@ describe('node status in a council whose seats peer with one hub', function () {
     );
     await isHealthy(hub.hosts[1]);
     await eventually('the new host counts', async () => {
-      const { circle } = readLog(hub.hosts[1].folder, new LiveIds([]))!.records.get('pods')!.record;
-      expect(circle!.majority!.set!.disks.filter(isCounted)).to.have.length(3);
+      const { circle: knownHosts } = readLog(hub.hosts[1].folder, new LiveIds([]))!.records.get(
+        'pods',
+      )!.record;
+      expect(knownHosts!.majority!.set!.disks.filter(isCounted)).to.have.length(3);
     });
     for (const i of [0, 2]) await hub.hosts[i].stop('SIGKILL');
     await reports(hub.hosts[1], /The pod hosts have no majority/);

@@ -30,7 +30,7 @@ describe('node init and node.yaml', function () {
     expect(settings.metrics).to.deep.equal({ host: '127.0.0.1', port: 7490 });
     expect(settings.models).to.deep.equal({ 'acme/e': { source: 'built-in', memory: 0 } });
     const key = readFileSync(join(folder, 'a', 'key.pem'), 'utf8');
-    expect((await runCommandLine(line, folder)).said).to.contain('already exists');
+    expect((await runCommandLine(line, folder)).output).to.contain('already exists');
     expect(readFileSync(join(folder, 'a', 'key.pem'), 'utf8')).to.equal(key);
   });
 
@@ -62,9 +62,9 @@ describe('node init and node.yaml', function () {
     ['--region eu/fr --address a.org --admin watershed-operator:abc', 'the whole line that'],
   ])
     it(`refuses ${flags} and creates nothing`, async () => {
-      const { code, said } = await runCommandLine(`node init ~/bad ${flags}`, folder);
+      const { code, output } = await runCommandLine(`node init ~/bad ${flags}`, folder);
       expect([code, existsSync(join(folder, 'bad'))]).to.deep.equal([64, false]);
-      expect(said).to.contain(expected);
+      expect(output).to.contain(expected);
     });
 
   for (const [lines, expected] of [

@@ -36,9 +36,9 @@ describe("a sole host whose operator follows the guide's backup routine", functi
   async function loseDiskAndRestore(ARCHIVE: string): Promise<string> {
     await lyon.stop('SIGKILL');
     rmSync(lyon.folder, { recursive: true });
-    const said = await shell([lineWith('node restore')], { ARCHIVE });
+    const output = await shell([lineWith('node restore')], { ARCHIVE });
     lyon.start();
-    return said;
+    return output;
   }
 
   async function expectFile(name: keyof typeof files): Promise<void> {
@@ -76,7 +76,7 @@ describe("a sole host whose operator follows the guide's backup routine", functi
 
   it('does not bring deleted pods back from an older archive', async () => {
     for (const name of ['diary', 'letter'])
-      expect((await patiently('pod', 'delete', name)).said).to.contain("does not cover operators' backups");
+      expect((await patiently('pod', 'delete', name)).output).to.contain("does not cover operators' backups");
     expect(await backUp()).to.contain('with 1 pod key');
     expect(await loseDiskAndRestore(firstArchive)).to.contain('deleted them: 2 pods');
     await expectFile('photo');
@@ -84,7 +84,7 @@ describe("a sole host whose operator follows the guide's backup routine", functi
     expect(count('keys')).to.equal(1);
     await eventually('the erasure', () => count('contents') === 1, WAIT_MS);
     for (const name of ['diary', 'letter'])
-      expect((await cli('pod', 'read', name, ...user)).said).to.contain('deleted');
+      expect((await cli('pod', 'read', name, ...user)).output).to.contain('deleted');
   });
 });
 
@@ -107,8 +107,8 @@ describe('a backup that stalls while it copies the usage database', function () 
     const words = ['node', 'backup', folder, '-', '--pod-keys', join(hosts.root, 'town.keys')];
     const child = spawn(process.execPath, [program, ...words], { env });
     let bytes = 0;
-    let said = '';
-    child.stderr.on('data', (text) => (said += text));
+    let output = '';
+    child.stderr.on('data', (text) => (output += text));
     await new Promise<void>((resolve) => {
       const count = (piece: Buffer) => {
         if ((bytes += piece.length) < 500_000) return;
@@ -118,7 +118,7 @@ describe('a backup that stalls while it copies the usage database', function () 
       child.stdout.on('data', count);
     });
     const ended = Promise.all([once(child, 'exit'), once(child.stderr, 'end')]);
-    return { child, ended: ended.then(([[code]]) => ({ code, said: said.replace(/\s+/g, ' ') })) };
+    return { child, ended: ended.then(([[code]]) => ({ code, output: output.replace(/\s+/g, ' ') })) };
   }
   const countReleases = () => gateway.host.log.split('a backup was interrupted').length;
 
@@ -137,7 +137,7 @@ describe('a backup that stalls while it copies the usage database', function () 
     child.stdout.destroy();
     expect(await ended)
       .to.include({ code: 1 })
-      .and.have.property('said')
+      .and.have.property('output')
       .that.contains('closed the pipe');
   });
 
@@ -147,7 +147,7 @@ describe('a backup that stalls while it copies the usage database', function () 
     child.stdout.resume();
     expect(await ended)
       .to.include({ code: 1 })
-      .and.have.property('said')
+      .and.have.property('output')
       .that.contains('stopped sending usage.mdb');
     expect(readdirSync(hosts.root)).not.to.include('town.keys');
   });

@@ -64,7 +64,7 @@ describe('a gateway with a year of usage records in stored format 3', function (
   it('R2-11: gives its subscriber every receipt, old and new, and a bill that matches them', async () => {
     await gateway.ask(0);
     const asUser = [...gateway.host.gateway, '--owner', hosts.key('user-0')];
-    expect((await must('receipts', '--fetch', ...asUser)).said).to.match(/You have 21,?001 receipts/);
+    expect((await must('receipts', '--fetch', ...asUser)).output).to.match(/You have 21,?001 receipts/);
     expect((await must('bill', '--itemise', ...asUser)).out.slice(-200)).to.include('matches, item by item');
   });
 

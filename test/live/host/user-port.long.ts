@@ -49,9 +49,9 @@ describe('the user port of a node made by node init', function () {
   it('serves no plain HTTP by default, so no agent starts over it', async () => {
     await eventually('HTTPS', () => must('trust', 'show', ...gate.gateway, '--key', france.keys[0]!));
     expect(await fetch(`${plainUrl}/v1/health`).catch(() => 'no response')).to.equal('no response');
-    const { code, said } = await startAgent({ minTrust: 'peer' });
+    const { code, output } = await startAgent({ minTrust: 'peer' });
     expect(code).not.to.equal(0);
-    expect(said).to.contain('UNREACHABLE');
+    expect(output).to.contain('UNREACHABLE');
   });
 
   it("serves the dashboard from a node that is not a gateway, after an operator's login", async () => {
@@ -76,7 +76,7 @@ describe('the user port of a node made by node init', function () {
     });
     const show = () =>
       cli('trust', 'show', '--gateway', gate.url, '--ca', certificateFile!, '--key', france.keys[0]!);
-    expect((await show()).said).to.contain('certificate is not trusted');
+    expect((await show()).output).to.contain('certificate is not trusted');
     setUsers(gate, { certificateFile, keyFile });
     gate.process!.kill('SIGHUP');
     await eventually('the new certificate', async () => (await show()).code === 0);
@@ -102,7 +102,7 @@ describe('the user port of a node made by node init', function () {
     await restartWith({ plainHttp: true });
     const question = ['ask', 'river', '--model', MODEL, '--min-trust', 'peer'];
     await eventually('an answer', () => must(...question, '--gateway', plainUrl, '--owner', france.keys[0]!));
-    expect((await startAgent({ minTrust: 'peer' })).said).to.contain('at france/gpu');
-    expect((await startAgent()).said).to.contain('TRUST_TOO_LOW');
+    expect((await startAgent({ minTrust: 'peer' })).output).to.contain('at france/gpu');
+    expect((await startAgent()).output).to.contain('TRUST_TOO_LOW');
   });
 });

@@ -86,8 +86,8 @@ export class Operators {
 
   private async run(words: readonly string[]): Promise<void> {
     let ran = await cli(...words);
-    if (ran.code !== 0 && ran.said.includes('--yes')) ran = await cli(...words, '--yes');
-    this.transcript.push(ran.said);
+    if (ran.code !== 0 && ran.output.includes('--yes')) ran = await cli(...words, '--yes');
+    this.transcript.push(ran.output);
     if (ran.code !== 0) throw new Error(`the step that status gave exited with ${ran.code}`);
   }
 }

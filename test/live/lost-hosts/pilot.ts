@@ -101,7 +101,7 @@ export class Pilot {
     const host = await this.hosts.init(name, roles, ...STORAGE);
     await must('node', 'join', host.folder, invitation);
     await eventually('the advice to sign', async () =>
-      (await cli('node', 'status', this.front.folder)).said.includes(`${name} awaits signatures`),
+      (await cli('node', 'status', this.front.folder)).output.includes(`${name} awaits signatures`),
     );
     await approve(this.cluster, host.fingerprint, '--trust', 'verified');
     this.cluster.hosts.push(host.start());
@@ -136,8 +136,8 @@ export class Pilot {
         const { problems, pods } = await statusOf(folder);
         expect(problems, JSON.stringify(problems)).to.have.length(0);
         expect(pods?.held).to.equal(2);
-        const { circle } = readLog(folder, new LiveIds([]))!.records.get('pods')!.record;
-        expect(circle!.majority!.set!.disks.filter(isCounted)).to.have.length(this.founders.length);
+        const { circle: knownHosts } = readLog(folder, new LiveIds([]))!.records.get('pods')!.record;
+        expect(knownHosts!.majority!.set!.disks.filter(isCounted)).to.have.length(this.founders.length);
       });
   }
 

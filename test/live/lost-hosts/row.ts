@@ -57,8 +57,8 @@ async function checkFiles(pilot: Pilot, gone: readonly string[]): Promise<void> 
   await pilot.asMember('vic', 'pod', 'read', grant.trim(), '--out', file);
   expect(readFileSync(file, 'utf8')).to.equal(DIARY);
   await pilot.asMember('uma', 'pod', 'delete', 'draft');
-  const { said } = await pilot.asMember('uma', 'pod', 'certificate', 'draft');
-  expect(said.includes('qualified'), said).to.equal(gone.length > 0);
+  const { output } = await pilot.asMember('uma', 'pod', 'certificate', 'draft');
+  expect(output.includes('qualified'), output).to.equal(gone.length > 0);
 }
 
 async function checkBooks(pilot: Pilot): Promise<void> {
@@ -71,11 +71,11 @@ async function checkBooks(pilot: Pilot): Promise<void> {
   const before = await readBalance();
   await pilot.enter('refund', uma, '5EUR');
   await eventually('the refund', async () => expect(await readBalance()).to.equal(before - 5e6));
-  expect((await pilot.asMember('uma', 'bill')).said).not.to.include('incomplete');
+  expect((await pilot.asMember('uma', 'bill')).output).not.to.include('incomplete');
   await pilot.enter('refund', uma);
   const again = await cli('ledger', 'refund', uma, '--key', pilot.cluster.keys[0], ...pilot.front.gateway);
   expect(again.code).to.equal(1);
-  expect(again.said).to.include('Already entered').and.not.include('too little credit');
+  expect(again.output).to.include('Already entered').and.not.include('too little credit');
 }
 
 /** Only the emergency track ends early. */
@@ -84,6 +84,6 @@ async function checkVote(pilot: Pilot): Promise<void> {
   await pilot.asOperator(keys[0], 'propose', 'Retries', '--set', 'retries=5', '--track', 'emergency');
   for (const key of keys.slice(-2)) await pilot.asOperator(key, 'vote', 'Retries', 'yes');
   await eventually('the count', async () =>
-    expect((await pilot.asOperator(keys[0], 'decisions')).said).to.match(/passed +Retries/),
+    expect((await pilot.asOperator(keys[0], 'decisions')).output).to.match(/passed +Retries/),
   );
 }

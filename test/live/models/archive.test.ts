@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { concat, encodeBytes, encodeTag } from '../../../live/models/onnx-writer.ts';
 import { encodeHeader, unpackModel } from '../../../live/models/archive.ts';
-import { ModelFault } from '../../../live/models/file-names.ts';
+import { ModelError } from '../../../live/models/file-names.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { externalTensor, failureOf, graphBytes, nest } from './graph-bytes.ts';
 
@@ -41,7 +41,7 @@ describe('model archives', () => {
 
   async function refusalOf(bytes: Uint8Array): Promise<string> {
     const error = await failureOf(unpackModel([bytes], folder));
-    expect(error).to.be.instanceOf(ModelFault);
+    expect(error).to.be.instanceOf(ModelError);
     expect(readdirSync(root), 'nothing is left behind').to.deep.equal([]);
     return error.message;
   }

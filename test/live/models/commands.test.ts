@@ -60,11 +60,15 @@ describe('commands that take models', function () {
 
     it('R7.1-2: takes a hub model, which another cluster can pull at once and then serves', async () => {
       const published = await run('publish hf:Acme/Tiny-Embed --regions eu --purpose search');
-      expect(published.said).to.match(/Tested: an embedding model .* watershed model pull acme\/tiny-embed/);
+      expect(published.output).to.match(
+        /Tested: an embedding model .* watershed model pull acme\/tiny-embed/,
+      );
       const pulled = await run('pull acme/tiny-embed --node germany/compute');
-      expect(pulled.said).to.match(/germany\/compute runs version 1, loaded.* watershed ask .* --region eu /);
-      const { said } = await run('versions acme/tiny-embed --node germany/compute');
-      expect(said).to.contain(
+      expect(pulled.output).to.match(
+        /germany\/compute runs version 1, loaded.* watershed ask .* --region eu /,
+      );
+      const { output } = await run('versions acme/tiny-embed --node germany/compute');
+      expect(output).to.contain(
         `licence mit; in eu from hf:Acme/Tiny-Embed@${hub.commitOf('Acme/Tiny-Embed')} search`,
       );
       const { texts, vectors } = JSON.parse(readFileSync(`${TINY_EMBED}.expected.json`, 'utf8'));
@@ -79,9 +83,9 @@ describe('commands that take models', function () {
       cpSync(TINY_CHAT, copy, { recursive: true });
       expect(await run('publish ~/chat')).to.deep.equal({
         code: 64,
-        said: 'a local model needs --name, e.g. --name my/model ',
+        output: 'a local model needs --name, e.g. --name my/model ',
       });
-      expect((await run('publish ~/chat --name my/chat --regions eu')).said).to.contain(
+      expect((await run('publish ~/chat --name my/chat --regions eu')).output).to.contain(
         'with a chat template',
       );
       expect((await run('pull my/chat --node germany/compute')).code).to.equal(0);
@@ -91,15 +95,15 @@ describe('commands that take models', function () {
       writeFileSync(join(copy, 'config.json'), '{"is_encoder_decoder": true}');
       const refused = await run('publish ~/chat --name my/t5');
       expect(refused.code).to.equal(64);
-      expect(refused.said).to.contain('encoder-decoder');
-      expect((await run('list')).said).not.to.contain('my/t5');
+      expect(refused.output).to.contain('encoder-decoder');
+      expect((await run('list')).output).not.to.contain('my/t5');
     });
 
     it('checks names and regions before it downloads, and suggests the hf: prefix', async () => {
       hub.seen = [];
       expect((await run(`publish hf:${CHAT_REPOSITORY} --name Bad`)).code).to.equal(64);
       expect((await run(`publish hf:${CHAT_REPOSITORY} --regions americas`)).code).to.equal(1);
-      expect((await run(`publish ${CHAT_REPOSITORY}`)).said).to.contain(`write hf:${CHAT_REPOSITORY}`);
+      expect((await run(`publish ${CHAT_REPOSITORY}`)).output).to.contain(`write hf:${CHAT_REPOSITORY}`);
       expect(hub.seen).to.deep.equal([]);
     });
 
@@ -115,7 +119,7 @@ describe('commands that take models', function () {
           join(large, 'onnx/model.onnx'),
           graphBytes([...inputs], ['logits'], ['model.onnx_data']),
         );
-        expect((await run('publish ~/large --name my/large')).said).to.contain(reason);
+        expect((await run('publish ~/large --name my/large')).output).to.contain(reason);
       }
     });
   });
@@ -134,10 +138,10 @@ describe('commands that take models', function () {
     function startLive(...flags: string[]) {
       const words = ['live', CHAT_SCENARIO, '--dir', join(folder, 'live'), '--port', '0', ...flags];
       const child = spawn(process.execPath, [pathOf('cli/watershed.js'), ...words]);
-      const live = { child, said: '', closed: once(child, 'close') };
+      const live = { child, output: '', closed: once(child, 'close') };
       const reported = new Promise<void>((resolve) => {
         for (const stream of [child.stdout, child.stderr])
-          stream.on('data', (data) => (live.said += data).includes('Ctrl-C stops') && resolve());
+          stream.on('data', (data) => (live.output += data).includes('Ctrl-C stops') && resolve());
       });
       return Object.assign(live, { started: Promise.race([reported, live.closed]) });
     }
@@ -161,7 +165,7 @@ describe('commands that take models', function () {
       hub.seen = [];
       const live = startLive();
       expect((await live.closed)[0]).to.equal(64);
-      expect(live.said).to.match(/Licence +apache-2\.0\n +Download +\d[^]*Add --yes/);
+      expect(live.output).to.match(/Licence +apache-2\.0\n +Download +\d[^]*Add --yes/);
       expect([hub.downloads, existsSync(join(folder, 'live'))]).to.deep.equal([[], false]);
     });
 
@@ -169,8 +173,8 @@ describe('commands that take models', function () {
       const live = startLive('--yes', '--threads', '2');
       try {
         await live.started;
-        expect(live.said).to.contain(`watershed ask "Where does the water go?" --model ${CHAT_MODEL}`);
-        const [, gateway] = /OpenAI base URL +(\S+)\/openai\/v1\n/.exec(live.said)!;
+        expect(live.output).to.contain(`watershed ask "Where does the water go?" --model ${CHAT_MODEL}`);
+        const [, gateway] = /OpenAI base URL +(\S+)\/openai\/v1\n/.exec(live.output)!;
         const question = { model: CHAT_MODEL, text: 'Hello', regions: ['eu'] };
         const { body } = await askUntil(gateway!, question, (reply) => reply.status === 200, 60_000);
         expect(body, JSON.stringify(body)).to.include({ cluster: 'germany' });

@@ -230,7 +230,7 @@ describe('downloads from the hub', () => {
     for (const status of [401, 403, 404, 200]) {
       hub.intercept = (_request, response) => Boolean(response.writeHead(status).end('<html>'));
       expect((await download()).files, `${status}`).to.deep.equal(files);
-      expect((await failureOf(download({ resolve: 'newest' }))).name).to.equal('HubFault');
+      expect((await failureOf(download({ resolve: 'newest' }))).name).to.equal('HubError');
     }
     hub.intercept = (_request, response) =>
       Boolean(response.writeHead(404, { 'x-error-code': 'RevisionNotFound' }).end());

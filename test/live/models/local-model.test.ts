@@ -10,7 +10,7 @@ import {
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { unpackModel } from '../../../live/models/archive.ts';
-import { ModelFault } from '../../../live/models/file-names.ts';
+import { ModelError } from '../../../live/models/file-names.ts';
 import { openLocalModel } from '../../../live/models/local-model.ts';
 import { locateModel, packModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import { withEmbeddingOptions } from '../../../live/models/pooling-files.ts';
@@ -48,7 +48,7 @@ describe('local models', () => {
 
   async function refusalOf(path: string, variant?: string): Promise<string> {
     const error = await failureOf(openLocalModel(path, variant));
-    expect(error).to.be.instanceOf(ModelFault);
+    expect(error).to.be.instanceOf(ModelError);
     return error.message;
   }
 

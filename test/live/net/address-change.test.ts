@@ -33,7 +33,7 @@ class Town {
   /** Starts a node. `told` maps peer names to addresses, and `fields` overrides its configuration. */
   async start(
     name: string,
-    told: Readonly<Record<string, string>> = {},
+    reported: Readonly<Record<string, string>> = {},
     port = 0,
     fields: object = {},
   ): Promise<string> {
@@ -45,7 +45,7 @@ class Town {
       { onNoted: () => undefined, onFailed: (error) => void this.failed.push(error) },
     );
     this.running.set(name, live);
-    for (const [who, url] of Object.entries(told)) live.transport.route(this.find(who).id, url);
+    for (const [who, url] of Object.entries(reported)) live.transport.route(this.find(who).id, url);
     live.start();
     return `https://127.0.0.1:${live.port}`;
   }

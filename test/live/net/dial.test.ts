@@ -174,7 +174,7 @@ describe('dialling', function () {
     const address = await listen(http);
     const nowhere = await listen(gone);
     await new Promise((resolve) => gone.close(resolve));
-    const told: string[] = [];
+    const reported: string[] = [];
     const transport = new Transport({
       http,
       tls,
@@ -184,7 +184,7 @@ describe('dialling', function () {
       deliver: () => null,
       address,
       addressOf: () => '',
-      onUnreached: (id) => told.push(id),
+      onUnreached: (id) => reported.push(id),
     });
     closed.push(() => transport.close());
     transport.route(there.id, nowhere);
@@ -200,10 +200,10 @@ describe('dialling', function () {
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
       const beganMs = performance.now();
       transport.send(envelope, new Encoder(ids).envelope(envelope));
-      await until(() => told.length > i, 2_000);
+      await until(() => reported.length > i, 2_000);
       expect(performance.now() - beganMs).to.be.lessThan(1_000);
     }
-    expect(told).to.deep.equal([there.id, there.id, there.id]);
+    expect(reported).to.deep.equal([there.id, there.id, there.id]);
   });
 
   it('keeps a connection to a peer that has proved its key, but is slow to greet', async () => {

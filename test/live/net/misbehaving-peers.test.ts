@@ -231,16 +231,16 @@ describe('a live cluster among misbehaving peers', function () {
     const before = await readMetric(front.url, 'turned_away_total');
     const victim = configOf(compute).manifest.id;
     const certificate = configOf(compute).certificate;
-    const told = (changes: Partial<Member>): Member => ({
+    const reported = (changes: Partial<Member>): Member => ({
       ...memberOf(ids.idOf(victim), certificate),
       types: bitOfType('compute'),
       from: ids.peerOf(stolen.id),
       ...changes,
     });
     const lies = [
-      told({ state: DEAD, incarnation: INCARNATIONS + 7 }),
-      told({ state: ALIVE, incarnation: INCARNATIONS + 2 * MAX_INCARNATION_JUMP }),
-      told({ state: DEAD, incarnation: INCARNATIONS + 2 * MAX_INCARNATION_JUMP }),
+      reported({ state: DEAD, incarnation: INCARNATIONS + 7 }),
+      reported({ state: ALIVE, incarnation: INCARNATIONS + 2 * MAX_INCARNATION_JUMP }),
+      reported({ state: DEAD, incarnation: INCARNATIONS + 2 * MAX_INCARNATION_JUMP }),
     ];
     for (const items of lies.map((lie) => [lie])) send(bytesOf(stolen, front, GOSSIP, { items }));
     await expectCounted(front, 'turned_away_total', before, { malformed: 2 });

@@ -218,9 +218,9 @@ describe('an anonymous user port that receives signed frames from earlier client
   });
 
   it('rejects a frame replayed on the same connection or another', async () => {
-    const said = signed(voice, beat(), client);
-    voice.socket.emit('envelope', ...said);
-    expect(await send(...said)).to.deep.equal({ 'said before': 1 });
+    const sent = signed(voice, beat(), client);
+    voice.socket.emit('envelope', ...sent);
+    expect(await send(...sent)).to.deep.equal({ 'said before': 1 });
     const earlier = signed(voice, beat(), client);
     expect(await send(...signed(voice, Uint8Array.from(beat()).fill(31, 2, 3), client))).to.deep.equal({
       'unknown-operation': 1,

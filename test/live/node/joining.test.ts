@@ -68,9 +68,9 @@ describe('live nodes that join a cluster and leave it', function () {
     return caller;
   }
 
-  function detailOf(heard: { kind: number; body: unknown } | null): string {
-    expect(heard?.kind).to.equal(REFUSED);
-    return inEnglish((heard!.body as Refused).detail);
+  function detailOf(received: { kind: number; body: unknown } | null): string {
+    expect(received?.kind).to.equal(REFUSED);
+    return inEnglish((received!.body as Refused).detail);
   }
 
   it('R5.1-2: an applicant that is unreachable at its advertised address is rejected despite a valid certificate', async () => {

@@ -20,11 +20,13 @@ describe('the indexes of a pod host', () => {
             entry.law = { ...empty, deletion: { owner, number, signature: '' } };
             noteChange(pods, entry, 'lawSeq');
           }
-          const known = [...pods.entries.values()].filter(({ law }) => law.deletion !== null);
-          const owned = known.filter(({ law }) => law.deletion!.owner === 1 && law.deletion!.number >= from);
+          const known = [...pods.entries.values()].filter(({ law: metadata }) => metadata.deletion !== null);
+          const owned = known.filter(
+            ({ law: metadata }) => metadata.deletion!.owner === 1 && metadata.deletion!.number >= from,
+          );
           owned.sort((left, right) => left.law.deletion!.number - right.law.deletion!.number);
           expect(listOwnedPods(pods, 1, from, 50)).to.have.ordered.members(owned.slice(0, 50));
-          const changed = known.filter(({ lawSeq }) => lawSeq > from);
+          const changed = known.filter(({ lawSeq: metadataSeq }) => metadataSeq > from);
           changed.sort((left, right) => left.lawSeq - right.lawSeq);
           expect(metadataAfter(pods, from, 50)).to.have.ordered.members(changed.slice(0, 50));
           expect(entriesInOrder(pods).map(({ pod }) => pod)).to.deep.equal([...pods.entries.keys()].sort());

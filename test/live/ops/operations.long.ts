@@ -137,9 +137,9 @@ describe('operating a cluster on separate hosts', function () {
 
   it('refuses logins and exports to a user, and the dashboard to everyone without a session', async () => {
     for (const words of [['dashboard'], ['export', join(hosts.root, 'no.yaml')]]) {
-      const { code, said } = await cli('cluster', ...words, ...as(user));
-      expect(code, said).to.equal(1);
-      expect(said).to.contain('not an operator in office');
+      const { code, output } = await cli('cluster', ...words, ...as(user));
+      expect(code, output).to.equal(1);
+      expect(output).to.contain('not an operator in office');
     }
     for (const path of [
       '',
@@ -161,8 +161,8 @@ describe('operating a cluster on separate hosts', function () {
     for (let i = 0; i < 12; i++) for (const model of [NEAR, FAR]) await ask(model, 'eu/alice-home');
     await cli('ask', PROMPT, '--model', 'alice/private', ...owner);
     const file = join(hosts.root, 'pilot.yaml');
-    const { said } = await must('cluster', 'export', file, ...as(ann, lyon));
-    expect(said).to.contain('3 nodes, 1 peered cluster');
+    const { output } = await must('cluster', 'export', file, ...as(ann, lyon));
+    expect(output).to.contain('3 nodes, 1 peered cluster');
     const text = readFileSync(file, 'utf8');
     expect(text)
       .to.match(/pilot\/near-v1: # speed fitted to 1\d answers/)
@@ -172,7 +172,7 @@ describe('operating a cluster on separate hosts', function () {
     expect(text).not.to.match(/(?=\d*[a-f])[0-9a-f]{8}/);
     for (const secret of ['diary', 'alice', 'secret', readIdentity(user).publicKey])
       expect(text).not.to.contain(secret);
-    expect(pod.said).to.contain('diary');
+    expect(pod.output).to.contain('diary');
     await must('validate', file);
     writeFileSync(
       file,
@@ -184,10 +184,10 @@ describe('operating a cluster on separate hosts', function () {
     const run = await must('run', file, '--out', join(hosts.root, 'run'));
     // Sites follow the measured latencies. On loopback, lyon's site may include the gateway, which changes the error.
     expect(text).to.match(/crash: \[.*france\/lyon/);
-    expect(run.said).to.match(/\d+ of them during faults/);
+    expect(run.output).to.match(/\d+ of them during faults/);
     expect(
-      (await cli('cluster', 'export', file, ...as(ann)).catch((error: Error) => ({ said: error.message })))
-        .said,
+      (await cli('cluster', 'export', file, ...as(ann)).catch((error: Error) => ({ output: error.message })))
+        .output,
     ).to.contain('--force');
   });
 
@@ -301,7 +301,7 @@ describe('operating a cluster on separate hosts', function () {
       for (const key of [bo, cy])
         await eventually('a vote', () => must('vote', 'Ann leaves', 'yes', ...as(key)));
       await page.getByText('You are not logged in').waitFor();
-      expect((await cli('cluster', 'dashboard', ...as(ann, lyon))).said).to.contain(
+      expect((await cli('cluster', 'dashboard', ...as(ann, lyon))).output).to.contain(
         'not an operator in office',
       );
       page = other;

@@ -12,7 +12,7 @@ import { LiveIds } from '../../../live/base/identity.ts';
 import { embedReference, hashFnv1a32, hashNgrams } from '../../../live/devices/embedding-model.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { replayJournal } from '../../../live/node/replay.ts';
-import type { RequestStory } from '../../../sim/record/frame.ts';
+import type { RequestTrace } from '../../../sim/record/frame.ts';
 import {
   ask,
   askUntil,
@@ -228,13 +228,13 @@ describe('a live pilot of three clusters in nine processes', function () {
     const { status, body } = await ask(gateway, { ...far, minTrust: 'verified' });
     expect(status).to.equal(403);
     expect(body['code']).to.equal('TRUST_TOO_LOW');
-    const struck = {
+    const rejected = {
       node: 'us-east/compute-1',
       cluster: 'us-east',
       reason: 'trust too low',
       code: 'rejected-trust',
     };
-    expect(body['struck']).to.deep.include(struck);
+    expect(body['struck']).to.deep.include(rejected);
     expect((await ask(gateway, { ...far, minTrust: 'community' })).status).to.equal(200);
   });
 
@@ -450,6 +450,6 @@ function pairOfNodes() {
   ]);
 }
 
-function findTrace(federation: Federation, id: string): RequestStory | undefined {
+function findTrace(federation: Federation, id: string): RequestTrace | undefined {
   return federation.source.traces.find((trace) => trace.id === id);
 }

@@ -31,9 +31,9 @@ describe('a local cluster with three operators and a tariff', function () {
 
   const run = (line: string) => runCommandLine(`${line} --federation ~`, folder);
   async function succeed(line: string): Promise<string> {
-    const { code, said } = await run(line);
-    expect(code, `${line}: ${said}`).to.equal(0);
-    return said;
+    const { code, output } = await run(line);
+    expect(code, `${line}: ${output}`).to.equal(0);
+    return output;
   }
 
   before(async () => {
@@ -58,13 +58,13 @@ describe('a local cluster with three operators and a tariff', function () {
     expect(await store('yan', 300_000)).to.include({ code: 0 });
     const refused = await store('zed', 300_000);
     expect(refused.code).not.to.equal(0);
-    expect(refused.said).to.contain('ask an operator for an account');
+    expect(refused.output).to.contain('ask an operator for an account');
     expect(await store('ann', 950_000)).to.include({ code: 0 });
   });
 
   it('shows no account to a founder who was voted out', async () => {
     const seesAnn = async (key: number) =>
-      (await run(`ledger --key ${key}`)).said.includes(ann.id.slice(0, 8));
+      (await run(`ledger --key ${key}`)).output.includes(ann.id.slice(0, 8));
     await eventually('the founder sees the account', () => seesAnn(1));
     await succeed('charter ~/charter');
     for (const key of [1, 2, 3]) await succeed(`charter ~/charter --sign --key ${key}`);

@@ -65,7 +65,7 @@ describe('a cluster started by `watershed live`', function () {
     const user = hosts.key('user');
     await must('ledger', 'subscribe', readIdentity(user).id, ...bonn.gateway, '--key', germany.keys[0]!);
     await eventually('a request from germany', async () => {
-      const { said } = await must(
+      const { output } = await must(
         'ask',
         'Wohin?',
         '--model',
@@ -77,7 +77,7 @@ describe('a cluster started by `watershed live`', function () {
         'eu',
       );
       // Only France runs this model.
-      expect(said).to.contain(`{"model":"${NEAR}","embedding":[`);
+      expect(output).to.contain(`{"model":"${NEAR}","embedding":[`);
     });
   });
 

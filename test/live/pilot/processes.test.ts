@@ -53,12 +53,12 @@ describe('the processes of a live federation', function () {
   itLong('`watershed live` prints a gateway URL, and Ctrl-C stops all nodes within 5 s', async () => {
     const scenario = 'scenarios/pilot-three-clusters.yaml';
     const command = start('cli/watershed.js', 'live', scenario, '--port', '0', '--dir', folder);
-    const told: string[] = [];
+    const reported: string[] = [];
     for await (const line of createInterface(command.stdout!)) {
-      told.push(line);
+      reported.push(line);
       if (line.includes('Ctrl-C')) break;
     }
-    const text = told.join('\n');
+    const text = reported.join('\n');
     const [, url] = /curl -s (http:\/\/127\.0\.0\.1:\d+)\/v1\/ask/.exec(text)!;
     expect((await fetch(`${url}/v1/health`)).status).to.equal(200);
     const pids = readdirSync(join(folder, 'nodes')).map((name) => readPid(join(folder, 'nodes', name)));
@@ -105,9 +105,9 @@ describe('the processes of a live federation', function () {
   it('`watershed live` rejects an invalid model file before it starts any node', async () => {
     const bad = join(folder, 'bad.onnx');
     writeFileSync(bad, '# No model\n');
-    const told: string[] = [];
+    const reported: string[] = [];
     const { error } = console;
-    console.error = (line: string) => void told.push(line.trim());
+    console.error = (line: string) => void reported.push(line.trim());
     try {
       const model = [`watershed/hashed-ngrams-v1=${bad}`];
       const code = await runLive('scenarios/pilot-three-clusters.yaml', { model, dir: join(folder, 'none') });
@@ -115,7 +115,9 @@ describe('the processes of a live federation', function () {
     } finally {
       console.error = error;
     }
-    expect(told.join(' ')).to.match(/--model watershed\/hashed-ngrams-v1: bad\.onnx is not an ONNX model/);
+    expect(reported.join(' ')).to.match(
+      /--model watershed\/hashed-ngrams-v1: bad\.onnx is not an ONNX model/,
+    );
     expect(existsSync(join(folder, 'none'))).to.equal(false);
   });
 

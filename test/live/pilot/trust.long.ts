@@ -44,8 +44,8 @@ describe('trust in a live cluster', function () {
 
   async function type(line: string, code = 0): Promise<string> {
     const ran = await runCommandLine(line.startsWith('trust vouch') ? line : `${line} --dir ~`, folder);
-    expect(ran.code, ran.said).to.equal(code);
-    return ran.said;
+    expect(ran.code, ran.output).to.equal(code);
+    return ran.output;
   }
 
   /** Waits until the dashboard's Models or Trust list has a row with these fields. */
@@ -79,14 +79,14 @@ describe('trust in a live cluster', function () {
 
   let height = 0;
   async function decide(title: string, changes: string): Promise<string> {
-    const said = await type(`propose ${title} ${changes} --key 2 --track emergency`);
+    const output = await type(`propose ${title} ${changes} --key 2 --track emergency`);
     const voted = await type(`vote ${title} Yes --key 2`);
-    expect(voted.includes('not audited'), 'the warning to a voter').to.equal(said.includes('not audited'));
+    expect(voted.includes('not audited'), 'the warning to a voter').to.equal(output.includes('not audited'));
     await type(`vote ${title} yes --key 3`);
     height++;
     const isDecided = async () => (await runCommandLine(`decisions ${height} --dir ~`, folder)).code === 0;
     expect(await until(isDecided, 40_000)).to.equal(true);
-    return said;
+    return output;
   }
 
   it("vouches for a node by order of the voucher's owner, and withdraws the vouch", async () => {
@@ -261,13 +261,13 @@ describe("a scenario's vouch in a live cluster", function () {
       for (let start = 0; start < 2; start++) {
         const federation = await startFederation(scenario, { folder });
         try {
-          const show = async () => (await runCommandLine('trust show --dir ~', folder)).said;
+          const show = async () => (await runCommandLine('trust show --dir ~', folder)).output;
           expect(
             await until(async () => /france\/gpu +peer/.test(await show()), 30_000),
             await show(),
           ).to.equal(true);
-          const { said } = await runCommandLine(`node status ${federation.nodes[0]!.folder}`, folder);
-          expect(said).to.match(/the vouch for node \w{12} \(364 days\)/);
+          const { output } = await runCommandLine(`node status ${federation.nodes[0]!.folder}`, folder);
+          expect(output).to.match(/the vouch for node \w{12} \(364 days\)/);
         } finally {
           await federation.stop();
         }

@@ -26,10 +26,10 @@ describe('invitation links', function () {
 
   async function type(line: string, code = 0): Promise<string> {
     const ran = await runCommandLine(`${line} --dir ~`, folder);
-    expect(ran.code, ran.said).to.equal(code);
-    return ran.said.replace(/\s+/g, ' ');
+    expect(ran.code, ran.output).to.equal(code);
+    return ran.output.replace(/\s+/g, ' ');
   }
-  const linkIn = (said: string): string => /http\S+#voucher=[\w-]+/.exec(said)![0];
+  const linkIn = (output: string): string => /http\S+#voucher=[\w-]+/.exec(output)![0];
   const redeem = (link: string, key = ephemeralIdentity(), url = new URL(link).origin): Promise<string> =>
     redeemVoucher(key, url, link).then(
       () => 'open',
@@ -37,9 +37,9 @@ describe('invitation links', function () {
     );
 
   it('open an account for exactly one of several concurrent keys, which the other gateway then serves', async () => {
-    const said = await type('ledger invite Zoë --prepaid 500');
-    expect(said).to.contain('once the member page is on');
-    const link = linkIn(said);
+    const output = await type('ledger invite Zoë --prepaid 500');
+    expect(output).to.contain('once the member page is on');
+    const link = linkIn(output);
     const other = federation.nodes[1]!.url;
     expect(await redeem(link, undefined, other)).to.equal('VOUCHER_INVALID');
     expect(await redeem(link.slice(0, -9))).to.equal('VOUCHER_INVALID');

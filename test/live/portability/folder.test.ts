@@ -53,12 +53,12 @@ describe('packing a folder into a pod tree', () => {
   it('rejects a symlink', async () => {
     await packed('linked', { 'a.txt': '' });
     symlinkSync('a.txt', join(folder, 'linked', 'b.txt'));
-    const fault = await readFolder(join(folder, 'linked')).catch((error: Error) => error.message);
-    expect(fault).to.match(/b\.txt: is a link/);
+    const problem = await readFolder(join(folder, 'linked')).catch((error: Error) => error.message);
+    expect(problem).to.match(/b\.txt: is a link/);
   });
 
   it('rejects unsupported RDF formats and text encodings', async () => {
-    const faultOf = async (file: string, text: string | Buffer): Promise<string> => {
+    const errorOf = async (file: string, text: string | Buffer): Promise<string> => {
       try {
         await packed(`with ${file}`, { [file]: text });
       } catch (error) {
@@ -68,10 +68,10 @@ describe('packing a folder into a pod tree', () => {
       return 'it was packed';
     };
     for (const file of ['a.nt', 'a.N3', 'a.trig', 'a.rdf'])
-      expect(await faultOf(file, '')).to.match(
+      expect(await errorOf(file, '')).to.match(
         new RegExp(`^with ${file}/${file}: .* is an unsupported RDF format`),
       );
-    expect(await faultOf('old.ttl', Buffer.from('# O\xf9 ?\n', 'latin1'))).to.equal(
+    expect(await errorOf('old.ttl', Buffer.from('# O\xf9 ?\n', 'latin1'))).to.equal(
       'with old.ttl/old.ttl: this is not UTF-8: line 1 has the byte F9, “ù” in Windows-1252: save it as UTF-8',
     );
   });

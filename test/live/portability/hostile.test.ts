@@ -18,7 +18,7 @@ import { graphAt, Owners, POD_NUMBER, samplePod } from './sample-pods.ts';
 import { itLong } from '../../support/long.ts';
 
 /** Returns the ArchiveError that the call throws. */
-async function faultOf(tried: Promise<unknown> | (() => unknown)): Promise<ArchiveError> {
+async function errorOf(tried: Promise<unknown> | (() => unknown)): Promise<ArchiveError> {
   try {
     await (typeof tried === 'function' ? tried() : tried);
   } catch (error) {
@@ -49,7 +49,7 @@ describe('archive validation', function () {
   after(() => owners.close());
 
   const refusal = (changed: Files): Promise<ArchiveError> =>
-    faultOf(() => readArchive(packFiles(changed), owners.ids));
+    errorOf(() => readArchive(packFiles(changed), owners.ids));
 
   /** Applies a change to the manifest and files, and signs the manifest again with the given key. */
   function forge(
@@ -93,7 +93,7 @@ describe('archive validation', function () {
       `${MANIFEST}.pod: does not match the manifest's owner and pod number`,
     );
     const tree = createTree([]);
-    const byEve = await faultOf(writeArchive(owners.archive(ann, tree), eve, owners.ids));
+    const byEve = await errorOf(writeArchive(owners.archive(ann, tree), eve, owners.ids));
     expect(byEve.message).to.equal(`${SIGNATURE}: only the owner of a pod can sign its archive`);
     // Non-canonical encodings of the same signature are rejected too.
     const text = Buffer.from(files.get(SIGNATURE)!).toString();
@@ -113,7 +113,7 @@ describe('archive validation', function () {
       ann,
       owners.ids,
     );
-    expect((await faultOf(readArchive(foreign, owners.ids))).message).to.equal(
+    expect((await errorOf(readArchive(foreign, owners.ids))).message).to.equal(
       `${MANIFEST}.documents.policy: belongs to another pod`,
     );
     const { policy } = owners.documents(ann);
@@ -123,13 +123,13 @@ describe('archive validation', function () {
       ann,
       owners.ids,
     );
-    expect((await faultOf(readArchive(moved, owners.ids))).message).to.match(
+    expect((await errorOf(readArchive(moved, owners.ids))).message).to.match(
       /documents\.policy: the owner has not signed/,
     );
     const deleted = owners.archive(ann, await samplePod(), { documents: owners.deleted(ann) });
     expect(
       (
-        await faultOf(
+        await errorOf(
           writeArchive(deleted, ann, owners.ids).then((packed) => readArchive(packed, owners.ids)),
         )
       ).message,
@@ -162,10 +162,10 @@ describe('archive validation', function () {
     }
     const forged = { ...documents.consent, patterns: [owners.pattern(eve, eve)] };
     const archive = owners.archive(ann, createTree([]), { documents: { ...documents, consent: forged } });
-    const fault = await faultOf(
+    const error = await errorOf(
       writeArchive(archive, ann, owners.ids).then((packed) => readArchive(packed, owners.ids)),
     );
-    expect(fault.message).to.equal(
+    expect(error.message).to.equal(
       `${MANIFEST}.documents.consent: an entry is not validly signed for this pod`,
     );
   });
@@ -189,7 +189,7 @@ describe('archive validation', function () {
     expect(await treeOfContent(contents.bytes)).to.equal(null);
     expect(await treeOfContent(new Uint8Array(0))).to.equal(null);
     const content = await contentOfTree(await samplePod());
-    const broken = await faultOf(treeOfContent(content.with(content.length - 1, 1)));
+    const broken = await errorOf(treeOfContent(content.with(content.length - 1, 1)));
     expect(broken.where).to.equal('archive');
   });
 
@@ -245,8 +245,8 @@ describe('archive validation', function () {
       'tree/a\tb',
       'x'.repeat(1_025),
     ]) {
-      const fault = await faultOf(() => unpackFiles(zip({ [name]: Buffer.from('x') })));
-      expect(fault.message, name).to.match(/is not a valid file name in a pod archive$/);
+      const error = await errorOf(() => unpackFiles(zip({ [name]: Buffer.from('x') })));
+      expect(error.message, name).to.match(/is not a valid file name in a pod archive$/);
     }
     for (const path of [
       '../x',
@@ -269,7 +269,7 @@ describe('archive validation', function () {
       '.meta',
       'x/.acr',
     ])
-      expect((await faultOf(() => createTree([textFile(path)]))).where, path).to.equal(JSON.stringify(path));
+      expect((await errorOf(() => createTree([textFile(path)]))).where, path).to.equal(JSON.stringify(path));
     const listed = await refusal(
       forge((manifest) => {
         (manifest['resources'] as { path: string }[])[0]!.path = '../../x';
@@ -279,12 +279,12 @@ describe('archive validation', function () {
   });
 
   it("R6.2-3: rejects duplicate names, and a resource with a container's name", async () => {
-    expect((await faultOf(() => createTree([textFile('a'), textFile('a')]))).message).to.equal(
+    expect((await errorOf(() => createTree([textFile('a'), textFile('a')]))).message).to.equal(
       'a: appears twice',
     );
-    const both = await faultOf(() => createTree([textFile('a'), textFile('a/b')]));
+    const both = await errorOf(() => createTree([textFile('a'), textFile('a/b')]));
     expect(both.message).to.equal('a/: is a container, and a resource has the same name');
-    expect((await faultOf(() => createTree([textFile('memory')]))).message).to.match(
+    expect((await errorOf(() => createTree([textFile('memory')]))).message).to.match(
       /^memory\/: is a container/,
     );
     // A ZIP file can list a name twice, and readers disagree about which entry wins.
@@ -293,13 +293,13 @@ describe('archive validation', function () {
       { level: 0, mtime: new Date(1980, 0, 1, 12) },
     );
     const twice = Buffer.from(Buffer.from(once).toString('latin1').replaceAll('tree/b', 'tree/a'), 'latin1');
-    expect((await faultOf(() => unpackFiles(twice))).message).to.equal('tree/a: appears twice');
+    expect((await errorOf(() => unpackFiles(twice))).message).to.equal('tree/a: appears twice');
   });
 
   it('R6.2-3: rejects compressed entries, false sizes and oversized archives', async () => {
     const bomb = zipSync({ 'tree/a': new Uint8Array(10_000_000) }, { level: 9 });
     expect(bomb.length).to.be.below(20_000);
-    expect((await faultOf(() => unpackFiles(bomb))).message).to.equal(
+    expect((await errorOf(() => unpackFiles(bomb))).message).to.equal(
       'tree/a: is compressed, which a pod archive does not allow',
     );
     // The declared sizes are at offsets 20 and 24 of the central directory entry.
@@ -307,10 +307,10 @@ describe('archive validation', function () {
     const directory = packed.indexOf('PK\u0001\u0002', 0, 'latin1');
     packed.writeUInt32LE(0x7fff_ffff, directory + 20);
     packed.writeUInt32LE(0x7fff_ffff, directory + 24);
-    expect((await faultOf(() => unpackFiles(packed))).message).to.equal(
+    expect((await errorOf(() => unpackFiles(packed))).message).to.equal(
       'tree/a: declares a size larger than the archive',
     );
-    const tooLarge = await faultOf(() => unpackFiles(new Uint8Array(MAX_ARCHIVE_BYTES + 1)));
+    const tooLarge = await errorOf(() => unpackFiles(new Uint8Array(MAX_ARCHIVE_BYTES + 1)));
     expect(tooLarge.message).to.match(/the limit is 67108864$/);
   });
 
@@ -323,8 +323,8 @@ describe('archive validation', function () {
     const withDate = zipSync({ 'tree/a': Buffer.from('x') }, { level: 0, mtime: new Date(2026, 0, 1) });
     const withPrefix = Uint8Array.of(...Buffer.from('#!/bin/sh\n'), ...bytes);
     for (const other of [withComment, withDate])
-      expect((await faultOf(() => unpackFiles(other))).message).to.equal(owned);
-    expect(await faultOf(() => unpackFiles(withPrefix))).to.be.instanceOf(ArchiveError);
+      expect((await errorOf(() => unpackFiles(other))).message).to.equal(owned);
+    expect(await errorOf(() => unpackFiles(withPrefix))).to.be.instanceOf(ArchiveError);
   });
 });
 
@@ -358,7 +358,7 @@ describe('RDF graph validation', function () {
   ];
   for (const [form, text, expected] of wrong) {
     it(`R6.2-3: rejects invalid ${form}: ${text.slice(0, 60).replaceAll('\n', ' ')}`, async () => {
-      expect((await faultOf(read(form, text))).message).to.match(expected);
+      expect((await errorOf(read(form, text))).message).to.match(expected);
     });
   }
 
@@ -366,9 +366,9 @@ describe('RDF graph validation', function () {
     const triples = Array.from({ length: MAX_TRIPLES_OF_RESOURCE + 1 }, (_, i) => `<x:a> <x:b> ${i}.`).join(
       '\n',
     );
-    expect((await faultOf(read('turtle', triples))).message).to.match(/at most 100000 triples/);
+    expect((await errorOf(read('turtle', triples))).message).to.match(/at most 100000 triples/);
     const short = `@prefix p: <x:${'y'.repeat(2_000)}>. ${Array.from({ length: 10_000 }, (_, i) => `p:a p:b p:c${i} .`).join('')}`;
-    expect((await faultOf(read('turtle', short))).message).to.match(
+    expect((await errorOf(read('turtle', short))).message).to.match(
       /its expanded triples exceed 16777216 bytes/,
     );
   });
@@ -378,7 +378,7 @@ describe('RDF graph validation', function () {
     const clique = nodes.flatMap((from) =>
       nodes.filter((to) => to !== from).map((to) => `${from} <x:p> ${to}.`),
     );
-    expect((await faultOf(read('turtle', clique.join('\n')))).message).to.match(
+    expect((await errorOf(read('turtle', clique.join('\n')))).message).to.match(
       /too similar to canonicalise/,
     );
     const ring = nodes.map((from, i) => `${from} <x:p> ${nodes[(i + 1) % nodes.length]}.`).join('\n');
@@ -424,15 +424,15 @@ describe('RDF graph validation', function () {
       'x-nothing/x',
       'text/tur tle',
     ])
-      expect((await faultOf(() => createTree([textFile('a', mediaType)]))).message, mediaType).to.match(
+      expect((await errorOf(() => createTree([textFile('a', mediaType)]))).message, mediaType).to.match(
         /is not a known media type/,
       );
     for (const mediaType of ['text/turtle', 'application/ld+json', 'application/n-quads'])
-      expect((await faultOf(() => createTree([textFile('a', mediaType)]))).message).to.match(
+      expect((await errorOf(() => createTree([textFile('a', mediaType)]))).message).to.match(
         /stored as RDF triples/,
       );
     for (const mediaType of ['application/rdf+xml', 'text/n3', 'application/trig'])
-      expect((await faultOf(() => createTree([textFile('a', mediaType)]))).message).to.match(
+      expect((await errorOf(() => createTree([textFile('a', mediaType)]))).message).to.match(
         /unsupported RDF format/,
       );
   });

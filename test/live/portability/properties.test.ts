@@ -98,8 +98,8 @@ describe('properties of archives', function () {
       fc.asyncProperty(changes, async ({ which, at, by }) => {
         const bytes = archives[which % archives.length]!;
         const place = at % bytes.length;
-        const fault = await read(bytes.with(place, bytes[place]! ^ by)).catch((error: unknown) => error);
-        expect(fault, `byte ${place}`).to.be.instanceOf(ArchiveError);
+        const problem = await read(bytes.with(place, bytes[place]! ^ by)).catch((error: unknown) => error);
+        expect(problem, `byte ${place}`).to.be.instanceOf(ArchiveError);
       }),
       { seed: 603, numRuns: 600 },
     );

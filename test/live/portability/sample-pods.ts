@@ -275,8 +275,8 @@ export async function treeOf(drawn: SampledTree): Promise<ResourceTree> {
       return false;
     }
   };
-  for (const { path, triples: said } of drawn.graphs) {
-    const resource: Resource = { kind: 'graph', path, canonical: await canonicalOf(path, said) };
+  for (const { path, triples: sent } of drawn.graphs) {
+    const resource: Resource = { kind: 'graph', path, canonical: await canonicalOf(path, sent) };
     if (fits([resource], [])) resources.push(resource);
   }
   for (const file of drawn.files) {
@@ -287,8 +287,8 @@ export async function treeOf(drawn: SampledTree): Promise<ResourceTree> {
   return createTree(resources, containers);
 }
 
-function canonicalOf(path: string, said: readonly BaseQuad[]): Promise<string> {
+function canonicalOf(path: string, sent: readonly BaseQuad[]): Promise<string> {
   const graph = new GraphReader(path, iriOfPath(path));
-  for (const triple of said) graph.add(triple);
+  for (const triple of sent) graph.add(triple);
   return graph.canonical();
 }

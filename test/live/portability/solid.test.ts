@@ -39,7 +39,7 @@ describe('a pod on a Solid server', () => {
     return { packed, changed };
   }
 
-  async function faultOf(tried: Promise<unknown>): Promise<string> {
+  async function errorOf(tried: Promise<unknown>): Promise<string> {
     const thrown = await tried.then(
       () => null,
       (error: unknown) => error,
@@ -63,7 +63,7 @@ describe('a pod on a Solid server', () => {
       server.put('/pod/', 'text/turtle', '');
       server.put('/pod/.acl', 'text/turtle', rulesOf(server, ANN));
       const before = new Map(server.stored);
-      expect(await faultOf(carry(place))).to.match(
+      expect(await errorOf(carry(place))).to.match(
         /already exists and will not be replaced; choose an unused address$/,
       );
       expect([server.changes, server.stored]).to.deep.equal([[], before]);
@@ -72,7 +72,7 @@ describe('a pod on a Solid server', () => {
 
   it('is rolled back if a mistyped WebID would lock out its owner', async () => {
     const { server, place } = await serve();
-    expect(await faultOf(carry(place, [], ANN.replace('#me', '')))).to.match(
+    expect(await errorOf(carry(place, [], ANN.replace('#me', '')))).to.match(
       /check the exact spelling of the WebID/,
     );
     expect([...server.stored.keys()]).to.deep.equal([]);
@@ -80,7 +80,7 @@ describe('a pod on a Solid server', () => {
 
   it('is rolled back if the upload cannot finish', async () => {
     const { server, place } = await serve({ breaksAt: '/pod/profile/portrait.png' });
-    expect(await faultOf(carry(place))).to.match(
+    expect(await errorOf(carry(place))).to.match(
       /portrait\.png: the connection closed before the response was complete/,
     );
     expect([...server.stored.keys()]).to.deep.equal([]);
@@ -127,12 +127,12 @@ describe('a pod on a Solid server', () => {
   it('is not mistaken for empty if the server lists it under another URL', async () => {
     const { server, place } = await serve({ spell: (path) => path.replace('/pod/', '/ann/') });
     for (const path of ['/ann/', '/ann/note']) server.put(path, 'text/turtle', '');
-    expect(await faultOf(readFromSolidServer(place, 'turtle', owners.ids))).to.include(`${server.url}/ann/`);
+    expect(await errorOf(readFromSolidServer(place, 'turtle', owners.ids))).to.include(`${server.url}/ann/`);
   });
 
   it('is rolled back completely, including a write that was not acknowledged', async () => {
     const { server, place } = await serve({ unansweredAt: '/pod/profile/portrait.png' });
-    await faultOf(carry(place));
+    await errorOf(carry(place));
     expect([...server.stored.keys()]).to.deep.equal([]);
   });
 

@@ -90,8 +90,8 @@ describe('the live recorder', function () {
     recorder.onMessage(1, reportOf([]));
     recorder.onMessage(1, reportOf([]));
     expect(await until(() => frames.length === 2, 3_000)).to.equal(true);
-    const told = frames.map(({ changes }) => changes!.map(({ node, what }) => [node, what]));
-    expect(told).to.deep.equal([
+    const reported = frames.map(({ changes }) => changes!.map(({ node, what }) => [node, what]));
+    expect(reported).to.deep.equal([
       [
         [1, 'down'],
         [1, 'up'],
@@ -158,9 +158,9 @@ describe('the live recorder', function () {
     };
     const tell = (node: number, height: number | null, proposedUs: number, ballots: number): void => {
       recorder.onMessage(node, { ...reportOf([]), decisions: height });
-      const said = Array.from({ length: ballots }, () => proposal.said[0]!);
+      const sent = Array.from({ length: ballots }, () => proposal.said[0]!);
       const decisions = {
-        proposals: [{ ...proposal, proposedUs, said }],
+        proposals: [{ ...proposal, proposedUs, said: sent }],
         rules: [{ ...rules, quorum: 2 + height! }],
       };
       if (height !== null) recorder.onMessage(node, { type: 'decisions', decisions });

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, statSync }
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { SessionWriter } from '../../../live/recording/session-writer.ts';
-import type { Frame, RequestStory } from '../../../sim/record/frame.ts';
+import type { Frame, RequestTrace } from '../../../sim/record/frame.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
 import { MemoryFrameSource } from '../../../viz/data/frame-source.ts';
 import { listSessions } from '../../../viz/data/recording.ts';
@@ -27,7 +27,7 @@ const frameAt = (second: number): Frame => ({
 });
 
 /** Has an identifier in every field that could carry one. Every other request ends before its predecessor. */
-const traceAt = (second: number): RequestStory => ({
+const traceAt = (second: number): RequestTrace => ({
   id: SECRET,
   model: SECRET,
   server: SECRET,

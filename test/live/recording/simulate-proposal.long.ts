@@ -67,9 +67,9 @@ describe('simulating a proposal on separate hosts', function () {
   after(() => hosts.close());
 
   it('refuses before there is any load', async () => {
-    const { code, said } = await cli('cluster', 'simulate', 'Go alone', ...operator);
-    expect(code, said).to.equal(1);
-    expect(said).to.contain('no load to simulate');
+    const { code, output } = await cli('cluster', 'simulate', 'Go alone', ...operator);
+    expect(code, output).to.equal(1);
+    expect(output).to.contain('no load to simulate');
   });
 
   it('predicts the loss from ending a needed peering within 5 points', async () => {
@@ -83,9 +83,9 @@ describe('simulating a proposal on separate hosts', function () {
     // Studies start threads, which need the built command.
     const words = ['cluster', 'simulate', 'Go alone', '--seeds', '1..3', '--jobs', '1', '--out', out];
     const { stdout } = await promisify(execFile)(process.execPath, [COMMAND, ...words, ...operator]);
-    const said = stdout.replace(/\s+/g, ' ');
-    expect(said).to.contain('Modelled: the peering with germany is suspended');
-    expect(said).to.contain(`Not modelled: the model ${NEAR} is not exported`);
+    const output = stdout.replace(/\s+/g, ' ');
+    expect(output).to.contain('Modelled: the peering with germany is suspended');
+    expect(output).to.contain(`Not modelled: the model ${NEAR} is not exported`);
     expect(existsSync(join(out, 'report.html'))).to.equal(true);
     const again = await promisify(execFile)(process.execPath, [
       COMMAND,
@@ -111,15 +111,15 @@ describe('simulating a proposal on separate hosts', function () {
   });
 
   it('warns of a misspelt model in a proposal', async () => {
-    const { said } = await must('propose', 'Typo', '--model-export', 'pilot/naer-v1=off', ...operator);
-    expect(said).to.contain('no reachable node of france has the model pilot/naer-v1');
+    const { output } = await must('propose', 'Typo', '--model-export', 'pilot/naer-v1=off', ...operator);
+    expect(output).to.contain('no reachable node of france has the model pilot/naer-v1');
   });
 
   it('writes no report for a proposal that it cannot model', async () => {
     const out = join(hosts.root, 'nothing');
-    const { code, said } = await cli('cluster', 'simulate', 'Shorter votes', '--out', out, ...operator);
-    expect(code, said).to.equal(1);
-    expect(said).to.contain('Not modelled: ballot of the track policy');
+    const { code, output } = await cli('cluster', 'simulate', 'Shorter votes', '--out', out, ...operator);
+    expect(code, output).to.equal(1);
+    expect(output).to.contain('Not modelled: ballot of the track policy');
     expect(existsSync(out)).to.equal(false);
   });
 });

@@ -124,7 +124,7 @@ export class AgedGateway {
   /** Compares each monthly bill of the running node with one that is computed from the history, record by record. */
   async compareBills(): Promise<{ equalBills: number; wrongBills: number }> {
     type Ledger = { bills: { about: string; entries: { micros: number }[] }[] };
-    const told = new Map(
+    const reported = new Map(
       (await this.read<Ledger>('/v1/ledger')).bills.map((one) => [one.about, one.entries[0]!.micros]),
     );
     const counts = { equalBills: 0, wrongBills: 0 };
@@ -133,7 +133,7 @@ export class AgedGateway {
       for (let i = account; i < this.plan.records; i += this.plan.accounts) uses.push(this.useAt(i));
       const records = collectRecords(this.ids, this.documents, uses);
       for (const { month, micros } of billsOf(records, DEFAULT_PARAMETERS, this.ids.peerOf(id), this.nowUs)!)
-        counts[told.get(`bill ${id} ${month}`) === micros ? 'equalBills' : 'wrongBills']++;
+        counts[reported.get(`bill ${id} ${month}`) === micros ? 'equalBills' : 'wrongBills']++;
     });
     return counts;
   }

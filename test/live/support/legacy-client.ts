@@ -57,7 +57,7 @@ export class Caller {
   private readonly voice: LegacySocket;
   readonly ids: LiveIds;
   private readonly to: string;
-  private readonly heard: ReceivedMessage[] = [];
+  private readonly received: ReceivedMessage[] = [];
   private nextN = 1;
 
   static async open(url: string, identity: Identity, ids = new LiveIds([])): Promise<Caller> {
@@ -71,7 +71,7 @@ export class Caller {
     this.ids = ids;
     voice.socket.on('envelope', (...frame: unknown[]) => {
       const { kind, n, body } = this.decode(frame[2] as Uint8Array);
-      this.heard.push({ kind, n, body });
+      this.received.push({ kind, n, body });
     });
   }
 
@@ -93,8 +93,8 @@ export class Caller {
   async hear(n: number, kind: number, withinMs = 10_000): Promise<ReceivedMessage> {
     const isIt = (one: ReceivedMessage): boolean =>
       one.n === n && (one.kind === kind || one.kind === REFUSED);
-    await until(() => this.heard.some(isIt), withinMs);
-    return this.heard.find(isIt)!;
+    await until(() => this.received.some(isIt), withinMs);
+    return this.received.find(isIt)!;
   }
 
   /** Resolves to the body of the reply. Rejects on a refusal or a timeout. */

@@ -69,7 +69,7 @@ describe('a flooded upstream in another cluster', function () {
     expect(ended).to.deep.equal([503, 503, 200, 200, 200]);
     const prompts = server.requests.map((one) => one.body.messages[0].content);
     expect(prompts).to.deep.equal(['flood', 'light', 'flood', 'flood']);
-    const { said } = await runCommandLine('node status ~', gateway.folder);
-    expect(said).to.match(/\(none here\) +0 +0 +5 +2 /);
+    const { output } = await runCommandLine('node status ~', gateway.folder);
+    expect(output).to.match(/\(none here\) +0 +0 +5 +2 /);
   });
 });

@@ -15,7 +15,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export class Job {
   out = '';
   /** Both output streams. */
-  said = '';
+  output = '';
   readonly ended: Promise<number>;
   private isRunning = true;
   readonly child: ChildProcess;
@@ -24,7 +24,7 @@ export class Job {
     this.child = child;
     child.stdout!.setEncoding('utf8').on('data', (text: string) => (this.out += text));
     for (const stream of [child.stdout!, child.stderr!])
-      stream.setEncoding('utf8').on('data', (text: string) => (this.said += text));
+      stream.setEncoding('utf8').on('data', (text: string) => (this.output += text));
     child.on('exit', () => (this.isRunning = false));
     this.ended = once(child, 'close').then(([code]) => code ?? -1);
   }
@@ -90,7 +90,7 @@ export class Machines {
     const isExport = line.startsWith('export ');
     const job = this.start(machine, isExport ? `${line}; env -0` : line, variables);
     const ended = await job.ended;
-    const report = `${machine}$ ${line}\n${isExport ? job.said.replace(job.out, '') : job.said}`;
+    const report = `${machine}$ ${line}\n${isExport ? job.output.replace(job.out, '') : job.output}`;
     const transcript = process.env['PILOT_TRANSCRIPT'];
     if (transcript !== undefined) appendFileSync(transcript, `${new Date().toISOString()} ${report}`);
     if (ended !== code) throw new Error(`expected exit code ${code}, but got ${ended}:\n${report}`);

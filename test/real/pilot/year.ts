@@ -86,7 +86,7 @@ export class Year {
   /** Repeats the next command until it succeeds with this output. */
   async until(hint: string, pattern: RegExp): Promise<void> {
     const command = this.take(hint);
-    await soon(hint, async () => void expect((await command()).said).to.match(pattern));
+    await soon(hint, async () => void expect((await command()).output).to.match(pattern));
   }
 
   /** Runs a command that the section quotes in its prose, with values for the words in capitals. */
@@ -104,7 +104,7 @@ export class Year {
     const job = this.machines.start(machine, line, this.variables);
     this.nodes.set(name, { machine, job });
     const awaited = line.includes('--region') ? 'The operators compare it' : '"msg"';
-    await soon(`${name} starts`, () => void expect(job.said).to.contain(awaited));
+    await soon(`${name} starts`, () => void expect(job.output).to.contain(awaited));
     return job;
   }
 

@@ -31,7 +31,7 @@ function withAdversary(
   });
 }
 
-interface Told {
+interface Reported {
   readonly world: World;
   readonly listed: ReadonlySet<number>;
   readonly admission: string[];
@@ -39,7 +39,7 @@ interface Told {
 }
 
 /** Runs a scenario. `breakIt` can inject a bug before the run starts. */
-function run(scenario: ResolvedScenario, breakIt: (world: World) => void = () => {}): Told {
+function run(scenario: ResolvedScenario, breakIt: (world: World) => void = () => {}): Reported {
   const listed = new Set<number>();
   const onNoted = (_: World, { body }: { body: unknown }) => {
     const { note, chosen } = body as { note: number; chosen: number };

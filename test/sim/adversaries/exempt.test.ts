@@ -8,7 +8,7 @@ import {
   createStage,
   FRANCE_COMPUTE,
   FRANCE_FRONT,
-  said,
+  sent,
   US_COMPUTE,
   US_FRONT,
 } from '../invariants/stage.ts';
@@ -27,7 +27,7 @@ describe('an exempt adversary', () => {
     const violations = (adversary: ResolvedMalice, to: number): number => {
       const { world, lineage, european } = createStage({ malice: [adversary] });
       const invariant = new PromptResidencyCheck(lineage);
-      invariant.onHandled(world, said(european, { kind: RUN, from: FRANCE_FRONT, to, body: european.want }));
+      invariant.onHandled(world, sent(european, { kind: RUN, from: FRANCE_FRONT, to, body: european.want }));
       return invariant.violated;
     };
     const adversary = exempt('us-east/compute', 'region-liar', 'eu/fr');
@@ -49,10 +49,10 @@ describe('an exempt adversary', () => {
     const invariant = new RequestedTrustCheck(lineage);
     const body = { candidates: [{ peer: US_COMPUTE, trust: 4 }] };
     const overstate = (from: number): void =>
-      invariant.onHandled(world, said(unrestricted, { kind: FOUND, from, to: FRANCE_FRONT, body }));
+      invariant.onHandled(world, sent(unrestricted, { kind: FOUND, from, to: FRANCE_FRONT, body }));
     const violates = (from: number, to: number): boolean => {
       const before = invariant.violated;
-      invariant.onHandled(world, said(unrestricted, { kind: RUN, from, to, body: unrestricted.want }));
+      invariant.onHandled(world, sent(unrestricted, { kind: RUN, from, to, body: unrestricted.want }));
       return invariant.violated > before;
     };
     overstate(FRANCE_COMPUTE);

@@ -64,8 +64,6 @@ describe('adversaries among pod hosts', () => {
     // The host receives no pod that is forbidden in its claimed region.
     const elsewhere = { homeRegion: 'americas/us-east' };
     const { world: other } = withAdversary('region-lying-host', 'france/abroad', elsewhere, ['pods-at-home']);
-    expect(other.machines.find(({ spec }) => spec.name === 'france/abroad')!.platter.contents.size).to.equal(
-      0,
-    );
+    expect(other.machines.find(({ spec }) => spec.name === 'france/abroad')!.disk.contents.size).to.equal(0);
   });
 });

@@ -148,17 +148,19 @@ describe('a run with adversaries', () => {
 
 describe('an equivocating index node', () => {
   it('returns different candidates to different callers', () => {
-    const told = new Map<number, Set<string>>();
+    const reported = new Map<number, Set<string>>();
     const world = finish(
       withAdversaries([malicious('france/front', 'equivocating-index')]),
       ({ nowUs }, { kind, to, body }) => {
         if (kind !== FOUND || nowUs < 10 * SECOND_US) return;
         const candidates = body.candidates.map(({ peer, trust }) => `${peer}:${trust}`);
-        const lists = told.get(to) ?? new Set();
-        told.set(to, lists.add(candidates.join(' ')));
+        const lists = reported.get(to) ?? new Set();
+        reported.set(to, lists.add(candidates.join(' ')));
       },
     );
-    const byAsker = [...told.values()].map((lists) => [...lists].filter((list) => list !== '').join(' | '));
+    const byAsker = [...reported.values()].map((lists) =>
+      [...lists].filter((list) => list !== '').join(' | '),
+    );
     expect(new Set(byAsker).size).to.be.greaterThan(1);
     expect(world.adversaries[0].affected).to.be.greaterThan(5);
   });
@@ -190,9 +192,12 @@ describe('an index node that sends false entries to other index nodes', () => {
     const nodes = [...NODES, second];
     const honest = { ...withAdversaries([], 3), nodes };
     const lying = { ...honest, malice: [malicious('france/front', 'equivocating-index', { sharePpm: 0 })] };
-    let told = 0;
-    const world = finish(lying, (_world, { kind, from }) => (told += kind === ROWS && from === 0 ? 1 : 0));
-    expect(told).to.be.greaterThan(0);
+    let reported = 0;
+    const world = finish(
+      lying,
+      (_world, { kind, from }) => (reported += kind === ROWS && from === 0 ? 1 : 0),
+    );
+    expect(reported).to.be.greaterThan(0);
     const index = world.machines[nodes.length - 1].node.index!;
     for (const { manifest, isQuarantined } of index.directory.members()) {
       expect([isQuarantined, manifest.region]).to.deep.equal([false, nodes[manifest.id].region]);
@@ -222,20 +227,20 @@ describe('an equivocator', () => {
 
 describe('a node that claims false capabilities', () => {
   /** Requests a model that only the other cluster has, on average once every `meanGapUs`. */
-  function outcomesWithAdversary(meanGapUs: number): { world: World; isHeard: boolean } {
+  function outcomesWithAdversary(meanGapUs: number): { world: World; isReceived: boolean } {
     const asks = tinyScenario().workloads[0].asks.filter(({ allowedRegions }) => allowedRegions.length === 2);
     const base = withAdversaries([malicious('france/compute', 'capability-liar')]);
     const scenario = { ...base, workloads: [{ ...base.workloads[0], meanGapUs, asks }] };
-    let isHeard = false;
+    let isReceived = false;
     const world = finish(scenario, (_world, { kind, from }) => {
-      if (from === 1 && nameOfKind(kind) === 'RESPONSE/refused') isHeard = true;
+      if (from === 1 && nameOfKind(kind) === 'RESPONSE/refused') isReceived = true;
     });
-    return { world, isHeard };
+    return { world, isReceived };
   }
 
   it('rejects requests for models that it lacks, which other nodes then serve', () => {
-    const { world, isHeard } = outcomesWithAdversary(4 * SECOND_US);
-    expect(isHeard).to.equal(true);
+    const { world, isReceived } = outcomesWithAdversary(4 * SECOND_US);
+    expect(isReceived).to.equal(true);
     expect(new Set(servers(world))).to.deep.equal(new Set(['us-east/compute']));
     expect(world.users.requests.length).to.be.greaterThan(5);
     expect(world.users.requests.every(({ code }) => code === OK)).to.equal(true);
@@ -341,13 +346,13 @@ describe('a selective gateway', () => {
 describe('a forger', () => {
   it('cannot impersonate another node or get a forged manifest accepted', () => {
     const scenario = withAdversaries([malicious('france/stray', 'forger', { fromUs: 0 })]);
-    let forgedHeard = 0;
+    let forgedReceived = 0;
     const world = finish(scenario, (_world, { kind, from, origin, body }) => {
-      if (kind === BEAT && from !== 2 && origin === 2) forgedHeard++;
+      if (kind === BEAT && from !== 2 && origin === 2) forgedReceived++;
       const isForeign = kind === MANIFEST && from !== body.manifest.id;
       if (isForeign) expect(from).to.equal(2);
     });
-    expect(forgedHeard).to.equal(0);
+    expect(forgedReceived).to.equal(0);
     const index = world.machines[0].node.index!;
     expect(countRefusals(world.machines[0].node, 'forged')).to.be.greaterThan(20);
     expect(world.tally.dropped.forged).to.be.greaterThan(20);

@@ -65,7 +65,7 @@ describe('checking only guarantees', () => {
       const simulation = simulate(podScenario({ people: 1 }), { checks: 'guarantees' });
       const { world, checker } = simulation;
       const [pod] = world.podOwners.pods;
-      const host = world.machines.find(({ platter }) => platter.records.has(`pod/${pod.id}`))!;
+      const host = world.machines.find(({ disk }) => disk.records.has(`pod/${pod.id}`))!;
       const { terms } = pod.policies[0].document;
       const expired = {
         ...terms,
@@ -73,7 +73,7 @@ describe('checking only guarantees', () => {
         sinceWallUs: WALL_EPOCH_US + world.nowUs - DAY_US - 2 * SECOND_US,
         version: isExtended ? terms.version - 1 : terms.version,
       };
-      Object.assign(host.platter.records.get(`pod-law/${pod.id}`)!.podLaw!, { policy: { terms: expired } });
+      Object.assign(host.disk.records.get(`pod-law/${pod.id}`)!.podLaw!, { policy: { terms: expired } });
       const body = { writes: [{ key: `pod/${pod.id}`, record: null }] };
       const invariant = checker.invariants.find(({ name }) => name === 'writes-survive')!;
       invariant.onSent!(world, testEnvelope({ kind: STORE, from: host.peer, to: DISK, body }));

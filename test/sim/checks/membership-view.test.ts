@@ -26,13 +26,13 @@ describe('a cluster’s view of its members', () => {
   for (const isChecking of [false, true])
     it(`reports the majority state and its changes${isChecking ? ', in checking mode' : ''}`, () => {
       const seen = watch(40, isChecking, { kind: 'crash', ...at(12, 28) });
-      const told = seen.map(({ regard }) => regard);
-      const suspectAt = told.indexOf('suspect');
-      const deadAt = told.indexOf('dead');
+      const reported = seen.map(({ regard }) => regard);
+      const suspectAt = reported.indexOf('suspect');
+      const deadAt = reported.indexOf('dead');
       expect(suspectAt).to.be.within(13, 16);
       expect(deadAt).to.be.within(suspectAt + 3, suspectAt + 6);
-      expect(new Set(told.slice(deadAt, 28))).to.deep.equal(new Set(['dead']));
-      expect(told[35]).to.equal(undefined);
+      expect(new Set(reported.slice(deadAt, 28))).to.deep.equal(new Set(['dead']));
+      expect(reported[35]).to.equal(undefined);
       expect(seen.flatMap(({ changes }) => changes)).to.deep.equal([`${COMPUTE} dead`, `${COMPUTE} back`]);
     });
 

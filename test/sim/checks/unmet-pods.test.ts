@@ -13,7 +13,7 @@ describe('the recovery condition for the keys of pods', () => {
       ),
     );
     expect(misplacedReplicas(world, world.machines)).to.deep.equal([]);
-    world.machines[2].platter.keys.clear();
+    world.machines[2].disk.keys.clear();
     expect(misplacedReplicas(world, world.machines).join()).to.match(
       /host-2 holds .* but lacks some of its keys/,
     );

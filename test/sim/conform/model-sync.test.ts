@@ -31,11 +31,11 @@ function setUp(): Promise<ModelStage> {
       return Promise.resolve();
     },
     isWhole: (name) => {
-      const { platter, node } = machineOf(name);
+      const { disk, node } = machineOf(name);
       const id = node.models?.currents.get(MODEL)?.id ?? '';
       const pages = world.library!.find(id)?.pages ?? [];
       const hashes = pages.flatMap((page) => page.hashes);
-      return hashes.length > 0 && hashes.every((hash) => platter.contents.has(hash));
+      return hashes.length > 0 && hashes.every((hash) => disk.contents.has(hash));
     },
     settle: async (promise) => {
       let isSettled = false;

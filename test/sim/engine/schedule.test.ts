@@ -272,14 +272,14 @@ describe('Schedule', () => {
       upcoming = [...slots.subarray(0, count)];
     };
     for (let i = 0; i < 3_000; i++) schedule.push(((i * 7919) % 3_001) * 50, i, 0, 0, i);
-    let told = 0;
+    let reported = 0;
     for (let i = 0; i < 3_000; i++) {
       schedule.pop();
       if (upcoming.length === 0) continue;
       expect(upcoming.shift()).to.equal(schedule.slot);
-      told++;
+      reported++;
     }
-    expect(told).to.be.above(2_900);
+    expect(reported).to.be.above(2_900);
   });
 
   it('creates independent clones', () => {

@@ -101,13 +101,13 @@ describe('arbitrary routing, retry and scaling policies', function () {
       for (const request of users.requests) {
         if (request.answer === null) continue;
         const { allowedRegions, minTrust } = (request.first ?? request).want;
-        const { spec, lives } = machines[request.answer.servedBy];
+        const { spec, startCount } = machines[request.answer.servedBy];
         expect(allowedRegions.filter((region) => spec.region.startsWith(region))).to.have.length(1);
         if (minTrust > 2) expect(spec.name).to.not.match(/shady|japan/);
         seen
           .add(spec.name)
           .add(request.retries > 0 ? 'retry' : 'first')
-          .add(lives > 1 ? 'restarted' : 'new');
+          .add(startCount > 1 ? 'restarted' : 'new');
       }
     }
     expect([...seen]).to.include.members([

@@ -31,9 +31,9 @@ describe('restoring a backup', () => {
     const machine = world.machines[COMPUTE];
     const known = () => world.machines[0].node.index!.directory.get(machine.peer)!;
     const before = known().version;
-    expect([machine.lives, machine.bootCount, before.version]).to.deep.equal([2, 2, 2]);
+    expect([machine.startCount, machine.bootCount, before.version]).to.deep.equal([2, 2, 2]);
     world.run(60 * SECOND_US);
-    expect([machine.lives, machine.node.phase]).to.deep.equal([3, READY]);
+    expect([machine.startCount, machine.node.phase]).to.deep.equal([3, READY]);
     // The backup predates the second boot, but the node does not reuse that boot number.
     expect(machine.bootCount).to.equal(Math.floor((WALL_EPOCH_US + 16 * SECOND_US) / 1_000));
     expect(known().version.epoch).to.be.greaterThan(before.epoch);
@@ -53,7 +53,7 @@ describe('restoring a backup', () => {
       while (world.nowUs < seconds * SECOND_US) simulation.advance();
     };
     advanceTo(20);
-    const backedUp = new Set(machine.platter.contents.keys());
+    const backedUp = new Set(machine.disk.contents.keys());
     advanceTo(59);
     const certified = world.podOwners.pods.filter(({ certifiedUs }) => certifiedUs < Infinity);
     const gone = certified.flatMap(({ requests }) =>
@@ -62,7 +62,7 @@ describe('restoring a backup', () => {
       ),
     );
     expect(gone, 'the backup contains deleted data').not.to.deep.equal([]);
-    const kept = (): string[] => gone.filter((hash) => machine.platter.holds(hash));
+    const kept = (): string[] => gone.filter((hash) => machine.disk.holds(hash));
     expect(kept()).to.deep.equal([]);
     world.run(60 * SECOND_US);
     expect(kept(), 'the restore brings the data back').to.deep.equal(gone);
@@ -80,6 +80,6 @@ describe('restoring a backup', () => {
     world.run(60 * SECOND_US);
     again.run(60 * SECOND_US);
     expect(again.digest()).to.equal(world.digest());
-    expect(world.machines.some(({ lives }) => lives > 1)).to.equal(true);
+    expect(world.machines.some(({ startCount }) => startCount > 1)).to.equal(true);
   });
 });

@@ -46,8 +46,8 @@ describe('disks', () => {
     );
     for (const envelope of asked) store(machine, envelope);
     for (const envelope of asked.toReversed()) expect(completeWrite(world, machine, envelope)).to.equal(true);
-    expect(machine.platter.records.has('x')).to.equal(false);
-    expect(machine.platter.writes).to.deep.equal([]);
+    expect(machine.disk.records.has('x')).to.equal(false);
+    expect(machine.disk.writes).to.deep.equal([]);
   });
 });
 
@@ -154,7 +154,7 @@ describe('disk faults', () => {
     const restart: ResolvedFault = { kind: 'restart', ...instantFaultAt(11) };
     const held = runUntil(withFaults({ kind: 'stalledDisk', byUs: null, ...at(10, 20) }, restart), 19).world;
     expect(held.machines[COMPUTE].node.phase).not.to.equal(READY);
-    expect(held.machines[COMPUTE].platter.held).to.have.length(1);
+    expect(held.machines[COMPUTE].disk.held).to.have.length(1);
     held.census();
     held.run(21 * SECOND_US);
     expect(held.machines[COMPUTE].node.phase).to.equal(READY);

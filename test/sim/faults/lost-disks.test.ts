@@ -34,7 +34,7 @@ describe('hosts that lose their disks', () => {
     );
     expect(written).to.have.length.above(3);
     for (const { content } of written) {
-      const holders = world.machines.filter(({ platter }) => platter.holds(content!.hash));
+      const holders = world.machines.filter(({ disk }) => disk.holds(content!.hash));
       expect(holders.map(({ spec }) => spec.name)).to.deep.equal(
         ['host-1', 'host-2', 'host-3'].map((name) => `france/${name}`),
       );

@@ -70,9 +70,9 @@ describe('node fault injection', () => {
           { kind: 'restart', ...instantFaultAt(12) },
         );
         const { world } = runUntil(scenario, 15);
-        const { isUp, node, lives } = world.machines[COMPUTE];
+        const { isUp, node, startCount } = world.machines[COMPUTE];
         const kept = nodeRecordOf(world.machines[COMPUTE]);
-        expect([isUp, lives, kept?.manifestVersion]).to.deep.equal([false, 2, version]);
+        expect([isUp, startCount, kept?.manifestVersion]).to.deep.equal([false, 2, version]);
         expect(world.faults.counts[0]).to.include({ fired: 1, affected: 1 });
         world.run(60 * SECOND_US);
         expect([node.phase, node.manifestVersion]).to.deep.equal([READY, version + 1]);
@@ -98,17 +98,17 @@ describe('node fault injection', () => {
       world.run(21 * SECOND_US);
       expect(world.machines[COMPUTE].isUp).to.equal(true);
       const restarted = runUntil(withFaults(...both, { kind: 'restart', ...instantFaultAt(13) }), 21).world;
-      expect(restarted.machines[COMPUTE].lives).to.equal(2);
+      expect(restarted.machines[COMPUTE].startCount).to.equal(2);
     });
 
     it('wipe: the node returns with the same id, a fresh boot number and a higher epoch', () => {
       const { world } = runUntil(withFaults({ kind: 'wipe', ...at(15, 16) }), 15.5);
       const machine = world.machines[COMPUTE];
-      expect([machine.isUp, machine.platter.records.size, machine.bootCount]).to.deep.equal([false, 0, 1]);
+      expect([machine.isUp, machine.disk.records.size, machine.bootCount]).to.deep.equal([false, 0, 1]);
       const before = world.machines[0].node.index!.directory.get(machine.peer)!.version;
       world.run(60 * SECOND_US);
       const after = world.machines[0].node.index!.directory.get(machine.peer)!;
-      expect([machine.lives, after.isQuarantined]).to.deep.equal([2, false]);
+      expect([machine.startCount, after.isQuarantined]).to.deep.equal([2, false]);
       expect(machine.bootCount).to.equal(Math.floor((WALL_EPOCH_US + 16 * SECOND_US) / 1_000));
       expect(after.version.epoch).to.equal(before.epoch + 16);
       expect(outcomesOf(world, 18, 40)).to.deep.equal(['OK']);
@@ -204,7 +204,7 @@ describe('node fault injection', () => {
       expect(outcomesOf(world, 18, 24)).to.deep.equal(['NO_CAPABLE_NODE']);
       expect(outcomesOf(world, 28, 40)).to.deep.equal(['OK']);
       expect(world.users.open).to.equal(0);
-      expect(world.machines[COMPUTE].lives).to.equal(3);
+      expect(world.machines[COMPUTE].startCount).to.equal(3);
     });
 
     it('works between nodes that share it', () => {

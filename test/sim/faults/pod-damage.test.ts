@@ -19,7 +19,7 @@ faults: [{ at: 20s, damage: ${damage} }]
   expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
   const { world, checker } = simulation;
   return {
-    left: world.machines.reduce((sum, { platter }) => sum + platter.damaged.size, 0),
+    left: world.machines.reduce((sum, { disk }) => sum + disk.damaged.size, 0),
     dropped: world.tally.dropped.damaged,
     found: checker.witnesses(world)['noted-pod-damaged'] ?? 0,
     unmet: unrepairedDamage(world, world.machines).length,

@@ -3,9 +3,10 @@ import { MetricsRecorder } from '../../../sim/fuzz/baseline.ts';
 
 /** A campaign whose runs took 100 to 119 ms, times a factor. */
 function campaignOf(runs: number, factor: number): MetricsRecorder {
-  const book = new MetricsRecorder();
-  for (let seed = 1; seed <= runs; seed++) book.add(seed, { ms: Math.round((100 + (seed % 20)) * factor) });
-  return book;
+  const recorder = new MetricsRecorder();
+  for (let seed = 1; seed <= runs; seed++)
+    recorder.add(seed, { ms: Math.round((100 + (seed % 20)) * factor) });
+  return recorder;
 }
 
 describe('comparing a campaign with its baseline', () => {

@@ -37,7 +37,7 @@ describe('generated fault sequences', () => {
     expect(webs.filter((web) => web.some(isTakenBack)).length).to.be.greaterThan(30);
     for (const web of webs)
       expect(new Set(web.map(({ by, subject }) => by + subject)).size).to.equal(web.length);
-    expect(scripts.filter(({ malice }) => malice!.length > 0).length).to.be.within(20, 40);
+    expect(scripts.filter(({ malice: adversaries }) => adversaries!.length > 0).length).to.be.within(20, 40);
   });
 
   it('target all index nodes, change peerings and vary the failure detector', () => {

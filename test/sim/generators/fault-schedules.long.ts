@@ -35,8 +35,8 @@ describe('random fault schedules', function () {
   for (const kind of DRAWN_KINDS) {
     it(`${kind}: fires inside the fault window and has an effect`, () => {
       const scenario = kind === 'damage' ? podScenario() : tinyScenario();
-      expectTouch(scenario, schedulesOver(scenario, [kind], []), ({ malice }, world) => {
-        expect(malice).to.deep.equal([]);
+      expectTouch(scenario, schedulesOver(scenario, [kind], []), ({ malice: adversaries }, world) => {
+        expect(adversaries).to.deep.equal([]);
         let touched = 0;
         for (const { fault, fired, affected } of world.faults.counts) {
           // Faults that show only at boot come with a restart, and a heal comes with a partition.
@@ -53,9 +53,9 @@ describe('random fault schedules', function () {
   for (const role of MALICIOUS_ROLES) {
     it(`${role}: appears at most once per run and has an effect`, () => {
       const scenario = groundFor(role);
-      expectTouch(scenario, schedulesOver(scenario, [], [role]), ({ faults, malice }, world) => {
+      expectTouch(scenario, schedulesOver(scenario, [], [role]), ({ faults, malice: adversaries }, world) => {
         expect(faults).to.deep.equal([]);
-        expect(malice).to.have.length.of.at.most(1);
+        expect(adversaries).to.have.length.of.at.most(1);
         for (const adversary of world.adversaries) expect(adversary.role.as).to.equal(role);
         return world.adversaries.reduce((sum, { affected }) => sum + affected, 0);
       });

@@ -17,7 +17,7 @@ import { tinyScenario, tinyAgents } from '../support/tiny-scenario.ts';
 import { drawHabits } from '../../../sim/generators/workload/habits.ts';
 import { drawExtraPods } from '../../../sim/generators/pods/extra-pods.ts';
 import { drawTargetedPodFaults } from '../../../sim/generators/pods/targeted-faults.ts';
-import { findPolicyFault } from '../../../core/schema/location-policy.ts';
+import { findPolicyError } from '../../../core/schema/location-policy.ts';
 import { podScenario } from '../support/pod-scenario.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import { itLong } from '../../support/long.ts';
@@ -106,7 +106,7 @@ describe('the nemesis', () => {
     expect(owners.length / SEEDS.length).to.be.within(0.55, 0.8);
     expect(hosts.length / SEEDS.length).to.be.within(0.45, 0.65);
     for (const { homeRegion, policies } of owners)
-      for (const policy of policies) expect(findPolicyFault(homeRegion, policy)).to.equal(null);
+      for (const policy of policies) expect(findPolicyError(homeRegion, policy)).to.equal(null);
     expect(new Set(hosts.map(({ attestedTrust }) => attestedTrust))).to.have.keys([2, 3, 4]);
     for (const seed of SEEDS) expect(drawExtraPods(tinyScenario(), beginning, seed)).to.deep.equal({});
   });

@@ -19,7 +19,7 @@ describe('seed profiles', function () {
     const quiet = seedsOf('small-world').filter(({ isQuiet }) => isQuiet);
     expect(quiet).to.have.length(12);
     expect(Math.max(...quiet.map(({ faults }) => faults.length))).to.equal(2);
-    expect(quiet.flatMap(({ malice }) => malice)).to.deep.equal([]);
+    expect(quiet.flatMap(({ malice: adversaries }) => adversaries)).to.deep.equal([]);
   });
 
   it('concentrate on the scenario’s own feature, and add no other to those seeds', () => {

@@ -11,7 +11,7 @@ const PLANNED = 'faults:\n  - at: 1min\n    for: 20s\n    cut: { between: [franc
 /** Returns SMALL with a swarm section, and with `planned` in place of its faults. */
 const withSwarm = (swarm: string, planned = ''): string =>
   smallScenarioWith(PLANNED, `${planned}swarm: ${swarm}\n`);
-const told = (swarm: string): string[] =>
+const reported = (swarm: string): string[] =>
   problemsOf(withSwarm(swarm)).map(({ found, expected, hint }) => `${found}: ${expected} ${hint}`.trim());
 
 describe('a swarm', () => {
@@ -28,13 +28,15 @@ describe('a swarm', () => {
 
   it('restricts fuzz schedules only by the bounds that it names', () => {
     const honest = schedulesOf(withSwarm('{ malice: 0 }'));
-    expect(honest.flatMap(({ malice }) => malice)).to.deep.equal([]);
+    expect(honest.flatMap(({ malice: adversaries }) => adversaries)).to.deep.equal([]);
     expect(Math.max(...honest.map(({ faults }) => faults.length))).to.be.above(10);
 
     const bounded = schedulesOf(
       withSwarm('{ kinds: [cut, pause], most: 3, from: 30s, until: 90s, orders: 2 }'),
     );
-    expect(bounded.flatMap(({ malice }) => malice.map(({ as }) => as))).to.include('document-forger');
+    expect(bounded.flatMap(({ malice: adversaries }) => adversaries.map(({ as }) => as))).to.include(
+      'document-forger',
+    );
     expect(Math.max(...bounded.map(({ faults }) => faults.length))).to.equal(3);
     expect(Math.max(...bounded.map(({ orders }) => orders!.length))).to.equal(2);
     for (const fault of bounded.flatMap(({ faults }) => faults)) {
@@ -48,8 +50,8 @@ describe('a swarm', () => {
     const text = withSwarm('{ kinds: [cut, pause], most: 4, from: 30s, until: 90s, malice: 0 }');
     const kinds = new Set<string>();
     for (let seed = 1; seed <= 40; seed++) {
-      const { faults, malice } = loadScenarioText(text, 's.yaml', { seed });
-      expect(malice).to.equal(undefined);
+      const { faults, malice: adversaries } = loadScenarioText(text, 's.yaml', { seed });
+      expect(adversaries).to.equal(undefined);
       expect(faults.length).to.be.at.most(4);
       for (const fault of faults) {
         kinds.add(fault.kind);
@@ -86,14 +88,16 @@ describe('a swarm', () => {
   });
 
   it('reports invalid settings', () => {
-    expect(told('{ kinds: [cut, crsh] }')[0]).to.match(/^kinds has "crsh": one of .*did you mean "crash"\?$/);
-    expect(told('{ kind: all }')[0]).to.match(/^unknown key "kind": .*did you mean "kinds"\?$/);
-    expect(told('{ until: 1h }')).to.deep.equal([
+    expect(reported('{ kinds: [cut, crsh] }')[0]).to.match(
+      /^kinds has "crsh": one of .*did you mean "crash"\?$/,
+    );
+    expect(reported('{ kind: all }')[0]).to.match(/^unknown key "kind": .*did you mean "kinds"\?$/);
+    expect(reported('{ until: 1h }')).to.deep.equal([
       'this lasts until 1h, and the scenario ends at 2min: a time before the end',
     ]);
-    expect(told('{ from: 90s, until: 30s }')).to.deep.equal([
+    expect(reported('{ from: 90s, until: 30s }')).to.deep.equal([
       'this ends before it begins: "from" before "until"',
     ]);
-    expect(told('{ most: 1000 }')[0]).to.match(/^most is 1000: a whole number from 0 to 100/);
+    expect(reported('{ most: 1000 }')[0]).to.match(/^most is 1000: a whole number from 0 to 100/);
   });
 });

@@ -9,14 +9,14 @@ import { Lineage } from '../../../sim/checks/lineage.ts';
 const sighted = new Set<string>();
 
 interface Saying {
-  violateAlways(...said: unknown[]): void;
+  violateAlways(...sent: unknown[]): void;
 }
 const saying = Invariant.prototype as unknown as Saying;
 const { violateAlways } = saying;
 // Other test files share this process, so the wrapper preserves the original behaviour.
-saying.violateAlways = function (this: Invariant & Saying, ...said) {
+saying.violateAlways = function (this: Invariant & Saying, ...sent) {
   sighted.add(this.name);
-  violateAlways.apply(this, said);
+  violateAlways.apply(this, sent);
 };
 
 // Import the other invariant tests so that they run before the ones below, whichever files were selected. The

@@ -27,7 +27,7 @@ export function createStage(changes: Partial<ResolvedScenario> = {}): Stage {
   const { world } = simulate(tinyScenario({ faults: [], ...changes }));
   const lineage = new Lineage();
   for (const request of world.users.requests) {
-    lineage.onSent(world, said(request, { kind: ASK, from: request.user, body: request.want }));
+    lineage.onSent(world, sent(request, { kind: ASK, from: request.user, body: request.want }));
   }
   const ofB = world.users.requests.filter(({ want }) => want.model === 'b');
   return {
@@ -39,6 +39,6 @@ export function createStage(changes: Partial<ResolvedScenario> = {}): Stage {
 }
 
 /** Builds an envelope that belongs to the given request. */
-export function said({ user, n }: UserRequest, fields: Partial<TestEnvelope>): TestEnvelope {
+export function sent({ user, n }: UserRequest, fields: Partial<TestEnvelope>): TestEnvelope {
   return testEnvelope({ origin: user, originBoot: 0, n }, fields);
 }

@@ -74,9 +74,9 @@ describe('simulated admission', () => {
     const parameters = { ...base.parameters, podMoveUs: 5 * SECOND_US, drainUs: 5 * SECOND_US };
     const nodes = [front, leaver, newcomer, abroad];
     const { world, checker } = simulate({ ...base, seed: 8, durationUs: 200 * SECOND_US, parameters, nodes });
-    const { node, platter } = world.machines[1];
+    const { node, disk } = world.machines[1];
     expect(hasLeft(node), 'it has left').to.equal(true);
-    expect([...platter.records.keys()].filter((key) => key.startsWith('pod/'))).not.to.deep.equal([]);
+    expect([...disk.records.keys()].filter((key) => key.startsWith('pod/'))).not.to.deep.equal([]);
     for (const { deletedUs, certifiedUs } of world.podOwners.pods) {
       expect(deletedUs, 'the newcomer is asked').to.be.within(110 * SECOND_US, 200 * SECOND_US);
       expect(certifiedUs, 'one disk is missing').to.equal(Infinity);
@@ -87,14 +87,14 @@ describe('simulated admission', () => {
   it('a node is admitted and serves requests once simulated operators approve it', () => {
     const simulation = new Simulation(withNewcomer({ isAdmitted: false }));
     const { world } = simulation;
-    const heard: number[] = [];
+    const received: number[] = [];
     while (world.nowUs < 5e6) simulation.advance();
     world.operators.join(world.machines[4], ({ kind, body }) => {
-      heard.push(kind);
-      if (heard.length === 1) world.operators.approve(body as never);
+      received.push(kind);
+      if (received.length === 1) world.operators.approve(body as never);
     });
     while (!simulation.isDone) simulation.advance();
-    expect(heard).to.have.length(2);
+    expect(received).to.have.length(2);
     expect(world.operators.hasAdmitted(4)).to.equal(true);
     expect(servedBy(world, 'france/newcomer')).to.be.greaterThan(0);
     expect(simulation.verdict().reasons.join()).not.to.match(/admitted/);

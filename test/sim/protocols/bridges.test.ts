@@ -21,10 +21,10 @@ function okOf({ users }: World, fromUs: number, untilUs = Infinity): [ok: number
   return [asked.filter(({ code }) => code === OK).length, asked.length];
 }
 
-const heardBy = (world: World, name: string): string[] => {
+const receivedBy = (world: World, name: string): string[] => {
   const { node } = world.machines.find(({ spec }) => spec.name === name)!;
-  const heard = [...node.bridge!.directory.entries.values()].map(({ record }) => record.genesis.cluster);
-  return heard.sort((left, right) => (left < right ? -1 : 1));
+  const received = [...node.bridge!.directory.entries.values()].map(({ record }) => record.genesis.cluster);
+  return received.sort((left, right) => (left < right ? -1 : 1));
 };
 
 describe('bridges', () => {
@@ -63,8 +63,8 @@ describe('bridges', () => {
     const expectations = { okAtLeastPpm: 0, sometimes: [], never: [], eventually };
     const simulation = simulate(clustersInARow(row, { expectations, workloads: [] }));
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
-    expect(heardBy(simulation.world, 'a0/bridge-1')).to.deep.equal(row.slice(0, 4));
-    expect(heardBy(simulation.world, 'c2/bridge-2')).to.deep.equal(row);
+    expect(receivedBy(simulation.world, 'a0/bridge-1')).to.deep.equal(row.slice(0, 4));
+    expect(receivedBy(simulation.world, 'c2/bridge-2')).to.deep.equal(row);
   });
 
   it('miss the clusters-discovered goal if a cluster is unreachable', () => {

@@ -34,7 +34,7 @@ users:
 orders: [${orders}]
 `);
     const { machines, operators, users, payers } = run(scenario, { onSent });
-    const keys = machines.flatMap((one) => (operators.isMember(one) ? one.platter.records.keys() : []));
+    const keys = machines.flatMap((one) => (operators.isMember(one) ? one.disk.records.keys() : []));
     const answers = new Map<string, object>();
     for (const request of users.requests.filter(({ code }) => code === OK))
       answers.set(`${request.user}/${request.n}`, {

@@ -62,7 +62,7 @@ describe('simulated admission renewal', () => {
     const operators = { ...france.operators!, renewBeforeUs: 20e6 };
     const { world, notes } = notesIn({ ...scenario, clusters: [{ ...france, operators }, other] });
     expect(world.faults.counts[0].fired).to.equal(1);
-    expect(world.machines[4].lives).to.equal(2);
+    expect(world.machines[4].startCount).to.equal(2);
     expect(notes).not.to.include(NOTE_EXPIRED);
   });
 

@@ -95,7 +95,7 @@ describe('runs on many machines', function () {
   }
 
   function exchange(news: string[] = []): QueueConnection {
-    return { place: parseRedisUrl(server.url), tell: (said) => news.push(said) };
+    return { place: parseRedisUrl(server.url), tell: (output) => news.push(output) };
   }
 
   /**
@@ -194,7 +194,7 @@ describe('runs on many machines', function () {
     );
     const error = await refused.then(
       () => null,
-      (fault: Error) => fault,
+      (error: Error) => error,
     );
     expect(inspect(error))
       .to.match(/QueueFault: Redis at 127\.0\.0\.1:\d+: WRONGPASS/)

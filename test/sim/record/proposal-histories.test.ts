@@ -17,28 +17,28 @@ import type { Reason } from '../../../core/wording/reason.ts';
 const SECOND_US = 1_000_000;
 
 /** Runs a scenario, and returns what it records. */
-function record(text: string): { world: World; told: Decisions | null; frames: Frame[] } {
+function record(text: string): { world: World; decisions: Decisions | null; frames: Frame[] } {
   const frames: Frame[] = [];
-  let told: Decisions | null = null;
+  let reported: Decisions | null = null;
   const simulation = simulate(load(text), {
     reel: {
       frame: (frame) => void frames.push(frame),
       story: () => undefined,
       fact: () => undefined,
-      decisions: (decisions) => void (told = decisions),
+      decisions: (decisions) => void (reported = decisions),
     },
   });
   simulation.close();
-  return { world: simulation.world, told, frames };
+  return { world: simulation.world, decisions: reported, frames };
 }
 
 describe('the recording of decisions', () => {
   it('contains the ballots, the thresholds and the resulting settings', () => {
-    const { world, told, frames } = record(
+    const { world, decisions, frames } = record(
       DECISIONS.replace('ballot: 20s', 'ballot: 20s\n      people: [{ operators: 4, are: absent }]') +
         'faults: [{ at: 25s, for: 30s, crash: france/node-4 }]\n',
     );
-    const [proposal] = told!.proposals;
+    const [proposal] = decisions!.proposals;
     const { entry } = decisionsOf(world.machines[0]!)!.archive.decisions[0]!;
     expect(proposal).to.include({ title: 'proposal-1', author: 'operator 2', track: 'policy' });
     expect(proposal!.changes[0]).to.include({ what: 'parameter', name: 'retries', value: 5, before: 2 });
@@ -52,7 +52,7 @@ describe('the recording of decisions', () => {
     const [count] = proposal!.entries;
     expect(count).to.include({ height: 1, outcome: 'passed', yes: 3, contestedUs: null, stands: true });
     expect(count!.atUs).to.be.within(30 * SECOND_US, 45 * SECOND_US);
-    const [before, after] = told!.rules;
+    const [before, after] = decisions!.rules;
     expect(before!.settings).to.deep.equal([]);
     expect(after!.settings).to.have.length(1);
     expect(after!.settings[0]).to.include({ name: 'retries', value: 5, before: 2, proposal: proposal!.id });
@@ -64,8 +64,8 @@ describe('the recording of decisions', () => {
   });
 
   it('is absent without governance', () => {
-    const { told, frames } = record(DECISIONS.replace(/ {4}governance:[^]*/, ''));
-    expect(told).to.equal(null);
+    const { decisions, frames } = record(DECISIONS.replace(/ {4}governance:[^]*/, ''));
+    expect(decisions).to.equal(null);
     expect(frames.some((frame) => 'behind' in frame)).to.equal(false);
   });
 
@@ -75,10 +75,10 @@ describe('the recording of decisions', () => {
       const { archive } = decisionsOf(world.machines[0]!)!;
       const { id, head, electorate } = archive.chain;
       // Two validators sign both entries. The other two sign one each.
-      const votes = electorate.flatMap(({ operator, teller }, place) => {
+      const votes = electorate.flatMap(({ operator, teller: validator }, place) => {
         const terms = { chain: id, height: 1, round: 0, operator, isPrecommit: true, entry: head };
         const name = nameOf(world.identities, 'vote', terms);
-        return place === i ? [] : [{ ...terms, signature: world.identities.mint(teller, name) }];
+        return place === i ? [] : [{ ...terms, signature: world.identities.mint(validator, name) }];
       });
       archive.decisions[0] = { entry: archive.decisions[0]!.entry, votes };
       return { world, archive };
@@ -94,7 +94,7 @@ describe('the recording of decisions', () => {
     });
     const look = (second: number, ...archives: Archive[]): Decisions['proposals'][number]['entries'] => {
       histories.look(second * SECOND_US, WALL_EPOCH_US + second * SECOND_US, archives);
-      return histories.told.proposals[0]!.entries;
+      return histories.decisions.proposals[0]!.entries;
     };
     const { archive } = one!;
     expect(look(50, archive).map(({ stands }) => stands)).to.deep.equal([true]);
@@ -112,7 +112,7 @@ describe('the recording of decisions', () => {
     const take = (document: object): Reason | null => acceptDocument(keeper, documentOf(document));
     expect(take({ decision })).to.equal(null);
     expect(look(52, archive).map(({ stands }) => stands)).to.deep.equal([false, false]);
-    expect(histories.told.rules.at(-1)!.settings).to.deep.equal([]);
+    expect(histories.decisions.rules.at(-1)!.settings).to.deep.equal([]);
     const { id } = archive.chain;
     for (const operator of archive.chain.electorate.map((seat) => seat.operator)) {
       const entry = other!.archive.chain.head;
@@ -125,6 +125,6 @@ describe('the recording of decisions', () => {
     const settled = look(53, archive);
     expect(settled.map(({ stands }) => stands)).to.deep.equal([false, true]);
     expect(settled.map(({ settledUs }) => settledUs)).to.deep.equal([53 * SECOND_US, 53 * SECOND_US]);
-    expect(histories.told.rules.at(-1)!.settings).to.have.length(1);
+    expect(histories.decisions.rules.at(-1)!.settings).to.have.length(1);
   });
 });

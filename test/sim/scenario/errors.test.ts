@@ -20,7 +20,7 @@ import { smallScenarioWith, load, problemsOf, SMALL, problemLinesOf } from '../s
 import { caseCount } from '../../support/long.ts';
 
 /** One invalid edit: the text replacement, and the position and message that it should produce. */
-type Case = [title: string, from: string, to: string, told: string, expected: string, hint?: string];
+type Case = [title: string, from: string, to: string, reported: string, expected: string, hint?: string];
 
 const TIME = 'a time with its unit, e.g. 250ms, 30s, 20min or 2h';
 const TYPES = 'one of pod-host, compute, gateway, index, bridge';

@@ -69,7 +69,7 @@ describe('link selectors', () => {
     ] as const) {
       const { from, to, bothWays, more } = linksOf(`{ ring: ${names} }`) as Record<string, never>;
       expect(bothWays).to.equal(false);
-      const heard = [{ from, to }, ...(more as { from: string[]; to: string[] }[])].map((pair) => {
+      const received = [{ from, to }, ...(more as { from: string[]; to: string[] }[])].map((pair) => {
         const { from, to } = pair as { from: string[]; to: string[] };
         expect(to).to.have.length(1);
         const rest = all.filter((name) => !from.includes(name));
@@ -78,7 +78,7 @@ describe('link selectors', () => {
         if (all.length === 5) neighbours.set(to[0], rest);
         return rest.join(' ');
       });
-      expect(new Set(heard).size).to.equal(all.length);
+      expect(new Set(received).size).to.equal(all.length);
     }
     expect(neighbours.get('paris'), 'of five, itself and one on each side').to.have.members([
       'miami',

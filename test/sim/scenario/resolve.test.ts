@@ -14,7 +14,7 @@ import { smallScenarioWith, load, SMALL, problemsOf } from '../support/scenario-
 const FOLDER = fileURLToPath(new URL('../../../scenarios/', import.meta.url));
 const CUT = 'cut: { between: [france, us-east] }';
 
-function faultOf(text: string): ResolvedFault[] {
+function errorOf(text: string): ResolvedFault[] {
   return [...load(smallScenarioWith(CUT, text)).faults];
 }
 
@@ -206,26 +206,26 @@ describe('faults of a scenario', () => {
   const links = { from: ['france'], to: ['us-east'] };
 
   it('target links in both directions, in one direction or within a cluster', () => {
-    expect(faultOf('cut: { between: [eu, others] }')).to.deep.equal([
+    expect(errorOf('cut: { between: [eu, others] }')).to.deep.equal([
       { kind: 'cut', ...lasting, ...links, bothWays: true },
     ]);
-    expect(faultOf('loss: { from: france, to: us-east, chance: 5% }')).to.deep.equal([
+    expect(errorOf('loss: { from: france, to: us-east, chance: 5% }')).to.deep.equal([
       { kind: 'loss', ppm: 50_000, ...lasting, ...links, bothWays: false },
     ]);
-    expect(faultOf('duplicate: { between: [eu, americas], chance: 1% }')).to.deep.equal([
+    expect(errorOf('duplicate: { between: [eu, americas], chance: 1% }')).to.deep.equal([
       { kind: 'duplicate', ppm: 10_000, ...lasting, ...links, bothWays: true },
     ]);
-    expect(faultOf('delay: { within: [france, us-east], by: 200ms }')).to.deep.equal([
+    expect(errorOf('delay: { within: [france, us-east], by: 200ms }')).to.deep.equal([
       { kind: 'delay', addUs: 200_000, ...lasting, from: ['france'], to: ['france'], bothWays: false },
       { kind: 'delay', addUs: 200_000, ...lasting, from: ['us-east'], to: ['us-east'], bothWays: false },
     ]);
   });
 
   it('target nodes, groups or whole clusters', () => {
-    expect(faultOf('crash: france/helper')).to.deep.equal([
+    expect(errorOf('crash: france/helper')).to.deep.equal([
       { kind: 'crash', ...lasting, nodes: ['france/helper-1', 'france/helper-2'] },
     ]);
-    expect(faultOf('pause: [us-east, france/front-1]')).to.deep.equal([
+    expect(errorOf('pause: [us-east, france/front-1]')).to.deep.equal([
       { kind: 'pause', ...lasting, nodes: ['us-east/front-1', 'us-east/helper-1', 'france/front-1'] },
     ]);
   });

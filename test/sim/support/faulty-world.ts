@@ -39,8 +39,8 @@ export function runUntil(scenario: ResolvedScenario, seconds: number): { world: 
 }
 
 /** Returns the node's own record from its disk. */
-export function nodeRecordOf({ platter }: Machine): NodeRecord | null {
-  return platter.records.get(NODE_KEY)?.node ?? null;
+export function nodeRecordOf({ disk }: Machine): NodeRecord | null {
+  return disk.records.get(NODE_KEY)?.node ?? null;
 }
 
 /** Outcomes of requests for the model that only France's compute node has. */

@@ -106,8 +106,8 @@ governance:
 `,
       'scenarios/joined.yaml',
     );
-    const told = tablesOf(joined).of('decisions');
-    expect(told.map(({ electorate, wanted_by }) => [electorate, wanted_by])).to.deep.equal([
+    const reported = tablesOf(joined).of('decisions');
+    expect(reported.map(({ electorate, wanted_by }) => [electorate, wanted_by])).to.deep.equal([
       ['2', '2'],
       ['3', '3'],
     ]);

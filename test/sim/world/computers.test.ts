@@ -130,7 +130,7 @@ describe('nodes with a staggered start', () => {
     const times = [...readyAt.values()];
     expect(new Set(times).size).to.equal(3);
     expect(Math.max(...times)).to.be.within(500 * MS, 3_100 * MS);
-    expect(world.machines.map(({ lives }) => lives)).to.deep.equal([1, 1, 1, 1]);
+    expect(world.machines.map(({ startCount }) => startCount)).to.deep.equal([1, 1, 1, 1]);
   });
 });
 

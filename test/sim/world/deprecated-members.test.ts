@@ -13,7 +13,9 @@ describe('members that World and Checker had in 0.1.0', () => {
       expect(world.vault).to.equal(world.sealedContents);
       expect(world.dialogues).to.equal(world.consentFlows);
       expect(world.villains).to.equal(world.adversaries).and.have.length(1);
-      expect(world.machines.find(({ villain }) => villain !== null)!.villain).to.equal(world.adversaries[0]);
+      expect(world.machines.find(({ villain: adversary }) => adversary !== null)!.villain).to.equal(
+        world.adversaries[0],
+      );
     }
     const checker = new Checker(scenario);
     expect(checker.attendance).to.equal(checker.accuracy);

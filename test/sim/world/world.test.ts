@@ -250,7 +250,7 @@ describe('comparing two runs', () => {
     const finding = compareRuns(tinyScenario(), (scenario, watcher) => {
       const world = new World(scenario, watcher);
       if (made++ % 2 === 1)
-        world.machines[3].platter.records.set(NODE_KEY, recordOf({ node: { epoch: 7, manifestVersion: 7 } }));
+        world.machines[3].disk.records.set(NODE_KEY, recordOf({ node: { epoch: 7, manifestVersion: 7 } }));
       return world;
     });
     expect(finding.isEqual).to.equal(false);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Fact, RequestStory } from '../../../sim/record/frame.ts';
+import type { Fact, RequestTrace } from '../../../sim/record/frame.ts';
 import { labelOfRequest } from '../../../viz/data/failures.ts';
 import { because } from '../../../core/wording/reason.ts';
 import { upgradeFact, upgradeTrace } from '../../../viz/data/released-runs.ts';
@@ -24,7 +24,7 @@ describe('the records of releases without reason codes', () => {
       detail: `another cluster refused the request: ${reason}`,
       steps: [{ struck: [{ reason }] }],
     };
-    const trace = upgradeTrace(recorded as RequestStory);
+    const trace = upgradeTrace(recorded as RequestTrace);
     expect(labelOfRequest(trace)).to.equal('refused for debt');
     expect(trace.steps[0].struck).to.deep.equal([
       { reason: 'the home cluster has unpaid bills', code: 'rejected-debt' },

@@ -28,7 +28,7 @@ describe('the figures of aggregate runs', function () {
       [low, 10],
       [high, 20],
     ] as const) {
-      const { status, said } = watershed(
+      const { status, output } = watershed(
         '.',
         'run',
         'examples/clusters/levy.yaml',
@@ -37,7 +37,7 @@ describe('the figures of aggregate runs', function () {
         '--out',
         out,
       );
-      expect(status, said).to.equal(0);
+      expect(status, output).to.equal(0);
     }
     pair = await readAggregatePair([low, high]);
   });
@@ -115,9 +115,9 @@ describe('the figures of aggregate runs', function () {
       ['.', 'the same fidelity'],
       ['nowhere', 'no such folder'],
     ]) {
-      const { code, said } = await runCommandLine(`view ~/low ~/${other} --port 0`, folder);
+      const { code, output } = await runCommandLine(`view ~/low ~/${other} --port 0`, folder);
       expect(code).to.equal(64);
-      expect(said.replace(/\s+/g, ' ')).to.contain(message);
+      expect(output.replace(/\s+/g, ' ')).to.contain(message);
     }
   });
 

@@ -16,14 +16,14 @@ aggregate:
 describe('exits and insolvencies in a study', () => {
   let folder: string;
   function study(line: string, metrics: string): string {
-    const { status, said } = watershed(
+    const { status, output } = watershed(
       folder,
       ...`${line} --seeds 1..5 --jobs 1`.split(' '),
       '--metrics',
       metrics,
     );
-    expect(status, said).to.equal(0);
-    return said.trim();
+    expect(status, output).to.equal(0);
+    return output.trim();
   }
 
   before(() => {
@@ -68,7 +68,9 @@ faults: [{ at: 15s, for: 1s, pause: france/gateway-1 }]
     writeFileSync(join(folder, 's.yaml'), WAITING);
     const line =
       'sweep s.yaml --set faults.0.for=1s,40s --seeds 1..5 --jobs 1 --fast --metrics answered --out out';
-    expect(watershed(folder, ...line.split(' ')).said).to.match(/answered, %[^a-z]*†.*“requests sent” falls/);
+    expect(watershed(folder, ...line.split(' ')).output).to.match(
+      /answered, %[^a-z]*†.*“requests sent” falls/,
+    );
     const out = join(folder, 'out');
     const study = await readStudyData(out, openStudy(out), VIEW_LIMITS);
     const { metric } = study.headline;

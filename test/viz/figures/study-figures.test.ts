@@ -151,9 +151,9 @@ describe('the figures of a study', function () {
     [['--export', join(grid, 'study.json')], 'must end in .html'],
   ] as const)
     it(`refuse options with: ${message}`, async () => {
-      const { code, said } = await view([grid, ...words]);
+      const { code, output } = await view([grid, ...words]);
       expect(code).to.equal(64);
-      expect(said.replace(/\s+/g, ' ')).to.contain(message);
+      expect(output.replace(/\s+/g, ' ')).to.contain(message);
     });
 
   for (const [name, text, message] of [
@@ -167,9 +167,9 @@ describe('the figures of a study', function () {
       cpSync(grid, copy, { recursive: true });
       if (text === null) rmSync(join(copy, name));
       else writeFileSync(join(copy, name), text);
-      const { code, said } = await view([copy, '--figures', join(copy, 'figures')]);
+      const { code, output } = await view([copy, '--figures', join(copy, 'figures')]);
       expect(code).to.equal(64);
-      expect(said.replace(/\s+/g, ' ')).to.contain(message).and.contain('repeat the');
+      expect(output.replace(/\s+/g, ' ')).to.contain(message).and.contain('repeat the');
     });
 
   it("are also in the report that runStudy writes, which never replaces a user's file", async () => {

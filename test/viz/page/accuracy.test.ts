@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import type { RequestStory } from '../../../sim/record/frame.ts';
+import type { RequestTrace } from '../../../sim/record/frame.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import type { StatusView } from '../../../viz/data/status-view.ts';
@@ -220,7 +220,7 @@ describe('dashboard accuracy @browser', function () {
       .trimEnd()
       .split('\n');
     const open = scenarios
-      .map((line) => JSON.parse(line) as RequestStory)
+      .map((line) => JSON.parse(line) as RequestTrace)
       .filter(({ outcome }) => outcome === 'OPEN');
     expect(open).not.to.have.length(0);
     const page = await openPage(`${await serve('short')}#request=${open[0].id}`);

@@ -140,17 +140,17 @@ describe('the Decisions view @browser', function () {
     await page.keyboard.press('ArrowUp');
     await page.keyboard.press('Enter');
     await page.waitForSelector(`${at('reasons')} h3:has-text("Why did it fail?")`);
-    const told = await page.textContent(at('reasons'));
-    expect(told).to.include('3 of 3 operators voted: 1 yes, 2 no.');
-    expect(told).to.include('At this turnout it needed 2 yes votes, so it was rejected.');
-    expect(told).to.match(/no: operator [13], operator [13]/);
+    const reported = await page.textContent(at('reasons'));
+    expect(reported).to.include('3 of 3 operators voted: 1 yes, 2 no.');
+    expect(reported).to.include('At this turnout it needed 2 yes votes, so it was rejected.');
+    expect(reported).to.match(/no: operator [13], operator [13]/);
     expect(page.url()).to.match(/select=proposal:[0-9a-f]{12}$/);
     await page.keyboard.press('Escape');
     await page.waitForSelector(`${at('open-proposal')}:focus`);
   });
 
   it('appears once a live cluster has a charter, and shows proposal titles as text', async () => {
-    const told = (await (await fetch(`${served.url}api/decisions`)).json()) as Decisions;
+    const reported = (await (await fetch(`${served.url}api/decisions`)).json()) as Decisions;
     const frames = (await (await fetch(`${served.url}api/frames`)).json()) as Frame[];
     const source = new MemoryFrameSource({ ...headerOf(load(TWO)), source: 'live', faults: [] });
     source.pushFrame({ ...frames[0]!, timeUs: 1_000_000 });
@@ -158,7 +158,7 @@ describe('the Decisions view @browser', function () {
     const page = await openPage('', live);
     expect(await page.isVisible(at('view-decisions'))).to.equal(false);
     const title = `<img src=x onerror="document.title=1">${'x'.repeat(200)}`;
-    source.decisions = { ...told, proposals: told.proposals.map((one) => ({ ...one, title })) };
+    source.decisions = { ...reported, proposals: reported.proposals.map((one) => ({ ...one, title })) };
     source.pushFrame({ ...frames.at(-1)!, timeUs: 80_000_000 });
     await page.click(at('view-decisions'));
     await page.click(at('open-proposal'));
@@ -171,7 +171,7 @@ describe('the Decisions view @browser', function () {
       const all = await page.$eval('html', ({ scrollWidth, clientWidth }) => scrollWidth - clientWidth);
       expect([view, all], `${width} px`).to.deep.equal([0, 0]);
     }
-    source.decisions = told;
+    source.decisions = reported;
     source.pushFrame({ ...frames.at(-1)!, timeUs: 81_000_000 });
     await page.waitForSelector(`${at('open-proposal')}:has-text("patience")`);
   });

@@ -41,8 +41,8 @@ describe('the policy explorer @browser', function () {
 
   async function exportText(name: string, text: string): Promise<void> {
     writeFileSync(join(folder, `${name}.yaml`), text);
-    const { code, said } = await runCommandLine(`explore ~/${name}.yaml --export ~/${name}.html`, folder);
-    expect(code, said).to.equal(0);
+    const { code, output } = await runCommandLine(`explore ~/${name}.yaml --export ~/${name}.html`, folder);
+    expect(code, output).to.equal(0);
   }
 
   async function runCli(levy: number): Promise<CliRun[]> {
@@ -263,11 +263,11 @@ describe('the policy explorer @browser', function () {
       ['../examples/two-tariffs/flat.yaml', 'has no controls'],
       ['canary.yaml', 'use watershed playground'],
     ]) {
-      const { code, said } = await runCommandLine(
+      const { code, output } = await runCommandLine(
         `explore ${join(SHIPPED, file)} --export ~/none.html`,
         folder,
       );
-      expect(said).to.contain(message);
+      expect(output).to.contain(message);
       expect(code).to.not.equal(0);
     }
   });

@@ -67,10 +67,10 @@ describe('status of pods, models and trust in the dashboard @browser', function 
       expect(missing).to.deep.equal(['france/host-1']);
       expect(hosts.some(({ isWanted }) => isWanted)).to.equal(false);
     }
-    const { pods: told } = finalStateOf(late);
-    expect(told.underReplicated).to.deep.equal(short.map(({ name }) => name));
-    expect(Object.values(told.deletionsPending)).to.deep.equal(waiting.map(() => ['france/host-1']));
-    expect([told.misplaced, Object.keys(told.copiesByRegion)]).to.deep.equal([0, ['eu/fr']]);
+    const { pods: reported } = finalStateOf(late);
+    expect(reported.underReplicated).to.deep.equal(short.map(({ name }) => name));
+    expect(Object.values(reported.deletionsPending)).to.deep.equal(waiting.map(() => ['france/host-1']));
+    expect([reported.misplaced, Object.keys(reported.copiesByRegion)]).to.deep.equal([0, ['eu/fr']]);
   });
 
   it('a replica on an unassigned host does not count towards the replication target', () => {

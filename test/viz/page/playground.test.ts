@@ -34,8 +34,8 @@ describe('the playground @browser', function () {
   const digestIn = (side: string) => page.textContent(`[data-run="${side}"] ${at('digest')}`);
 
   async function digestOfCli(file: string, flags = ''): Promise<string> {
-    const { said } = await runCommandLine(`run ${file} --quiet --out ~/run ${flags}`, folder);
-    return /\b[0-9a-f]{16}\b/.exec(said)![0];
+    const { output } = await runCommandLine(`run ${file} --quiet --out ~/run ${flags}`, folder);
+    return /\b[0-9a-f]{16}\b/.exec(output)![0];
   }
 
   async function replaceText(text: string): Promise<void> {

@@ -118,13 +118,13 @@ describe('proposal status', () => {
   });
 
   it('lists the votes cast so far, and marks conflicting ballots as void', () => {
-    const said = [
+    const ballots = [
       { atUs: 25 * SECOND_US, operator: 'operator 1', choice: 'yes' as const, to: null },
       { atUs: 26 * SECOND_US, operator: 'operator 2', choice: 'delegates' as const, to: 'operator 1' },
       { atUs: 27 * SECOND_US, operator: 'operator 3', choice: 'no' as const, to: null },
       { atUs: 30 * SECOND_US, operator: 'operator 3', choice: 'yes' as const, to: null },
     ];
-    const proposal = proposalOf({ said });
+    const proposal = proposalOf({ said: ballots });
     const voters = (second: number): string[] =>
       describeVoters(decisionsOf(proposal), proposal, second * SECOND_US);
     expect(voters(28)).to.deep.equal([
@@ -207,19 +207,19 @@ describe('proposal status', () => {
 
   it('describes each proposed change with units', () => {
     const proposal = proposalOf();
-    const told = (what: string, name: string, value: number | null, before: number | null): string =>
+    const reported = (what: string, name: string, value: number | null, before: number | null): string =>
       describeChange({ what, name, value, before, operator: null }, decisionsOf(proposal));
     expect(describeChange(proposal.changes[0]!, decisionsOf(proposal))).to.equal(
       'heartbeat: 2 s instead of 1 s',
     );
-    expect(told('track', 'policy.quorumPpm', 500_000, 333_333)).to.equal(
+    expect(reported('track', 'policy.quorumPpm', 500_000, 333_333)).to.equal(
       'quorum, track policy: 50 % instead of a third',
     );
-    expect(told('track', 'policy.lastsUs', Number.MAX_SAFE_INTEGER, 60_000_000)).to.contain(
+    expect(reported('track', 'policy.lastsUs', Number.MAX_SAFE_INTEGER, 60_000_000)).to.contain(
       'permanent instead of 1 min',
     );
-    expect(told('limit', 'heartbeatUs.least', 500_000, null)).to.equal('heartbeat, at least: 0.50 s');
-    expect(told('peering', 'japan', 0, 1)).to.equal('peering with japan: suspended instead of active');
-    expect(told('confirm', 'a1', null, null)).to.contain('“patience”');
+    expect(reported('limit', 'heartbeatUs.least', 500_000, null)).to.equal('heartbeat, at least: 0.50 s');
+    expect(reported('peering', 'japan', 0, 1)).to.equal('peering with japan: suspended instead of active');
+    expect(reported('confirm', 'a1', null, null)).to.contain('“patience”');
   });
 });

@@ -24,9 +24,9 @@ describe('a stopped pilot @browser', function () {
   let html: string;
 
   async function must(line: string): Promise<string> {
-    const { code, said } = await runCommandLine(line, folder);
-    expect(code, `${line}: ${said}`).to.equal(0);
-    return said;
+    const { code, output } = await runCommandLine(line, folder);
+    expect(code, `${line}: ${output}`).to.equal(0);
+    return output;
   }
 
   before(async function () {

@@ -39,8 +39,8 @@ describe('the page of a study @browser', function () {
   let page: Page;
 
   function study(out: string, ...words: string[]): void {
-    const { status, said } = watershed(folder, 'sweep', ...words, '--jobs', '1', '--out', out);
-    expect(status, said).to.equal(0);
+    const { status, output } = watershed(folder, 'sweep', ...words, '--jobs', '1', '--out', out);
+    expect(status, output).to.equal(0);
   }
 
   async function open(url: string): Promise<void> {

@@ -119,8 +119,8 @@ describe('two runs side by side', function () {
   });
 
   it('names a folder that is missing', async () => {
-    const { code, said } = await runCommandLine('view ~/late ~/nowhere --port 0', root);
-    expect([code, said.replace(/\s+/g, ' ').trim()]).to.deep.equal([
+    const { code, output } = await runCommandLine('view ~/late ~/nowhere --port 0', root);
+    expect([code, output.replace(/\s+/g, ' ').trim()]).to.deep.equal([
       64,
       `${pathOf('nowhere')}: no such folder`,
     ]);

@@ -27,9 +27,9 @@ governance: { proposals: [{ name: raise, at: 3mo, every: 6mo, prices: 105%, appe
 faults: [{ at: 4.3mo, for: 10d, crash: [france/gpu-1] }]
 `;
 
-export function watershed(cwd: string, ...words: string[]): { status: number | null; said: string } {
+export function watershed(cwd: string, ...words: string[]): { status: number | null; output: string } {
   const { status, stdout, stderr } = spawnSync(process.execPath, [MAIN, ...words], { cwd, encoding: 'utf8' });
-  return { status, said: `${stdout}${stderr}`.replace(/\s+/g, ' ') };
+  return { status, output: `${stdout}${stderr}`.replace(/\s+/g, ' ') };
 }
 
 export function parseCsv(text: string): Record<string, string>[] {

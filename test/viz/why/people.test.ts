@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runScenario } from '../../../cli/simulation/run.ts';
-import type { Fact, PodTrace, RequestStory } from '../../../sim/record/frame.ts';
+import type { Fact, PodTrace, RequestTrace } from '../../../sim/record/frame.ts';
 import { traceBack, traceForward } from '../../../viz/data/trace.ts';
 import { ViewError } from '../../../viz/data/view.ts';
 import { explain, type Reasons, type Subject } from '../../../viz/why/why.ts';
@@ -29,11 +29,11 @@ describe('explanations of requests, agents and events', function () {
   }
 
   it('a request’s explanation names its gateway, server and outcome', async () => {
-    const traces = linesOf<RequestStory>('requests.jsonl');
+    const traces = linesOf<RequestTrace>('requests.jsonl');
     const served = traces.find(({ servedBy }) => servedBy === 'cluster')!;
-    const told = await why('request', served.id);
-    expect(told).to.include(`A user of ${served.cluster} asked ${served.gateway} for ${served.model}`);
-    expect(told).to.include(`by ${served.server}, in the home cluster.`);
+    const reported = await why('request', served.id);
+    expect(reported).to.include(`A user of ${served.cluster} asked ${served.gateway} for ${served.model}`);
+    expect(reported).to.include(`by ${served.server}, in the home cluster.`);
     const refused = traces.find(({ outcome, steps }) => outcome !== 'OK' && steps.length > 0)!;
     expect(await why('request', refused.id)).to.include(` s with ${refused.outcome}: `);
     expect(await explain({ run, subject: 'request', name: 'r0', atUs: null })).to.have.property('names');
@@ -43,9 +43,9 @@ describe('explanations of requests, agents and events', function () {
     const traces = linesOf<PodTrace>('pod-requests.jsonl');
     const written = traces.find(({ outcome, steps }) => outcome === 'written' && steps.length > 2)!;
     const host = written.steps.findLast(({ what }) => what === 'asked')!.about ?? 'itself';
-    const told = await why('request', written.id);
-    expect(told).to.include(`The owner asked ${written.gateway} to write pod ${written.pod} at `);
-    expect(told).to.include(`${written.gateway} asks ${host === 'itself' ? host : `host ${host}`} (`);
+    const reported = await why('request', written.id);
+    expect(reported).to.include(`The owner asked ${written.gateway} to write pod ${written.pod} at `);
+    expect(reported).to.include(`${written.gateway} asks ${host === 'itself' ? host : `host ${host}`} (`);
     const refused = traces.find(({ outcome, detail }) => outcome === 'NO_ELIGIBLE_NODE' && detail !== '')!;
     expect(await why('request', refused.id)).to.include(`s with NO_ELIGIBLE_NODE: ${refused.detail}.`);
     const ofPod = await explain({ run, subject: 'pod', name: written.pod, atUs: written.endedUs });

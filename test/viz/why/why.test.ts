@@ -43,25 +43,25 @@ describe('watershed why', function () {
   }
 
   async function whyEachPod(atUs: number | null = null): Promise<string[]> {
-    const told: string[] = [];
-    for (let i = 1; i <= 8; i++) told.push(await why(pods, 'pod', `france/pod-${i}`, atUs));
-    return told;
+    const reported: string[] = [];
+    for (let i = 1; i <= 8; i++) reported.push(await why(pods, 'pod', `france/pod-${i}`, atUs));
+    return reported;
   }
 
   it('lists a pod’s replicas with their time and source, and why other hosts have none', async () => {
-    const told = (await whyEachPod(29 * SECOND_US)).find((text) => text.includes('It is stored on'))!;
-    expect(told).to.match(/It is stored on hosts france\/host-\d, france\/host-\d and france\/host-\d\./);
-    expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: written by its owner\./);
-    expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: replicated from france\/host-\d\./);
-    expect(told).to.include('version 1 of its policy: in eu/fr');
-    expect(told).to.include('Not france/abroad: in americas/us-east, which the policy does not allow.');
-    expect(told).not.to.include('under-replicated');
+    const reported = (await whyEachPod(29 * SECOND_US)).find((text) => text.includes('It is stored on'))!;
+    expect(reported).to.match(/It is stored on hosts france\/host-\d, france\/host-\d and france\/host-\d\./);
+    expect(reported).to.match(/france\/host-\d since 0:\d\d\.\d: written by its owner\./);
+    expect(reported).to.match(/france\/host-\d since 0:\d\d\.\d: replicated from france\/host-\d\./);
+    expect(reported).to.include('version 1 of its policy: in eu/fr');
+    expect(reported).to.include('Not france/abroad: in americas/us-east, which the policy does not allow.');
+    expect(reported).not.to.include('under-replicated');
   });
 
   it('gives an under-replicated pod’s replica count and its unavailable hosts', async () => {
-    const told = (await whyEachPod()).filter((text) => text.includes('under-replicated'));
-    expect(told).not.to.deep.equal([]);
-    for (const text of told) {
+    const reported = (await whyEachPod()).filter((text) => text.includes('under-replicated'));
+    expect(reported).not.to.deep.equal([]);
+    for (const text of reported) {
       expect(text).to.include('It is under-replicated: 2 of 3 replicas are in place.');
       expect(text).to.include('Only 2 allowed hosts are available');
       expect(text).to.match(/Not france\/host-1: unavailable \(down since 0:30\.0: crash france\/host-1\)\./);
@@ -69,9 +69,9 @@ describe('watershed why', function () {
   });
 
   it('gives the time at which a deletion was certified, or the hosts that have not confirmed it', async () => {
-    const told = (await whyEachPod()).filter((text) => /delet(ed|ion)/.test(text));
-    expect(told.some((text) => text.includes('The deletion was certified at 0:2'))).to.equal(true);
-    const pending = told.filter((text) => text.includes('is not certified'));
+    const reported = (await whyEachPod()).filter((text) => /delet(ed|ion)/.test(text));
+    expect(reported.some((text) => text.includes('The deletion was certified at 0:2'))).to.equal(true);
+    const pending = reported.filter((text) => text.includes('is not certified'));
     expect(pending).not.to.deep.equal([]);
     for (const text of pending) {
       expect(text).to.include('of 4 current and former pod hosts have not confirmed');
@@ -82,28 +82,28 @@ describe('watershed why', function () {
   });
 
   it('reports a node’s crash, the members that detected it, and its trust level', async () => {
-    const told = await why(pods, 'node', 'france/host-1');
-    expect(told).to.include('It has been down since 0:30.0: crash france/host-1.');
-    expect(told).to.match(
+    const reported = await why(pods, 'node', 'france/host-1');
+    expect(reported).to.include('It has been down since 0:30.0: crash france/host-1.');
+    expect(reported).to.match(
       /Suspected: reported by france\/\S+ at 0:\d\d\.\d, because direct and indirect probes/,
     );
-    expect(told).to.match(/Its cluster has declared it dead: reported by france\/\S+ at 0:\d\d\.\d/);
-    expect(told).to.include('claims trust level verified, and is attested at that level');
+    expect(reported).to.match(/Its cluster has declared it dead: reported by france\/\S+ at 0:\d\d\.\d/);
+    expect(reported).to.include('claims trust level verified, and is attested at that level');
     expect(await why(pods, 'node', 'france/host-2')).to.include(
       'It is running, and has been ready since 0:00',
     );
   });
 
   it('reports where each model version runs, and why one was rolled back', async () => {
-    const told = await why(models, 'model', 'lifeos/memory-retriever-v1', 80 * SECOND_US);
-    expect(told).to.match(/Version 1 runs on france\/compute-1,.* and france\/mirror-2\./);
-    expect(told).to.match(
+    const reported = await why(models, 'model', 'lifeos/memory-retriever-v1', 80 * SECOND_US);
+    expect(reported).to.match(/Version 1 runs on france\/compute-1,.* and france\/mirror-2\./);
+    expect(reported).to.match(
       /Started version 2 after version 1: this node is the canary among the nodes that run version 1/,
     );
-    expect(told).to.match(
+    expect(reported).to.match(
       /Rolled back from version 2 to version 1: canary trial failed on this node: \d of \d+ jobs failed/,
     );
-    expect(told).to.include(
+    expect(reported).to.include(
       'Downloaded version 2, from france/mirror-1; sources skipped for sending bad data: 1.',
     );
     const node = await why(models, 'node', 'france/mirror-2');
@@ -113,12 +113,12 @@ describe('watershed why', function () {
   it('reports that a model does not fit into a node’s memory', async () => {
     const unlike = join(folder, 'unlike');
     recordRun(unlike, { ...loadScenario('scenarios/unlike-machines.yaml'), durationUs: 2 * SECOND_US });
-    const told = await why(unlike, 'model', 'town/librarian-v1');
-    expect(told).to.include("version 1 does not fit into the accelerator's memory");
-    expect(/Version 1 runs on .*/.exec(told)![0])
+    const reported = await why(unlike, 'model', 'town/librarian-v1');
+    expect(reported).to.include("version 1 does not fit into the accelerator's memory");
+    expect(/Version 1 runs on .*/.exec(reported)![0])
       .to.include('france/compute-1')
       .and.not.include('tiny');
-    expect(told).to.match(/tiny-1:\s+0:00\.0 +Deployment refused/);
+    expect(reported).to.match(/tiny-1:\s+0:00\.0 +Deployment refused/);
   });
 
   it('warns if facts.jsonl is truncated, and explains the run up to that point', async () => {
@@ -131,9 +131,9 @@ describe('watershed why', function () {
     // Truncate in the middle of a line, and at the end of one.
     for (const rest of [`${lines.join('\n')}\n{"ti`, `${lines.join('\n')}\n`]) {
       writeFileSync(join(cut, 'facts.jsonl'), rest);
-      const told = await why(cut, 'pod', 'france/pod-8');
-      expect(told).to.match(warning);
-      expect(told).to.include(`as of ${at(last)} in`);
+      const reported = await why(cut, 'pod', 'france/pod-8');
+      expect(reported).to.match(warning);
+      expect(reported).to.include(`as of ${at(last)} in`);
       expect(await why(cut, 'pod', 'france/pod-8', last)).not.to.match(warning);
     }
     writeFileSync(join(cut, 'facts.jsonl'), '{"ti');
@@ -151,9 +151,9 @@ describe('watershed why', function () {
     expect(await explain({ run: pods, subject: 'pod', name: 'france/pod-9', atUs: null })).to.deep.equal({
       names: [1, 2, 3, 4, 5, 6, 7, 8].map((i) => `france/pod-${i}`),
     });
-    const said: string[] = [];
+    const output: string[] = [];
     const { error } = console;
-    console.error = (text: string) => said.push(text);
+    console.error = (text: string) => output.push(text);
     try {
       expect(await whyRun(pods, 'node', 'france/hots-1', {})).to.equal(64);
       expect(await whyRun(pods, 'pud', 'x', {})).to.equal(64);
@@ -163,7 +163,7 @@ describe('watershed why', function () {
       console.error = error;
     }
     // Long messages are wrapped onto indented lines.
-    expect(said.join('\n').replaceAll('\n  ', ' ').split('\n')).to.deep.equal([
+    expect(output.join('\n').replaceAll('\n  ', ' ').split('\n')).to.deep.equal([
       `${pods} has no node france/hots-1; did you mean france/host-1?`,
       'pud: expected pod, model, node, request or agent; did you mean pod?',
       `${pods} has no model nothing-like-it; it has a, b`,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { RequestStory, StoryStep } from '../../../sim/record/frame.ts';
+import type { RequestTrace, RequestTraceStep } from '../../../sim/record/frame.ts';
 import { formatClock, formatSpan } from '../../../viz/words/clock.ts';
 import {
   hopsOf,
@@ -14,14 +14,19 @@ const naming: DisplayNames = {
   clusterOf: (node) => (node.includes('/') ? node.slice(0, node.indexOf('/')) : null),
 };
 
-function step(timeUs: number, node: string, what: StoryStep['what'], rest: Partial<StoryStep>): StoryStep {
+function step(
+  timeUs: number,
+  node: string,
+  what: RequestTraceStep['what'],
+  rest: Partial<RequestTraceStep>,
+): RequestTraceStep {
   return { timeUs, node, what, stage: 'local', about: null, refusal: null, struck: [], ...rest };
 }
 
 const busy = { node: 'france/compute-1', cluster: 'france', reason: 'queue full' };
 const silent = { node: 'korea/bridge-1', cluster: 'korea', reason: 'cluster unreachable' };
 
-const answered: RequestStory = {
+const answered: RequestTrace = {
   id: 'r1',
   askedUs: 0,
   endedUs: 2_340_000,
@@ -57,8 +62,8 @@ const answered: RequestStory = {
 
 describe('a request trace', () => {
   it('describes each step in a sentence, and lists each rejected candidate once', () => {
-    const told = describeSteps(answered, naming);
-    expect(told.map(({ text }) => text)).to.deep.equal([
+    const reported = describeSteps(answered, naming);
+    expect(reported.map(({ text }) => text)).to.deep.equal([
       'gateway-1 accepts the request.',
       'No candidate is left in France: gateway-1 tries the federation, through bridge-1.',
       'bridge-1 forwards it to bridge-1 in Korea.',
@@ -67,7 +72,9 @@ describe('a request trace', () => {
       'bridge-2 in Korea asks compute-2 in Korea.',
       'gateway-1 returns the answer from compute-2 in Korea.',
     ]);
-    expect(told.map(({ struck }) => struck.map(({ who, reason }) => `${who}: ${reason}`))).to.deep.equal([
+    expect(
+      reported.map(({ rejected }) => rejected.map(({ who, reason }) => `${who}: ${reason}`)),
+    ).to.deep.equal([
       [],
       ['compute-1 in France: queue full'],
       [],

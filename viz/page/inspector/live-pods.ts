@@ -25,7 +25,7 @@ function drawHost(store: Store, host: number): HTMLElement {
   const counts = podsIn(frame, host);
   const [, held = 0, short = 0, deleting = 0] = counts ?? [];
   if (short + deleting > 0) button.dataset['state'] = deleting > 0 ? 'deleting' : 'short';
-  const told = [
+  const parts = [
     ...(short === 0 ? [] : [`${short} under-replicated`]),
     ...(deleting === 0
       ? []
@@ -37,7 +37,7 @@ function drawHost(store: Store, host: number): HTMLElement {
       'entry-note',
       counts === undefined ? STATE_LABELS[frame?.states[host] ?? 'starting'] : countOf(held, 'pod'),
     ),
-    textOf('entry-detail', told.join(' · ')),
+    textOf('entry-detail', parts.join(' · ')),
   );
   return item;
 }
@@ -48,19 +48,19 @@ export function explainShortage(store: Store, host: number): string[] {
   const frame = frameOf(store);
   if (frame === null) return [];
   const [, , short = 0, deleting = 0] = podsIn(frame, host) ?? [];
-  const told: string[] = [];
+  const parts: string[] = [];
   if (short > 0) {
     const away = nodesOf(header, header.nodes[host].cluster, 'pod-host')
       .filter((one) => frame.states[one] !== 'up')
       .map((one) => `${nameOf(store, one)} (${STATE_LABELS[frame.states[one]]})`);
-    told.push(
+    parts.push(
       away.length === 0
         ? 'Replication is in progress, or a policy allows no more replicas.'
         : `Replicas are missing on ${away.join(', ')}.`,
     );
   }
-  if (deleting > 0) told.push(`Deletions are certified once confirmed by ${awaitedBy(store, host)}.`);
-  return told;
+  if (deleting > 0) parts.push(`Deletions are certified once confirmed by ${awaitedBy(store, host)}.`);
+  return parts;
 }
 
 function frameOf({ frames, index }: Store): Frame | null {

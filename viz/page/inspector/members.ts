@@ -85,7 +85,7 @@ function listNodes({ header, index, frames, trusts }: Store, nodes: readonly num
     const state = frame?.states[node] ?? 'starting';
     const membership = membershipIn(frame, node);
     const load = frame?.loads[node] ?? 0;
-    const told = [
+    const parts = [
       ...(state === 'up' ? [] : [STATE_LABELS[state]]),
       ...(membership === null ? [] : [MEMBERSHIP_LABELS[membership]]),
       ...(load === 0 ? [] : [countOf(load, 'job')]),
@@ -93,7 +93,7 @@ function listNodes({ header, index, frames, trusts }: Store, nodes: readonly num
     button.dataset['state'] = state;
     button.append(
       textOf('entry-name', shortNodeName(nodeName)),
-      textOf('entry-note', told.join(', ')),
+      textOf('entry-note', parts.join(', ')),
       textOf(
         'entry-detail',
         `${types.join(', ').replaceAll('-', ' ')} · trust level ${TRUST_LEVELS[trusts[node]]}`,

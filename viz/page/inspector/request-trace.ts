@@ -1,4 +1,4 @@
-import type { RequestStory } from '../../../sim/record/frame.ts';
+import type { RequestTrace } from '../../../sim/record/frame.ts';
 import { formatClock, formatSpan } from '../../words/clock.ts';
 import { MEMBERSHIP_LABELS, membershipIn } from '../nodes.ts';
 import { BRIEF_TRACE, colourOf, seriesOf } from '../../words/outcomes.ts';
@@ -71,7 +71,7 @@ export class TracePanel {
     this.panel.scrollTop = 0;
   }
 
-  private drawHead(trace: RequestStory): HTMLElement {
+  private drawHead(trace: RequestTrace): HTMLElement {
     const { startUs, summary, header } = this.store;
     const swatch = swatchOf(colourOf(seriesOf(trace.outcome, trace.servedBy)));
     const violations = (summary?.breaches ?? []).filter(({ request }) => request === trace.id);
@@ -113,7 +113,7 @@ export class TracePanel {
   }
 }
 
-function drawSteps(sentences: readonly Sentence[], trace: RequestStory): HTMLLIElement[] {
+function drawSteps(sentences: readonly Sentence[], trace: RequestTrace): HTMLLIElement[] {
   let stage: Sentence['stage'] | null = null;
   return sentences.map((sentence, i) => {
     const item = element('li', sentence.tone);
@@ -129,10 +129,10 @@ function drawSteps(sentences: readonly Sentence[], trace: RequestStory): HTMLLIE
       element('p', 'text', sentence.text),
     );
     if (sentence.aside !== null) item.append(element('p', 'aside', sentence.aside));
-    const struck = sentence.struck.map(({ who, reason }) =>
+    const rejected = sentence.rejected.map(({ who, reason }) =>
       element('li', '', textOf('who', who), ' – ', textOf('reason', reason)),
     );
-    if (struck.length > 0) item.append(element('ul', '', ...struck));
+    if (rejected.length > 0) item.append(element('ul', '', ...rejected));
     return item;
   });
 }

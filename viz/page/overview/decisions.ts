@@ -86,13 +86,13 @@ function explainConflict({ entries }: ProposalHistory, atUs: number): Phrase[] {
 }
 
 function explainExtension({ decisions }: Context, proposal: ProposalHistory, atUs: number): Phrase[] {
-  const { closesUs, said, tallies, cluster, track } = proposal;
+  const { closesUs, said: cast, tallies, cluster, track } = proposal;
   const untilUs = votingDeadline(proposal, atUs);
   if (untilUs === closesUs) return [];
   const swingUs =
     findRules(decisions, cluster, closesUs)?.tracks.find(({ name }) => name === track)?.swingUs ?? 0;
   const ballotsIn = (fromUs: number, toUs: number): Phrase => {
-    const ballots = said.filter((one) => one.atUs > fromUs && one.atUs <= toUs);
+    const ballots = cast.filter((one) => one.atUs > fromUs && one.atUs <= toUs);
     const groups = (['yes', 'no'] as const).flatMap((choice) => {
       const names = ballots.filter((one) => one.choice === choice).map(({ operator }) => operator);
       return names.length === 0 ? [] : [say`${listOf(names.sort())} voted ${choice}`];

@@ -1,5 +1,5 @@
 import type { Decisions } from '../../../sim/record/decisions.ts';
-import type { RequestStory } from '../../../sim/record/frame.ts';
+import type { RequestTrace } from '../../../sim/record/frame.ts';
 import type { Failures } from '../../data/failures.ts';
 import type { PodRow, StatusView } from '../../data/status-view.ts';
 import type { Store, TimelineEvent } from '../store.ts';
@@ -15,7 +15,7 @@ export interface Evidence extends Pick<
   readonly pods: readonly PodRow[];
   readonly slowestDeletion: Deletion | null;
   /** The request of the first violation, if it concerns one. */
-  readonly violatedRequest: RequestStory | null;
+  readonly violatedRequest: RequestTrace | null;
 }
 
 export interface Deletion {

@@ -20,7 +20,7 @@ export function filesOf({ files }: Draft): ScenarioFiles {
       if (content === null)
         return { problem: problemOfFile(path, 'the playground does not have this file', '') };
       const decoded = typeof content === 'string' ? { text: content } : decodeText(content);
-      return 'text' in decoded ? decoded : { problem: problemOfFile(path, decoded.fault, '') };
+      return 'text' in decoded ? decoded : { problem: problemOfFile(path, decoded.error, '') };
     },
     alternatives: () => ({
       expected: `a built-in file. To use your own, ${OPEN_IT}`,

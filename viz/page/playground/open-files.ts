@@ -21,7 +21,7 @@ export async function openFiles(chosen: readonly File[]): Promise<OpenedFiles> {
     if (size > limit << 20) throw new Error(`${name} is larger than the limit of ${limit} MiB`);
     const bytes = new Uint8Array(await file.arrayBuffer());
     const decoded = isYaml ? decodeText(bytes) : null;
-    if (decoded !== null && 'fault' in decoded) throw new Error(`${name}: ${decoded.fault}; ${SAVE_AS_UTF8}`);
+    if (decoded !== null && 'error' in decoded) throw new Error(`${name}: ${decoded.error}; ${SAVE_AS_UTF8}`);
     files.set(name, decoded?.text ?? bytes);
   }
   const texts = [...files].flatMap(([name, text]) => (typeof text === 'string' ? [{ name, text }] : []));

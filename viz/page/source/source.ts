@@ -1,5 +1,5 @@
 import type { Decisions } from '../../../sim/record/decisions.ts';
-import type { Frame, FrameHeader, RequestStory } from '../../../sim/record/frame.ts';
+import type { Frame, FrameHeader, RequestTrace } from '../../../sim/record/frame.ts';
 import type { Latencies, LatencyBucket } from '../../data/latencies.ts';
 import type { Money } from '../../data/money.ts';
 import type { RunEvent } from '../../data/run-events.ts';
@@ -126,7 +126,7 @@ export class Source {
     return this.get('money');
   }
 
-  trace(id: string): Promise<RequestStory> {
+  trace(id: string): Promise<RequestTrace> {
     return this.get(`requests/${encodeURIComponent(id)}`);
   }
 

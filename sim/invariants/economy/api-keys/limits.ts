@@ -47,10 +47,10 @@ export class KeyLimitsCheck extends InternalCheck {
   }
 
   override onSent(world: World, { from, body }: Sent<KeyLimitsCheck>): void {
-    const { fault, stored, needed } = body;
+    const { fault: error, stored, needed } = body;
     const key = this.revoked;
     const gateway = world.machines[from];
-    if (key === undefined || fault !== '' || stored < needed) return;
+    if (key === undefined || error !== '' || stored < needed) return;
     this.checked++;
     const hosts = keyHostsOf(world, key.cluster);
     const holders = hosts.filter(
@@ -80,12 +80,12 @@ export class KeyLimitsCheck extends InternalCheck {
         const entry = (host.node.features['api-keys'] as ApiKeys | null)?.entries.get(key.id);
         if (entry === undefined || host.node.gateway === null || !isHonest(host)) continue;
         this.checked++;
-        const fault = this.findFault(world, host, key, entry);
-        if (fault !== null) this.violate(world, `${host.spec.name} ${fault} (${key.grant.label})`);
+        const error = this.findError(world, host, key, entry);
+        if (error !== null) this.violate(world, `${host.spec.name} ${error} (${key.grant.label})`);
       }
   }
 
-  private findFault(
+  private findError(
     world: World,
     gateway: Machine,
     { id, grant, isRevoking }: OwnedKey,

@@ -57,36 +57,36 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
         return 'it does not state exactly one thing';
       // Resubmitting a stored document succeeds.
       if (findHeld(machine, document) !== undefined) return '';
-      const fault = check(world, machine, document, tariffs);
+      const error = check(world, machine, document, tariffs);
       const { tariff } = document;
-      if (fault === '' && tariff !== null) tariffs.push({ tariff, fromWallUs: tariff.fromWallUs });
-      return fault;
+      if (error === '' && tariff !== null) tariffs.push({ tariff, fromWallUs: tariff.fromWallUs });
+      return error;
     });
     this.submitted.set(keyOf(envelope), { documents, expected });
   }
 
   override onSent(world: World, envelope: Sent<LedgerDocumentValidationCheck>): void {
     const key = keyOf(envelope);
-    const told = this.submitted.get(key);
-    if (told === undefined) return;
+    const reported = this.submitted.get(key);
+    if (reported === undefined) return;
     this.submitted.delete(key);
     const machine = world.machines[envelope.from];
     const { name } = machine.spec;
-    const { faults } = envelope.body;
-    told.documents.forEach((document, i) => {
-      const said = faults[i];
-      const expected = told.expected[i];
+    const { faults: errors } = envelope.body;
+    reported.documents.forEach((document, i) => {
+      const sent = errors[i];
+      const expected = reported.expected[i];
       const what = Object.entries(document).find(([, one]) => one !== null)?.[0] ?? 'blank document';
       this.checked++;
-      if (said === '') {
+      if (sent === '') {
         if (expected !== '' && expected !== null)
           this.violate(world, `${name} accepts a ${what} although ${expected}`);
         const held = findHeld(machine, document);
-        const isThere = held !== undefined && machine.platter.records.has(`ledger/${held}`);
+        const isThere = held !== undefined && machine.disk.records.has(`ledger/${held}`);
         if (!isThere && !hasLostPart(machine))
           this.violate(world, `${name} acknowledges a ${what} that is not on its disk`);
-      } else if (expected === '' && !BUSY.includes(codeOf(said)))
-        this.violate(world, `${name} rejects a valid ${what}: ${explain(said)}`);
+      } else if (expected === '' && !BUSY.includes(codeOf(sent)))
+        this.violate(world, `${name} rejects a valid ${what}: ${explain(sent)}`);
     });
   }
 }
@@ -140,8 +140,8 @@ function check(
   if (/^(notice|order) /.test(reversal?.entry ?? '')) return null;
   if (reversal?.sort === TARIFF && indexOfLedger(machine)?.tariffs.has(reversal.entry) !== true)
     return 'it names no known tariff';
-  const fault = spending === null ? '' : checkSpending(spending);
-  if (fault !== '' || tariff === null) return fault !== '' || !isDecided ? fault : null;
+  const error = spending === null ? '' : checkSpending(spending);
+  if (error !== '' || tariff === null) return error !== '' || !isDecided ? error : null;
   const rule = findBrokenRule(tariff, tariffs, machine.node.config.parameters);
   if (rule !== null) return rule;
   const { wallUs } = world.stepper.clockOf(machine);

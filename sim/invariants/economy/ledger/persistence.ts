@@ -21,7 +21,7 @@ const SORT = /^settlement\/[^/]+\/(entries|statement|items|remittance)\//;
 
 /** A node's record counts and usage records at its last check. */
 interface Snapshot {
-  readonly lives: number;
+  readonly startCount: number;
   readonly counts: string;
   readonly uses: readonly UsageRecord[];
   atUs: number;
@@ -40,7 +40,7 @@ export class LedgerPersistenceCheck extends InternalCheck {
     if (!isPaidFor(world)) return;
     const second = Math.floor(world.nowUs / 1_000_000);
     for (const machine of world.own) {
-      const every = Math.max(EVERY, Math.floor(machine.platter.records.size / RECORDS));
+      const every = Math.max(EVERY, Math.floor(machine.disk.records.size / RECORDS));
       if ((second + machine.index) % every === 0 && isAtRest(machine)) this.check(world, machine);
     }
   }
@@ -54,7 +54,7 @@ export class LedgerPersistenceCheck extends InternalCheck {
     this.checked++;
     if (usage !== null && usage.unstored.size > 0)
       this.violate(world, `${machine.spec.name} keeps usage records in memory after writing them`);
-    const { records } = machine.platter;
+    const { records } = machine.disk;
     const users = [...(usage?.accounts ?? [])];
     const accounts = [...(settlement?.accounts.values() ?? [])];
     const known = {
@@ -65,7 +65,7 @@ export class LedgerPersistenceCheck extends InternalCheck {
       items: sumOf(accounts, ({ settled }) => sumOf([...settled.values()], (pages) => pages.length)),
       remittance: sumOf(accounts, ({ remittances }) => remittances.size),
     };
-    const counts = `${machine.lives} ${records.size} ${Object.values(known).join(' ')}`;
+    const counts = `${machine.startCount} ${records.size} ${Object.values(known).join(' ')}`;
     // Skip the scan if nothing has changed, which is the usual case.
     const before = this.had.get(machine.index);
     if (before?.counts === counts) {
@@ -97,10 +97,10 @@ export class LedgerPersistenceCheck extends InternalCheck {
 
   /** Checks that a restart does not increase the tokens recorded for a request. */
   private compare(world: World, machine: Machine, counts: string, uses: readonly UsageRecord[]): void {
-    const { index, lives, spec } = machine;
+    const { index, startCount, spec } = machine;
     const before = this.had.get(index);
-    this.had.set(index, { lives, counts, uses, atUs: world.nowUs });
-    if (before === undefined || before.lives === lives || hasLostData(machine, before.atUs)) return;
+    this.had.set(index, { startCount, counts, uses, atUs: world.nowUs });
+    if (before === undefined || before.startCount === startCount || hasLostData(machine, before.atUs)) return;
     const known = new Map(uses.map((use) => [use.id, tokensOf(use)]));
     if (before.uses.some((use) => (known.get(use.id) ?? 0) > tokensOf(use)))
       this.violate(world, `${spec.name} records more tokens for a request after a restart`);

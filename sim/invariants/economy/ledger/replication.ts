@@ -21,7 +21,7 @@ const PAIR = 2;
 interface Written {
   readonly by: Machine;
   /** The writer's boot. A restart clears its replication queue. */
-  readonly life: number;
+  readonly startCount: number;
   readonly to: Machine;
   /** The id of a usage record, or the name of a settlement batch. */
   readonly id: string;
@@ -53,16 +53,16 @@ export class LedgerReplicationCheck extends InternalCheck {
     }
     const to = partnerOf(world, by, 'gateway');
     if (to === null || isDeadTo(world, by, to)) return;
-    this.uses.push({ by, life: by.lives, to, id: body.id, atUs: world.nowUs });
+    this.uses.push({ by, startCount: by.startCount, to, id: body.id, atUs: world.nowUs });
   }
 
   /** Checks that acknowledged records are on disk. The receiver relies on that to erase its copy or to send an answer. */
-  private checkHeld(world: World, { node, platter, spec }: Machine, { uses }: UsesAck): void {
+  private checkHeld(world: World, { node, disk, spec }: Machine, { uses }: UsesAck): void {
     const { accounts } = node.features['usage'] as Usage;
     this.checked++;
     // A record that was forwarded and erased in the meantime is no longer in memory either.
     const isUnkept = ({ id }: UsesAck['uses'][number]): boolean =>
-      !platter.records.has(`usage/${id}`) &&
+      !disk.records.has(`usage/${id}`) &&
       [...accounts.keys()].some((subscriber) => usesAt(node, subscriber).has(id));
     if (uses.some(isUnkept))
       this.violate(world, `${spec.name} acknowledges a usage record that is not on its disk`);
@@ -82,10 +82,10 @@ export class LedgerReplicationCheck extends InternalCheck {
   }
 
   /** Returns true if the record can and must still be replicated. */
-  private isOpen(world: World, { by, life, to, atUs }: Written): boolean {
+  private isOpen(world: World, { by, startCount, to, atUs }: Written): boolean {
     if (isDeadTo(world, by, to)) this.declaredDeadUs.set(`${by.index} ${to.peer}`, world.nowUs);
     const isExempt =
-      by.lives !== life ||
+      by.startCount !== startCount ||
       hasLostData(to, atUs) ||
       hasLostPart(to) ||
       hasLostPart(by) ||
@@ -95,7 +95,7 @@ export class LedgerReplicationCheck extends InternalCheck {
 
   /** Returns true if the record needs no further checks: it has arrived, or a violation was reported. */
   private checkUse(world: World, { by, to, id }: Written): boolean {
-    if (to.platter.records.has(`usage/${id}`)) return true;
+    if (to.disk.records.has(`usage/${id}`)) return true;
     if (!isHonest(by)) return false;
     this.checked++;
     const usage = by.node.features['usage'] as Usage | null;
@@ -132,8 +132,8 @@ export class LedgerReplicationCheck extends InternalCheck {
       if (length === 0) continue;
       const key = `${by.index} ${account} ${growing}`;
       let known = this.batches.get(key);
-      if (known?.life !== by.lives) {
-        known = { by, life: by.lives, to, id: growing, atUs: world.nowUs, length, isThere: false };
+      if (known?.startCount !== by.startCount) {
+        known = { by, startCount: by.startCount, to, id: growing, atUs: world.nowUs, length, isThere: false };
         this.batches.set(key, known);
       }
       const has = theirs?.get(account)?.batches.get(growing)?.length ?? 0;

@@ -58,7 +58,7 @@ export class LedgerVisibilityCheck extends Guarantee {
     // A gateway opens an account from a voucher only once it has heard that the write has completed.
     const isBehind = (machine.inbox?.size ?? 0) > 0;
     const opening = [...writtenBy(machine)!.ledger].flatMap(([key, { subscription }]) =>
-      subscription?.redemption && (isBehind || !machine.platter.records.has(`ledger/${key}`)) ? key : [],
+      subscription?.redemption && (isBehind || !machine.disk.records.has(`ledger/${key}`)) ? key : [],
     );
     if (documents.length < due - countNames(opening, after, next))
       this.violate(world, `${name} omits ${due - documents.length} documents from a ledger page`);

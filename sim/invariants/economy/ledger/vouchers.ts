@@ -42,32 +42,32 @@ export class VoucherCheck extends Guarantee {
     if (this.request === null || machine.adversary !== null) return;
     const { subscriber, redemption } = this.request;
     const { gateway, nonce } = redemption.voucher;
-    const { fault } = body;
+    const { fault: error } = body;
     const { name } = machine.spec;
     this.checked++;
     this.checkLedger(world, machine);
     if (from !== gateway) {
-      if (codeOf(fault) !== 'voucher-other-gateway')
+      if (codeOf(error) !== 'voucher-other-gateway')
         this.violate(world, `${name} handles another gateway's voucher`);
       return;
     }
     if (hasLostData(machine)) return;
     const entries =
       indexOfWrittenLedger(machine)?.bySubscriber.get(ownPeerOf(world, machine, subscriber)) ?? [];
-    if (fault === '' && !entries.some((entry) => machine.platter.records.has(`ledger/${entry}`)))
+    if (error === '' && !entries.some((entry) => machine.disk.records.has(`ledger/${entry}`)))
       this.violate(world, `${name} confirms an account that is not on its disk`);
     const isBarred = [...(writtenBy(machine)?.ledger ?? [])].some(
       ([entry, { reversal, subscription }]) =>
         (reversal?.entry === `withdrawal ${nonce}` ||
           (entries.includes(entry) && !subscription?.redemption)) &&
-        machine.platter.records.has(`ledger/${entry}`),
+        machine.disk.records.has(`ledger/${entry}`),
     );
     if (!isBarred) this.eligible.add(subscriber);
-    if (fault === '' && !this.eligible.has(subscriber))
+    if (error === '' && !this.eligible.has(subscriber))
       this.violate(world, `${name} redeems a withdrawn voucher, or reopens a closed account`);
-    if (fault === '') this.confirmed.add(subscriber);
-    else if (this.confirmed.has(subscriber) || (codeOf(fault) === 'voucher-used' && !this.begun.has(nonce)))
-      this.violate(world, `${name} wrongly refuses a voucher: ${explain(fault)}`);
+    if (error === '') this.confirmed.add(subscriber);
+    else if (this.confirmed.has(subscriber) || (codeOf(error) === 'voucher-used' && !this.begun.has(nonce)))
+      this.violate(world, `${name} wrongly refuses a voucher: ${explain(error)}`);
   }
 
   override onTick(world: World): void {
@@ -82,7 +82,7 @@ export class VoucherCheck extends Guarantee {
         const { subscription } = writtenBy(machine)!.ledger.get(name)!;
         if (!subscription?.redemption) continue;
         this.begun.add(nonce);
-        if (!machine.platter.records.has(`ledger/${name}`)) continue;
+        if (!machine.disk.records.has(`ledger/${name}`)) continue;
         const { fromWallUs } = subscription;
         this.checked++;
         const first = this.accounts.get(nonce) ?? { subscriber, fromWallUs };

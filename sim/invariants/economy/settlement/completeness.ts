@@ -112,8 +112,8 @@ export class SettlementCompletenessCheck extends Guarantee {
   }
 
   /** The key includes the boot, because a restart loses entries that were not on disk. */
-  private enteredBy({ index, lives }: Machine, account: string): Entered {
-    const key = `${index} ${lives} ${account}`;
+  private enteredBy({ index, startCount }: Machine, account: string): Entered {
+    const key = `${index} ${startCount} ${account}`;
     let entered = this.entered.get(key);
     if (entered === undefined) this.entered.set(key, (entered = { entries: new Map(), read: new Map() }));
     return entered;
@@ -179,10 +179,10 @@ export class SettlementCompletenessCheck extends Guarantee {
     }
     const lastUs = held.statements[number - 2]?.wallUs ?? 0;
     // A bridge that restarts with a full disk forgets its statement, and that month goes into a later one.
-    const wasFull = [left, right].some((one) => one.lives > 1 && hadFullDisk(world, one));
+    const wasFull = [left, right].some((one) => one.startCount > 1 && hadFullDisk(world, one));
     // A bridge that was down at the end of several months makes one statement for all of them.
     const endUs = statement.wallUs - WALL_EPOCH_US;
-    const wasDown = [left, right].some(({ anchorUs, lives }) => lives > 1 && anchorUs > endUs);
+    const wasDown = [left, right].some(({ anchorUs, startCount }) => startCount > 1 && anchorUs > endUs);
     if (
       !wasFull &&
       !wasDown &&

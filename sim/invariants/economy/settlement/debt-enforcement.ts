@@ -38,7 +38,7 @@ export class DebtEnforcementCheck extends InternalCheck {
       const { bridge, config } = machine.node;
       const { wallUs } = world.stepper.clockOf(machine);
       for (const [account, held] of state.accounts) {
-        const key = `${machine.index} ${machine.lives} ${account}`;
+        const key = `${machine.index} ${machine.startCount} ${account}`;
         const limitedWallUs = findLimit(world, held, bridge!.agreements.own, config.parameters, wallUs);
         const { arrears, isLimited } = held;
         const isKnown = (arrears?.limitedWallUs ?? null) === limitedWallUs;

@@ -33,13 +33,13 @@ export class RemittancesCheck extends InternalCheck {
   override onSent(world: World, { from, to, body }: Sent<RemittancesCheck>): void {
     const bridge = world.machines[from];
     const submitted = this.submitted!;
-    const { fault } = body;
+    const { fault: error } = body;
     const { left, right, currency, number, micros, operator } = submitted;
     const held = accountsAt(bridge).find(
       ({ account }) => account.left === left && account.right === right && account.currency === currency,
     );
     const statement = held?.statements[number - 1];
-    if (statement === undefined || codeOf(fault) === 'signer-left-office') return;
+    if (statement === undefined || codeOf(error) === 'signer-left-office') return;
     this.checked++;
     const isByLeft = (left === bridge.node.bridge!.agreements.own) === (operator === to);
     const owed = (statement.leftMicros - statement.rightMicros) * (isByLeft ? 1 : -1);
@@ -49,7 +49,7 @@ export class RemittancesCheck extends InternalCheck {
       this.violate(world, `${bridge.spec.name} does not record a valid payment of statement ${number}`);
     if (!isValid && kept?.signature === submitted.signature)
       this.violate(world, `${bridge.spec.name} records an invalid payment of statement ${number}`);
-    if (fault === '' && kept?.micros !== micros)
+    if (error === '' && kept?.micros !== micros)
       this.violate(world, `${bridge.spec.name} acknowledges a total that it does not record`);
   }
 

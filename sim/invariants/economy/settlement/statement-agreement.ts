@@ -58,12 +58,12 @@ export class StatementAgreementCheck extends Guarantee {
   ): void {
     const { statements, account } = held;
     const of = `${names.join(' ')} ${account.currency}`;
-    const key = `${machine.index} ${machine.lives} ${of}`;
+    const key = `${machine.index} ${machine.startCount} ${of}`;
     const last = statements.at(-1);
     // A statement is not published until it is on disk.
     if (
       last === undefined ||
-      machine.platter.records.get(held.lastKey) === undefined ||
+      machine.disk.records.get(held.lastKey) === undefined ||
       this.judged.get(key) === last.number
     )
       return;

@@ -8,8 +8,8 @@ export function isStoredIn(world: World, cluster: number, id: string): boolean {
     (one) =>
       one.cluster === cluster &&
       one.adversary === null &&
-      one.platter.records.has(key) &&
-      !one.platter.isRotten(key) &&
+      one.disk.records.has(key) &&
+      !one.disk.isRotten(key) &&
       isMemberOnDisk(world, one),
   );
 }

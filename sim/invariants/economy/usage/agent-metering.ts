@@ -9,7 +9,7 @@ import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
 import { STEP_RESULT, STORE } from '../../../../core/schema/kinds.ts';
 
 /** Time for a usage record to reach the gateways that store it. */
-const TOLD_US = 15_000_000;
+const REPORTED_US = 15_000_000;
 
 /** The completed steps of one owner's agents. */
 interface Done {
@@ -37,7 +37,7 @@ export class AgentMeteringCheck extends Guarantee {
 
     for (const { cluster } of treasurers.list) {
       const members = machines.filter((one) => one.cluster === cluster);
-      if (members.some((one) => hasLostData(one) || healthyForUs(world, one) < TOLD_US)) continue;
+      if (members.some((one) => hasLostData(one) || healthyForUs(world, one) < REPORTED_US)) continue;
       for (const done of this.done.values()) if (done.cluster === cluster) this.check(world, members, done);
     }
   }
@@ -72,7 +72,7 @@ export class AgentMeteringCheck extends Guarantee {
       }),
     );
     this.checked++;
-    const due = [...owedUs.values()].filter((seenUs) => world.nowUs >= seenUs + TOLD_US).length;
+    const due = [...owedUs.values()].filter((seenUs) => world.nowUs >= seenUs + REPORTED_US).length;
     if (ids.size > steps.size || ids.size < due)
       this.violate(
         world,

@@ -56,7 +56,7 @@ export class AnswerMeteringCheck extends Guarantee {
       this.checkReceipt(world, machine, request, body);
       return;
     }
-    const key = `${request.index} ${from} ${machine.lives}`;
+    const key = `${request.index} ${from} ${machine.startCount}`;
     const isFirst = !this.answered.has(key);
     this.answered.add(key);
     const { contextTokens, generatedTokens } = body;
@@ -107,6 +107,6 @@ export class AnswerMeteringCheck extends Guarantee {
 /** Returns true if a disk in the cluster has the usage record or was lost since `sinceUs`. */
 function isOnDisk({ machines }: World, gateway: Machine, id: string, sinceUs: number): boolean {
   const mayHaveIt = (one: Machine): boolean =>
-    one.platter.records.has(`usage/${id}`) || hasLostData(one, sinceUs);
+    one.disk.records.has(`usage/${id}`) || hasLostData(one, sinceUs);
   return mayHaveIt(gateway) || machines.some((one) => one.cluster === gateway.cluster && mayHaveIt(one));
 }

@@ -65,10 +65,10 @@ export class HostMeteringCheck extends InternalCheck {
     const isOff = hadWrongClock(world, machine);
     const isAble = isHonest(machine) && healthyForUs(world, machine) > 0 && !isOff;
     const all = podsOf(world, machine.cluster).flatMap(({ id, owner }) => {
-      const { copy = null, law } = node.pods?.entries.get(id) ?? {};
+      const { copy = null, law: metadata } = node.pods?.entries.get(id) ?? {};
       const bytes = copy === null ? 0 : bytesIn(copy);
       const price = this.accounts.termsOf(world, machine, owner)?.tariff.storageMicros ?? null;
-      return bytes === 0 || price === null || law!.deletion !== null || law!.policy === null
+      return bytes === 0 || price === null || metadata!.deletion !== null || metadata!.policy === null
         ? []
         : `${ownPeerOf(world, machine, owner)}: ${mibHoursOf(world, bytes)}`;
     });

@@ -33,10 +33,10 @@ export class LifelineAllowanceCheck extends Guarantee {
     if (machine.adversary !== null || this.isDue.of(machine).has(request)) return;
     let left = this.accounts.termsOf(world, machine, request.user)?.tariff.lifelineRequests ?? 0;
     // A gateway that gets only a count from the account's gateway cannot tell that it already includes a retry.
-    const isToldCounts = world.client.countGateways(machine.cluster) > ALL_KEEP;
+    const isReportedCounts = world.client.countGateways(machine.cluster) > ALL_KEEP;
     for (const other of this.byDay.get(day)!) {
       if (left <= 0) break;
-      if (isToldCounts && other.attempt > 1) left--;
+      if (isReportedCounts && other.attempt > 1) left--;
       const wasRefused = other.attempt === 1 && other.code > OK && !MAY_HAVE_USE.includes(other.code);
       if (other !== request && !wasRefused) left--;
     }

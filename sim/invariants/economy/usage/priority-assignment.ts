@@ -27,7 +27,7 @@ interface Known {
 /** The time of a gateway's last arrears review of an account, and a summary of the data that the gateway had. */
 interface Observation {
   readonly judgedWallUs: number;
-  readonly lives: number;
+  readonly startCount: number;
   readonly documents: number;
   readonly tariffs: number;
   readonly uses: number;
@@ -61,13 +61,13 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const { wallUs } = world.stepper.clockOf(machine);
     const request = world.users.requestOf(envelope);
     if (machine.adversary !== null) return;
-    const strangers = `${machine.index} ${machine.lives} ${dayOf(world, wallUs)}`;
+    const strangers = `${machine.index} ${machine.startCount} ${dayOf(world, wallUs)}`;
     const { asked, served } = this.strangers.get(strangers) ?? { asked: 0, served: 0 };
     const countStranger = (): unknown => this.strangers.set(strangers, { asked: asked + 1, served });
     if (envelope.kind === AGENT && this.accounts.termsOf(world, machine, envelope.origin) === null)
       countStranger();
     if (request === null) return;
-    const key = `${machine.index} ${machine.lives} ${request.index}`;
+    const key = `${machine.index} ${machine.startCount} ${request.index}`;
     if (this.asked.has(key)) return;
     const account = accountOf(world, machine, request.user);
     const terms = this.accounts.termsOf(world, machine, request.user);
@@ -84,7 +84,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const machine = world.machines[from];
     const request = world.users.requestOf(envelope);
     if (machine === undefined || request === null) return;
-    const key = `${from} ${machine.lives} ${request.index}`;
+    const key = `${from} ${machine.startCount} ${request.index}`;
     const known = this.asked.get(key);
     if (known === undefined) return;
     if (kind === REFUSED) {
@@ -186,7 +186,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const usage = features['usage'] as Usage | null;
     if (gateway === null || ledger === null || usage === null) return;
     const observed = (this.observed[machine.index] ??= new Map());
-    const { lives } = machine;
+    const { startCount } = machine;
     const documents = ledger.documents.size;
     const tariffs = this.accounts.tariffsOf(world, machine).length;
     for (const [peer, account] of usage.accounts) {
@@ -199,7 +199,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
         tokens += tokensOf(use);
       }
       const before = observed.get(user);
-      const now = { judgedWallUs: account.judgedWallUs, lives, documents, tariffs, uses, tokens };
+      const now = { judgedWallUs: account.judgedWallUs, startCount, documents, tariffs, uses, tokens };
       observed.set(user, now);
       // A review can be checked only if the gateway's data has not changed since the last tick.
       if (before !== undefined && before.judgedWallUs !== now.judgedWallUs && hasSameData(before, now))
@@ -235,7 +235,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
 }
 
 function hasSameData(left: Observation, right: Observation): boolean {
-  return (['lives', 'documents', 'tariffs', 'uses', 'tokens'] as const).every(
+  return (['startCount', 'documents', 'tariffs', 'uses', 'tokens'] as const).every(
     (key) => left[key] === right[key],
   );
 }

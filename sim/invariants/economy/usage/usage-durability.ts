@@ -54,7 +54,7 @@ export class UsageDurabilityCheck extends Guarantee {
 
   private checkKept(world: World, receipt: Receipt): void {
     const { request, key, cluster, hosts } = receipt;
-    const hasIt = ({ platter }: Machine): boolean => platter.records.has(key);
+    const hasIt = ({ disk }: Machine): boolean => disk.records.has(key);
     this.checked++;
     if (hosts.length > 1 && hosts.every(hasIt)) return;
     const members = world.machines.filter((machine) => machine.cluster === cluster);
@@ -84,7 +84,7 @@ export class UsageDurabilityCheck extends Guarantee {
       quietForUs(world, [...holders, ...gateways]) >= ROUNDS_US &&
       gateways.every(isThere);
     // A record that is corrupt on its last disk cannot be replicated.
-    if (holders.length === 1 && isQuiet && !holders[0].platter.isRotten(key))
+    if (holders.length === 1 && isQuiet && !holders[0].disk.isRotten(key))
       this.violateAlways(world, `${labelOf(request)}: its usage record is still on only one disk`, request);
   }
 

@@ -57,8 +57,8 @@ export class PodConsentRequiredCheck extends Guarantee {
       const hosts = world.machines.filter(
         (machine) => machine.cluster === cluster && machine.spec.types.includes('pod-host'),
       );
-      const knowing = hosts.filter(({ platter }) => {
-        const log = platter.records.get(`pod-law/${pod.id}`)?.podLaw?.book;
+      const knowing = hosts.filter(({ disk }) => {
+        const log = disk.records.get(`pod-law/${pod.id}`)?.podLaw?.book;
         return log !== undefined && (log.withdrawals.length > 0 || log.all !== null);
       });
       const isFirst = !world.consentFlows.all.some(
@@ -166,14 +166,14 @@ export class PodConsentRequiredCheck extends Guarantee {
       const overUs = flow?.pod === pod ? overSince(flow, signature) : Infinity;
 
       const isWithdrawn = overUs === flow?.withdrawnUs;
-      const toldWhat = isWithdrawn ? 'consent is withdrawn' : 'this use is vetoed';
+      const cause = isWithdrawn ? 'consent is withdrawn' : 'this use is vetoed';
       if (overUs >= world.nowUs)
         this.violateAlways(world, `${nameOf(pod)}: ${what} without its owner’s consent`);
       else
         this.violateFor(
           { by, atUs: overUs },
           world,
-          `${nameOf(pod)}: ${what} after its owner was told that ${toldWhat}`,
+          `${nameOf(pod)}: ${what} after its owner was told that ${cause}`,
         );
       return;
     }
@@ -192,21 +192,21 @@ export class PodConsentRequiredCheck extends Guarantee {
 
 /** Returns true if the owner has understood and authorised the proposal, and no withdrawal or veto has been confirmed. */
 function isUseAllowed(flow: ConsentFlow, signature: string, atUs: number): boolean {
-  const said = flow.rounds.find(({ proposal }) => proposal.signature === signature);
-  if (said === undefined) return false;
-  return said.understoodUs <= atUs && said.authorisedUs <= atUs && atUs <= overSince(flow, signature);
+  const round = flow.rounds.find(({ proposal }) => proposal.signature === signature);
+  if (round === undefined) return false;
+  return round.understoodUs <= atUs && round.authorisedUs <= atUs && atUs <= overSince(flow, signature);
 }
 
 /** Returns when a withdrawal or veto was confirmed to the owner, or Infinity. */
 function overSince({ rounds, withdrawnUs }: ConsentFlow, signature: string): number {
-  const said = rounds.find(({ proposal }) => proposal.signature === signature);
-  return Math.min(withdrawnUs, said?.vetoedUs ?? Infinity);
+  const round = rounds.find(({ proposal }) => proposal.signature === signature);
+  return Math.min(withdrawnUs, round?.vetoedUs ?? Infinity);
 }
 
 /** Returns true if the host's disk has the owner's withdrawal or veto of the proposal with this signature. */
 export function storesWithdrawal(host: Machine, flow: ConsentFlow, signature: string): boolean {
   const log = policiesOn(host, flow.pod.id)?.book;
-  return log !== undefined && !host.platter.hasRotten && hasWithdrawal(log, flow, signature);
+  return log !== undefined && !host.disk.hasRotten && hasWithdrawal(log, flow, signature);
 }
 
 export function hasWithdrawal(

@@ -74,14 +74,14 @@ export class PodEncryptionCheck extends Guarantee {
 
   override onTick(world: World): void {
     if (world.podOwners.pods.length === 0) return;
-    for (const { platter, spec } of world.machines) {
-      for (const hash of platter.contents.keys()) {
+    for (const { disk, spec } of world.machines) {
+      for (const hash of disk.contents.keys()) {
         const write = this.writeToSeal(hash);
         if (world.sealedContents.sealed.has(hash)) this.checked++;
         if (write !== null)
           this.violate(world, `${nameOf(write.pod)}: ${hash} is stored on ${spec.name} in plaintext`);
       }
-      for (const id of platter.keys.values()) {
+      for (const id of disk.keys.values()) {
         this.checked++;
         const pod = world.podOwners.podOf(id);
         if (pod !== undefined && spec.podStorage?.encryption !== true)

@@ -8,7 +8,7 @@ import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../../support/pod-policies.ts';
-import { circleOn } from '../../support/host-views.ts';
+import { knownHostsOn } from '../../support/host-views.ts';
 import { hasSignedDeparture } from '../support/removed-hosts.ts';
 
 /** The consent on which a read relies. */
@@ -78,7 +78,7 @@ export class GrantLimitsCheck extends Guarantee {
   private checkShare(world: World, host: Machine, ground: UsedConsent, shares: string): void {
     const { pod } = ground.flow;
     const uses = usesOf(ground);
-    if (circleOn(host).length !== podHostsOf(world, host.cluster).length) return;
+    if (knownHostsOn(host).length !== podHostsOf(world, host.cluster).length) return;
     const key = `${pod.index} ${shares} ${uses}`;
     const givers = this.givers.get(key) ?? new Set();
     this.givers.set(key, givers.add(host.index));
@@ -93,7 +93,7 @@ export class GrantLimitsCheck extends Guarantee {
   private checkEnd(world: World, host: Machine, { flow, round }: UsedConsent): void {
     const { wallUs } = world.stepper.clockOf(host);
     const ends = [round.proposal.terms, round.decided, flow.pattern?.terms];
-    if (ends.every((said) => wallUs < (said?.untilWallUs ?? Infinity))) return;
+    if (ends.every((reply) => wallUs < (reply?.untilWallUs ?? Infinity))) return;
     this.violate(world, `${nameOf(flow.pod)}: ${host.spec.name} serves it after the consent has expired`);
   }
 
@@ -129,8 +129,9 @@ function usesOf({ flow, round }: UsedConsent): number {
 /** Identifies the inputs from which a host divides a grant's uses. The shares of a host that has left go to the others. */
 function divisionAt(world: World, host: Machine, version: number | undefined): string {
   const { machines, scenario, nowUs } = world;
-  const circle = circleOn(host);
-  if (!circle.some((peer) => hasSignedDeparture(world, machines[peer]))) return `${version} ${circle.length}`;
+  const knownHosts = knownHostsOn(host);
+  if (!knownHosts.some((peer) => hasSignedDeparture(world, machines[peer])))
+    return `${version} ${knownHosts.length}`;
   const changes = [
     ...machines.map(({ spec }) => spec.leavesUs ?? 0),
     ...(scenario.orders ?? []).map(({ kind, atUs }) => (kind === 'leave' || kind === 'join' ? atUs : 0)),
@@ -138,5 +139,5 @@ function divisionAt(world: World, host: Machine, version: number | undefined): s
   const changedUs = Math.max(0, ...changes.filter((atUs) => atUs <= nowUs));
   // Until the news has spread, each host may have its own division.
   const isSpread = nowUs > Math.max(changedUs, lastFaultUs(world)) + REPAIR_US;
-  return `${version} ${circle.length} ${changedUs} ${isSpread ? '' : host.index}`;
+  return `${version} ${knownHosts.length} ${changedUs} ${isSpread ? '' : host.index}`;
 }

@@ -63,7 +63,7 @@ export class ReadResultsCheck extends InternalCheck {
     machine: Machine,
     pod: OwnedPod,
     asker: number,
-    { book }: PodConsented,
+    { book: consentLog }: PodConsented,
   ): void {
     const known = policiesOn(machine, pod.id);
     if (known === null || known.deletion !== null) return;
@@ -85,7 +85,7 @@ export class ReadResultsCheck extends InternalCheck {
         ),
     );
     const own = { ...known, book: { ...known.book, patterns, matters, withdrawals: [] } };
-    const lost = findLostFromPolicies(world, own, { ...known, book } as PodMetadata, wallUs);
+    const lost = findLostFromPolicies(world, own, { ...known, book: consentLog } as PodMetadata, wallUs);
     if (lost !== null)
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} does not tell a participant about ${lost}`);
   }
@@ -130,19 +130,19 @@ export class ReadResultsCheck extends InternalCheck {
     world: World,
     machine: Machine,
     pod: OwnedPod,
-    { receipts, taken, book }: PodConsented,
+    { receipts, taken, book: consentLog }: PodConsented,
   ): void {
     const known = policiesOn(machine, pod.id);
     if (known === null || known.deletion !== null) return;
     this.checked++;
     const { name } = machine.spec;
     const held = copyOn(machine, pod.id);
-    const isTold = (dot: Dot): boolean => receipts.some((receipt) => isSameDot(receipt.dot, dot));
+    const isReported = (dot: Dot): boolean => receipts.some((receipt) => isSameDot(receipt.dot, dot));
     const isTaken = (held?.taken ?? []).every((dot) => taken.some((one) => isSameDot(one, dot)));
-    if (!isTaken || !(held?.receipts ?? []).every(({ dot }) => isTold(dot)))
+    if (!isTaken || !(held?.receipts ?? []).every(({ dot }) => isReported(dot)))
       this.violate(world, `${nameOf(pod)}: ${name} does not report every known use to the owner`);
     const { wallUs } = world.stepper.clockOf(machine);
-    const lost = findLostFromPolicies(world, known, { ...known, book } as PodMetadata, wallUs);
+    const lost = findLostFromPolicies(world, known, { ...known, book: consentLog } as PodMetadata, wallUs);
     if (lost !== null) this.violate(world, `${nameOf(pod)}: ${name} does not tell the owner about ${lost}`);
   }
 }

@@ -23,7 +23,7 @@ const EMERGENCY = 3;
 /** Maximum receipts per reader. If a host has fewer receipts than this in total, they cannot explain an overload error. */
 const MOST_OF_ONE = 128;
 /** Interval at which a host repeats a replica offer. */
-const TOLD_US = 1_000_000;
+const REPORTED_US = 1_000_000;
 /** After writing a receipt, a host serves or rejects the read within this time. */
 const GIVING_US = 15_000_000;
 /** Requests are forgotten after this time, which exceeds any lifetime including delays and clock skew. */
@@ -37,7 +37,7 @@ interface Asked {
 }
 interface AskedHost {
   /** The host's boot when it was asked. */
-  readonly life: number;
+  readonly startCount: number;
   isRefused: boolean;
 }
 
@@ -46,7 +46,7 @@ interface Pending {
   readonly asked: Asked;
   readonly host: Machine;
   readonly pod: OwnedPod;
-  readonly life: number;
+  readonly startCount: number;
   readonly sinceUs: number;
 }
 
@@ -107,7 +107,7 @@ export class PodReceiptsCheck extends Guarantee {
       this.asked.delete(request);
       this.asked.set(request, asked);
       if (to < world.machines.length && !asked.hosts.has(to))
-        asked.hosts.set(to, { life: world.machines[to].lives, isRefused: false });
+        asked.hosts.set(to, { startCount: world.machines[to].startCount, isRefused: false });
       return;
     }
     const asked = this.asked.get(request);
@@ -211,8 +211,8 @@ export class PodReceiptsCheck extends Guarantee {
         !world.writtenDecisions.wasRemoved(one, world.nowUs),
     );
     if (!areHostsPresent || pod.policies.length > 1) return false;
-    return hosts.some(({ index, platter }) => {
-      const copy = platter.records.under('pod', pod.id)?.pod?.copy;
+    return hosts.some(({ index, disk }) => {
+      const copy = disk.records.under('pod', pod.id)?.pod?.copy;
       return index !== host.index && (copy?.versions.length ?? 0) > 0;
     });
   }
@@ -226,18 +226,18 @@ export class PodReceiptsCheck extends Guarantee {
     // The owner may have collected the receipt already.
     if (hosts.some((other) => isSeenBy(copyOn(other, pod.id)?.taken ?? [], dot))) return false;
     if (applicablePolicies(world, pod).length > 1 || hasUnnoticedLoss(world, hosts)) return false;
-    const told = this.offered.get(`${host.index} ${pod.id}`);
+    const reported = this.offered.get(`${host.index} ${pod.id}`);
     // After a partition, a host may send pod messages before it has renewed the lease that makes it a holder again.
     const sinceUs = world.stepper.clockOf(host).monoUs - parameterRangesOf(world)[0].podRepairAfterUs;
-    const isTold = ({ peer, adversary }: Machine): boolean => {
-      const { reply, heardUs } = viewOf(host, peer);
-      if (world.nowUs - (told?.get(peer) ?? -Infinity) >= TOLD_US || adversary !== null) return false;
+    const isReported = ({ peer, adversary }: Machine): boolean => {
+      const { reply, receivedUs } = viewOf(host, peer);
+      if (world.nowUs - (reported?.get(peer) ?? -Infinity) >= REPORTED_US || adversary !== null) return false;
       return (
-        knowsAlive(host, peer) && heardUs > sinceUs && !reply!.isLeaving && reply!.isQuarantined !== true
+        knowsAlive(host, peer) && receivedUs > sinceUs && !reply!.isLeaving && reply!.isQuarantined !== true
       );
     };
     const others = hosts.filter((other) => other !== host);
-    return others.some(isTold) || findEligibleHosts(world, host, pod, others).length > 0;
+    return others.some(isReported) || findEligibleHosts(world, host, pod, others).length > 0;
   }
 
   override onTick(world: World): void {
@@ -313,14 +313,14 @@ export class PodReceiptsCheck extends Guarantee {
       this.settled.add(key);
       return;
     }
-    const life = asked.hosts.get(host.index)?.life ?? -1;
-    if (!this.pending.has(key)) this.pending.set(key, { asked, host, pod, life, sinceUs: world.nowUs });
+    const startCount = asked.hosts.get(host.index)?.startCount ?? -1;
+    if (!this.pending.has(key)) this.pending.set(key, { asked, host, pod, startCount, sinceUs: world.nowUs });
   }
 
-  private checkPending(world: World, key: string, { asked, host, pod, life, sinceUs }: Pending): void {
+  private checkPending(world: World, key: string, { asked, host, pod, startCount, sinceUs }: Pending): void {
     const isRefused = asked.hosts.get(host.index)?.isRefused === true;
     // A host that stopped in the meantime may never have served the read.
-    const isStopped = life !== host.lives || !host.isUp || host.pauses > 0;
+    const isStopped = startCount !== host.startCount || !host.isUp || host.pauses > 0;
     const isSettled = this.given.has(key) || isRefused || isStopped;
     if (!isSettled && world.nowUs < sinceUs + GIVING_US) return;
     this.pending.delete(key);
@@ -345,8 +345,8 @@ function joinsOrLeaves({ joinsUs, leavesUs }: Machine['spec']): boolean {
   return joinsUs !== undefined || leavesUs !== undefined;
 }
 
-function receiptsOn({ platter }: Machine, { id }: OwnedPod): readonly Receipt[] {
-  return platter.records.under('pod', id)?.pod?.copy.receipts ?? NONE;
+function receiptsOn({ disk }: Machine, { id }: OwnedPod): readonly Receipt[] {
+  return disk.records.under('pod', id)?.pod?.copy.receipts ?? NONE;
 }
 
 function keyIn(receipt: Receipt): string {

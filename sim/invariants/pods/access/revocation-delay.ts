@@ -56,16 +56,16 @@ export class RevocationDelayCheck extends InternalCheck {
   private noteFresh({ machines, nowUs }: World, { to, n, origin, body }: Envelope<typeof POD_FOUND>): void {
     const { leftUs } = body;
     if (origin !== to || machines[to] === undefined || machines[to].spec.compute === null) return;
-    const key = `${to} ${machines[to].lives} ${n}`;
+    const key = `${to} ${machines[to].startCount} ${n}`;
     this.freshUs.set(key, Math.max(this.freshUs.get(key) ?? 0, nowUs + leftUs));
   }
 
   private checkModel(world: World, { from, n }: Envelope): void {
-    const { node, lives, spec, adversary } = world.machines[from];
+    const { node, startCount, spec, adversary } = world.machines[from];
     const job = node.compute?.jobs.find(({ number }) => number === n);
     if (job === undefined || adversary !== null) return;
     for (const [i, fetch] of job.fetches.entries()) {
-      const untilUs = this.freshUs.get(`${from} ${lives} ${fetch.n}`);
+      const untilUs = this.freshUs.get(`${from} ${startCount} ${fetch.n}`);
       if (untilUs === undefined) continue;
       this.checked++;
       if (world.nowUs > untilUs + DRIFT_US)
@@ -77,12 +77,12 @@ export class RevocationDelayCheck extends InternalCheck {
   }
 
   override onHandled(_: World, envelope: Handled<RevocationDelayCheck>): void {
-    const { told } = envelope.body;
+    const { told: submitted } = envelope.body;
     if (
-      told.withdrawals.length > 0 ||
-      told.matters.some(({ decided }) => decided !== null && decided.said > 0)
+      submitted.withdrawals.length > 0 ||
+      submitted.matters.some(({ decided }) => decided !== null && decided.said > 0)
     )
-      this.updates.set(keyOf(envelope), told);
+      this.updates.set(keyOf(envelope), submitted);
   }
 
   override onSent(world: World, envelope: Sent<RevocationDelayCheck>): void {
@@ -116,18 +116,18 @@ export class RevocationDelayCheck extends InternalCheck {
       return;
     }
     const { pod: id } = body;
-    const toldUs = kind === POD_METADATA_STORED ? body.inUseUs : 0;
+    const reportedUs = kind === POD_METADATA_STORED ? body.inUseUs : 0;
     for (const served of this.served.get(id) ?? []) {
       // A host that lost its disk has forgotten the read.
       if (hasLostData(served.host, served.atUs) || !this.isEndedBy(world, served, envelope)) continue;
 
       this.checked++;
       const leftUs = served.untilUs - world.nowUs;
-      if (leftUs - toldUs > DRIFT_US + earlyConfirmationUs(world, machine.cluster))
+      if (leftUs - reportedUs > DRIFT_US + earlyConfirmationUs(world, machine.cluster))
         this.violateFor(
           { by: machine.spec.cluster, atUs: served.atUs },
           world,
-          `${nameOf(world.podOwners.podOf(id)!)}: ${machine.spec.name} reports that use ends after ${toldUs} µs, but it may continue for ${leftUs} µs`,
+          `${nameOf(world.podOwners.podOf(id)!)}: ${machine.spec.name} reports that use ends after ${reportedUs} µs, but it may continue for ${leftUs} µs`,
         );
     }
   }

@@ -167,7 +167,7 @@ export class RunningJobsCheck extends Guarantee {
     );
     const report = (what: string): void => this.violate(world, `${nameOf(pod)}: ${host.spec.name} ${what}`);
     if (refusal === null) {
-      const isDeleted = !host.platter.hasRotten && (policiesOn(host, pod.id)?.deletion ?? null) !== null;
+      const isDeleted = !host.disk.hasRotten && (policiesOn(host, pod.id)?.deletion ?? null) !== null;
       const isGone = isDeleted || pod.policies.every(({ document }) => wallUs >= endOf(document));
       if (isExpired || isGone || storesWithdrawal(host, flow, signature))
         report('confirms a running job’s consent after it has ended');

@@ -39,13 +39,13 @@ export class UsagePrivacyCheck extends Guarantee {
         this.violate(world, `${nameOf(pod)}: ${machine.spec.name} reveals who has used it to a non-owner`);
       return;
     }
-    const { pod: id, receipts, taken, book } = body;
+    const { pod: id, receipts, taken, book: consentLog } = body;
     const pod = world.podOwners.podOf(id);
     if (pod === undefined || origin === pod.owner) return;
     this.checked++;
     if (receipts.length + taken.length > 0)
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} reveals who has used it to a non-owner`);
-    if (book.matters.some(({ proposal }) => !hasPart(world, pod, origin, proposal)))
+    if (consentLog.matters.some(({ proposal }) => !hasPart(world, pod, origin, proposal)))
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} reveals a proposal to a non-participant`);
   }
 

@@ -42,7 +42,7 @@ export class DataResidencyCheck extends Guarantee {
   private readonly reported = new Set<string>();
 
   override onNoted({ machines }: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
-    this.reported.add(`${from} ${machines[from].lives} ${body.model}`);
+    this.reported.add(`${from} ${machines[from].startCount} ${body.model}`);
   }
 
   override onSent(world: World, envelope: Sent<DataResidencyCheck>): void {
@@ -71,9 +71,9 @@ export class DataResidencyCheck extends Guarantee {
 
   override onTick(world: World): void {
     if (world.podOwners.pods.length === 0) return;
-    for (const { spec, platter, isUp, index } of world.machines) {
+    for (const { spec, disk, isUp, index } of world.machines) {
       const region = regionOf(world, world.machines[index]);
-      for (const hash of platter.contents.keys()) {
+      for (const hash of disk.contents.keys()) {
         const pod = this.lineage.podOf(hash);
         if (pod === undefined) continue;
         this.checked++;
@@ -103,12 +103,12 @@ export class DataResidencyCheck extends Guarantee {
 
   /** A host must report a misplaced replica to its operator, because nothing else may ever move it (R6.1-6). */
   private checkReport(world: World, machine: Machine, pod: OwnedPod): void {
-    const { index, lives, spec } = machine;
+    const { index, startCount, spec } = machine;
     const known = isHonest(machine) ? policiesKnownTo(machine, pod).at(0) : undefined;
     if (known === undefined || allows(known, spec.region)) return;
-    if (copyOn(machine, pod.id) === null || machine.platter.hasRotten) return;
+    if (copyOn(machine, pod.id) === null || machine.disk.hasRotten) return;
     const { version } = known.document.terms;
-    const held = `${index} ${lives} ${pod.id}`;
+    const held = `${index} ${startCount} ${pod.id}`;
     const sinceUs = this.astraySinceUs.get(`${held} ${version}`) ?? world.nowUs;
     this.astraySinceUs.set(`${held} ${version}`, sinceUs);
     // A host checks only in repair rounds, so it may notice one round late and report another round later.
@@ -140,7 +140,7 @@ function lastConfirmedUs({ nowUs }: World, { policies }: OwnedPod): number {
 
 /** Returns the policy on a host's disk, and the later ones, which it may be writing. */
 function policiesKnownTo(host: Machine, { id, policies }: OwnedPod): OwnedPolicy[] {
-  const version = host.platter.isRotten(`pod-law/${id}`)
+  const version = host.disk.isRotten(`pod-law/${id}`)
     ? 0
     : (policiesOn(host, id)?.policy?.terms.version ?? Infinity);
   return policies.filter(({ document }) => document.terms.version >= version);

@@ -96,8 +96,8 @@ export class DeletionCertificatesCheck extends Guarantee {
   }
 
   /** Returns how long a running host has held the deleted data. */
-  private staysFor(world: World, { index, lives, isUp }: Machine, remains: string): number {
-    const key = `${index} ${lives} ${remains}`;
+  private staysFor(world: World, { index, startCount, isUp }: Machine, remains: string): number {
+    const key = `${index} ${startCount} ${remains}`;
     if (!isUp) return 0;
     const sinceUs = this.since.get(key) ?? world.nowUs;
     this.since.set(key, sinceUs);

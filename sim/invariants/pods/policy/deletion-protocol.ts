@@ -15,8 +15,8 @@ import { nameOf } from '../../support/pod-policies.ts';
 const KNOWN_HOSTS = 'pods';
 
 /** The restarts and confirmations that a pod host has learned of in one boot. */
-interface Heard {
-  readonly life: number;
+interface Received {
+  readonly startCount: number;
   /** Each other host's boot number, and when this host learned it. */
   readonly boots: Map<number, { readonly boot: number; readonly wallUs: number; readonly event: number }>;
   /** For each pod: the hosts named in its deletion, and the event of each host's last confirmation. */
@@ -34,7 +34,7 @@ export class DeletionProtocolCheck extends InternalCheck {
     handled: [kinds.LEASED, kinds.POD_DELETE, kinds.POD_METADATA_STORED],
     sent: [kinds.POD_COPY, kinds.POD_CHUNK, kinds.POD_DELETE, kinds.POD_DELETED, kinds.STORE],
   } as const;
-  private readonly heard = new Map<number, Heard>();
+  private readonly received = new Map<number, Received>();
   /** The last event in which an owner asked a gateway. The gateway fixes its host list then, and reuses it in retries. */
   private askedIn = -1;
 
@@ -44,18 +44,18 @@ export class DeletionProtocolCheck extends InternalCheck {
     const { pods, bootCount } = host.node;
     if (from >= world.machines.length) this.askedIn = world.events;
     if (pods === null || from >= world.machines.length) return;
-    const heard = this.heardBy(host);
+    const received = this.receivedBy(host);
     if (kind === kinds.LEASED) {
       const { boot } = body;
-      if (heard.boots.get(from)?.boot === boot) return;
+      if (received.boots.get(from)?.boot === boot) return;
       // Only the reply to the latest lease request counts.
       const isAwaited =
         originBoot === bootCount && pods.peerHosts.get(ownPeerOf(world, host, from))?.askedN === n;
       if (isAwaited && acceptsFrom(world, host, from))
-        heard.boots.set(from, { boot, wallUs: world.stepper.clockOf(host).wallUs, event: world.events });
+        received.boots.set(from, { boot, wallUs: world.stepper.clockOf(host).wallUs, event: world.events });
     } else if (kind === kinds.POD_METADATA_STORED) {
       const { pod, isDeleted } = body;
-      if (isDeleted) deletionOf(heard, pod).confirmedIn.set(from, world.events);
+      if (isDeleted) deletionOf(received, pod).confirmedIn.set(from, world.events);
     } else if (world.stepper.clockOf(host).monoUs >= pods.readyUs && acceptsFrom(world, host, from))
       this.noteNamed(world, host, envelope);
   }
@@ -76,19 +76,19 @@ export class DeletionProtocolCheck extends InternalCheck {
     host: Machine,
     { origin, originBoot, n, body }: Envelope<typeof kinds.POD_DELETE>,
   ): void {
-    const { deletion, circle } = body;
+    const { deletion, circle: knownHosts } = body;
     const { works, entries } = host.node.pods!;
     const id = world.podOwners.findPod(deletion)?.id ?? '';
     const isHeld = entries.get(id)?.law.policy?.terms.policy.retention.legalHold === true;
     if (isHeld || works.holds(ownPeerOf(world, host, origin), originBoot, n)) return;
-    for (const peer of circle) deletionOf(this.heardBy(host), id).named.add(peer);
+    for (const peer of knownHosts) deletionOf(this.receivedBy(host), id).named.add(peer);
   }
 
-  private heardBy({ index, lives: life }: Machine): Heard {
-    let heard = this.heard.get(index);
-    if (heard?.life !== life)
-      this.heard.set(index, (heard = { life, boots: new Map(), deletions: new Map() }));
-    return heard;
+  private receivedBy({ index, startCount }: Machine): Received {
+    let received = this.received.get(index);
+    if (received?.startCount !== startCount)
+      this.received.set(index, (received = { startCount, boots: new Map(), deletions: new Map() }));
+    return received;
   }
 
   private checkList(world: World, machine: Machine, { writes }: kinds.Store): void {
@@ -108,7 +108,7 @@ export class DeletionProtocolCheck extends InternalCheck {
       );
   }
 
-  private checkNamed(world: World, gateway: Machine, { circle }: PodDelete): void {
+  private checkNamed(world: World, gateway: Machine, { circle: knownHosts }: PodDelete): void {
     if (this.askedIn !== world.events) return;
     this.checked++;
     // A gateway that is also a pod host learns of other hosts only in its next lease round.
@@ -119,7 +119,7 @@ export class DeletionProtocolCheck extends InternalCheck {
           )
         : [];
     const unnamed = [...listOn(gateway), ...there.map(({ peer }) => peer)].find(
-      (peer) => !circle.includes(peer),
+      (peer) => !knownHosts.includes(peer),
     );
     if (unnamed !== undefined)
       this.violate(
@@ -136,11 +136,11 @@ export class DeletionProtocolCheck extends InternalCheck {
     const pod = world.podOwners.podOf(id);
     if (pod === undefined || by !== host.peer) return;
     this.checked++;
-    const heard = this.heardBy(host);
-    const { named, confirmedIn } = deletionOf(heard, id);
-    const unheard = [...listOn(host), ...named].find((peer) => {
+    const received = this.receivedBy(host);
+    const { named, confirmedIn } = deletionOf(received, id);
+    const silent = [...listOn(host), ...named].find((peer) => {
       if (peer === host.peer || missing.includes(peer)) return false;
-      const started = heard.boots.get(peer);
+      const started = received.boots.get(peer);
       // A restart that the host learned of while signing the certificate came too late to affect it.
       const sinceEvent =
         started === undefined || ((isCertified || signature !== '') && started.wallUs >= atWallUs)
@@ -148,23 +148,23 @@ export class DeletionProtocolCheck extends InternalCheck {
           : started.event;
       return (confirmedIn.get(peer) ?? -1) < sinceEvent;
     });
-    if (unheard === undefined) return;
+    if (silent === undefined) return;
     const does = isCertified
       ? 'certifies its deletion without'
       : 'does not report that its deletion waits for';
     this.violate(
       world,
-      `${nameOf(pod)}: ${host.spec.name} ${does} a confirmation from ${world.identities.names[unheard]}`,
+      `${nameOf(pod)}: ${host.spec.name} ${does} a confirmation from ${world.identities.names[silent]}`,
     );
   }
 }
 
-function deletionOf({ deletions }: Heard, pod: string) {
+function deletionOf({ deletions }: Received, pod: string) {
   let deletion = deletions.get(pod);
   if (deletion === undefined) deletions.set(pod, (deletion = { named: new Set(), confirmedIn: new Map() }));
   return deletion;
 }
 
-function listOn({ platter }: Machine): readonly number[] {
-  return platter.isRotten(KNOWN_HOSTS) ? [] : (platter.records.get(KNOWN_HOSTS)?.circle?.hosts ?? []);
+function listOn({ disk }: Machine): readonly number[] {
+  return disk.isRotten(KNOWN_HOSTS) ? [] : (disk.records.get(KNOWN_HOSTS)?.circle?.hosts ?? []);
 }

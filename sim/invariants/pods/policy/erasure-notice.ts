@@ -34,19 +34,19 @@ export class ErasureNoticeCheck extends Guarantee {
     for (const { key, record } of body.writes) {
       if (key.startsWith('ledger/') && !this.storedUs.has(`${from} ${key}`))
         this.storedUs.set(`${from} ${key}`, world.nowUs);
-      const law = record?.podLaw;
-      if (!law || !isErasedByOrder(law) || this.erased.has(law.pod)) continue;
-      this.erased.add(law.pod);
-      const faults = [...world.orders.sanctions.values()]
-        .filter(({ pod, notice }) => pod.id === law.pod && notice !== '')
-        .map((sanction) => this.findFault(world, host, sanction));
-      const what = `${host.spec.name} erases pod ${world.podOwners.podOf(law.pod)?.name}`;
-      if (!faults.includes(null))
-        this.violate(world, `${what} ${faults[0] ?? 'under a void notice or a forged order'}`);
+      const metadata = record?.podLaw;
+      if (!metadata || !isErasedByOrder(metadata) || this.erased.has(metadata.pod)) continue;
+      this.erased.add(metadata.pod);
+      const errors = [...world.orders.sanctions.values()]
+        .filter(({ pod, notice }) => pod.id === metadata.pod && notice !== '')
+        .map((sanction) => this.findError(world, host, sanction));
+      const what = `${host.spec.name} erases pod ${world.podOwners.podOf(metadata.pod)?.name}`;
+      if (!errors.includes(null))
+        this.violate(world, `${what} ${errors[0] ?? 'under a void notice or a forged order'}`);
     }
   }
 
-  private findFault(
+  private findError(
     { machines, nowUs }: World,
     host: Machine,
     { pod, notice, overridesHold }: Sanction,
@@ -54,8 +54,7 @@ export class ErasureNoticeCheck extends Guarantee {
     const informed = machines.filter(
       ({ peer }) => nowUs - (this.storedUs.get(`${peer} ledger/${notice}`) ?? nowUs) >= SHORTEST_US,
     );
-    const counted =
-      host.platter.records.get('pods')?.circle?.majority?.set?.disks.filter(isCounted).length ?? 0;
+    const counted = host.disk.records.get('pods')?.circle?.majority?.set?.disks.filter(isCounted).length ?? 0;
     if (informed.length < Math.max(1, counted / 2))
       return `although only ${informed.length} hosts have had the notice for its period`;
     return !overridesHold && pod.policies.every(isHold)

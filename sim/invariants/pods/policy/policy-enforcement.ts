@@ -33,14 +33,20 @@ export class PolicyEnforcementCheck extends InternalCheck {
         if (record?.podLaw) this.checkSigned(world, sender, record.podLaw);
   }
 
-  private checkSigned(world: World, host: Machine, { pod: id, policy, deletion, book }: PodMetadata): void {
+  private checkSigned(
+    world: World,
+    host: Machine,
+    { pod: id, policy, deletion, book: consentLog }: PodMetadata,
+  ): void {
     const pod = world.podOwners.podOf(id);
     if (pod === undefined) return;
     this.checked++;
     const isSigned =
       (policy === null || pod.policies.some(({ document }) => document.signature === policy.signature)) &&
       (deletion === null || pod.deletedUs < Infinity) &&
-      book.withdrawals.every(({ target, wallUs }) => target !== 'everything' || wallUs <= pod.revokedTo);
+      consentLog.withdrawals.every(
+        ({ target, wallUs }) => target !== 'everything' || wallUs <= pod.revokedTo,
+      );
     if (!isSigned)
       this.violate(world, `${nameOf(pod)}: ${host.spec.name} stores a document that the owner never signed`);
   }

@@ -38,7 +38,7 @@ const REPAIRS: readonly Kind[] = [POD_OFFER, POD_CHUNK, POD_COPY, POD_KEY_COPY];
 
 /** A lease that one pod host has from another, timed by the holder's monotonic clock. */
 interface Grant {
-  readonly life: number;
+  readonly startCount: number;
   /** The number and send time of the pending lease request. */
   askedN: number;
   askedUs: number;
@@ -82,9 +82,10 @@ export class PolicyLeaseCheck extends InternalCheck {
       if (body.wantsLaws) this.questions.set(`${to} ${from} ${originBoot} ${n}`, body);
       return;
     }
-    const { isComplete, laws } = body;
+    const { isComplete, laws: metadataList } = body;
     const asker = world.machines[to];
-    if (asker !== undefined && (isComplete || laws.length === 0)) this.taughtAfter.set(to, asker.diskLosses);
+    if (asker !== undefined && (isComplete || metadataList.length === 0))
+      this.taughtAfter.set(to, asker.diskLosses);
     const grant = this.grants.get(from * world.machines.length + to);
     if (grant === undefined || grant.askedN !== n || !body.isComplete) return;
     grant.grantedUs = grant.askedUs;
@@ -156,11 +157,11 @@ export class PolicyLeaseCheck extends InternalCheck {
     const now = world.stepper.clockOf(machine);
     if (world.machines[to]?.node.config.manifest.region !== machine.spec.region) return false;
     if (isSurelyMajority(world, machine, this.grantersOf(world, machine, now.monoUs))) return false;
-    const heard = this.grantersOf(world, machine, now.monoUs).map(({ peer }) =>
+    const granters = this.grantersOf(world, machine, now.monoUs).map(({ peer }) =>
       ownPeerOf(world, machine, peer),
     );
     const hosts = listedDisksOf(machine).map(({ host }) => host);
-    return hosts.length > 0 && hosts.every((host) => host === node.self || heard.includes(host));
+    return hosts.length > 0 && hosts.every((host) => host === node.self || granters.includes(host));
   }
 
   /** A host that lost its disk must first relearn the policies, because a request in flight may predate a lost policy. */
@@ -178,30 +179,30 @@ export class PolicyLeaseCheck extends InternalCheck {
     const { monoUs: askedUs } = world.stepper.clockOf(machine);
     const known = this.grants.get(key);
     const heldUs = machine.node.pods?.peerHosts.get(ownPeerOf(world, machine, to))?.grantedUs ?? -1;
-    if (known?.life === machine.lives && heldUs > known.grantedUs)
+    if (known?.startCount === machine.startCount && heldUs > known.grantedUs)
       this.violate(world, `${machine.spec.name} times a lease from later than its request`);
-    if (known?.life === machine.lives) Object.assign(known, { askedN: n, askedUs });
-    else this.grants.set(key, { life: machine.lives, askedN: n, askedUs, grantedUs: -1 });
+    if (known?.startCount === machine.startCount) Object.assign(known, { askedN: n, askedUs });
+    else this.grants.set(key, { startCount: machine.startCount, askedN: n, askedUs, grantedUs: -1 });
   }
 
   /** Checks that a grant includes every policy that it claims to include. */
   private checkGrant(world: World, { node, spec }: Machine, envelope: Envelope<typeof LEASED>): void {
     const { from, to, originBoot, n, body } = envelope;
-    const { isComplete, seen, laws } = body;
+    const { isComplete, seen, laws: metadataList } = body;
     const key = `${from} ${to} ${originBoot} ${n}`;
     const question = this.questions.get(key);
     this.questions.delete(key);
     this.checked++;
     const knownTo = question?.boot === node.bootCount ? question.seen : 0;
-    const isUntold = question !== undefined && knownTo < seen;
-    const untold = [...(isUntold ? (node.pods?.entries.values() ?? []) : [])].some(
-      ({ pod, law, lawSeq }) =>
-        lawSeq > knownTo &&
-        lawSeq <= seen &&
-        (law.policy !== null || law.deletion !== null) &&
-        !laws.some((told) => told.pod === pod),
+    const isUnsent = question !== undefined && knownTo < seen;
+    const unsent = [...(isUnsent ? (node.pods?.entries.values() ?? []) : [])].some(
+      ({ pod, law: metadata, lawSeq: metadataSeq }) =>
+        metadataSeq > knownTo &&
+        metadataSeq <= seen &&
+        (metadata.policy !== null || metadata.deletion !== null) &&
+        !metadataList.some((sent) => sent.pod === pod),
     );
-    if (untold) this.violate(world, `${spec.name} claims to have sent policies that it omitted`);
+    if (unsent) this.violate(world, `${spec.name} claims to have sent policies that it omitted`);
     if (isComplete && seen < (node.pods?.lawSeq ?? 0))
       this.violate(world, `${spec.name} grants a lease without sending all its policies`);
   }
@@ -237,7 +238,7 @@ export class PolicyLeaseCheck extends InternalCheck {
     const { podLeaseUs } = machine.node.config.parameters;
     return podHostsOf(world, machine.cluster).filter(({ index }) => {
       const grant = this.grants.get(index * world.machines.length + machine.index);
-      if (grant?.life !== machine.lives || grant.grantedUs < 0) return false;
+      if (grant?.startCount !== machine.startCount || grant.grantedUs < 0) return false;
       return monoUs < grant.grantedUs + podLeaseUs;
     });
   }

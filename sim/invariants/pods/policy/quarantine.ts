@@ -30,12 +30,12 @@ interface Watch {
   /** When the host was first seen ready. */
   readonly firstUs: number;
   /** The host's boot, and its clock, when it was last seen ready. */
-  lives: number;
+  startCount: number;
   wallUs: number;
   /** The other hosts that this host must hear from before it may serve again. */
   awaited: number[];
   /** When each other host last sent its complete metadata to this host. */
-  readonly heardUs: Map<number, number>;
+  readonly receivedUs: Map<number, number>;
   /** When the host was last seen outside quarantine, or with a reason to stay in quarantine. */
   excusedUs: number;
   isClockConfirmed: boolean;
@@ -64,7 +64,7 @@ export class PodQuarantineCheck extends InternalCheck {
       return;
     }
     watch.awaited = watch.awaited.filter((peer) => peer !== from);
-    if (body.isComplete) watch.heardUs.set(from, world.nowUs);
+    if (body.isComplete) watch.receivedUs.set(from, world.nowUs);
   }
 
   override onSent(world: World, envelope: Sent<PodQuarantineCheck>): void {
@@ -81,7 +81,10 @@ export class PodQuarantineCheck extends InternalCheck {
     if (to >= world.machines.length || to === from || isEmptyChunk(envelope)) return;
     this.checked++;
     if (watch.awaited.length > 0)
-      this.violate(world, `${machine.spec.name} serves a pod after a long absence, ${unheard(world, watch)}`);
+      this.violate(
+        world,
+        `${machine.spec.name} serves a pod after a long absence, ${describeAwaited(world, watch)}`,
+      );
   }
 
   override onTick(world: World): void {
@@ -89,8 +92,8 @@ export class PodQuarantineCheck extends InternalCheck {
       const watch = this.watch(world, machine);
       if (watch === null) continue;
       const { isQuarantined, readyUs, unheard: seeds, peerHosts } = machine.node.pods!;
-      const isHeard = ({ peer }: Machine): boolean =>
-        peer === machine.peer || world.nowUs - (watch.heardUs.get(peer) ?? -Infinity) < RECONCILED_US / 4;
+      const isReceived = ({ peer }: Machine): boolean =>
+        peer === machine.peer || world.nowUs - (watch.receivedUs.get(peer) ?? -Infinity) < RECONCILED_US / 4;
       const isDue =
         isQuarantined &&
         !world.settlements.isRemoved(machine, world.nowUs) &&
@@ -98,7 +101,7 @@ export class PodQuarantineCheck extends InternalCheck {
         world.stepper.clockOf(machine).monoUs >= readyUs &&
         // A reply grants no lease if it is late, or if the host has no room to merge its metadata.
         [...peerHosts.values()].every(({ grantedUs }) => grantedUs >= 0) &&
-        podHostsOf(world, machine.cluster).every(isHeard);
+        podHostsOf(world, machine.cluster).every(isReceived);
       if (!isDue) watch.excusedUs = world.nowUs;
       if (Math.min(world.nowUs - watch.excusedUs, healthyForUs(world, machine)) < RECONCILED_US) continue;
       watch.excusedUs = world.nowUs;
@@ -109,11 +112,11 @@ export class PodQuarantineCheck extends InternalCheck {
   private checkErasure(world: World, machine: Machine, watch: Watch, pod: string): void {
     const policy = machine.node.pods!.entries.get(pod)?.law.policy ?? null;
     if (policy === null || copyOn(machine, pod) === null || policiesOn(machine, pod) === null) return;
-    if (machine.platter.isRotten(`pod/${pod}`)) return;
+    if (machine.disk.isRotten(`pod/${pod}`)) return;
     this.checked++;
     const { name } = machine.spec;
     if (watch.awaited.length > 0)
-      this.violate(world, `${name} erases a pod after a long absence, ${unheard(world, watch)}`);
+      this.violate(world, `${name} erases a pod after a long absence, ${describeAwaited(world, watch)}`);
     const [, { podAwayUs, podRenewUs }] = parameterRangesOf(world);
     const isEarly = WALL_EPOCH_US + world.nowUs + podAwayUs + podRenewUs < endOf(policy);
     const isExpired = world.stepper.clockOf(machine).wallUs >= endOf(policy);
@@ -125,38 +128,39 @@ export class PodQuarantineCheck extends InternalCheck {
   private watch(world: World, machine: Machine | undefined): Watch | null {
     if (machine === undefined || machine.node.pods === null) return null;
     if (!machine.isUp || machine.node.phase !== READY || !isHonest(machine)) return null;
-    const { lives, platter, peer } = machine;
+    const { startCount, disk, peer } = machine;
     const { wallUs } = world.stepper.clockOf(machine);
     let watch = this.hosts.get(machine);
     if (watch === undefined) {
       watch = {
         firstUs: world.nowUs,
-        lives,
+        startCount,
         wallUs,
         awaited: [],
-        heardUs: new Map(),
+        receivedUs: new Map(),
         excusedUs: 0,
         isClockConfirmed: false,
       };
       this.hosts.set(machine, watch);
     }
-    if (watch.lives !== lives) {
-      const circle = platter.records.get('pods')?.circle ?? null;
+    if (watch.startCount !== startCount) {
+      const knownHosts = disk.records.get('pods')?.circle ?? null;
       // A host may have run unobserved for up to one tick.
       const isLong = wallUs - watch.wallUs > parameterRangesOf(world)[1].podAwayUs + 2 * SECOND_US;
       // A host whose disk has lost the recorded time cannot know how long it was away.
-      if (circle === null || hasLostPart(machine)) watch.awaited = [];
-      else if (isLong && circle.seenWallUs > 0) watch.awaited = circle.hosts.filter((host) => host !== peer);
+      if (knownHosts === null || hasLostPart(machine)) watch.awaited = [];
+      else if (isLong && knownHosts.seenWallUs > 0)
+        watch.awaited = knownHosts.hosts.filter((host) => host !== peer);
     }
     if (watch.awaited.length > 0)
       watch.awaited = watch.awaited.filter((host) => !mayBeRemoved(world, world.machines[host]));
-    watch.lives = lives;
+    watch.startCount = startCount;
     watch.wallUs = wallUs;
     return watch;
   }
 }
 
-function unheard({ machines }: World, { awaited }: Watch): string {
+function describeAwaited({ machines }: World, { awaited }: Watch): string {
   return `before it has heard from ${awaited.map((peer) => machines[peer].spec.name).join(', ')}`;
 }
 
@@ -164,7 +168,7 @@ function unheard({ machines }: World, { awaited }: Watch): string {
 function hasJumpedAlone(world: World, machine: Machine, { firstUs }: Watch): boolean {
   const others = podHostsOf(world, machine.cluster).filter((host) => host !== machine);
   return (
-    machine.lives === 1 &&
+    machine.startCount === 1 &&
     firstClockFaultUs(world, machine) > firstUs + 10 * SECOND_US &&
     !others.some((one) => hadWrongClock(world, one))
   );

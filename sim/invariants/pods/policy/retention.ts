@@ -12,7 +12,7 @@ import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { endOf } from '../support/retention-period.ts';
-import { circleOn, viewOf } from '../../support/host-views.ts';
+import { knownHostsOn, viewOf } from '../../support/host-views.ts';
 
 /** A healthy host erases expired data within this time. */
 const ERASED_US = 60_000_000;
@@ -49,7 +49,7 @@ export class PodRetentionCheck extends Guarantee {
 
   override onTick(world: World): void {
     for (const machine of world.machines) {
-      const absence = machine.spec.podStorage && machine.platter.records.get('pods-absence')?.podAbsence;
+      const absence = machine.spec.podStorage && machine.disk.records.get('pods-absence')?.podAbsence;
       if (absence && (absence.isQuarantined || absence.unconfirmedUs > 0))
         this.waitedUs.set(machine, world.nowUs);
     }
@@ -116,6 +116,9 @@ function overSinceUs(world: World, machine: Machine, endUs: number): number {
 /** Returns true if at most half the pod hosts have recently sent this host all their policies. */
 function mayLackLease(world: World, machine: Machine): boolean {
   const sinceUs = world.stepper.clockOf(machine).monoUs - parameterRangesOf(world)[0].podLeaseUs;
-  const circle = circleOn(machine);
-  return 2 * (circle.filter((host) => viewOf(machine, host).grantedUs > sinceUs).length + 1) <= circle.length;
+  const knownHosts = knownHostsOn(machine);
+  return (
+    2 * (knownHosts.filter((host) => viewOf(machine, host).grantedUs > sinceUs).length + 1) <=
+    knownHosts.length
+  );
 }

@@ -28,7 +28,7 @@ import { countCountedHosts } from '../support/removed-hosts.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { DRIFT_US, KEPT } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
-import { circleOn, isLeaving, knowsGone, viewOf } from '../../support/host-views.ts';
+import { knownHostsOn, isLeaving, knowsGone, viewOf } from '../../support/host-views.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { chunksOf } from '../support/chunks.ts';
 import { countedSinceUs } from '../../fault-model/clock-jumps.ts';
@@ -83,9 +83,9 @@ export class PodAcknowledgementsCheck extends Guarantee {
   /** The sender's full replica, keyed by the body of an offer or a partial copy. */
   private readonly offered = new WeakMap<object, PodCopy>();
   /** Keyed by receiver and request, oldest first. */
-  private readonly told = new Map<string, Received>();
+  private readonly received = new Map<string, Received>();
   /** When a pod host first received each policy or consent change. */
-  private readonly said = new Map<string, number>();
+  private readonly sent = new Map<string, number>();
   /** Versions by write request. Each host that accepts a write creates its own version. */
   private readonly versions = new Map<string, Version[]>();
   /** The pod of each unanswered request to a device, by request number. `before` is the replica that a write replaces. */
@@ -100,9 +100,9 @@ export class PodAcknowledgementsCheck extends Guarantee {
       this.pending.of(world.machines[to]).delete(envelope.n);
       return;
     }
-    const key = toldKeyOf(to, envelope);
+    const key = receivedKeyOf(to, envelope);
     // Boot numbers restart after a disk wipe, so a key may recur. The latest message counts.
-    this.told.delete(key);
+    this.received.delete(key);
     let copy: PodCopy | null = null;
     let policies: PodMetadata | null = null;
     // If the receiver's disk may lose data, its acknowledgement covers only the part of the replica that was sent.
@@ -118,10 +118,10 @@ export class PodAcknowledgementsCheck extends Guarantee {
     // A host acknowledges a listing without the versions that the sender cannot supply.
     if (kind === kinds.POD_COPY) copy = withoutDamaged(copy!, body.listing?.damaged ?? []);
     if (copy === null && policies === null && kind !== kinds.POD_RULE) return;
-    const said = kind === kinds.POD_RULE || kind === kinds.POD_CONSENT ? changeKeyOf(body) : '';
-    const sinceUs = this.said.get(said) ?? world.nowUs;
-    if (said !== '') this.said.set(said, sinceUs);
-    this.told.set(key, { atUs: world.nowUs, sinceUs, copy, policies });
+    const changeKey = kind === kinds.POD_RULE || kind === kinds.POD_CONSENT ? changeKeyOf(body) : '';
+    const sinceUs = this.sent.get(changeKey) ?? world.nowUs;
+    if (changeKey !== '') this.sent.set(changeKey, sinceUs);
+    this.received.set(key, { atUs: world.nowUs, sinceUs, copy, policies });
   }
 
   override onSent(world: World, envelope: Sent<PodAcknowledgementsCheck>): void {
@@ -161,16 +161,16 @@ export class PodAcknowledgementsCheck extends Guarantee {
   }
 
   override onTick({ nowUs }: World): void {
-    for (const [key, { atUs }] of this.told) {
+    for (const [key, { atUs }] of this.received) {
       if (nowUs - atUs < FORGOTTEN_US) return;
-      this.told.delete(key);
+      this.received.delete(key);
     }
   }
 
   /** A host offers the replica that its disk has confirmed. */
   private noteOffer(machine: Machine, body: object, pod: string): void {
     // A host cannot offer a record that was already corrupt when it booted.
-    let copy = machine.platter.unloaded.has(`pod/${pod}`) ? null : copyOn(machine, pod);
+    let copy = machine.disk.unloaded.has(`pod/${pod}`) ? null : copyOn(machine, pod);
     for (const { pod: id, before } of this.pending.of(machine).values())
       if (id === pod && before !== undefined) copy = before;
     if (copy !== null) this.offered.set(body, copy);
@@ -182,7 +182,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
       const pod = name.slice('pod/'.length);
       this.pending
         .of(machine)
-        .set(n, { pod, before: machine.platter.isRotten(name) ? null : copyOn(machine, pod) });
+        .set(n, { pod, before: machine.disk.isRotten(name) ? null : copyOn(machine, pod) });
       for (const version of (record?.pod?.copy.versions ?? []) as readonly Version[]) {
         if (version.dot.host !== machine.peer) continue;
         const key = writeKeyOf(version);
@@ -198,7 +198,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
 
   private checkKept(world: World, machine: Machine, envelope: Envelope<typeof kinds.POD_KEPT>): void {
     const { pod: id, keeping, keys } = envelope.body;
-    const told = this.told.get(toldKeyOf(machine.peer, envelope));
+    const received = this.received.get(receivedKeyOf(machine.peer, envelope));
     const pod = world.podOwners.podOf(id);
     if (pod === undefined) return;
     const { name } = machine.spec;
@@ -208,11 +208,11 @@ export class PodAcknowledgementsCheck extends Guarantee {
       [...this.pending.of(machine).values()].some(
         (one) => one.pod === id && one.before === undefined && (one.keys?.includes(keyId) ?? true),
       );
-    if (keys.some((keyId) => machine.platter.keys.get(keyId) !== id && !mayBeErased(keyId)))
+    if (keys.some((keyId) => machine.disk.keys.get(keyId) !== id && !mayBeErased(keyId)))
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges a key that is not on its disk`);
-    if (keeping !== KEPT || told === undefined || told.copy === null) return;
+    if (keeping !== KEPT || received === undefined || received.copy === null) return;
     const copy = copyOn(machine, id);
-    const lacking = copy === null ? 'all of it' : findLostFromCopy(told.copy, copy);
+    const lacking = copy === null ? 'all of it' : findLostFromCopy(received.copy, copy);
     if (lacking !== null)
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges a replica, but its disk lacks ${lacking}`);
   }
@@ -223,14 +223,15 @@ export class PodAcknowledgementsCheck extends Guarantee {
     envelope: Envelope<typeof kinds.POD_METADATA_STORED>,
   ): void {
     const { pod: id, isDeleted, version } = envelope.body;
-    const told = this.told.get(toldKeyOf(machine.peer, envelope))?.policies ?? null;
+    const received = this.received.get(receivedKeyOf(machine.peer, envelope))?.policies ?? null;
     const pod = world.podOwners.podOf(id);
     if (pod === undefined) return;
     this.checked++;
     const { name } = machine.spec;
     const kept = policiesOn(machine, id);
     const { wallUs } = world.stepper.clockOf(machine);
-    const unknown = kept === null || told === null ? null : findLostFromPolicies(world, told, kept, wallUs);
+    const unknown =
+      kept === null || received === null ? null : findLostFromPolicies(world, received, kept, wallUs);
     const lacking = kept === null ? 'all of it' : unknown;
     if (lacking !== null)
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges metadata, but its disk lacks ${lacking}`);
@@ -270,13 +271,13 @@ export class PodAcknowledgementsCheck extends Guarantee {
       );
     const others = hosts.filter((host) => host !== machine);
     // A leaving host hands off its replicas at once, and this host learns of that only with its next lease.
-    const isGoneUnheard = (host: Machine): boolean =>
+    const isGoneUnnoticed = (host: Machine): boolean =>
       isLeaving(host) &&
       viewOf(machine, host.peer).reply?.isLeaving === false &&
       !knowsGone(machine, host.peer);
     const mayHaveHad = (host: Machine): boolean =>
       holders.includes(host) ||
-      (host !== machine && (hasUnnoticedLoss(world, [host]) || isGoneUnheard(host)));
+      (host !== machine && (hasUnnoticedLoss(world, [host]) || isGoneUnnoticed(host)));
     // An overwritten version no longer needs to be durable, even if its successor is still being written.
     const isOverwritten = ({ dot }: Version): boolean =>
       pod.requests.some(
@@ -317,10 +318,10 @@ export class PodAcknowledgementsCheck extends Guarantee {
     const { pod: id } = envelope.body;
     const pod = world.podOwners.podOf(id);
     const hosts = podHostsOf(world, machine.cluster);
-    const asked = this.told.get(toldKeyOf(machine.peer, envelope));
-    const told = asked?.policies ?? null;
+    const asked = this.received.get(receivedKeyOf(machine.peer, envelope));
+    const received = asked?.policies ?? null;
     // A query that changes nothing confirms nothing.
-    if (envelope.kind === kinds.POD_CONSENTED && (told === null || saysNothing(told))) return;
+    if (envelope.kind === kinds.POD_CONSENTED && (received === null || saysNothing(received))) return;
     if (pod === undefined || hasUnnoticedLoss(world, hosts)) return;
     this.checked++;
     const { wallUs } = world.stepper.clockOf(machine);
@@ -329,22 +330,22 @@ export class PodAcknowledgementsCheck extends Guarantee {
       if (kept === null || kept.deletion !== null) return kept !== null;
       if (envelope.kind === kinds.POD_RULED)
         return (kept.policy?.terms.version ?? 0) >= envelope.body.version;
-      return told === null || findLostFromPolicies(world, told, kept, wallUs) === null;
+      return received === null || findLostFromPolicies(world, received, kept, wallUs) === null;
     };
-    const circle = circleOn(machine);
+    const knownHosts = knownHostsOn(machine);
     if (envelope.kind === kinds.POD_RULED) {
       const { missing } = envelope.body;
-      const untold = hosts.find(
+      const uninformed = hosts.find(
         (host) =>
-          circle.includes(host.peer) &&
+          knownHosts.includes(host.peer) &&
           missing?.includes(host.peer) !== true &&
           !knows(host) &&
           !knowsGone(machine, host.peer),
       );
-      if (untold !== undefined)
+      if (uninformed !== undefined)
         this.violate(
           world,
-          `${nameOf(pod)}: ${machine.spec.name} does not report that ${untold.spec.name} has yet to confirm a policy`,
+          `${nameOf(pod)}: ${machine.spec.name} does not report that ${uninformed.spec.name} has yet to confirm a policy`,
         );
     }
     const knowing = hosts.filter(knows);
@@ -355,7 +356,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
       );
     const [{ podLeaseUs }] = parameterRangesOf(world);
     const unaware = hosts.find(
-      (host) => circle.includes(host.peer) && host.adversary === null && !knows(host),
+      (host) => knownHosts.includes(host.peer) && host.adversary === null && !knows(host),
     );
     if (
       asked !== undefined &&
@@ -388,17 +389,17 @@ function changeKeyOf(body: PodRule | PodConsent): string {
     const { owner, number, version } = body.policy.terms;
     return `${owner} ${number} ${version}`;
   }
-  const { owner, number, told } = body;
+  const { owner, number, told: received } = body;
   const words = [
-    ...told.matters.map(({ proposal, understood, decided }) => [
+    ...received.matters.map(({ proposal, understood, decided }) => [
       proposal.signature,
       understood?.version,
       decided?.version,
     ]),
-    ...told.patterns.map(({ authorised }) => authorised),
-    ...told.withdrawals.map(({ target, wallUs }) => (target === EVERYTHING ? wallUs : target)),
+    ...received.patterns.map(({ authorised }) => authorised),
+    ...received.withdrawals.map(({ target, wallUs }) => (target === EVERYTHING ? wallUs : target)),
   ];
-  return JSON.stringify([owner, number, told.all?.wallUs, words]);
+  return JSON.stringify([owner, number, received.all?.wallUs, words]);
 }
 
 function withoutDamaged(copy: PodCopy, damaged: readonly string[]): PodCopy {
@@ -411,11 +412,11 @@ function saysNothing({ book: { matters, patterns, withdrawals, all } }: PodMetad
   return matters.length + patterns.length + withdrawals.length === 0 && all === null;
 }
 
-function hasRemains({ platter }: Machine, id: string): boolean {
+function hasRemains({ disk }: Machine, id: string): boolean {
   return (
-    platter.records.has(`pod/${id}`) ||
-    platter.records.has(`pod-staged/${id}`) ||
-    [...platter.keys.values()].includes(id)
+    disk.records.has(`pod/${id}`) ||
+    disk.records.has(`pod-staged/${id}`) ||
+    [...disk.keys.values()].includes(id)
   );
 }
 
@@ -423,6 +424,6 @@ function writeKeyOf({ writer, writerBoot, n }: Version): string {
   return keyOf({ origin: writer, originBoot: writerBoot, n });
 }
 
-function toldKeyOf(to: number, envelope: Envelope): string {
+function receivedKeyOf(to: number, envelope: Envelope): string {
   return `${to} ${keyOf(envelope)}`;
 }

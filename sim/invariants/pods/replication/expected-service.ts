@@ -89,7 +89,7 @@ function mayCount(world: World, policy: OwnedPolicy, host: Machine): boolean {
 function canGive(host: Machine, operation: PodOperation): boolean {
   const { id } = operation.pod;
   const copy = copyOn(host, id);
-  if (copy === null || policiesOn(host, id) === null || host.platter.hasRotten) return false;
+  if (copy === null || policiesOn(host, id) === null || host.disk.hasRotten) return false;
   const chunk = operation.kind === POD_READ ? expectBody(operation, POD_READ).options?.chunk : null;
   const wanted = chunk
     ? copy.versions.filter(({ dot }) => isSameDot(dot, chunk.dot))
@@ -215,6 +215,6 @@ export function mayWaitForLeases(
   if (kind === POD_WRITE || kind === POD_READ) return false;
   // A host that has restarted does not know what it served before.
   const [, { podLeaseUs }] = parameterRangesOf(world);
-  if (up.some(({ lives, anchorUs }) => lives > 1 && atUs < anchorUs + podLeaseUs)) return true;
+  if (up.some(({ startCount, anchorUs }) => startCount > 1 && atUs < anchorUs + podLeaseUs)) return true;
   return !isWhole || world.consentFlows.all.some((flow) => flow.pod === pod && flow.wanted.use !== 0);
 }

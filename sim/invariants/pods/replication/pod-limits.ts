@@ -28,7 +28,7 @@ export class PodLimitsCheck extends Guarantee {
   override onSent(world: World, envelope: Sent<PodLimitsCheck>): void {
     const host = world.machines.at(envelope.from);
     if (!host?.spec.podStorage) return;
-    const isJudged = isHonest(host) && !host.platter.hasRotten;
+    const isJudged = isHonest(host) && !host.disk.hasRotten;
     if (envelope.kind === kinds.STORE)
       for (const { record } of envelope.body.writes) {
         if (!record?.podLaw) continue;

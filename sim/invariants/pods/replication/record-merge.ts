@@ -92,7 +92,7 @@ export class RecordMergeCheck extends InternalCheck {
   private checkPolicies(world: World, machine: Machine, key: string, record: DiskRecord | null): void {
     const id = key.slice(POLICIES.length);
     const before = policiesOn(machine, id);
-    if (before === null || machine.platter.isRotten(key)) return;
+    if (before === null || machine.disk.isRotten(key)) return;
     this.checked++;
     const { wallUs } = world.stepper.clockOf(machine);
     const after = record?.podLaw ?? null;
@@ -110,11 +110,11 @@ export class RecordMergeCheck extends InternalCheck {
   ): void {
     const id = key.slice(COPY.length);
     const pod = world.podOwners.podOf(id);
-    const before = machine.platter.isRotten(key) ? null : copyOn(machine, id);
+    const before = machine.disk.isRotten(key) ? null : copyOn(machine, id);
     const after = record?.pod?.copy ?? null;
     if (pod === undefined) return;
-    const said = writes.find((write) => write.key === `${POLICIES}${id}`)?.record?.podLaw;
-    const policies = said ?? policiesOn(machine, id);
+    const written = writes.find((write) => write.key === `${POLICIES}${id}`)?.record?.podLaw;
+    const policies = written ?? policiesOn(machine, id);
     // Numbers that reached the disk may have been sent to other hosts.
     if (before !== null)
       for (const { number, request, series, n } of numbersIn(pod, machine.peer, before)) {
@@ -181,11 +181,11 @@ export class RecordMergeCheck extends InternalCheck {
     }
     const plain = world.sealedContents.sealed.get(content.hash)?.plain.hash ?? content.hash;
     const seen = expectBody(asked, POD_WRITE).context;
-    const isAsSaid =
+    const isAsWritten =
       plain === asked.content?.hash &&
       seen.length === context.length &&
       seen.every((one) => context.some((other) => isSameDot(one, other)));
-    if (!isAsSaid)
+    if (!isAsWritten)
       this.violate(world, `${nameOf(pod)}: ${name} stores a write that differs from the request`);
     const isBrought = this.brought.has(`${machine.peer} ${dot.epoch} ${dot.n} ${content.hash}`);
     const key = askedKey(machine.peer, { origin: writer, originBoot: writerBoot, n });
@@ -291,10 +291,10 @@ export class RecordMergeCheck extends InternalCheck {
 }
 
 /** Returns true if a replica lacks uses that its host had counted when it dropped the previous replica. */
-function forgetsUses({ platter }: Machine, id: string, { spent }: PodCopy): boolean {
+function forgetsUses({ disk }: Machine, id: string, { spent }: PodCopy): boolean {
   const key = `${PAST}${id}`;
-  if (platter.isRotten(key) || spent.length >= MOST_SPENT) return false;
-  const past = platter.records.get(key)?.pod?.copy.spent ?? [];
+  if (disk.isRotten(key) || spent.length >= MOST_SPENT) return false;
+  const past = disk.records.get(key)?.pod?.copy.spent ?? [];
   return past.some(
     ({ under, host, uses }) =>
       under !== 'writes' &&

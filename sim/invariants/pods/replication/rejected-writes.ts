@@ -98,5 +98,5 @@ export class RejectedWritesCheck extends Guarantee {
 }
 
 function keyAt({ machines }: World, node: number, envelope: Envelope): string {
-  return `${node} ${machines[node].lives} ${keyOf(envelope)}`;
+  return `${node} ${machines[node].startCount} ${keyOf(envelope)}`;
 }

@@ -20,7 +20,7 @@ export class RepairMemoryCheck extends Guarantee {
 
   override onHandled(world: World, { to }: Envelope): void {
     const host = world.machines[to];
-    const { unitBytes, pulledAtOverflowBytes: bytes } = host.platter.podBuffer;
+    const { unitBytes, pulledAtOverflowBytes: bytes } = host.disk.podBuffer;
     if (parameterRangesOf(world)[1].podWindowBytes > 2 * unitBytes || this.reported.has(host)) return;
     this.checked++;
     if (bytes <= MOST_CHUNKS * unitBytes) return;

@@ -61,7 +61,7 @@ function knowsState(machine: Machine, host: Machine): boolean {
 }
 
 function isInTouch(world: World, machine: Machine, hosts: readonly Machine[]): boolean {
-  const absence = machine.platter.records.get('pods-absence')?.podAbsence;
+  const absence = machine.disk.records.get('pods-absence')?.podAbsence;
   if (!isServing(world, machine) || absence?.isQuarantined === true) return false;
   const sinceUs = world.stepper.clockOf(machine).monoUs - 2 * parameterRangesOf(world)[0].podRenewUs;
   return hosts.every(

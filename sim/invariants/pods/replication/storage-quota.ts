@@ -25,8 +25,8 @@ export class StorageQuotaCheck extends Guarantee {
       for (const pod of pods) {
         const copy = copyOn(machine, pod.id);
         // The limits cover the replicas that a host has loaded. It keeps the others' chunks in addition (R6.1-12).
-        const { platter } = machine;
-        if (copy === null || (platter.hasRotten && platter.unloaded.has(`pod/${pod.id}`))) continue;
+        const { disk } = machine;
+        if (copy === null || (disk.hasRotten && disk.unloaded.has(`pod/${pod.id}`))) continue;
         this.checked++;
         const sizes = copy.versions.map(sizeOf);
         const bytes = sizes.reduce((sum, size) => sum + size, 0);

@@ -46,14 +46,13 @@ export class VerifiedErasuresCheck extends Guarantee {
     const wasRead = (other: Machine, part: string | number): boolean =>
       (this.readUs.get(`${other.index} ${part}`) ?? -Infinity) >= sinceUs;
     const record = `pod/${id}`;
-    const hasRecord = ({ platter }: Machine): boolean =>
-      platter.records.has(record) && !platter.isRotten(record);
+    const hasRecord = ({ disk }: Machine): boolean => disk.records.has(record) && !disk.isRotten(record);
     if (!others.some((other) => hasRecord(other) || wasRead(other, record)))
       this.violate(
         world,
         `${nameOf(pod)}: ${host.spec.name} erases it although no other host has an intact record of it`,
       );
-    if (host.platter.isRotten(record) || hasUnnoticedLoss(world, others)) return;
+    if (host.disk.isRotten(record) || hasUnnoticedLoss(world, others)) return;
     this.checked++;
     const later = others.flatMap((other) => copyOn(other, id)?.versions ?? []);
     const needed = copy.versions.filter(({ dot }) => !later.some(({ context }) => isSeenBy(context, dot)));
@@ -64,11 +63,11 @@ export class VerifiedErasuresCheck extends Guarantee {
       const copies = others.filter((other) => storesIntact(other, part) || wasRead(other, part)).length;
       if (copies >= least) continue;
       const what = sort === 'number' ? 'a key' : part;
-      const fault =
+      const error =
         copies === 0
           ? `erases the last intact copy of ${what}`
           : `leaves one copy of ${what}, although two hosts are eligible`;
-      return this.violate(world, `${nameOf(pod)}: ${host.spec.name} ${fault}`);
+      return this.violate(world, `${nameOf(pod)}: ${host.spec.name} ${error}`);
     }
   }
 }

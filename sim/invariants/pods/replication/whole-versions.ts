@@ -24,13 +24,11 @@ export class WholeVersionsCheck extends Guarantee {
   override onSent(world: World, { from, body }: Sent<WholeVersionsCheck>): void {
     const host = world.machines[from];
     if (host.spec.podStorage === null || host.adversary !== null) return;
-    const { platter } = host;
+    const { disk } = host;
     for (const { record } of body.writes)
       for (const version of record?.pod?.copy.versions ?? []) {
         this.checkVersion(world, host, 'stores', version);
-        const absent = chunksOf(version).find(
-          ({ hash }) => !platter.holds(hash) && !platter.podBuffer.has(hash),
-        );
+        const absent = chunksOf(version).find(({ hash }) => !disk.holds(hash) && !disk.podBuffer.has(hash));
         if (absent !== undefined)
           this.violate(world, `${host.spec.name} stores a version without the bytes of ${absent.hash}`);
       }
@@ -72,7 +70,7 @@ export class WholeVersionsCheck extends Guarantee {
     for (const host of world.machines) {
       if (host.spec.podStorage === null) continue;
       for (const { id, name } of world.podOwners.pods) {
-        const staged = host.platter.records.under('pod-staged', id)?.podStaged;
+        const staged = host.disk.records.under('pod-staged', id)?.podStaged;
         if (!staged) continue;
         if (!this.stagedUs.has(staged)) this.stagedUs.set(staged, world.nowUs);
         const idleUs = Math.min(world.nowUs - this.stagedUs.get(staged)!, healthyForUs(world, host));

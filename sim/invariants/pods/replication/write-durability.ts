@@ -43,7 +43,7 @@ export class WriteDurabilityCheck extends Guarantee {
     const host = machines[to];
     const pod = podOwners.findPod(body.deletion);
     if (from >= machines.length || host.spec.podStorage === null || pod === undefined) return;
-    const { policy = null, deletion = null } = host.platter.isRotten(`pod-law/${pod.id}`)
+    const { policy = null, deletion = null } = host.disk.isRotten(`pod-law/${pod.id}`)
       ? {}
       : (policiesOn(host, pod.id) ?? {});
     // The host may know of policies that it has not stored yet.
@@ -56,7 +56,7 @@ export class WriteDurabilityCheck extends Guarantee {
     if (machine === undefined || machine.adversary !== null || machine.spec.podStorage === null) return;
     const { writes } = body;
     for (const { key, record } of writes)
-      if (key.startsWith(COPY) && (record?.pod ?? null) === null && !machine.platter.isRotten(key)) {
+      if (key.startsWith(COPY) && (record?.pod ?? null) === null && !machine.disk.isRotten(key)) {
         this.checkErasure(world, machine, key.slice(COPY.length), writes);
         this.forgetSurplus(world, machine, key.slice(COPY.length));
       }
@@ -165,7 +165,7 @@ export class WriteDurabilityCheck extends Guarantee {
 }
 
 function hasReplica(world: World, host: Machine, write: PodRequest): boolean {
-  return canRead(world, [host], write) && !host.platter.isRotten(COPY + write.pod.id);
+  return canRead(world, [host], write) && !host.disk.isRotten(COPY + write.pod.id);
 }
 
 /** Returns the safe writes that were overwritten under a legal hold that is still in force (R6.1-5). */

@@ -94,17 +94,18 @@ function isDecisionLost(owner: number, before: ConsentReply | null, after: Conse
   return after.by === before.by ? after.version < before.version : before.by === owner;
 }
 
-export function copyOn({ platter }: Machine, pod: string): PodCopy | null {
-  return platter.records.under('pod', pod)?.pod?.copy ?? null;
+export function copyOn({ disk }: Machine, pod: string): PodCopy | null {
+  return disk.records.under('pod', pod)?.pod?.copy ?? null;
 }
 
-export function policiesOn({ platter }: Machine, pod: string): PodMetadata | null {
-  return platter.records.under('pod-law', pod)?.podLaw ?? null;
+export function policiesOn({ disk }: Machine, pod: string): PodMetadata | null {
+  return disk.records.under('pod-law', pod)?.podLaw ?? null;
 }
 
 export function podHostsOf({ machines }: World, cluster: number): Machine[] {
   return machines.filter(
-    (machine) => machine.cluster === cluster && machine.lives > 0 && machine.spec.types.includes('pod-host'),
+    (machine) =>
+      machine.cluster === cluster && machine.startCount > 0 && machine.spec.types.includes('pod-host'),
   );
 }
 
@@ -113,7 +114,7 @@ export function holdsWrite(machine: Machine, pod: string, { dot, content }: Vers
   const copy = copyOn(machine, pod);
   if (copy === null || !knowsWrite(copy, dot)) return false;
   const isThere = copy.versions.some((version) => isSameDot(version.dot, dot));
-  return !isThere || content.keyId === 0 || machine.platter.keys.has(content.keyId);
+  return !isThere || content.keyId === 0 || machine.disk.keys.has(content.keyId);
 }
 
 /** After this time, every node rejects requests from before a disk loss as expired. */
@@ -132,8 +133,8 @@ export function mayLackPolicies(world: World, cluster: number, there: readonly M
 export function isInMinority({ stepper }: World, machine: Machine): boolean {
   const { pods, config } = machine.node;
   const sinceUs = stepper.clockOf(machine).monoUs - config.parameters.podLeaseUs;
-  const heard = [...pods!.peerHosts.values()].filter(({ heardUs }) => heardUs > sinceUs);
-  return 2 * (heard.length + 1) <= pods!.peerHosts.size + 1;
+  const received = [...pods!.peerHosts.values()].filter(({ heardUs }) => heardUs > sinceUs);
+  return 2 * (received.length + 1) <= pods!.peerHosts.size + 1;
 }
 
 /** Returns true if a pod's tombstone carries an order of the operators instead of its owner's signature. */

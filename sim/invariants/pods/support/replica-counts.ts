@@ -141,13 +141,13 @@ export function findEligibleHosts(
     const isTrusted = Math.min(spec.claimedTrust, spec.attestedTrust) >= COMMUNITY;
     const { encryption, maxPodBytes } = spec.podStorage!;
     const isFit = isTrusted && allows(policy, spec.region) && encryption && maxPodBytes >= sizeBytes;
-    const { reply, heardUs } = viewOf(machine, peer);
+    const { reply, receivedUs } = viewOf(machine, peer);
     const isThere = isUp && pauses === 0 && knowsAlive(machine, peer);
     // An adversary may claim another region, and loses trust once it is detected.
     const isKnown =
       reply?.isLeaving === false &&
       reply.isQuarantined !== true &&
-      heardUs > sinceUs &&
+      receivedUs > sinceUs &&
       allows(policy, reply.region) &&
       ceilingKnownTo(world, machine, peer) >= COMMUNITY &&
       ((adversary === null && !wasDemoted(world, other)) || reply.trust >= COMMUNITY);

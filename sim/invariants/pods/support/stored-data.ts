@@ -9,24 +9,24 @@ import { chunksOf } from './chunks.ts';
 /** Returns true if the disk has the blob, in plaintext or encrypted, even if it is damaged. */
 export function hasCopy(
   { sealedContents }: Pick<World, 'sealedContents'>,
-  { platter }: Machine,
+  { disk }: Machine,
   hash: string,
 ): boolean {
-  return platter.holds(hash) || sealedContents.sealsOf(hash).some((sealed) => platter.holds(sealed));
+  return disk.holds(hash) || sealedContents.sealsOf(hash).some((sealed) => disk.holds(sealed));
 }
 
-export function hasKey({ platter }: Machine, { id }: OwnedPod): boolean {
-  for (const of of platter.keys.values()) if (of === id) return true;
+export function hasKey({ disk }: Machine, { id }: OwnedPod): boolean {
+  for (const of of disk.keys.values()) if (of === id) return true;
   return false;
 }
 
 /** Returns true if the disk has this blob or key, damaged or not. */
-export function stores({ platter }: Machine, hashOrKeyId: string | number): boolean {
-  return typeof hashOrKeyId === 'string' ? platter.holds(hashOrKeyId) : platter.keys.has(hashOrKeyId);
+export function stores({ disk }: Machine, hashOrKeyId: string | number): boolean {
+  return typeof hashOrKeyId === 'string' ? disk.holds(hashOrKeyId) : disk.keys.has(hashOrKeyId);
 }
 
 export function storesIntact(machine: Machine, hashOrKeyId: string | number): boolean {
-  return stores(machine, hashOrKeyId) && !machine.platter.isDamaged(hashOrKeyId);
+  return stores(machine, hashOrKeyId) && !machine.disk.isDamaged(hashOrKeyId);
 }
 
 /** Returns true if these disks together have every chunk of a write: in plaintext, or encrypted and with its key. */
@@ -43,8 +43,8 @@ export function canRead(
 }
 
 /** Returns when a fault last damaged the pod on this disk, or −1. */
-export function damagedUsOn({ spec, platter }: Machine, { id }: OwnedPod): number {
-  return spec.podStorage === null ? -1 : (platter.damagedUs.get(id) ?? -1);
+export function damagedUsOn({ spec, disk }: Machine, { id }: OwnedPod): number {
+  return spec.podStorage === null ? -1 : (disk.damagedUs.get(id) ?? -1);
 }
 
 /** Returns the chunks and keys that a replica's versions need. */
@@ -65,6 +65,6 @@ export function hasLostChunk(world: World, pod: OwnedPod, hosts: readonly Machin
 function lostPartsOf({ machines }: World, pod: OwnedPod, hosts: readonly Machine[]): (string | number)[] {
   if (machines.every((machine) => damagedUsOn(machine, pod) < 0)) return [];
   return partsOf(machines.flatMap((machine) => copyOn(machine, pod.id)?.versions ?? [])).filter(
-    (part) => !hosts.some((host) => storesIntact(host, part) && !host.platter.isRotten(`pod/${pod.id}`)),
+    (part) => !hosts.some((host) => storesIntact(host, part) && !host.disk.isRotten(`pod/${pod.id}`)),
   );
 }

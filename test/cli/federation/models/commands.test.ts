@@ -17,7 +17,7 @@ import { reportError } from '../../../../cli/terminal/failure.ts';
 describe('watershed model', function () {
   this.timeout(90_000);
   let town: ModelCluster;
-  let said: string[] = [];
+  let output: string[] = [];
 
   before(async () => {
     const front = pilotNode('france/front', 'eu/fr', ['gateway', 'index']);
@@ -33,9 +33,9 @@ describe('watershed model', function () {
   }
 
   async function listen(act: () => Promise<number>): Promise<number> {
-    said = [];
+    output = [];
     const { log, error } = console;
-    console.log = console.error = (line: string) => void said.push(line.trim());
+    console.log = console.error = (line: string) => void output.push(line.trim());
     try {
       return await act().catch(reportError);
     } finally {
@@ -56,51 +56,51 @@ describe('watershed model', function () {
   it('R7.1-1: publish signs and uploads a file, which versions and list then show', async () => {
     writeModel(town.path('one.onnx'), 3e6);
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('one.onnx'), published)).to.equal(0);
-    expect(said.join(' ')).to.match(
+    expect(output.join(' ')).to.match(
       /^lifeos\/sense-maker-v1@sha256:[0-9a-f]{64} is version 1, at france\/one To run it .* watershed model pull lifeos\/sense-maker-v1 --node http/,
     );
     expect(await type('versions', 'one', PUBLISHER_FOLDER, MODEL)).to.equal(0);
-    expect(said[0]).to.match(/^1 {2}lifeos\/sense-maker-v1@sha256:[0-9a-f]{64}$/);
-    expect(said[1]).to.equal('stable');
-    expect(said.join(' ')).to.match(/3\.1 MB in 1 chunk, 6\.3 MB of memory; licence MIT; in eu/);
+    expect(output[0]).to.match(/^1 {2}lifeos\/sense-maker-v1@sha256:[0-9a-f]{64}$/);
+    expect(output[1]).to.equal('stable');
+    expect(output.join(' ')).to.match(/3\.1 MB in 1 chunk, 6\.3 MB of memory; licence MIT; in eu/);
     expect(await type('list', 'one', PUBLISHER_FOLDER)).to.equal(0);
-    expect(said[0]).to.equal(MODEL);
-    expect(said[1]).to.match(/has 1$/);
+    expect(output[0]).to.equal(MODEL);
+    expect(output[1]).to.match(/has 1$/);
   });
 
   it('R7.2-1: pull, check, update and remove each report their result', async () => {
     expect(await type('pull', 'one', OPERATOR, MODEL)).to.equal(0);
-    expect(said.join(' ')).to.match(/france\/one (runs|has) version 1/);
-    expect(said.join(' ')).to.match(/watershed ask ".*" --model lifeos\/sense-maker-v1 .*--region eu$/);
+    expect(output.join(' ')).to.match(/france\/one (runs|has) version 1/);
+    expect(output.join(' ')).to.match(/watershed ask ".*" --model lifeos\/sense-maker-v1 .*--region eu$/);
     // The other node learns of the model in the next registry sync.
-    const heardBy = Date.now() + 15_000;
-    while ((await type('pull', 'two', OPERATOR, MODEL)) !== 0) expect(Date.now()).to.be.below(heardBy);
+    const receivedBy = Date.now() + 15_000;
+    while ((await type('pull', 'two', OPERATOR, MODEL)) !== 0) expect(Date.now()).to.be.below(receivedBy);
     writeModel(town.path('two.onnx'), 3e6, 2);
     const held = { ...published, point: false };
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('two.onnx'), held)).to.equal(0);
-    expect(said.join(' ')).to.match(/No node runs it yet/);
+    expect(output.join(' ')).to.match(/No node runs it yet/);
     expect(await type('check', 'two', OPERATOR, MODEL)).to.equal(0);
-    expect(said.join(' ')).to.match(/the stable version is 1/);
+    expect(output.join(' ')).to.match(/the stable version is 1/);
     expect(await type('point', 'one', PUBLISHER_FOLDER, MODEL, 2)).to.equal(0);
     expect(await type('update', 'one', OPERATOR, MODEL)).to.equal(0);
-    expect(said.join(' ')).to.match(/france\/one runs version 2, loaded,/);
+    expect(output.join(' ')).to.match(/france\/one runs version 2, loaded,/);
     // Update first: the node would not remove the region's only required replica of version 1.
     expect(await type('update', 'two', OPERATOR, MODEL)).to.equal(0);
     expect(await type('remove', 'two', OPERATOR, MODEL)).to.equal(0);
-    expect(said.join(' ')).to.match(/about to remove .* france\/two runs no version/);
+    expect(output.join(' ')).to.match(/about to remove .* france\/two runs no version/);
   });
 
   it("R7.2-2: revoke withdraws a version, and fails without the publisher's key", async () => {
     expect(await type('revoke', 'one', PUBLISHER_FOLDER, MODEL, 1, 60)).to.equal(0);
     expect(await type('versions', 'one', PUBLISHER_FOLDER, MODEL)).to.equal(0);
-    expect(said.join('\n')).to.match(/revoked from/);
+    expect(output.join('\n')).to.match(/revoked from/);
     openIdentity(town.path('stranger'));
     expect(await type('revoke', 'one', 'stranger', MODEL, 2, 60)).to.equal(1);
-    expect(said.join(' ')).to.match(/using its publisher's key/);
+    expect(output.join(' ')).to.match(/using its publisher's key/);
     expect(await type('pull', 'one', 'stranger', MODEL)).to.equal(1);
-    expect(said[0]).to.match(/^NOT_ADMITTED/);
+    expect(output[0]).to.match(/^NOT_ADMITTED/);
     expect(await type('point', 'one', PUBLISHER_FOLDER, MODEL, 9)).to.equal(64);
-    expect(said.join(' ')).to.match(/has no version 9; it has 2, 1/);
+    expect(output.join(' ')).to.match(/has no version 9; it has 2, 1/);
   });
 
   it('publish includes external weights, or names the missing file', async () => {
@@ -111,7 +111,7 @@ describe('watershed model', function () {
     expect(model!.versions[0]!.sizeBytes).to.be.above(statSync(town.path('split.onnx.data')).size);
     rmSync(town.path('split.onnx.data'));
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('split.onnx'), held)).to.equal(64);
-    expect(said.join(' ')).to.match(/split\.onnx keeps weights in "split\.onnx\.data", which is missing/);
+    expect(output.join(' ')).to.match(/split\.onnx keeps weights in "split\.onnx\.data", which is missing/);
   });
 
   it('publish rejects invalid model files, names and regions', async () => {
@@ -119,23 +119,23 @@ describe('watershed model', function () {
       type('publish', 'one', PUBLISHER_FOLDER, file, { ...published, version: 9, ...changes });
     writeFileSync(town.path('text.onnx'), '# No model\n');
     expect(await publish(town.path('text.onnx'), {})).to.equal(64);
-    expect(said.join(' ')).to.match(/^text\.onnx is not an ONNX model/);
+    expect(output.join(' ')).to.match(/^text\.onnx is not an ONNX model/);
     writeModel(town.path('own.onnx'), 1e6, 3);
     expect(await publish(town.path('own.onnx'), { name: 'bad name!' })).to.equal(64);
-    expect(said.join(' ')).to.equal('--name bad name!: expected a name such as lifeos/sense-maker-v1');
+    expect(output.join(' ')).to.equal('--name bad name!: expected a name such as lifeos/sense-maker-v1');
     expect(await publish(town.path('own.onnx'), { regions: ['eu', 'Mars!'] })).to.equal(64);
-    expect(said.join(' ')).to.equal('Mars!: expected a region, e.g. eu or eu/fr');
+    expect(output.join(' ')).to.equal('Mars!: expected a region, e.g. eu or eu/fr');
     writeFileSync(
       town.path('lfs.onnx'),
       'version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 9\n',
     );
     expect(await publish(town.path('lfs.onnx'), {})).to.equal(64);
-    expect(said.join(' ')).to.contain('git lfs pull');
+    expect(output.join(' ')).to.contain('git lfs pull');
     expect(await publish(town.path('own.onnx'), { regions: ['americas'], keptIn: [] })).to.equal(1);
-    expect(said.join(' ')).to.contain('is not allowed in eu/fr, the region of france/one');
+    expect(output.join(' ')).to.contain('is not allowed in eu/fr, the region of france/one');
     expect(findEmptyRegions(['eu', 'nowhere/x', 'e'], ['eu/fr', 'us'])).to.deep.equal(['nowhere/x', 'e']);
     await type('versions', 'one', PUBLISHER_FOLDER, MODEL);
-    expect(said.join(' ')).not.to.match(/^9/);
+    expect(output.join(' ')).not.to.match(/^9/);
   });
 
   it('publish warns of narrower regions, an impossible replica and a duplicate version number', async () => {
@@ -145,25 +145,25 @@ describe('watershed model', function () {
       type('publish', 'one', PUBLISHER_FOLDER, town.path('wide.onnx'), { ...wide, ...changes });
     expect(await publish({})).to.equal(0);
     expect(await publish({ regions: undefined, keptIn: ['eu'] })).to.equal(0);
-    expect(said.join(' ')).to.contain('allowed only in eu/fr, whereas version 1 is allowed in eu');
+    expect(output.join(' ')).to.contain('allowed only in eu/fr, whereas version 1 is allowed in eu');
     expect(await publish({ regions: undefined })).to.equal(0);
-    expect(said.join(' ')).not.to.contain('warning');
+    expect(output.join(' ')).not.to.contain('warning');
     expect(await publish({ version: 1, keptIn: ['asia-pac'], point: true })).to.equal(0);
-    expect(said.join(' '))
+    expect(output.join(' '))
       .to.contain('no replica can be kept in asia-pac')
       .and.to.contain('version 1 already exists');
   });
 
   it('R7.2-2: revoke withdraws all versions with the given number, and warns if one is the stable version', async () => {
     expect(await type('revoke', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1, 0)).to.equal(0);
-    expect(said.join(' ')).to.contain('still the stable version');
+    expect(output.join(' ')).to.contain('still the stable version');
     const model = (await listModelsAt(town.node('one').url)).find(({ name }) => name === 'my/wide-v1')!;
     const withdrawn = model.versions.filter(({ withdrawnFrom }) => withdrawnFrom !== null);
     expect(withdrawn.map(({ version }) => version)).to.deep.equal([1, 1]);
     expect(await type('revoke', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1, 86_400)).to.equal(0);
-    expect(said.join(' '), 'the earlier revocation date applies').to.contain(withdrawn[0]!.withdrawnFrom);
+    expect(output.join(' '), 'the earlier revocation date applies').to.contain(withdrawn[0]!.withdrawnFrom);
     expect(await type('point', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1)).to.equal(0);
-    expect(said.join(' ')).to.contain('it is revoked');
+    expect(output.join(' ')).to.contain('it is revoked');
   });
 
   it("publish accepts a builder's export, and warns if only a GPU could test it", async () => {
@@ -173,19 +173,19 @@ describe('watershed model', function () {
     ] as const) {
       const held = { ...published, name: `my/${name}`, point: false };
       expect(await type('publish', 'one', PUBLISHER_FOLDER, join(BUILDER, name), held)).to.equal(0);
-      expect(said.join(' ').replace(/\s+/g, ' ')).to.match(message);
+      expect(output.join(' ').replace(/\s+/g, ' ')).to.match(message);
     }
   });
 
   it('creates no key at a mistyped path, and explains an unreachable node', async () => {
     expect(await type('pull', 'one', 'nobody', MODEL)).to.equal(64);
-    expect(said.join(' ')).to.match(/nobody: there is no key\.pem/);
+    expect(output.join(' ')).to.match(/nobody: there is no key\.pem/);
     expect(existsSync(town.path('nobody'))).to.equal(false);
     const url = `http://127.0.0.1:${await freePort()}`;
     for (const [verb, ...words] of [['pull', MODEL], ['list'], ['versions', MODEL]] as const) {
       const code = await listen(() => runModelVerb(verb, { node: url, key: town.path(OPERATOR) }, words));
       expect([verb, code]).to.deep.equal([verb, 75]);
-      expect(said.join(' ')).to.contain(`no node answers at ${url}: `);
+      expect(output.join(' ')).to.contain(`no node answers at ${url}: `);
     }
   });
 });

@@ -7,7 +7,7 @@ const PATIENCE = { lookMs: 2, stallMs: 40 };
 
 describe('waiting for a model order', () => {
   it('prints the status once, and fails with that status when progress stops', async () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     const never = new Promise<never>(() => undefined);
     let looks = 0;
     // The wait may exceed `stallMs` as long as there is progress.
@@ -15,12 +15,12 @@ describe('waiting for a model order', () => {
       const progress = String(Math.min(++looks, 30));
       return Promise.resolve({ what: 'it is being fetched', progress });
     };
-    const end: unknown = await awaitOrder(never, look, (what) => told.push(what), PATIENCE).catch(
+    const end: unknown = await awaitOrder(never, look, (what) => reported.push(what), PATIENCE).catch(
       (error: unknown) => error,
     );
     expect(end).to.be.instanceOf(CallFailed);
     expect((end as Error).message).to.match(/^no progress for 0 s .*: it is being fetched$/);
-    expect(told).to.deep.equal(['it is being fetched']);
+    expect(reported).to.deep.equal(['it is being fetched']);
     expect(looks).to.be.greaterThan(30);
   });
 

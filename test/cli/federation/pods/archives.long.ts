@@ -16,7 +16,7 @@ const CLI = fileURLToPath(new URL('../../../../cli/watershed.js', import.meta.ur
 describe('watershed pod archive commands', function () {
   this.timeout(180_000);
   const folder = makeFolder();
-  const said: string[] = [];
+  const output: string[] = [];
   let federation: Federation;
   let at: string[];
 
@@ -37,14 +37,14 @@ describe('watershed pod archive commands', function () {
   after(async () => {
     await federation?.stop();
     removeFolder(folder);
-    expect(said.filter((line) => line.length > 80)).to.deep.equal([]);
+    expect(output.filter((line) => line.length > 80)).to.deep.equal([]);
   });
 
   function run(...words: string[]): { status: number | null; out: string; err: string } {
     const args = [CLI, 'pod', ...words, '--owner', join(folder, 'owner')];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
     const err = stderr.replace(/^watershed: building once …\n/, '');
-    said.push(...stdout.split('\n'), ...err.split('\n'));
+    output.push(...stdout.split('\n'), ...err.split('\n'));
     return { status, out: stdout, err };
   }
 

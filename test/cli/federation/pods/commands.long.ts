@@ -14,7 +14,7 @@ import { freePort } from '../../../support/free-port.ts';
 
 const CLI = fileURLToPath(new URL('../../../../cli/watershed.js', import.meta.url));
 
-interface Said {
+interface Sent {
   readonly status: number | null;
   readonly out: string;
   readonly err: string;
@@ -44,7 +44,7 @@ describe('watershed pod commands', function () {
     removeFolder(folder);
   });
 
-  function run(words: readonly string[], input = '', owner: string | null = 'owner'): Said {
+  function run(words: readonly string[], input = '', owner: string | null = 'owner'): Sent {
     const args = [CLI, 'pod', ...words, ...(owner === null ? [] : ['--owner', join(folder, owner)])];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, {
       cwd: folder,
@@ -63,7 +63,7 @@ describe('watershed pod commands', function () {
     expect(refused.status).to.equal(75);
     expect(refused.err).to.contain('write some harmless contents');
     run(['write', 'blank', ...at], 'harmless', 'early');
-    const read = (): Said => run(['read', granted.out.trim(), ...at], '', 'early-reader');
+    const read = (): Sent => run(['read', granted.out.trim(), ...at], '', 'early-reader');
     expect(read().out).to.equal('harmless');
     expect(run(['withdraw', 'blank', ...at], '', 'early').status).to.equal(0);
     expect(read().status).to.equal(1);
@@ -267,10 +267,10 @@ describe('watershed pod commands', function () {
     // Spawn asynchronously, so that this process's server can respond to the command.
     const args = [CLI, 'pod', 'read', 'plain', '--owner', join(folder, 'owner'), '--at', place];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'pipe'] });
-    const said = text(child.stderr);
+    const output = text(child.stderr);
     const [status] = (await once(child, 'exit')) as [number];
     page.close();
-    expect([status, await said]).to.satisfy(
+    expect([status, await output]).to.satisfy(
       ([code, line]: [number, string]) => code === 64 && /is not a Watershed node/.test(line),
     );
     const nobody = run(['read', 'plain', '--at', `127.0.0.1:${await freePort()}`]);

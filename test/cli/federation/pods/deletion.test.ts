@@ -64,8 +64,8 @@ describe('a policy whose retention period has already ended', function () {
   }
 
   it('is set at a terminal only after confirmation', async () => {
-    const [isSet, said] = await confirm({ days: 30 }, 'Y\n');
-    expect(said).to.match(
+    const [isSet, output] = await confirm({ days: 30 }, 'Y\n');
+    expect(output).to.match(
       /^diary was created .*,\nso this policy deletes it now, permanently\.\nContinue\? /,
     );
     expect(isSet).to.equal(true);
@@ -73,8 +73,8 @@ describe('a policy whose retention period has already ended', function () {
   });
 
   it('is set with a warning if there is no terminal', async () => {
-    const [isSet, said] = await confirm({ days: 30 }, null);
-    expect(said).to.match(/deletes it now, permanently\.\n$/);
+    const [isSet, output] = await confirm({ days: 30 }, null);
+    expect(output).to.match(/deletes it now, permanently\.\n$/);
     expect(isSet).to.equal(true);
   });
 

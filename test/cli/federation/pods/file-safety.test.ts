@@ -50,9 +50,9 @@ describe("a member's files on two devices", function () {
     expect((await desktop.upload()).code).to.equal(1);
     expect((await desktop.upload('--replace')).code).to.equal(0);
     laptop.edit('thesis', 'typo', 20);
-    const { code, said } = await laptop.upload('--replace');
+    const { code, output } = await laptop.upload('--replace');
     expect(code).to.equal(1);
-    expect(said).to.match(/local +2024-01-20 .* 4 bytes stored +2024-01-05 .* 14 bytes/);
+    expect(output).to.match(/local +2024-01-20 .* 4 bytes stored +2024-01-05 .* 14 bytes/);
     expect((await laptop.upload('--force')).code).to.equal(64);
     expect(await readStored(owner, 'thesis')).to.deep.equal(['a week of work']);
     expect((await laptop.upload('--replace', '--force')).code).to.equal(0);
@@ -81,9 +81,9 @@ describe("a member's files on two devices", function () {
     expect((await moved.upload('--replace')).code).to.equal(0);
     const outdated = moveTo(laptop, '-moved');
     outdated.edit('thesis', 'typo', 20);
-    expect((await outdated.upload('--replace')).said).to.include('changed elsewhere');
+    expect((await outdated.upload('--replace')).output).to.include('changed elsewhere');
     await outdated.pod('download-folder', 'Docs', `${outdated.folder}-compared`);
-    expect((await outdated.upload('--replace')).said).to.include('changed elsewhere');
+    expect((await outdated.upload('--replace')).output).to.include('changed elsewhere');
     expect(await readStored(owner, 'thesis')).to.deep.equal(['a week of work']);
   });
 
@@ -96,15 +96,15 @@ describe("a member's files on two devices", function () {
     await laptop.upload('--replace');
     const restored = new Device(cluster.gateway, desktop.key, `${desktop.folder}-takeout/files/Docs`);
     restored.edit('thesis', 'typo', 20);
-    expect((await restored.upload('--replace')).said).to.include('changed elsewhere');
+    expect((await restored.upload('--replace')).output).to.include('changed elsewhere');
     expect(await readStored(owner, 'thesis')).to.deep.equal(['a week of work']);
   });
 
   it('a file above the limit for one pod leaves no pod without a file', async () => {
     const { laptop } = await cluster.addMember();
     laptop.edit('video', 'v'.repeat(600_000));
-    const { code, said } = await laptop.upload();
-    expect(said).to.include('500000 bytes');
+    const { code, output } = await laptop.upload();
+    expect(output).to.include('500000 bytes');
     expect(code).to.equal(1);
     const { pods } = JSON.parse((await laptop.pod('list', '--json')).out);
     expect(pods.filter(({ fileState }: { fileState: string }) => fileState === 'empty')).to.deep.equal([]);
@@ -127,24 +127,24 @@ describe("a member's files on two devices", function () {
     laptop.edit('thesis', 'a week of work', 10);
     await laptop.upload();
     desktop.edit('thesis', 'typo', 11);
-    expect((await desktop.upload()).said)
+    expect((await desktop.upload()).output)
       .to.include('thesis (no record')
       .and.include('even if');
-    expect((await desktop.upload('--replace')).said).to.match(
+    expect((await desktop.upload('--replace')).output).to.match(
       /replaced by date: Docs\/thesis local +2024-01-11 .* stored +2024-01-10/,
     );
     desktop.edit('thesis', 'more', 12);
-    expect((await desktop.upload()).said).not.to.include('no record');
-    expect((await desktop.upload('--replace')).said).not.to.include('by date');
+    expect((await desktop.upload()).output).not.to.include('no record');
+    expect((await desktop.upload('--replace')).output).not.to.include('by date');
   });
 
   it('a name that needs no change wins over one that would be changed to it', async () => {
     const { laptop, desktop } = await cluster.addMember();
     for (const path of ['b\\s', 'b_s', 'c\\d/e', 'c_d/e']) laptop.edit(path, path);
-    const { said } = await laptop.upload();
+    const { output } = await laptop.upload();
     await desktop.download();
     expect(desktop.files()).to.deep.equal({ b_s: 'b_s', 'c_d/e': 'c_d/e' });
-    expect(said).to.include('2 uploaded, 2 failed').and.not.include('is stored as');
+    expect(output).to.include('2 uploaded, 2 failed').and.not.include('is stored as');
   });
 
   it('pod list sorts by name, and shows sizes', async () => {
@@ -171,8 +171,8 @@ describe("a member's files on two devices", function () {
     expect(result.failed[0]!.error.message).to.include('concurrent versions').and.not.include('was uploaded');
     const repeated = await laptop.upload('--replace');
     expect(repeated.code).to.equal(1);
-    expect(repeated.said).to.include('pod read --version').and.not.include('another folder');
-    expect((await laptop.download()).said).to.include('2 concurrent versions');
+    expect(repeated.output).to.include('pod read --version').and.not.include('another folder');
+    expect((await laptop.download()).output).to.include('2 concurrent versions');
     expect(await readStored(owner, 'thesis')).to.have.members(['desktop', 'laptop']);
   });
 
@@ -202,8 +202,8 @@ describe("a member's files on two devices", function () {
       for (const path of paths) laptop.edit(path, text);
       await laptop.upload('--name', '/');
       for (const path of paths) {
-        const { said } = await desktop.pod('read', path, '--out', join(desktop.folder, 'read'), '--force');
-        expect([said, desktop.files()]).to.deep.equal(['', { read: text }]);
+        const { output } = await desktop.pod('read', path, '--out', join(desktop.folder, 'read'), '--force');
+        expect([output, desktop.files()]).to.deep.equal(['', { read: text }]);
         expect((await laptop.pod('delete', path)).code).to.equal(0);
       }
     }
@@ -217,7 +217,7 @@ describe("a member's files on two devices", function () {
       await owner.upload(owner.signPolicy(number, 1, 'eu/fr', PLAN.policy), Buffer.of(1), { file: { name } });
     for (let i = 0; i < 2; i++) await laptop.pod('delete', 'diary');
     expect((await laptop.pod('history', '/diary')).out).to.include('1 byte');
-    expect((await laptop.pod('delete', 'twin')).said).to.include('name one of pod-1, pod-2');
+    expect((await laptop.pod('delete', 'twin')).output).to.include('name one of pod-1, pod-2');
   });
 
   it('delete-folder asks first, and matches whole path segments', async () => {
@@ -259,8 +259,11 @@ describe("a member's files on two devices", function () {
     const { laptop } = await cluster.addMember();
     for (let i = 0; i < 20; i++) laptop.edit(`photo-${i}`, 'p'.repeat(400_000));
     for (let attempt = 0; attempt < 2; attempt++) {
-      const { code, said } = await laptop.upload();
-      expect(said).to.include('the storage quota is full').and.include('remaining').and.not.include('later');
+      const { code, output } = await laptop.upload();
+      expect(output)
+        .to.include('the storage quota is full')
+        .and.include('remaining')
+        .and.not.include('later');
       expect(code).to.equal(1);
     }
     const { pods, usedBytes } = JSON.parse((await laptop.pod('list', '--json')).out);
@@ -269,7 +272,7 @@ describe("a member's files on two devices", function () {
       .to.equal(pods.length * 400_000)
       .and.be.above(0);
     const status = await cli('node', 'status', cluster.podHosts[0]!.folder);
-    expect(status.said)
+    expect(status.output)
       .to.match(/Pod storage: [\d.]+ MB of 5 MB/)
       .and.include('podStorage.size');
     await laptop.pod('delete-folder', 'Docs', '--yes');
@@ -282,8 +285,10 @@ describe("a member's files on two devices", function () {
     await lyon.stop();
     await eventually('a whole listing', () => must('pod', 'list', ...laptop.options));
     for (const count of ['1 file', '0 files']) {
-      const { code, said } = await laptop.pod('delete-folder', 'Docs', '--yes');
-      expect(said).to.include(`${count} deleted; none is left on any current host`).and.include('town/lyon');
+      const { code, output } = await laptop.pod('delete-folder', 'Docs', '--yes');
+      expect(output)
+        .to.include(`${count} deleted; none is left on any current host`)
+        .and.include('town/lyon');
       expect(code).to.equal(0);
     }
     const { code, out } = await laptop.pod('delete-all', '--yes', '--json');

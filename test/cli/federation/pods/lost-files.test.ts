@@ -18,8 +18,8 @@ describe('files that are lost or at risk', function () {
     const { laptop } = await cluster.addMember();
     const partial = 'old/watershed-3b241101-e2bb-4255-8caf-4136c566a962.partial';
     for (const path of [partial, 'watershed-map.partial']) laptop.edit(path, 'half');
-    const { said } = await laptop.upload();
-    expect(said).to.include(`skipped: Docs/${partial}`).and.include('1 uploaded');
+    const { output } = await laptop.upload();
+    expect(output).to.include(`skipped: Docs/${partial}`).and.include('1 uploaded');
   });
 
   it('a takeout names the empty pods whose contents this device has seen, and no others', async () => {
@@ -33,7 +33,7 @@ describe('files that are lost or at risk', function () {
     records.update(records.find('deed').number, { name: 'Docs/deed' });
     records.update(records.find('diary').number, { vector: records.find('Docs/kept').vector });
     records.forget(records.find('unfinished').number);
-    expect((await laptop.download()).said).to.include('Docs/deed: no host has its contents');
+    expect((await laptop.download()).output).to.include('Docs/deed: no host has its contents');
 
     const folder = `${laptop.folder}-takeout`;
     const { code, out } = await cli('takeout', folder, '--json', ...laptop.options);
@@ -48,11 +48,11 @@ describe('files that are lost or at risk', function () {
   it('a file that no answering host lists may be on a silent host', async () => {
     const { owner, laptop } = await cluster.addMember();
     new PodRecords(laptop.key, owner).add('Docs/will', owner.signPolicy(1, 1, 'eu/fr', POLICY));
-    expect((await laptop.download()).said).to.include('another cluster');
+    expect((await laptop.download()).output).to.include('another cluster');
     await cluster.podHosts[0]!.stop();
-    const { code, said } = await laptop.download();
+    const { code, output } = await laptop.download();
     await cluster.startAll();
-    expect(said).to.include('it may be on town/paris').and.not.include('another cluster');
+    expect(output).to.include('it may be on town/paris').and.not.include('another cluster');
     expect(code).to.equal(75);
   });
 
@@ -60,13 +60,13 @@ describe('files that are lost or at risk', function () {
     const { laptop } = await cluster.addMember();
     laptop.edit('deed', 'the deed');
     await laptop.upload();
-    expect((await laptop.upload()).said).not.to.include('only one replica');
+    expect((await laptop.upload()).output).not.to.include('only one replica');
     const lyon = cluster.podHosts[1]!;
     await must('node', 'leave', lyon.folder);
     await lyon.stop();
     await eventually('a whole listing', () => must('pod', 'list', ...laptop.options));
-    const { code, said } = await laptop.upload();
-    expect(said).to.include('1 identical').and.include('only one replica exists of 1 file');
+    const { code, output } = await laptop.upload();
+    expect(output).to.include('1 identical').and.include('only one replica exists of 1 file');
     expect(code).to.equal(0);
   });
 });

@@ -73,8 +73,8 @@ describe("a member's own data on the command line", function () {
   it('is reported as incomplete if a host is down, and is then continued', async () => {
     await store.stop();
     const first = await cli('takeout', at('copy'), ...asAnn);
-    expect(first.code, first.said).to.equal(75);
-    expect(first.said).to.match(/barn does not answer.*INCOMPLETE/);
+    expect(first.code, first.output).to.equal(75);
+    expect(first.output).to.match(/barn does not answer.*INCOMPLETE/);
     expect(read('copy/README.txt')).to.contain('INCOMPLETE');
     expect(read('copy/files/Photos/2.jpg')).to.equal('xx');
     writeFileSync(at('copy/files/Photos/1.jpg'), 'y');
@@ -82,8 +82,8 @@ describe("a member's own data on the command line", function () {
     await eventually('a complete takeout', () => must('takeout', at(`try-${Date.now()}`), ...asAnn));
     const { ino } = statSync(at('copy/files/Photos/2.jpg'));
     await eventually('a deletion', () => must('pod', 'delete', 'Old/letter', ...asAnn));
-    const { out, said } = await must('takeout', at('copy'), '--json', ...asAnn);
-    expect(said).to.contain('left over: files/Old/letter');
+    const { out, output } = await must('takeout', at('copy'), '--json', ...asAnn);
+    expect(output).to.contain('left over: files/Old/letter');
     expect(JSON.parse(out).leftOver).to.deep.equal(['files/Old/letter']);
     expect(read('copy/README.txt')).to.contain('files/Old/letter');
     expect(read('copy/files/Old/letter')).to.equal('old');
@@ -121,35 +121,35 @@ describe("a member's own data on the command line", function () {
 
   it('never overwrites a complete takeout or other files', async () => {
     for (const folder of ['copy', 'Photos'])
-      expect((await cli('takeout', at(folder), ...asAnn)).said).to.contain('name a new folder');
+      expect((await cli('takeout', at(folder), ...asAnn)).output).to.contain('name a new folder');
   });
 
   it('is not deleted without confirmation', async () => {
     const { isTTY } = process.stdin;
     process.stdin.isTTY = false;
-    const { code, said } = await cli('pod', 'delete-all', ...asAnn).finally(
+    const { code, output } = await cli('pod', 'delete-all', ...asAnn).finally(
       () => (process.stdin.isTTY = isTTY),
     );
     expect(code).to.equal(64);
-    expect(said).to.contain('add --yes');
+    expect(output).to.contain('add --yes');
   });
 
   itLong('is deleted while a host is down, which the result names', async () => {
     await store.stop();
     const first = await deleteAll();
-    expect(first.code, first.said).to.equal(75);
+    expect(first.code, first.output).to.equal(75);
     expect(JSON.parse(first.out)).to.deep.include({
       isComplete: false,
       deleted: COUNT + 2,
       certificates: [],
     });
-    expect(first.said).to.match(/barn: this host has not confirmed/);
+    expect(first.output).to.match(/barn: this host has not confirmed/);
     await store.start().until(true);
   });
 
   it('is deleted in one step, except under a legal hold', async () => {
     await eventually('only the hold remains', async () => (await deleteAll()).code === 1);
-    expect((await deleteAll()).said).to.match(/^held: .*legal hold.*--no-hold/);
+    expect((await deleteAll()).output).to.match(/^held: .*legal hold.*--no-hold/);
     await must('pod', 'policy', 'held', '--no-hold', ...asAnn);
     await eventually('the last certificate', async () => (await deleteAll()).code === 0);
     expect((await must('pod', 'list', ...asAnn)).out).to.contain('You have no pods');

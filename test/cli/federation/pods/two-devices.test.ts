@@ -221,7 +221,7 @@ class TwoDevices {
   }
 
   private note(device: Device, command: string, ran: Ran): Ran {
-    this.transcript.push(`${this.nameOf(device)}: ${command} -> ${ran.code}: ${ran.said}`);
+    this.transcript.push(`${this.nameOf(device)}: ${command} -> ${ran.code}: ${ran.output}`);
     expect(ran.code).to.be.oneOf([0, 1, 75]);
     return ran;
   }

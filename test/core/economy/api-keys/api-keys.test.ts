@@ -30,14 +30,14 @@ describe('API keys', () => {
 
   it('rejects documents that the owner of an account did not sign', () => {
     const rig = new KeyCluster();
-    const faultOf = (changes: object, signer = OWNER) => rig.submit('a', rig.grant(changes, signer)).fault;
+    const errorOf = (changes: object, signer = OWNER) => rig.submit('a', rig.grant(changes, signer)).fault;
     const nowUs = rig.nowUs + rig.wallOffsetUs;
-    expect(inEnglish(faultOf({}, 'mallory'))).to.contain('not signed by its owner');
-    expect(inEnglish(faultOf({ owner: rig.peer('mallory') }, 'mallory'))).to.contain('no account');
-    expect(inEnglish(faultOf({ genesis: 'other' }))).to.contain('another cluster');
-    expect(inEnglish(faultOf({ issuedWallUs: nowUs + 1 }))).to.contain('check the clocks');
-    expect(inEnglish(faultOf({ untilWallUs: nowUs + 367 * DAY_US }))).to.contain('366 days');
-    expect(inEnglish(faultOf({ regions: [] }))).to.contain('needs a region');
+    expect(inEnglish(errorOf({}, 'mallory'))).to.contain('not signed by its owner');
+    expect(inEnglish(errorOf({ owner: rig.peer('mallory') }, 'mallory'))).to.contain('no account');
+    expect(inEnglish(errorOf({ genesis: 'other' }))).to.contain('another cluster');
+    expect(inEnglish(errorOf({ issuedWallUs: nowUs + 1 }))).to.contain('check the clocks');
+    expect(inEnglish(errorOf({ untilWallUs: nowUs + 367 * DAY_US }))).to.contain('366 days');
+    expect(inEnglish(errorOf({ regions: [] }))).to.contain('needs a region');
     const grant = rig.create('a');
     expect(inEnglish(rig.revoke('a', grant, 'mallory').fault)).to.contain('not signed by the owner');
     expect(rig.statusAt('a', grant)).to.equal('active');

@@ -96,8 +96,8 @@ describe('the ledger of a cluster', () => {
     for (const name of NODES) expect(treasury.heldBy(name), name).to.deep.equal(names);
     rig.sent.length = 0;
     rig.advance(10 * SECOND_US);
-    const said = rig.sent.filter(({ kind }) => kind === LEDGER_GOSSIP || kind === LEDGER_SYNC);
-    expect(said.length, 'converged nodes send one checksum per round').to.equal(NODES.length);
+    const sent = rig.sent.filter(({ kind }) => kind === LEDGER_GOSSIP || kind === LEDGER_SYNC);
+    expect(sent.length, 'converged nodes send one checksum per round').to.equal(NODES.length);
   });
 
   it('acknowledges a document only once it is on disk, even if it is resubmitted', () => {
@@ -141,12 +141,12 @@ describe('the ledger of a cluster', () => {
       [treasury.sign({ tariff: { ...tariff, lifelineRequests: 19 } }, 1, 2), /20 free requests a day/],
       [treasury.sign({ spending: rebate }, 1, 2), /^$/],
     ];
-    const faults = cases.map(([document]) => treasury.bring([document])![0]);
-    for (const [i, [, expected]] of cases.entries()) expect(faults[i], String(i)).to.match(expected);
+    const errors = cases.map(([document]) => treasury.bring([document])![0]);
+    for (const [i, [, expected]] of cases.entries()) expect(errors[i], String(i)).to.match(expected);
     // Invalid documents are also rejected when another member gossips them.
-    const told = cases.slice(0, -2).map(([document]) => document);
+    const reported = cases.slice(0, -2).map(([document]) => document);
     const before = treasury.heldBy('n2');
-    treasury.tell('n1', 'n2', told);
+    treasury.tell('n1', 'n2', reported);
     expect(treasury.heldBy('n2')).to.deep.equal(before);
   });
 

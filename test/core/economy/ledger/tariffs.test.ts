@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Tariff } from '../../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import { collectRecords } from '../../../../core/economy/ledger/records.ts';
-import { findTariffFault, findTariff } from '../../../../core/economy/ledger/tariffs.ts';
+import { findTariffError, findTariff } from '../../../../core/economy/ledger/tariffs.ts';
 import { HOUR_US, MINUTE_US } from '../../../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../../../core/schema/parameters.ts';
 import { at, blocksOf, cast, documentOf, tariffOf } from '../fixtures.ts';
@@ -16,9 +16,9 @@ const changed = (from: string, changes: Partial<Tariff> = {}): Tariff => ({
   noticeUs: MONTH_US,
   ...changes,
 });
-const faultOf = (tariff: Tariff, ...before: Tariff[]): string | null =>
+const errorOf = (tariff: Tariff, ...before: Tariff[]): string | null =>
   inEnglish(
-    findTariffFault(
+    findTariffError(
       tariff,
       collectRecords(
         cast,
@@ -42,12 +42,12 @@ describe('a tariff', () => {
   });
 
   it('R2-8: needs 30 days of notice if it replaces another', () => {
-    expect(faultOf(changed('2026-06-01'), first)).to.equal(null);
-    expect(faultOf(changed('2026-06-01', { noticeUs: MONTH_US - 1 }), first)).to.include(
+    expect(errorOf(changed('2026-06-01'), first)).to.equal(null);
+    expect(errorOf(changed('2026-06-01', { noticeUs: MONTH_US - 1 }), first)).to.include(
       'announced 720 h before',
     );
-    expect(faultOf(changed('2026-06-01', { noticeUs: 0 }))).to.equal(null);
-    expect(faultOf(changed('2026-06-01'), first, changed('2026-06-01', { currency: 'X' }))).to.not.equal(
+    expect(errorOf(changed('2026-06-01', { noticeUs: 0 }))).to.equal(null);
+    expect(errorOf(changed('2026-06-01'), first, changed('2026-06-01', { currency: 'X' }))).to.not.equal(
       null,
     );
   });
@@ -55,23 +55,23 @@ describe('a tariff', () => {
   it('R2-8: raises no price by more than 15 % a year', () => {
     const dearer = (from: string, ...blocks: [number, number][]): Tariff =>
       changed(from, { blocks: blocksOf(...blocks) });
-    expect(faultOf(dearer('2026-06-01', [1_000, 115], [0, 230]), first)).to.equal(null);
-    expect(faultOf(dearer('2026-06-01', [1_000, 116], [0, 230]), first)).to.include('after 0 tokens');
+    expect(errorOf(dearer('2026-06-01', [1_000, 115], [0, 230]), first)).to.equal(null);
+    expect(errorOf(dearer('2026-06-01', [1_000, 116], [0, 230]), first)).to.include('after 0 tokens');
     // Starting the more expensive block earlier also counts as a price rise.
-    expect(faultOf(dearer('2026-06-01', [900, 115], [0, 230]), first)).to.include('after 900 tokens');
+    expect(errorOf(dearer('2026-06-01', [900, 115], [0, 230]), first)).to.include('after 900 tokens');
     const next = dearer('2026-06-01', [1_000, 115], [0, 230]);
-    expect(faultOf(dearer('2027-05-31', [1_000, 116], [0, 230]), first, next)).to.not.equal(null);
-    expect(faultOf(dearer('2027-06-01', [1_000, 132], [0, 264]), first, next)).to.equal(null);
-    expect(faultOf(changed('2026-06-01', { fixedMicros: 5_750_000 }), first)).to.equal(null);
-    expect(faultOf(changed('2026-06-01', { fixedMicros: 5_750_001 }), first)).to.include(
+    expect(errorOf(dearer('2027-05-31', [1_000, 116], [0, 230]), first, next)).to.not.equal(null);
+    expect(errorOf(dearer('2027-06-01', [1_000, 132], [0, 264]), first, next)).to.equal(null);
+    expect(errorOf(changed('2026-06-01', { fixedMicros: 5_750_000 }), first)).to.equal(null);
+    expect(errorOf(changed('2026-06-01', { fixedMicros: 5_750_001 }), first)).to.include(
       '5750000 millionths',
     );
     const stored = (storageMicros: number): Tariff => changed('2026-06-01', { storageMicros });
-    expect(faultOf(stored(115), { ...first, storageMicros: 100 })).to.equal(null);
-    expect(faultOf(stored(116), { ...first, storageMicros: 100 })).to.include('MiB-hours can cost 115');
-    expect(faultOf(stored(100), first), 'a first price for pods').to.equal(null);
+    expect(errorOf(stored(115), { ...first, storageMicros: 100 })).to.equal(null);
+    expect(errorOf(stored(116), { ...first, storageMicros: 100 })).to.include('MiB-hours can cost 115');
+    expect(errorOf(stored(100), first), 'a first price for pods').to.equal(null);
     const generous = tariffOf({ lifelineRequests: 30 });
-    expect(faultOf(changed('2026-06-01', { lifelineRequests: 29 }), generous)).to.include(
+    expect(errorOf(changed('2026-06-01', { lifelineRequests: 29 }), generous)).to.include(
       'lifeline cannot fall',
     );
   });
@@ -85,7 +85,7 @@ describe('a tariff', () => {
     );
     const after = (us: number): string | null =>
       inEnglish(
-        findTariffFault(
+        findTariffError(
           tariffOf({ fromWallUs: first.fromWallUs + us, fixedMicros: 6_000_000 }),
           tariffs,
           limits,
@@ -119,12 +119,12 @@ describe('a tariff', () => {
   });
 
   it('is rejected if its lifeline, price blocks or income shares are invalid', () => {
-    const faults = [
+    const errors = [
       { lifelineRequests: 19 },
       { blocks: blocksOf([1_000, 2], [0, 1]) },
       { blocks: blocksOf([1_000, 1], [1_000, 2], [0, 3]) },
       { renewalPpm: 500_000, jobsPpm: 500_000, levyPpm: 1 },
     ];
-    for (const fault of faults) expect(faultOf(tariffOf(fault)), Object.keys(fault)[0]).to.not.equal(null);
+    for (const error of errors) expect(errorOf(tariffOf(error)), Object.keys(error)[0]).to.not.equal(null);
   });
 });

@@ -56,8 +56,8 @@ function redeem(rig: Rig, voucher: Voucher, key: string, signer = key): string {
     rig.deliver(envelopeOf(REDEEM, rig.peer('ann'), rig.peer('n1'), body, { n: ++n }));
     rig.pump();
   }
-  const { fault } = rig.mail.find((one) => one.kind === REDEEMED && one.n === n)!.body as Redeemed;
-  return fault === '' ? 'open' : codeOf(fault)!;
+  const { fault: error } = rig.mail.find((one) => one.kind === REDEEMED && one.n === n)!.body as Redeemed;
+  return error === '' ? 'open' : codeOf(error)!;
 }
 
 const accountsAt = (rig: Rig, node: string): number[] =>

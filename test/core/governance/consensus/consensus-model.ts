@@ -22,7 +22,7 @@ import { NEVER_US } from '../../../../core/kernel/time.ts';
 const HEIGHTS = 2;
 const CHAIN = 'chain';
 
-interface Said {
+interface Sent {
   readonly offer?: OfferTerms;
   readonly vote?: Vote;
 }
@@ -31,7 +31,7 @@ interface Disk {
   closing: ConsensusState;
   /** Decided entries, by height. */
   readonly chain: string[];
-  readonly known: Set<Said>;
+  readonly known: Set<Sent>;
 }
 
 interface Validator {
@@ -51,7 +51,7 @@ interface Answer {
   readonly from: number;
   readonly height: number;
   readonly round: number;
-  readonly known: readonly Said[];
+  readonly known: readonly Sent[];
 }
 
 const ACTIONS = ['hear', 'catch up', 'wait', 'ask', 'answer', 'crash', 'wipe', 'save', 'restore'] as const;
@@ -108,7 +108,7 @@ class Model {
   readonly validators: Validator[];
   private readonly operators: number[];
   private readonly adversaries: number[];
-  private readonly said: Said[] = [];
+  private readonly sent: Sent[] = [];
   private readonly answers: Answer[] = [];
   private readonly decided = new Map<number, string>();
 
@@ -119,7 +119,7 @@ class Model {
     this.operators = Array.from({ length: operators }, (_, i) => i);
     this.adversaries = this.operators.slice(operators - adversaries);
     this.validators = this.operators.slice(0, operators - adversaries).map((operator) => {
-      const disk = { closing: beginHeight(1, 0), chain: [], known: new Set<Said>() };
+      const disk = { closing: beginHeight(1, 0), chain: [], known: new Set<Sent>() };
       return { operator, disk, backup: copyOf(disk), nowUs: 0, boot: 0, last: null, forgotAt: 0 };
     });
   }
@@ -139,7 +139,7 @@ class Model {
       case 'hear':
         return this.hearRound(validator, how);
       case 'catch up':
-        return this.hear(validator, (said) => isIn(how, said.operator));
+        return this.hear(validator, (sent) => isIn(how, sent.operator));
       case 'wait':
         validator.nowUs = this.wakeOf(validator);
         return this.advance(validator);
@@ -170,15 +170,15 @@ class Model {
   recover(): void {
     for (let i = 0; i < 400; i++) {
       if (this.validators.every(({ disk }) => disk.closing.height > HEIGHTS)) return;
-      const before = this.said.length;
+      const before = this.sent.length;
       for (const validator of this.validators) {
-        for (const said of this.said) validator.disk.known.add(said);
+        for (const sent of this.sent) validator.disk.known.add(sent);
         this.advance(validator);
         this.sign(validator);
         for (const asked of validator.last?.ask ?? []) this.ask(validator, asked);
       }
       this.hearAnswers();
-      if (this.said.length > before) continue;
+      if (this.sent.length > before) continue;
       const waitUs = Math.min(
         ...this.validators.map((validator) => this.wakeOf(validator) - validator.nowUs),
       );
@@ -193,7 +193,7 @@ class Model {
   /** Checks that no height has two provable entries, and that no honest validator equivocated. */
   check(): void {
     for (let height = 1; height <= HEIGHTS; height++) {
-      const votes = this.said.flatMap(({ vote }) => (vote?.height === height ? [vote] : []));
+      const votes = this.sent.flatMap(({ vote }) => (vote?.height === height ? [vote] : []));
       const proven = new Set([this.decided.get(height)!]);
       const signers = new Map<string, Set<number>>();
       for (const { round, isPrecommit, entry, operator } of votes) {
@@ -273,18 +273,18 @@ class Model {
     return last === null || last.wakeAtUs === NEVER_US ? nowUs + 1000 : Math.max(nowUs, last.wakeAtUs);
   }
 
-  private hear(validator: Validator, isHeard: (terms: Terms) => boolean): void {
+  private hear(validator: Validator, isReceived: (terms: Terms) => boolean): void {
     const { disk } = validator;
-    for (const said of this.said) {
-      const terms = termsOf(said);
-      if (terms.height !== disk.closing.height || !isHeard(terms) || disk.known.has(said)) continue;
-      if (!this.isSecret || !this.wouldShow(validator, said)) disk.known.add(said);
+    for (const sent of this.sent) {
+      const terms = termsOf(sent);
+      if (terms.height !== disk.closing.height || !isReceived(terms) || disk.known.has(sent)) continue;
+      if (!this.isSecret || !this.wouldShow(validator, sent)) disk.known.add(sent);
     }
     this.advance(validator);
   }
 
   /** Returns true if this vote and the validator's own would complete a precommit quorum. */
-  private wouldShow({ disk, operator }: Validator, { vote }: Said): boolean {
+  private wouldShow({ disk, operator }: Validator, { vote }: Sent): boolean {
     if (vote === undefined || !vote.isPrecommit || vote.entry === NONE) return false;
     const voters = new Set([operator, vote.operator]);
     for (const { vote: known } of disk.known) {
@@ -299,7 +299,7 @@ class Model {
     const { height, round, step } = validator.disk.closing;
     for (const adversary of this.adversaries)
       if (isIn(who, adversary)) this.lie(adversary, { height, round, step }, who >> 8);
-    this.hear(validator, (said) => said.round === round && isIn(who, said.operator));
+    this.hear(validator, (sent) => sent.round === round && isIn(who, sent.operator));
   }
 
   private sign(validator: Validator): void {
@@ -309,9 +309,9 @@ class Model {
       ...votes.map((vote) => ({ vote: { ...vote, signature: '' } })),
     ];
     if (signed.length === 0) return;
-    for (const said of signed) {
-      this.said.push(said);
-      validator.disk.known.add(said);
+    for (const sent of signed) {
+      this.sent.push(sent);
+      validator.disk.known.add(sent);
     }
     this.advance(validator);
   }
@@ -330,7 +330,7 @@ class Model {
 
   private takeAnswer({ to, boot, from, height, round, known }: Answer): void {
     const { disk } = to;
-    for (const said of known) disk.known.add(said);
+    for (const sent of known) disk.known.add(sent);
     const own = disk.closing.height;
     if (boot === to.boot && height <= own) {
       disk.closing = addRecoveryAnswer(disk.closing, from, height === own ? round : 0);
@@ -345,12 +345,12 @@ class Model {
     n: number,
   ): void {
     const terms = { chain: CHAIN, height, round, operator };
-    const offers = this.said.flatMap(({ offer }) => (offer?.height === height ? [offer] : []));
+    const offers = this.sent.flatMap(({ offer }) => (offer?.height === height ? [offer] : []));
     if (step === OFFER && (height + round) % this.operators.length === operator) {
       const old = offers[n % (2 * offers.length + 1)];
       const entry = old?.entry ?? (n % 4 === 0 ? 'bad' : `good ${height} of ${operator}, number ${n % 3}`);
       const validRound = n % 2 === 0 && round > 0 ? (n >> 1) % round : null;
-      this.said.push({ offer: { ...terms, validRound, entry } });
+      this.sent.push({ offer: { ...terms, validRound, entry } });
     }
     const entries = [NONE, ...offers.filter((one) => one.round === round).map(({ entry }) => entry)];
     const entry = entries[n % entries.length];
@@ -361,13 +361,13 @@ class Model {
       one.round === round &&
       one.isPrecommit === vote.isPrecommit &&
       one.entry === entry;
-    if (!this.said.some((said) => isSame(said.vote))) this.said.push({ vote });
+    if (!this.sent.some((sent) => isSame(sent.vote))) this.sent.push({ vote });
   }
 }
 
 type Terms = Pick<Vote, 'height' | 'round' | 'operator'>;
 
-function termsOf({ offer, vote }: Said): Terms {
+function termsOf({ offer, vote }: Sent): Terms {
   return (vote ?? offer)!;
 }
 

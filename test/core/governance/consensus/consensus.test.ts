@@ -60,17 +60,17 @@ describe('a validator that has lost its state (R8.2-5)', () => {
     const half = advanceHeight(addRecoveryAnswer(asked.closing, 1, 0), QUIET, 0);
     expect(half.ask, 'with three validators, both peers must reply').to.deep.equal([2]);
     expect(half.closing.entriesFrom).to.equal(null);
-    const heard = hearAll(asked.closing, 0);
-    expect(heard).to.include({ isWhole: false, entriesFrom: 2 });
-    expect(hearAll(heard, 1)).to.include({ isWhole: false, entriesFrom: 2 });
-    expect(hearAll(heard, 2)).to.include({ isWhole: true, entriesFrom: 2 });
+    const received = hearAll(asked.closing, 0);
+    expect(received).to.include({ isWhole: false, entriesFrom: 2 });
+    expect(hearAll(received, 1)).to.include({ isWhole: false, entriesFrom: 2 });
+    expect(hearAll(received, 2)).to.include({ isWhole: true, entriesFrom: 2 });
   });
 
   it('locks on an entry with a prevote quorum, because it may have precommitted it', () => {
     const vote = { chain: 'chain', height: 1, round: 0, isPrecommit: false, entry: 'one', signature: '' };
     const votes = [1, 2].map((operator) => ({ ...vote, operator }));
-    const heard = hearAll(beginHeight(1, null), 0);
-    const closing = [1, 2].reduce((before, operator) => addRecoveryAnswer(before, operator, 2), heard);
+    const received = hearAll(beginHeight(1, null), 0);
+    const closing = [1, 2].reduce((before, operator) => addRecoveryAnswer(before, operator, 2), received);
     const recovered = advanceHeight(closing, { ...QUIET, votes }, 0).closing;
     expect(recovered.locked).to.deep.equal({ entry: 'one', round: 0 });
   });

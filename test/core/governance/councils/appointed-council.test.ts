@@ -101,14 +101,14 @@ describe('an appointed council', function () {
     it("does not pass for a cluster's own log", () => {
       const { rig, wallUs } = federation;
       const { genesis } = rig.node('spain-1').given;
-      const { authority, faults } = verifyLog(
+      const { authority, faults: errors } = verifyLog(
         rig.cast,
         genesis,
         documentsIn(federation.stateOf('spain-1', council)!.archive),
         wallUs,
       );
       expect(authority).to.equal(genesis);
-      expect(faults).to.have.length(1);
+      expect(errors).to.have.length(1);
     });
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { findChangeFault } from '../../../../core/governance/log/change-validation.ts';
+import { findChangeError } from '../../../../core/governance/log/change-validation.ts';
 import type { Change } from '../../../../core/governance/documents/changes.ts';
 import { CLUSTER, PASSED, REJECTED } from '../../../../core/governance/documents/documents.ts';
 import { findDivergences } from '../../../../core/governance/councils/guidance.ts';
@@ -65,8 +65,8 @@ describe('a council', () => {
       federation.advance(60);
       expect(retries()).to.deep.equal([1, 1, 1]);
       const { notes } = federation.rig;
-      const told = notes.map(({ body }) => body as Noted).findLast(({ note }) => note === NOTE_SETTING)!;
-      expect([told.model, explain(told.why).split(',')[0]]).to.deep.equal([
+      const reported = notes.map(({ body }) => body as Noted).findLast(({ note }) => note === NOTE_SETTING)!;
+      expect([reported.model, explain(reported.why).split(',')[0]]).to.deep.equal([
         'limit retries.most',
         '1 instead of 16',
       ]);
@@ -171,15 +171,15 @@ describe('a council', () => {
       untilWallUs: 9,
       effects: new Map(inForce),
     };
-    const faultOf = (name: string): string | null =>
-      inEnglish(findChangeFault(taken(name), COUNCIL_TRACKS[0]!, rules));
-    expect(faultOf('eu.1@4 acme')).to.contain('already has 2 seats');
-    expect([faultOf('eu.1@4 other'), faultOf('eu.1@4'), faultOf('asia.1@4 acme')]).to.deep.equal([
+    const errorOf = (name: string): string | null =>
+      inEnglish(findChangeError(taken(name), COUNCIL_TRACKS[0]!, rules));
+    expect(errorOf('eu.1@4 acme')).to.contain('already has 2 seats');
+    expect([errorOf('eu.1@4 other'), errorOf('eu.1@4'), errorOf('asia.1@4 acme')]).to.deep.equal([
       null,
       null,
       null,
     ]);
-    expect(faultOf('asia.1@1 other')).to.contain('has decided on that seat since');
+    expect(errorOf('asia.1@1 other')).to.contain('has decided on that seat since');
   });
 
   it('R8.2-9: seats a candidate only after its region has elected it', () => {

@@ -54,7 +54,7 @@ describe('operators continue the log after losing their validators', () => {
     cluster.bring({ endorsement: second! }, 's2');
     cluster.advance(30);
     expect(cluster.retries).to.deep.equal([5]);
-    expect(cluster.chainOf('s2').electorate.map(({ teller }) => teller)).to.deep.equal(
+    expect(cluster.chainOf('s2').electorate.map(({ teller: validator }) => validator)).to.deep.equal(
       ['n1', 's1', 'n3'].map((name) => cluster.rig.peer(name)),
     );
     expect(cluster.stateOf('s2').archive.open.size).to.equal(0);
@@ -234,8 +234,8 @@ describe('operators continue the log after losing their validators', () => {
       expect(cluster.retries).to.deep.equal([5]);
       for (const node of cluster.running) {
         expect(cluster.healthOf(node), node).to.deep.include({ fork: null, conflicts: [], waiting: [] });
-        const { archive, faults } = verifyExport(cluster, node);
-        expect([archive!.chain.head, faults], node).to.deep.equal([cluster.chainOf('s1').head, []]);
+        const { archive, faults: errors } = verifyExport(cluster, node);
+        expect([archive!.chain.head, errors], node).to.deep.equal([cluster.chainOf('s1').head, []]);
       }
       return true;
     },

@@ -41,7 +41,7 @@ describe('a decision log entry', () => {
       const { operator } = ballots[1];
       ballots[1].choice = [NO];
       for (const poll of polls) {
-        poll.ballots.find((said) => said.operator === operator)!.choice = [NO];
+        poll.ballots.find((sent) => sent.operator === operator)!.choice = [NO];
         const validator = before.electorate.find((seat) => seat.operator === poll.operator)!.teller;
         poll.signature = assembly.sign(validator, nameOf(pure, 'poll', poll));
       }

@@ -103,10 +103,12 @@ describe('properties of vote counting', () => {
   itProperty(
     'R8.2-8: a delegation cycle counts as if its operators had not voted',
     fc.tuple(cases, fc.uniqueArray(anybody, { minLength: 1, maxLength: 5 })),
-    ([one, circle]) => {
-      const others = one.delegations.filter(({ operator }) => !circle.includes(operator));
-      const ballots = one.ballots.filter(({ operator }) => !circle.includes(operator));
-      const links = circle.map((operator, i) => delegate(operator, circle[(i + 1) % circle.length]));
+    ([one, knownHosts]) => {
+      const others = one.delegations.filter(({ operator }) => !knownHosts.includes(operator));
+      const ballots = one.ballots.filter(({ operator }) => !knownHosts.includes(operator));
+      const links = knownHosts.map((operator, i) =>
+        delegate(operator, knownHosts[(i + 1) % knownHosts.length]),
+      );
       const without = count({ ...one, ballots, delegations: others });
       expect(count({ ...one, ballots, delegations: [...others, ...links] })).to.deep.equal(without);
       return ballots.length > 0;

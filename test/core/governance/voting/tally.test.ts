@@ -131,25 +131,30 @@ describe('counting ballots', () => {
   });
 
   describe('R8.2-5: validators’ ballot lists', () => {
-    const heard = (of: number, by: number, ...more: number[]): number => {
-      const [said] = yes(1);
-      const polls = [...operators(by), ...more].map((operator) => poll(operator, [said, said]));
+    const received = (of: number, by: number, ...more: number[]): number => {
+      const [sent] = yes(1);
+      const polls = [...operators(by), ...more].map((operator) => poll(operator, [sent, sent]));
       return listedIn(polls, operators(of)).ballots.length;
     };
 
     it('R8.2-5: a ballot counts if more than a third of the validators list it', () => {
-      expect([heard(4, 1), heard(4, 2), heard(6, 2), heard(6, 3), heard(16, 5), heard(16, 6)]).to.deep.equal([
-        0, 1, 0, 1, 0, 1,
-      ]);
+      expect([
+        received(4, 1),
+        received(4, 2),
+        received(6, 2),
+        received(6, 3),
+        received(16, 5),
+        received(16, 6),
+      ]).to.deep.equal([0, 1, 0, 1, 0, 1]);
     });
 
     it('R8.2-5: one list is enough with up to three operators', () => {
-      expect([heard(1, 1), heard(2, 1), heard(3, 1)]).to.deep.equal([1, 1, 1]);
+      expect([received(1, 1), received(2, 1), received(3, 1)]).to.deep.equal([1, 1, 1]);
     });
 
     it('R8.2-5: duplicate lists and lists from outside the electorate are ignored', () => {
-      expect(heard(6, 2, 1, 2, 1)).to.equal(0);
-      expect(heard(6, 2, 7, 8)).to.equal(0);
+      expect(received(6, 2, 1, 2, 1)).to.equal(0);
+      expect(received(6, 2, 7, 8)).to.equal(0);
     });
 
     it('R8.2-5: the tally includes only ballots and delegations that enough validators list', () => {

@@ -35,8 +35,8 @@ function askForConsent(caller: PodOwner, owner: PodOwner, number: number) {
     number,
     untilWallUs: soon(caller.rig),
   });
-  const told = { ...EMPTY_CONSENT_LOG, matters: [{ proposal, understood: null, decided: null }] };
-  return send(caller, kinds.POD_CONSENT, { owner: owner.peer, number: 1, told, taken: [] });
+  const reported = { ...EMPTY_CONSENT_LOG, matters: [{ proposal, understood: null, decided: null }] };
+  return send(caller, kinds.POD_CONSENT, { owner: owner.peer, number: 1, told: reported, taken: [] });
 }
 
 function soon(rig: Rig) {
@@ -61,9 +61,9 @@ function flood(request: (i: number) => number) {
 }
 
 function isStored({ rig }: PodOwner, pod: string, name: string) {
-  const { law } = rig.node('host-1').pods!.entries.get(pod)!;
-  if (name === 'policy change') return law.policy!.terms.version === 2;
-  return (name === 'deletion' ? law.deletion : law.book.all) !== null;
+  const { law: metadata } = rig.node('host-1').pods!.entries.get(pod)!;
+  if (name === 'policy change') return metadata.policy!.terms.version === 2;
+  return (name === 'deletion' ? metadata.deletion : metadata.book.all) !== null;
 }
 
 function errorOf(caller: PodOwner, n: number) {

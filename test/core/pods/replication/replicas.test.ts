@@ -10,8 +10,8 @@ const KEPT = 0;
 
 /** Delivers a replica with a new write from another host. */
 function bringNewer(rig: Rig, from: number, to: number, n: number): void {
-  const told = rig.sent.findLast(({ kind }) => kind === kinds.POD_COPY)!;
-  const { copy, listing, ...rest } = told.body as PodCopied;
+  const reported = rig.sent.findLast(({ kind }) => kind === kinds.POD_COPY)!;
+  const { copy, listing, ...rest } = reported.body as PodCopied;
   const [version] = listing?.versions ?? copy.versions;
   const content = { ...version.content, hash: `newer-${n}` };
   const newer = { ...version, dot: { ...version.dot, host: from, n }, content };
@@ -42,10 +42,10 @@ describe('a pod host that drops a replica', () => {
     for (const name of others) rig.boot(name);
     rig.pump();
     rig.advance(60 * SECOND_US);
-    const said = rig.sent.find(
+    const sent = rig.sent.find(
       ({ kind, from, n }) => kind === kinds.POD_KEPT && from === rig.peer(last) && n === 999,
     );
-    expect((said?.body as PodKept).keeping).to.equal(KEPT);
+    expect((sent?.body as PodKept).keeping).to.equal(KEPT);
     for (const name of others) {
       const { copy } = rig.station(name).disk.get(`pod/${ann.podId()}`)!.pod!;
       expect(copy.versions.map(({ content }) => content.hash)).to.include('newer-999');

@@ -41,9 +41,9 @@ describe('API keys in a live cluster', function () {
   };
 
   async function create(line: string): Promise<string> {
-    const { code, said } = await key(`create ${line}`);
-    expect(code, said).to.equal(0);
-    const token = /^wsk_\w+/.exec(said)![0];
+    const { code, output } = await key(`create ${line}`);
+    expect(code, output).to.equal(0);
+    const token = /^wsk_\w+/.exec(output)![0];
     tokens.push(token);
     for (const url of [one, two])
       expect(await until(() => isRefused(token, url, 200), 10_000)).to.equal(true);
@@ -56,7 +56,7 @@ describe('API keys in a live cluster', function () {
   }
 
   async function listed(name: string): Promise<Json> {
-    return JSON.parse((await key('list --json')).said).find((found: Json) => found['name'] === name);
+    return JSON.parse((await key('list --json')).output).find((found: Json) => found['name'] === name);
   }
 
   before(async () => {
@@ -142,10 +142,10 @@ describe('API keys in a live cluster', function () {
 
   it('explains bad input', async () => {
     openIdentity(join(folder, 'ben'));
-    expect((await key('create mine', 'ben')).said).to.contain('you have no account');
-    expect((await key('revoke chat', 'ben')).said).to.contain('no API key with this id or name');
-    expect((await key('create x --expires 2y')).said).to.contain('1s to 366d');
-    expect((await key('create x --region Europe')).said).to.contain('--region: paths such as');
+    expect((await key('create mine', 'ben')).output).to.contain('you have no account');
+    expect((await key('revoke chat', 'ben')).output).to.contain('no API key with this id or name');
+    expect((await key('create x --expires 2y')).output).to.contain('1s to 366d');
+    expect((await key('create x --region Europe')).output).to.contain('--region: paths such as');
   });
 
   it('refuses a request whose body arrives after the revocation', async () => {
@@ -156,7 +156,7 @@ describe('API keys in a live cluster', function () {
       held.on('response', (reply) => resolve(reply.resume().statusCode)),
     );
     await new Promise((resolve) => held.write(' ', resolve));
-    expect((await key(`revoke ${token}`)).said)
+    expect((await key(`revoke ${token}`)).output)
       .to.contain('Revoked')
       .and.not.contain(token);
     held.end(JSON.stringify(QUESTION));

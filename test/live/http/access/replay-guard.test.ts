@@ -12,9 +12,9 @@ describe('the replay guard', () => {
   after(() => removeFolder(folder));
 
   it('remembers requests across restarts until they expire, and then reuses their slots', () => {
-    const heard = new ReplayGuard(folder);
-    for (let n = 0; n < 8; n++) expect(heard.take(hashOf(n), 100 + n, 50)).to.equal('new');
-    expect(heard.take(hashOf(8), 200, 50)).to.equal('full');
+    const received = new ReplayGuard(folder);
+    for (let n = 0; n < 8; n++) expect(received.take(hashOf(n), 100 + n, 50)).to.equal('new');
+    expect(received.take(hashOf(8), 200, 50)).to.equal('full');
     const next = new ReplayGuard(folder);
     for (let n = 0; n < 8; n++) expect(next.take(hashOf(n), 100 + n, 99)).to.equal('heard');
     expect(next.take(hashOf(8), 200, 100)).to.equal('new');
@@ -23,8 +23,11 @@ describe('the replay guard', () => {
 
   it('recreates a truncated table, and falls back to memory if it cannot write the file', () => {
     truncateSync(join(folder, 'heard-requests'), 1_000);
-    const heard = new ReplayGuard(folder);
-    expect([heard.take(hashOf(1), 101, 50), heard.take(hashOf(1), 101, 50)]).to.deep.equal(['new', 'heard']);
+    const received = new ReplayGuard(folder);
+    expect([received.take(hashOf(1), 101, 50), received.take(hashOf(1), 101, 50)]).to.deep.equal([
+      'new',
+      'heard',
+    ]);
     expect(readFileSync(join(folder, 'heard-requests')).length).to.equal(8_192 * 8 * 16);
     const nowhere = new ReplayGuard(join(folder, 'none'));
     expect([nowhere.take(hashOf(1), 9, 5), nowhere.take(hashOf(1), 9, 5)]).to.deep.equal(['new', 'heard']);

@@ -5,7 +5,7 @@ import { get as getHttps, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import pino from 'pino';
-import { findSiteFault, isDirectlyLocal } from '../../../../formats/host-check.ts';
+import { findSiteError, isDirectlyLocal } from '../../../../formats/host-check.ts';
 import { loadCertificate } from '../../../../live/http/access/user-certificate.ts';
 import { UserListener } from '../../../../live/http/access/user-listener.ts';
 import type { LiveNode } from '../../../../live/node/live-node.ts';
@@ -124,7 +124,7 @@ describe('the origin of a request', () => {
   it('must match the host, or a public name behind a proxy', () => {
     const names = ['ai.example.org'];
     const isAllowed = (host: string, origin?: string, isProxied = false) =>
-      findSiteFault({ headers: { host, origin } }, { names, isProxied }) === null;
+      findSiteError({ headers: { host, origin } }, { names, isProxied }) === null;
     expect(isAllowed('ai.example.org:7443', 'https://ai.example.org:7443')).to.equal(true);
     expect(isAllowed('other.example', 'https://other.example')).to.equal(false);
     expect(isAllowed('ai.example.org', 'null')).to.equal(false);
@@ -135,10 +135,10 @@ describe('the origin of a request', () => {
 
   it('may be a configured origin, with exactly its port', () => {
     const { origins = [] } = usersSchema.parse({ origins: ['https://AI.example.org:8443/'] });
-    const faultOf = (origin: string) =>
-      findSiteFault({ headers: { host: '127.0.0.1', origin } }, { names: [], isProxied: true, origins });
-    expect(faultOf('https://ai.example.org:8443')).to.equal(null);
-    expect(faultOf('https://ai.example.org:9443')).to.contain('add it to users.origins');
+    const errorOf = (origin: string) =>
+      findSiteError({ headers: { host: '127.0.0.1', origin } }, { names: [], isProxied: true, origins });
+    expect(errorOf('https://ai.example.org:8443')).to.equal(null);
+    expect(errorOf('https://ai.example.org:9443')).to.contain('add it to users.origins');
     for (const text of ['ai.example.org', 'https://*.example.org', 'https://ai.example.org/ai', 'null'])
       expect(usersSchema.safeParse({ origins: [text] }).error?.message, text).to.contain(
         'expected an origin',

@@ -276,13 +276,13 @@ describe("agents that read their owner's pods, over HTTP", function () {
   it('the command line starts an agent with named pods, shows its state and reads, and stops it', async () => {
     const owner = join(folder, 'people', 'ann');
     const type = async (verb: string, ...words: unknown[]): Promise<[number, string[]]> => {
-      const said: string[] = [];
+      const output: string[] = [];
       const { log, error } = console;
-      console.log = console.error = (line: string) => void said.push(line);
+      console.log = console.error = (line: string) => void output.push(line);
       try {
         return [
           await runPodVerb(verb, { at: nodeOf('france/front').url, owner }, words).catch(reportError),
-          said,
+          output,
         ];
       } finally {
         Object.assign(console, { log, error });
@@ -323,8 +323,8 @@ describe("agents that read their owner's pods, over HTTP", function () {
 
   it("R4-6, R6.2-4: revoking an agent in mid-step discards that step's result, but keeps its receipt", async () => {
     const begun = await atWork();
-    const { state: told, step } = await agents.stop(begun.agent, true);
-    expect(told).to.equal('revoked');
+    const { state: reported, step } = await agents.stop(begun.agent, true);
+    expect(reported).to.equal('revoked');
     const receipts = await receiptsOf(begun);
     expect(receipts, 'one receipt per finished step, and one for the interrupted step').to.have.length(
       step + 1,

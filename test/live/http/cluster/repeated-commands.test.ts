@@ -18,8 +18,8 @@ describe('governance commands', function () {
   /** Runs a command, checks its exit code, and returns its output on one line. */
   async function type(line: string, code = 0): Promise<string> {
     const ran = await runCommandLine(`${line} --dir ~`, folder);
-    expect(ran.code, `${line}: ${ran.said}`).to.equal(code);
-    return ran.said.replaceAll(/\s+/g, ' ');
+    expect(ran.code, `${line}: ${ran.output}`).to.equal(code);
+    return ran.output.replaceAll(/\s+/g, ' ');
   }
 
   before(async () => {
@@ -71,8 +71,8 @@ describe('governance commands', function () {
   });
 
   it('report how many votes a proposed rule would require', async () => {
-    const said = await type('propose Stricter --rule policy.passes=66.67%');
-    expect(said).to.contain('it needs 3 yes').and.to.contain('write 2/3');
+    const output = await type('propose Stricter --rule policy.passes=66.67%');
+    expect(output).to.contain('it needs 3 yes').and.to.contain('write 2/3');
   });
 
   it('warn before signing the removal of the last bridge', async () => {

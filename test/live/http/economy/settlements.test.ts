@@ -52,21 +52,21 @@ describe('settlement of debts between clusters (R2-9)', () => {
     trade.rig.advance(2 * SECOND_US);
     for (const who of ['mallory', 'operator 1 of france'])
       expect((await readAs(who)).code, who).to.equal('NOT_ADMITTED');
-    const [told] = (await readAs('operator 1 of spain')).settlements!;
-    expect(told!.cluster).to.equal('france');
-    expect(told!.statements.map(({ givenMicros, takenMicros }) => [givenMicros, takenMicros])).to.deep.equal([
-      [3 * REQUEST_MICROS, 0],
-    ]);
-    expect(told!.running).to.deep.equal({ givenMicros: REQUEST_MICROS, takenMicros: 0 });
-    expect(allocatePayment(told!, REQUEST_MICROS)).to.deep.equal([[1, REQUEST_MICROS]]);
-    expect(() => allocatePayment(told!, 4 * REQUEST_MICROS)).to.throw(
+    const [reported] = (await readAs('operator 1 of spain')).settlements!;
+    expect(reported!.cluster).to.equal('france');
+    expect(
+      reported!.statements.map(({ givenMicros, takenMicros }) => [givenMicros, takenMicros]),
+    ).to.deep.equal([[3 * REQUEST_MICROS, 0]]);
+    expect(reported!.running).to.deep.equal({ givenMicros: REQUEST_MICROS, takenMicros: 0 });
+    expect(allocatePayment(reported!, REQUEST_MICROS)).to.deep.equal([[1, REQUEST_MICROS]]);
+    expect(() => allocatePayment(reported!, 4 * REQUEST_MICROS)).to.throw(
       /owes 0.33 EUR under jointly signed statements/,
     );
   });
 
   it('allocates a payment to the oldest months first, on top of earlier payments', () => {
     const statement = { wallUs: 0, takenMicros: 0 };
-    const told = {
+    const reported = {
       cluster: 'france',
       currency: 'EUR',
       statements: [
@@ -75,7 +75,7 @@ describe('settlement of debts between clusters (R2-9)', () => {
         { ...statement, number: 3, givenMicros: 5, paidMicros: 0 },
       ],
     } as unknown as SettlementReport;
-    expect(allocatePayment(told, 6)).to.deep.equal([
+    expect(allocatePayment(reported, 6)).to.deep.equal([
       [2, 5],
       [3, 2],
     ]);
@@ -87,13 +87,13 @@ describe('settlement of debts between clusters (R2-9)', () => {
       { ...paid, number: 1, paidMicros: 5, revision: 2 },
       { ...paid, number: 2, paidMicros: 1 },
     ];
-    const told = { cluster: 'france', currency: 'EUR', statements } as unknown as SettlementReport;
-    expect(reversePayment(told, 3, 'b')).to.deep.equal([
+    const reported = { cluster: 'france', currency: 'EUR', statements } as unknown as SettlementReport;
+    expect(reversePayment(reported, 3, 'b')).to.deep.equal([
       { number: 2, micros: 0, revision: 1, wallUs: 7, reference: 'reversal b' },
       { number: 1, micros: 3, revision: 3, wallUs: 7, reference: 'reversal b' },
     ]);
-    expect(() => reversePayment(told, 3, 'a')).to.throw(/already entered/);
-    expect(() => reversePayment(told, 7, 'b')).to.throw(/must be positive and no larger/);
+    expect(() => reversePayment(reported, 3, 'a')).to.throw(/already entered/);
+    expect(() => reversePayment(reported, 7, 'b')).to.throw(/must be positive and no larger/);
   });
 
   it('rejects a duplicate of the last payment, by reference and date', () => {

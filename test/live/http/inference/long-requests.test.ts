@@ -33,7 +33,7 @@ describe('a gateway with long and large requests', function () {
   const command = (line: string) => runCommandLine(`${line} --owner ~/ann --at ${url}`, folder);
 
   async function clientWithKey(options: string): Promise<OpenAI> {
-    const apiKey = /^wsk_\w+/.exec((await command(`key create ${options}`)).said)![0];
+    const apiKey = /^wsk_\w+/.exec((await command(`key create ${options}`)).output)![0];
     const client = new OpenAI({ baseURL: `${url}/openai/v1`, apiKey, maxRetries: 0 });
     expect(await until(() => client.models.list().then(Boolean, () => false), 30_000)).to.equal(true);
     return client;
@@ -74,11 +74,11 @@ describe('a gateway with long and large requests', function () {
   });
 
   it('bills a request with the longest configured deadline, and refuses a longer one', async () => {
-    const said = async (deadline: string) =>
-      (await command(`ask hi --model chat --deadline ${deadline}`)).said.replace(/\s+/g, ' ');
-    expect(await said('20min')).to.contain('The receipt is saved');
-    expect(await said('21min')).to.contain('10 to 1200000');
-    expect(await said('soon')).to.contain('expected a duration');
+    const output = async (deadline: string) =>
+      (await command(`ask hi --model chat --deadline ${deadline}`)).output.replace(/\s+/g, ' ');
+    expect(await output('20min')).to.contain('The receipt is saved');
+    expect(await output('21min')).to.contain('10 to 1200000');
+    expect(await output('soon')).to.contain('expected a duration');
   });
 
   it('embeds 8 MiB of vectors in order, as one request of an API key', async () => {
@@ -87,7 +87,7 @@ describe('a gateway with long and large requests', function () {
     const { data, usage } = await client.embeddings.create({ model: 'embed', input });
     expect(data.map(({ embedding }) => `${embedding[1_023]}`)).to.deep.equal(input);
     expect(usage.prompt_tokens).to.equal(input.length);
-    expect(JSON.parse((await command('key list --json')).said)[0].spentTokens).to.equal(input.length);
+    expect(JSON.parse((await command('key list --json')).output)[0].spentTokens).to.equal(input.length);
   });
 
   it('fails a whole batch if a later part is invalid', async () => {

@@ -56,8 +56,8 @@ describe('pod access control over HTTP', function () {
 
   /** Returns the owner's Authorization header for reading the pod's contents. */
   async function signed(untilMs: number, key = ''): Promise<string> {
-    const said = await (await fetch(`${federation.gatewayUrls[0]}/v1/node`)).json();
-    const { manifest } = said as { manifest: { id: string } };
+    const sent = await (await fetch(`${federation.gatewayUrls[0]}/v1/node`)).json();
+    const { manifest } = sent as { manifest: { id: string } };
     const target = `/v1/pods/${ann.id}/1/contents`;
     const terms = { method: 'GET', target, gateway: manifest.id, key, untilMs, bodyHash: hashBytes('') };
     return authorize(ann.identity, terms);

@@ -60,7 +60,9 @@ describe('checkProperty', function () {
 
   it('adds adversaries to the given kinds of fault only on request', () => {
     const adversariesOf = (more: string, options: CheckOptions = {}) =>
-      runsOf(town(more), { kinds: ['duplicate'], ...options }).flatMap(({ malice }) => malice!);
+      runsOf(town(more), { kinds: ['duplicate'], ...options }).flatMap(
+        ({ malice: adversaries }) => adversaries!,
+      );
     expect(adversariesOf('')).to.deep.equal([]);
     expect(adversariesOf('', { adversaries: 1 })).not.to.deep.equal([]);
     expect(adversariesOf('swarm: { malice: 1 }')).not.to.deep.equal([]);
@@ -70,9 +72,9 @@ describe('checkProperty', function () {
     const scenario = town(
       `${LATE_PAUSE}\nmalice: [{ node: lyon/index-1, as: equivocating-index, exempt: true }]`,
     );
-    for (const { faults, malice } of runsOf(scenario, {})) {
+    for (const { faults, malice: adversaries } of runsOf(scenario, {})) {
       expect(faults).to.deep.include(scenario.faults[0]);
-      expect(malice).to.deep.equal(scenario.malice);
+      expect(adversaries).to.deep.equal(scenario.malice);
     }
     expect(runsOf(scenario, { runs: 1, kinds: [], scripted: false })[0]).to.deep.include({
       faults: [],
@@ -212,7 +214,10 @@ describe('arbitraries.fuzzStorms', function () {
 
   it('keeps to the given kinds of fault', () => {
     const schedules = fc.sample(arbitraries.fuzzStorms(town(), ['pause']), { seed: 1, numRuns: 20 });
-    const used = schedules.flatMap(({ faults, malice }) => [...faults.map(({ kind }) => kind), ...malice]);
+    const used = schedules.flatMap(({ faults, malice: adversaries }) => [
+      ...faults.map(({ kind }) => kind),
+      ...adversaries,
+    ]);
     expect([...new Set(used)]).to.deep.equal(['pause']);
   });
 

@@ -22,7 +22,16 @@ const SEEDS = Array.from({ length: caseCount(25) }, (_, i) => i + 1);
 
 /** Normalises the parts of a scenario that affect a run. Workloads are clipped to its duration. */
 function essence(scenario: ResolvedScenario): object {
-  const { durationUs, start, parameters, nodes, faults, malice = [], orders = [], expectations } = scenario;
+  const {
+    durationUs,
+    start,
+    parameters,
+    nodes,
+    faults,
+    malice: adversaries = [],
+    orders = [],
+    expectations,
+  } = scenario;
   const { startsWithinUs, computers, peerings } = scenario;
   const people = [...scenario.workloads, ...(scenario.agents ?? []), ...(scenario.pods ?? [])];
   // A fault with several pairs of sides is written as one fault per pair.
@@ -36,7 +45,7 @@ function essence(scenario: ResolvedScenario): object {
     start,
     parameters,
     nodes,
-    malice,
+    malice: adversaries,
     suspends: expectations.suspends,
     startsWithinUs,
     computers,

@@ -24,8 +24,8 @@ describe('shrinking', () => {
     const crashes = (schedule: Storm): boolean => schedule.faults.some(({ kind }) => kind === 'crash');
     const isBetrayed = (schedule: Storm): boolean => schedule.malice.length > 0;
     for (const schedule of HARMFUL.filter(crashes)) {
-      const { faults, malice } = shrinkWhile(schedule, crashes).storm;
-      expect([faults.length, malice.length]).to.deep.equal([1, 0]);
+      const { faults, malice: adversaries } = shrinkWhile(schedule, crashes).storm;
+      expect([faults.length, adversaries.length]).to.deep.equal([1, 0]);
       const [fault] = faults;
       if (fault.kind !== 'crash') throw new Error('expected a crash fault');
       expect(fault.nodes).to.have.length(1);

@@ -53,20 +53,20 @@ function setAgents() {
   });
   const { world, lineage } = stage;
   const { agents } = world.owners;
-  const said = (agent: OwnedAgent, fields: Partial<TestEnvelope>): TestEnvelope =>
+  const sent = (agent: OwnedAgent, fields: Partial<TestEnvelope>): TestEnvelope =>
     testEnvelope({ origin: agent.owner, originBoot: 0, n: agent.n }, fields);
   for (const agent of agents)
-    lineage.onSent(world, said(agent, { kind: AGENT, from: agent.owner, body: agent.plan }));
+    lineage.onSent(world, sent(agent, { kind: AGENT, from: agent.owner, body: agent.plan }));
   const unasked = agents.find(({ isConsented }) => !isConsented)!;
   const asked = agents.find(({ isConsented }) => isConsented)!;
   const infer = (agent: OwnedAgent, from: number): TestEnvelope =>
-    said(agent, {
+    sent(agent, {
       kind: INFER,
       from,
       to: ACCELERATOR,
       body: { prompt: agent.plan.plan.steps[0].prompt, contexts: [] },
     });
-  return { world, lineage, asked, unasked, said, infer };
+  return { world, lineage, asked, unasked, sent, infer };
 }
 
 describe('agent invariants', () => {
@@ -81,43 +81,43 @@ describe('agent invariants', () => {
   });
 
   it('agents-stopped detects a step after a stop, in the same boot or once the stop was reported', () => {
-    const { world, lineage, asked, said, infer } = setAgents();
+    const { world, lineage, asked, sent, infer } = setAgents();
     const invariant = new AgentStopCheck(lineage);
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
     expect(invariant.violated).to.equal(0);
     const stop = { kind: AGENT_STOP, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} };
-    invariant.onHandled(world, said(asked, stop));
+    invariant.onHandled(world, sent(asked, stop));
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
     expect(invariant.violated).to.equal(1);
-    world.machines[FRANCE_COMPUTE].lives++;
+    world.machines[FRANCE_COMPUTE].startCount++;
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
     expect(invariant.violated, 'crashed before persisting the stop').to.equal(1);
     const state = { host: FRANCE_COMPUTE, state: 2 };
     invariant.onSent(
       world,
-      said(asked, { kind: AGENT_STATE, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: state }),
+      sent(asked, { kind: AGENT_STATE, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: state }),
     );
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
     expect(invariant.violated).to.equal(2);
   });
 
   it('agents-stopped detects a stop request that is answered with a running agent', () => {
-    const { world, lineage, asked, said } = setAgents();
+    const { world, lineage, asked, sent } = setAgents();
     const invariant = new AgentStopCheck(lineage);
     const body = { host: FRANCE_COMPUTE, state: 0 };
-    const running = said(asked, { kind: AGENT_STATE, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body });
+    const running = sent(asked, { kind: AGENT_STATE, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body });
     invariant.onSent(world, running);
     expect(invariant.violated).to.equal(0);
     invariant.onHandled(
       world,
-      said(asked, { kind: AGENT_STOP, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} }),
+      sent(asked, { kind: AGENT_STOP, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} }),
     );
     invariant.onSent(world, running);
     expect(invariant.breaches[0].what).to.match(/answers a stop request with a running agent/);
   });
 
   it('agents-stopped and agents-admitted detect a step that starts or stays queued after its agent has ended', () => {
-    const { world, lineage, asked, said, infer } = setAgents();
+    const { world, lineage, asked, sent, infer } = setAgents();
     const invariant = new AgentStopCheck(lineage);
     const queues = new AgentAdmissionCheck(lineage);
     const { node } = world.machines[FRANCE_COMPUTE];
@@ -125,7 +125,7 @@ describe('agent invariants', () => {
       const agent = { owner: asked.owner, ownerBoot: 0, n: asked.n, state } as never;
       const body = { writes: [{ key: 'agent/', record: recordOf({ agent }) }] };
       for (const one of [invariant, queues])
-        one.onSent(world, said(asked, { kind: STORE, from: FRANCE_COMPUTE, to: DISK, body }));
+        one.onSent(world, sent(asked, { kind: STORE, from: FRANCE_COMPUTE, to: DISK, body }));
       return queues.violated;
     };
     const job = { isStarted: false, origin: asked.owner, originBoot: 0, n: asked.n };
@@ -142,18 +142,18 @@ describe('agent invariants', () => {
   });
 
   it('agent-steps-once detects conflicting results, a second host and a result not derived from the task', () => {
-    const { world, lineage, asked, said, infer } = setAgents();
+    const { world, lineage, asked, sent, infer } = setAgents();
     const invariant = new AgentStepResultsCheck(lineage);
     const make = (hash: string): void => {
       lineage.onSent(world, infer(asked, FRANCE_COMPUTE));
       const body = { answer: { hash, sizeBytes: 1, keyId: 0 } };
-      lineage.onHandled(world, said(asked, { kind: INFERRED, from: ACCELERATOR, to: FRANCE_COMPUTE, body }));
+      lineage.onHandled(world, sent(asked, { kind: INFERRED, from: ACCELERATOR, to: FRANCE_COMPUTE, body }));
     };
     const release = (hash: string, host = FRANCE_COMPUTE): number => {
       const body = { host, step: 0, answer: { hash, sizeBytes: 1, keyId: 0 }, generatedTokens: 1 };
       invariant.onHandled(
         world,
-        said(asked, { kind: STEP_RESULT, from: FRANCE_FRONT, to: asked.owner, body }),
+        sent(asked, { kind: STEP_RESULT, from: FRANCE_FRONT, to: asked.owner, body }),
       );
       return invariant.violated;
     };
@@ -166,14 +166,14 @@ describe('agent invariants', () => {
   });
 
   it('agent-plans-kept detects altered steps, exceeded budgets, wrong accounting and a second host', () => {
-    const { world, lineage, asked, said } = setAgents();
+    const { world, lineage, asked, sent } = setAgents();
     const { machines, identities } = world;
     const key = `agent/${identities.idOf(asked.owner)}/0/${asked.n}`;
-    const host = machines.find(({ platter }) => platter.records.has(key))!;
-    const ended = host.platter.records.get(key)!.agent!;
+    const host = machines.find(({ disk }) => disk.records.has(key))!;
+    const ended = host.disk.records.get(key)!.agent!;
     const begun = { ...ended, state: 0, results: [], spentTokens: 0, leftUs: 10 * SECOND_US };
     const put = (changes: object, on = host): void =>
-      on.platter.records.set(key, recordOf({ agent: { ...begun, ...changes } as never }));
+      on.disk.records.set(key, recordOf({ agent: { ...begun, ...changes } as never }));
     const [step] = asked.plan.plan.steps;
     const { minTrust, allowedRegions } = asked.plan.plan;
     const spec = { ...step, minTrust, allowedRegions, timeLeftUs: SECOND_US };
@@ -181,14 +181,14 @@ describe('agent invariants', () => {
     const run = (changes: object = {}): string => {
       const before = invariant.violated;
       const body = { ...spec, ...changes };
-      invariant.onSent(world, said(asked, { kind: RUN, from: host.index, to: host.index, body }));
+      invariant.onSent(world, sent(asked, { kind: RUN, from: host.index, to: host.index, body }));
       return invariant.violated === before ? '' : invariant.breaches.at(-1)!.what;
     };
     const store = (changes: object | null): string => {
       const before = invariant.violated;
       const record = changes === null ? null : recordOf({ agent: { ...begun, ...changes } as never });
       const body = { writes: [{ key, record }] };
-      invariant.onSent(world, said(asked, { kind: STORE, from: host.index, to: DISK, body }));
+      invariant.onSent(world, sent(asked, { kind: STORE, from: host.index, to: DISK, body }));
       return invariant.violated === before ? '' : invariant.breaches.at(-1)!.what;
     };
     put({});
@@ -196,7 +196,7 @@ describe('agent invariants', () => {
     const attempts = new AgentAdmissionCheck(lineage);
     host.node.agents!.agents.get(asked.owner, 0, asked.n)!.tries = 1;
     for (const body of [spec, spec])
-      attempts.onSent(world, said(asked, { kind: RUN, from: host.index, to: host.index, body }));
+      attempts.onSent(world, sent(asked, { kind: RUN, from: host.index, to: host.index, body }));
     expect(attempts.breaches.map(({ what }) => what).join()).to.match(
       /^[^,]*counts 1 attempts for a step that it ran 2 times$/,
     );
@@ -216,40 +216,40 @@ describe('agent invariants', () => {
     const record = recordOf({ agent: { ...begun, state: 5, code: 3 } as never });
     fresh.onSent(
       world,
-      said(asked, { kind: STORE, from: host.index, to: DISK, body: { writes: [{ key, record }] } }),
+      sent(asked, { kind: STORE, from: host.index, to: DISK, body: { writes: [{ key, record }] } }),
     );
     expect(fresh.breaches[0].what).to.match(/fails the agent after only 0 attempts/);
     expect(store(null)).to.match(/forgets the agent while a retry could still restart it/);
     const other = machines.find((machine) => machine !== host && machine.spec.types.includes('compute'))!;
     put({}, other);
     expect(run()).to.match(/runs the agent while .* also runs it/);
-    other.platter.records.delete(key);
+    other.disk.records.delete(key);
     const late = new AgentPlanExecutionCheck(lineage);
-    late.onSent(world, said(asked, { kind: RUN, from: host.index, to: host.index, body: spec }));
+    late.onSent(world, sent(asked, { kind: RUN, from: host.index, to: host.index, body: spec }));
     world.nowUs += 10 * SECOND_US;
     late.onSent(
       world,
-      said(asked, { kind: INFER, from: host.index, body: { prompt: step.prompt, contexts: [] } }),
+      sent(asked, { kind: INFER, from: host.index, body: { prompt: step.prompt, contexts: [] } }),
     );
     expect(late.breaches.at(-1)!.what).to.match(/starts a step after the time budget has expired/);
     world.nowUs += SECOND_US;
     expect(run()).to.match(/runs a step after the time budget has expired/);
-    host.platter.records.delete(key);
+    host.disk.records.delete(key);
     expect(run()).to.match(/an agent that is not on its disk/);
   });
 
   it('agents-told-true detects reports that differ from the disk, and a stop that was never requested', () => {
-    const { world, lineage, asked, said } = setAgents();
+    const { world, lineage, asked, sent } = setAgents();
     const key = `agent/${world.identities.idOf(asked.owner)}/0/${asked.n}`;
-    const host = world.machines.find(({ platter }) => platter.records.has(key))!;
-    const kept = host.platter.records.get(key)!.agent!;
+    const host = world.machines.find(({ disk }) => disk.records.has(key))!;
+    const kept = host.disk.records.get(key)!.agent!;
     const state = { ...asked.state!, host: host.index };
-    for (const other of host.platter.records.keys())
-      if (other.startsWith('agent/') && other !== key) host.platter.records.delete(other);
+    for (const other of host.disk.records.keys())
+      if (other.startsWith('agent/') && other !== key) host.disk.records.delete(other);
     const invariant = new AgentStatusReportsCheck(lineage);
     const tell = (kind: number, body: object): string => {
       const before = invariant.violated;
-      invariant.onSent(world, said(asked, { kind, from: host.index, to: FRANCE_FRONT, body }));
+      invariant.onSent(world, sent(asked, { kind, from: host.index, to: FRANCE_FRONT, body }));
       return invariant.violated === before ? '' : invariant.breaches.at(-1)!.what;
     };
     expect(tell(AGENT_STATE, state)).to.equal('');
@@ -267,22 +267,22 @@ describe('agent invariants', () => {
     );
     // The host restarts with one result on disk and continues with the next step.
     const next = { agent: { ...kept, results: [...kept.results, ...kept.results] } as never };
-    const goOn = (isSaidAgain: boolean): string => {
-      host.lives++;
-      host.platter.records.set(key, recordOf({ agent: kept as never }));
+    const goOn = (isSentAgain: boolean): string => {
+      host.startCount++;
+      host.disk.records.set(key, recordOf({ agent: kept as never }));
       invariant.onTick(world);
-      host.platter.records.set(key, recordOf(next));
-      if (isSaidAgain) tell(STEP_RESULT, result);
+      host.disk.records.set(key, recordOf(next));
+      if (isSentAgain) tell(STEP_RESULT, result);
       return tell(STEP_RESULT, { ...result, step: 1 });
     };
     expect(goOn(true)).to.equal('');
     expect(goOn(false)).to.match(/does not resend the last result/);
-    host.platter.records.set(key, recordOf({ agent: { ...kept, state: 2 } as never }));
+    host.disk.records.set(key, recordOf({ agent: { ...kept, state: 2 } as never }));
     expect(tell(AGENT_STATE, { ...state, state: 2 })).to.match(/reports that the owner stopped the agent/);
     const stop = (isRevoked: boolean): void =>
       invariant.onSent(
         world,
-        said(asked, { kind: AGENT_STOP, from: asked.owner, to: FRANCE_FRONT, body: { isRevoked } }),
+        sent(asked, { kind: AGENT_STOP, from: asked.owner, to: FRANCE_FRONT, body: { isRevoked } }),
       );
     stop(true);
     expect(tell(AGENT_STATE, { ...state, state: 2 }), 'it was revoked').to.match(
@@ -298,7 +298,7 @@ describe('agent admission and job execution invariants', () => {
   before(() => {
     stage = setAgents();
   });
-  const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
+  const reported = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
     breaches.map(({ what }) => what).join('\n');
 
   it('the recovery check reports an owner who was not notified that an agent ended', () => {
@@ -309,20 +309,20 @@ describe('agent admission and job execution invariants', () => {
   });
 
   it('agents-admitted detects an agent admitted without consent or rejected without cause', () => {
-    const { world, lineage, asked, unasked, said } = stage;
+    const { world, lineage, asked, unasked, sent } = stage;
     const key = (agent: OwnedAgent): string => `agent/${world.identities.idOf(agent.owner)}/0/${agent.n}`;
     const answer = (agent: OwnedAgent, kind: number, body: object): string => {
       const invariant = new AgentAdmissionCheck(lineage);
-      world.machines[FRANCE_COMPUTE].platter.records.delete(key(agent));
+      world.machines[FRANCE_COMPUTE].disk.records.delete(key(agent));
       agent.plan = {
         ...agent.plan,
         beginByWallUs: 2 ** 52,
         plan: { ...agent.plan.plan, untilWallUs: 2 ** 52 },
       };
-      invariant.onHandled(world, said(agent, { kind: AGENT, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
-      invariant.onSent(world, said(agent, { kind, from: FRANCE_COMPUTE, body }));
+      invariant.onHandled(world, sent(agent, { kind: AGENT, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
+      invariant.onSent(world, sent(agent, { kind, from: FRANCE_COMPUTE, body }));
       expect(invariant.checked).to.equal(1);
-      return told(invariant);
+      return reported(invariant);
     };
     const take = (agent: OwnedAgent): string => answer(agent, STORE, { writes: [{ key: key(agent) }] });
     expect([take(asked), answer(unasked, REFUSED, { code: 7 })]).to.deep.equal(['', '']);
@@ -339,11 +339,11 @@ describe('agent admission and job execution invariants', () => {
     agents.get(asked.owner, 0, asked.n)!.isChanged = true;
     for (const { key } of agents.entries()) agents.deadlines.set(key, 2 ** 50);
     invariant.onTick(world);
-    expect(told(invariant)).to.match(/compute has no timer early enough/);
+    expect(reported(invariant)).to.match(/compute has no timer early enough/);
   });
 
   it('jobs-run detects reordered, altered or excess jobs, an idle slot and a misreported answer', () => {
-    const { world, lineage, asked, said } = stage;
+    const { world, lineage, asked, sent } = stage;
     const { node, spec } = world.machines[FRANCE_COMPUTE];
     const [want] = asked.plan.plan.steps;
     const jobs = [1, 2].map((number) => ({ number, want, priority: 0, isStarted: false, fetches: [] }));
@@ -354,27 +354,29 @@ describe('agent admission and job execution invariants', () => {
       for (const n of numbers)
         invariant.onSent(
           world,
-          said(asked, { kind: INFER, from: FRANCE_COMPUTE, n, body: { ...infer, ...changes } }),
+          sent(asked, { kind: INFER, from: FRANCE_COMPUTE, n, body: { ...infer, ...changes } }),
         );
       return invariant;
     };
-    expect(told(begin([1]))).to.equal('');
-    expect(told(begin([2]))).to.match(/starts a job before an earlier one/);
-    expect(told(begin([1], { maxTokens: 9 }))).to.match(/runs a job that differs from the request/);
-    expect(told(begin([1], { contexts: [want.prompt] }))).to.match(/data that differs from the job’s pods/);
-    expect(told(begin(Array.from({ length: spec.slots + 1 }, (_, i) => i + 3)))).to.match(/jobs at once/);
+    expect(reported(begin([1]))).to.equal('');
+    expect(reported(begin([2]))).to.match(/starts a job before an earlier one/);
+    expect(reported(begin([1], { maxTokens: 9 }))).to.match(/runs a job that differs from the request/);
+    expect(reported(begin([1], { contexts: [want.prompt] }))).to.match(
+      /data that differs from the job’s pods/,
+    );
+    expect(reported(begin(Array.from({ length: spec.slots + 1 }, (_, i) => i + 3)))).to.match(/jobs at once/);
     const answer = (changes: object): string => {
       const invariant = begin([1]);
       const made = { generatedTokens: 1, computedUs: 5 };
       const id = { originBoot: node.bootCount, n: 1 };
       invariant.onHandled(
         world,
-        said(asked, { kind: INFERRED, from: ACCELERATOR, to: FRANCE_COMPUTE, ...id, body: made }),
+        sent(asked, { kind: INFERRED, from: ACCELERATOR, to: FRANCE_COMPUTE, ...id, body: made }),
       );
       const { region, cluster } = spec;
       const body = { ...made, contextTokens: want.contextTokens, region, cluster, ...changes };
-      invariant.onSent(world, said(asked, { kind: ANSWER, from: FRANCE_COMPUTE, body }));
-      return told(invariant);
+      invariant.onSent(world, sent(asked, { kind: ANSWER, from: FRANCE_COMPUTE, body }));
+      return reported(invariant);
     };
     expect(answer({})).to.equal('');
     expect(answer({ generatedTokens: 2 })).to.match(/misreports how or where an answer/);

@@ -5,7 +5,7 @@ import type { Invariant } from '../../../../sim/invariants/support/invariant.ts'
 import { envelopeOf } from '../../../support/rig.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, createStage, type Stage } from '../stage.ts';
 
-const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
+const reported = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
 describe('directories-joined', () => {
   let stage: Stage;
@@ -21,7 +21,7 @@ describe('directories-joined', () => {
       const rows = [{ announced, load: null, ageUs: 0, hopsLeft: 0 }];
       invariant.onHandled(world, envelopeOf(ROWS, FRANCE_COMPUTE, FRANCE_FRONT, { rows }));
       invariant.onStep(world, machine);
-      return told(invariant);
+      return reported(invariant);
     };
     expect(bring(0)).to.deep.equal([]);
     expect(bring(1)[0]).to.match(/front received an announcement of france\/compute but does not list/);
@@ -39,7 +39,7 @@ describe('directories-joined', () => {
       if (isAsked) invariant.onSent(world, envelopeOf(MANIFEST_WANTED, FRANCE_FRONT, FRANCE_COMPUTE, {}));
       world.events++;
       invariant.onStep(world, machine);
-      return told(invariant);
+      return reported(invariant);
     };
     expect([beat(0, false), beat(1, true)]).to.deep.equal([[], []]);
     expect(beat(1, false)[0]).to.match(/heartbeat from france\/compute but does not request the manifest/);
@@ -47,7 +47,7 @@ describe('directories-joined', () => {
     invariant.onHandled(world, envelopeOf(ROWS, FRANCE_COMPUTE, FRANCE_FRONT, { rows }));
     directory.hear(machine.node.pure, directory.slotOf(FRANCE_COMPUTE), null, world.nowUs * 2);
     invariant.onStep(world, machine);
-    expect(told(invariant)[1]).to.match(/advances the last-heard time of france\/compute/);
+    expect(reported(invariant)[1]).to.match(/advances the last-heard time of france\/compute/);
   });
 
   it('detects an announcement that is not forwarded to other index nodes', () => {
@@ -65,7 +65,7 @@ describe('directories-joined', () => {
       pending.clear();
       if (isPassedOn) pending.set(FRANCE_COMPUTE, 1);
       invariant.onStep(world, machine);
-      return told(invariant);
+      return reported(invariant);
     };
     expect(announce(true)).to.deep.equal([]);
     expect(announce(false)).to.deep.equal([

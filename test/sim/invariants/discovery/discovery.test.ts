@@ -28,9 +28,9 @@ import { LevelEvidenceCheck } from '../../../../sim/invariants/trust/level-evide
 import { RejectionCodesCheck } from '../../../../sim/invariants/requests/error-codes.ts';
 import { RejectionCauseCheck } from '../../../../sim/invariants/requests/rejection-cause.ts';
 import { envelopeOf } from '../../../support/rig.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_COMPUTE, US_FRONT } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, sent, createStage, US_COMPUTE, US_FRONT } from '../stage.ts';
 
-const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
+const reported = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 const LOAD = {
   running: 1,
   queued: 0,
@@ -68,7 +68,7 @@ describe('discovery-true', () => {
     const found = { candidates, bridges: [], isModelKnown: true };
     invariant.onSent(world, envelopeOf(FOUND, FRANCE_FRONT, FRANCE_FRONT, found));
     expect(invariant.checked).to.equal(1);
-    return told(invariant);
+    return reported(invariant);
   }
 
   it('accepts an accurate result, and detects a wrong load, age, region or trust, or an omitted node', () => {
@@ -92,7 +92,7 @@ describe('discovery-true for bridges', () => {
       invariant.onHandled(world, envelopeOf(FIND, FRANCE_FRONT, FRANCE_FRONT, find));
       const found = { candidates: [], bridges: [FRANCE_FRONT], isModelKnown: false };
       invariant.onSent(world, envelopeOf(FOUND, FRANCE_FRONT, FRANCE_FRONT, found));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(name(3)).to.deep.equal([]);
     expect(name(2)[0]).to.match(/returns france\/front as a bridge although its trust level is too low/);
@@ -113,14 +113,14 @@ describe('discovery-true after an index node starts', () => {
     const ready = { note: NOTE_READY, chosen: FRANCE_FRONT };
     invariant.onNoted(world, envelopeOf(NOTED, FRANCE_FRONT, -3, ready));
     expect(answer()).to.equal(1);
-    expect(told(invariant)[0]).to.match(/after warming up for only 0 µs/);
+    expect(reported(invariant)[0]).to.match(/after warming up for only 0 µs/);
     world.nowUs += world.scenario.parameters.warmUs;
     expect(answer()).to.equal(1);
     const { directory } = world.machines[FRANCE_FRONT].node.index!;
     const listed = directory.get(FRANCE_COMPUTE)!;
     directory.get = () => ({ ...listed, load: null });
     expect(answer()).to.equal(2);
-    expect(told(invariant)[1]).to.match(/reports no offer of a before its nodes have reported/);
+    expect(reported(invariant)[1]).to.match(/reports no offer of a before its nodes have reported/);
   });
 
   it('detects a model list that is sent during warm-up or is inaccurate', () => {
@@ -129,7 +129,7 @@ describe('discovery-true after an index node starts', () => {
     const { version } = world.machines[FRANCE_FRONT].node.index!.directory.get(FRANCE_COMPUTE)!;
     const offer = (models: string[]): string[] => {
       invariant.onSent(world, envelopeOf(OFFERED, FRANCE_FRONT, FRANCE_FRONT, { models }));
-      return told(invariant);
+      return reported(invariant);
     };
     invariant.onNoted(world, envelopeOf(NOTED, FRANCE_FRONT, -3, { note: NOTE_READY, chosen: FRANCE_FRONT }));
     expect(offer([])[0]).to.match(/after warming up for only 0 µs/);
@@ -156,7 +156,7 @@ describe('discovery-true for directory removals', () => {
       return invariant.violated;
     };
     expect([strike(world.scenario.parameters.silentAfterUs), strike(1_000)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(
+    expect(reported(invariant)[0]).to.match(
       /removes france\/compute from its directory although it had a heartbeat 1000 µs ago/,
     );
   });
@@ -169,18 +169,20 @@ describe('refusals-true', () => {
     const refused = { code: 3, retryAfterUs: 1, struck: [], ...body };
     invariant.onSent(
       world,
-      said(unrestricted, { kind: REFUSED, from: FRANCE_FRONT, to: unrestricted.user, body: refused }),
+      sent(unrestricted, { kind: REFUSED, from: FRANCE_FRONT, to: unrestricted.user, body: refused }),
     );
     expect(invariant.checked).to.equal(1);
-    return told(invariant);
+    return reported(invariant);
   };
-  const struck = (...reasons: number[]) =>
+  const rejected = (...reasons: number[]) =>
     reasons.map((reason) => ({ peer: FRANCE_COMPUTE, cluster: 'france', reason }));
 
   it('detects a code that contradicts its reasons, a false reason and a missing retry delay', () => {
-    expect(refuse({ struck: struck(4, 5) })).to.deep.equal([]);
-    expect(refuse({ code: 2, retryAfterUs: 0, struck: struck(4, 5) })[0]).to.match(/code 2, .* imply code 3/);
-    expect(refuse({ code: 6, retryAfterUs: 0, struck: struck(3) })[0]).to.match(
+    expect(refuse({ struck: rejected(4, 5) })).to.deep.equal([]);
+    expect(refuse({ code: 2, retryAfterUs: 0, struck: rejected(4, 5) })[0]).to.match(
+      /code 2, .* imply code 3/,
+    );
+    expect(refuse({ code: 6, retryAfterUs: 0, struck: rejected(3) })[0]).to.match(
       /for the trust level of france/,
     );
     expect(refuse({ retryAfterUs: 0 })[0]).to.match(/with code 3 and an inconsistent retry delay of 0 µs/);
@@ -190,17 +192,21 @@ describe('refusals-true', () => {
     const { world, lineage, unrestricted } = createStage();
     const invariant = new RejectionCodesCheck(lineage);
     const way = { from: US_FRONT, to: US_COMPUTE };
-    invariant.onHandled(world, said(unrestricted, { kind: RUN, ...way, body: unrestricted.want }));
+    invariant.onHandled(world, sent(unrestricted, { kind: RUN, ...way, body: unrestricted.want }));
     const back = { kind: REFUSED, from: US_COMPUTE, to: US_FRONT };
-    invariant.onSent(world, said(unrestricted, { ...back, body: { code: 3, struck: [] } }));
-    expect(told(invariant)[0]).to.match(/us-east\/compute rejects it as overloaded, although it has room/);
-    invariant.onSent(world, said(unrestricted, { ...back, body: { code: 4, struck: [] } }));
-    expect(told(invariant)[1]).to.match(/us-east\/compute rejects it as too late, although there is time/);
+    invariant.onSent(world, sent(unrestricted, { ...back, body: { code: 3, struck: [] } }));
+    expect(reported(invariant)[0]).to.match(
+      /us-east\/compute rejects it as overloaded, although it has room/,
+    );
+    invariant.onSent(world, sent(unrestricted, { ...back, body: { code: 4, struck: [] } }));
+    expect(reported(invariant)[1]).to.match(
+      /us-east\/compute rejects it as too late, although there is time/,
+    );
     // Another queued request may expire at the same moment.
     const other = world.users.requests.find(
       ({ user, n }) => user !== unrestricted.user || n !== unrestricted.n,
     )!;
-    invariant.onSent(world, said(other, { ...back, body: { code: 4, struck: [] } }));
+    invariant.onSent(world, sent(other, { ...back, body: { code: 4, struck: [] } }));
     expect(invariant.violated).to.equal(2);
   });
 });
@@ -210,22 +216,22 @@ describe('refused-for-cause', () => {
     const { world, lineage, unrestricted } = createStage();
     const invariant = new RejectionCauseCheck(lineage);
     const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
-    invariant.onSent(world, said(unrestricted, { kind: FIND, ...home, body: {} }));
+    invariant.onSent(world, sent(unrestricted, { kind: FIND, ...home, body: {} }));
     const candidate = { peer: US_COMPUTE, region: 'americas/us-east', trust: 4, gpuMemoryBytes: 24e9 };
     const candidates = [{ ...candidate, isOffered: true, load: LOAD }];
     invariant.onHandled(
       world,
-      said(unrestricted, { kind: FOUND, ...home, body: { candidates, bridges: [] } }),
+      sent(unrestricted, { kind: FOUND, ...home, body: { candidates, bridges: [] } }),
     );
     const body = { want: unrestricted.want, path: [], waitUs: null };
-    invariant.onSent(world, said(unrestricted, { kind: CROSS, from: US_FRONT, to: US_FRONT, body }));
-    expect(told(invariant)[0]).to.match(
+    invariant.onSent(world, sent(unrestricted, { kind: CROSS, from: US_FRONT, to: US_FRONT, body }));
+    expect(reported(invariant)[0]).to.match(
       /us-east\/front sent it to another cluster without trying .* us-east\/compute/,
     );
     const refuse = (to: number): string | undefined => {
       const refused = { code: 2, struck: [], retryAfterUs: 0 };
-      invariant.onSent(world, said(unrestricted, { kind: REFUSED, from: US_FRONT, to, body: refused }));
-      return told(invariant)[1];
+      invariant.onSent(world, sent(unrestricted, { kind: REFUSED, from: US_FRONT, to, body: refused }));
+      return reported(invariant)[1];
     };
     expect(refuse(US_FRONT), 'the bridge replies to its own gateway role').to.equal(undefined);
     expect(refuse(unrestricted.user)).to.match(
@@ -238,20 +244,20 @@ describe('refused-for-cause', () => {
       const { world, lineage, unrestricted } = createStage();
       const invariant = new RejectionCauseCheck(lineage);
       const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
-      invariant.onSent(world, said(unrestricted, { kind: FIND, ...home, body: {} }));
+      invariant.onSent(world, sent(unrestricted, { kind: FIND, ...home, body: {} }));
       const found = { candidates: [], bridges: [US_COMPUTE, US_FRONT] };
-      invariant.onHandled(world, said(unrestricted, { kind: FOUND, ...home, body: found }));
+      invariant.onHandled(world, sent(unrestricted, { kind: FOUND, ...home, body: found }));
       const asked = { from: US_FRONT, to: US_COMPUTE, attempt: 2 };
       const body = { want: unrestricted.want, path: [], waitUs: null };
-      invariant.onSent(world, said(unrestricted, { kind: CROSS, ...asked, body }));
+      invariant.onSent(world, sent(unrestricted, { kind: CROSS, ...asked, body }));
       const refused = { code, struck: [], retryAfterUs: 0 };
       const back = { from: US_COMPUTE, to: US_FRONT, attempt: 2 };
-      invariant.onHandled(world, said(unrestricted, { kind: REFUSED, ...back, body: refused }));
+      invariant.onHandled(world, sent(unrestricted, { kind: REFUSED, ...back, body: refused }));
       invariant.onSent(
         world,
-        said(unrestricted, { kind: REFUSED, from: US_FRONT, to: unrestricted.user, body: refused }),
+        sent(unrestricted, { kind: REFUSED, from: US_FRONT, to: unrestricted.user, body: refused }),
       );
-      return told(invariant);
+      return reported(invariant);
     };
     const UNREACHABLE = 5;
     const NOT_READY = 10;
@@ -269,7 +275,7 @@ describe('refused-for-cause', () => {
       world.nowUs = nowUs;
       const invariant = new RejectionCauseCheck(lineage);
       const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
-      invariant.onSent(world, said(unrestricted, { kind: FIND, ...home, body: {} }));
+      invariant.onSent(world, sent(unrestricted, { kind: FIND, ...home, body: {} }));
       const candidate = {
         region: 'americas/us-east',
         trust: 4,
@@ -280,13 +286,13 @@ describe('refused-for-cause', () => {
       const candidates = [US_COMPUTE, FRANCE_COMPUTE].map((peer) => ({ ...candidate, peer }));
       invariant.onHandled(
         world,
-        said(unrestricted, { kind: FOUND, ...home, body: { candidates, bridges: [] } }),
+        sent(unrestricted, { kind: FOUND, ...home, body: { candidates, bridges: [] } }),
       );
       const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, attempt: 2, body: unrestricted.want };
-      invariant.onSent(world, said(unrestricted, run));
+      invariant.onSent(world, sent(unrestricted, run));
       const body = { code: 2, struck: [], retryAfterUs: 0 };
-      invariant.onSent(world, said(unrestricted, { kind: REFUSED, from: US_FRONT, to: FRANCE_FRONT, body }));
-      return told(invariant);
+      invariant.onSent(world, sent(unrestricted, { kind: REFUSED, from: US_FRONT, to: FRANCE_FRONT, body }));
+      return reported(invariant);
     };
     expect(refuseAt(49e6)[0]).to.match(/us-east\/front fails the request without trying france\/compute/);
     expect(refuseAt(51e6)).to.deep.equal([]);
@@ -308,7 +314,7 @@ describe('borders-told', () => {
     tell(2, 1_000_000);
     tell(1, 2_000_000);
     tell(4, 2_000_000);
-    expect(told(invariant)).to.deep.equal([
+    expect(reported(invariant)).to.deep.equal([
       'france/front gossips the record of far with age 1000000 µs instead of 2000000 µs',
       'france/front gossips the record of far with 1 hops but received it with 1',
       'france/front gossips the record of far with 4 hops, but the limit is 3',
@@ -328,7 +334,7 @@ describe('borders-told for requests', () => {
     expect(cross(['france'])).to.equal(0);
     world.nowUs += 60_000_000;
     expect([cross([]), cross(['france'])]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(/to us-east\/front after 60000000 µs without a message/);
+    expect(reported(invariant)[0]).to.match(/to us-east\/front after 60000000 µs without a message/);
   });
 });
 
@@ -350,7 +356,7 @@ describe('borders-told for peerings', () => {
       return invariant.violated;
     };
     expect([take(1, true), take(2, false), take(2, true)]).to.deep.equal([0, 0, 1]);
-    expect(told(invariant)[0]).to.match(/is processing 2 requests of us-east, but its share is 1/);
+    expect(reported(invariant)[0]).to.match(/is processing 2 requests of us-east, but its share is 1/);
   });
 
   it('detects an overload rejection below the limit', () => {
@@ -375,7 +381,7 @@ describe('borders-told for peerings', () => {
       0, 0, 0,
     ]);
     expect(refuse(0, OVERLOADED)).to.equal(1);
-    expect(told(invariant)[0]).to.match(/is processing 0 requests of us-east and rejects another/);
+    expect(reported(invariant)[0]).to.match(/is processing 0 requests of us-east and rejects another/);
   });
 });
 
@@ -384,7 +390,7 @@ describe('levels-earned', () => {
     const stage = createStage();
     const { lineage } = stage;
     const { world } = stage;
-    const book = (world.machines[FRANCE_FRONT].node.index!.book = createStandingLog(0));
+    const trustLog = (world.machines[FRANCE_FRONT].node.index!.book = createStandingLog(0));
     const invariant = new LevelEvidenceCheck(lineage);
     const say = (version: number, level: number): Vouch => {
       const untilWallUs = WALL_EPOCH_US * 2;
@@ -404,14 +410,14 @@ describe('levels-earned', () => {
       return vouch;
     };
     const hold = (vouch: Vouch): number => {
-      book.speakers.set(FRANCE_FRONT, { attestations: [], vouches: [vouch], audits: [] });
+      trustLog.speakers.set(FRANCE_FRONT, { attestations: [], vouches: [vouch], audits: [] });
       invariant.onTick(world);
       return invariant.violated;
     };
     const given = say(1, 2);
     expect([hold(given), hold({ ...given, signature: 'forged' })]).to.deep.equal([0, 1]);
     expect([hold(say(2, 0)), hold(given)]).to.deep.equal([1, 2]);
-    expect(told(invariant)[1]).to.match(/relies on a forged or replaced vouch/);
+    expect(reported(invariant)[1]).to.match(/relies on a forged or replaced vouch/);
   });
 
   it('detects a node that does not announce a withdrawn vouch', () => {
@@ -432,36 +438,36 @@ describe('levels-earned', () => {
       world.nowUs += 1_000_000;
       invariant.onTick(world);
     }
-    expect(told(invariant)).to.deep.equal(['france/front does not announce a change in its vouches']);
+    expect(reported(invariant)).to.deep.equal(['france/front does not announce a change in its vouches']);
   });
 
   it('detects an index node that miscounts observed time or counts downtime as uptime', () => {
     const { world, lineage } = createStage();
     const invariant = new LevelEvidenceCheck(lineage);
     const index = world.machines[FRANCE_FRONT].node.index!;
-    const book = (index.book = createStandingLog(0));
+    const trustLog = (index.book = createStandingLog(0));
     const vouches = [{ subject: US_COMPUTE }] as unknown as Vouch[];
-    book.speakers.set(FRANCE_FRONT, { attestations: [], vouches, audits: [] });
+    trustLog.speakers.set(FRANCE_FRONT, { attestations: [], vouches, audits: [] });
     invariant.onSent(
       world,
       envelopeOf(TESTIMONY, FRANCE_FRONT, FRANCE_FRONT, { testimony: { speaker: FRANCE_FRONT, vouches } }),
     );
     const conduct = { observedUs: 0, awayUs: 0 };
-    book.conduct.set(US_COMPUTE, conduct);
+    trustLog.conduct.set(US_COMPUTE, conduct);
     const pass = (observedUs: number, awayUs: number): string[] => {
       world.nowUs += 1_000_000;
-      book.countedUs += 1_000_000;
+      trustLog.countedUs += 1_000_000;
       conduct.observedUs += observedUs;
       conduct.awayUs += awayUs;
       invariant.onTick(world);
-      return told(invariant);
+      return reported(invariant);
     };
     const s = 1_000_000;
     const name = 'france/front miscounts the uptime of us-east/compute';
     for (let i = 0; i < 5; i++) expect(pass(s, s)).to.deep.equal([]);
     expect(pass(0, 0)).to.deep.equal([`${name}: it has observed the node for 1000000 µs more but counts 0`]);
     for (let i = 0; i < 6; i++) pass(s, 0);
-    expect(told(invariant)[1]).to.equal(`${name}: it does not list the node but counts the opposite`);
+    expect(reported(invariant)[1]).to.equal(`${name}: it does not list the node but counts the opposite`);
   });
 
   it('detects an index node that does not notify a node of its new trust level', () => {
@@ -479,7 +485,7 @@ describe('levels-earned', () => {
     expect(invariant.violated).to.equal(0);
     note(2);
     invariant.onTick(world);
-    expect(told(invariant)[0]).to.equal(
+    expect(reported(invariant)[0]).to.equal(
       'france/front does not notify france/compute that its trust level has changed',
     );
   });

@@ -86,11 +86,11 @@ describe('registry invariants', () => {
       expect(invariant.breaches[0].what).to.equal(
         'france/front offers france/compute, which it has seen equivocate',
       );
-      world.machines[FRANCE_FRONT].lives++;
+      world.machines[FRANCE_FRONT].startCount++;
       expect(offer(), 'a crash clears unstored evidence').to.equal(1);
       const key = `evidence/${world.identities.idOf(FRANCE_COMPUTE)}`;
       const evidence = { first: faces[0], second: faces[1] };
-      world.machines[FRANCE_FRONT].platter.records.set(key, recordOf({ evidence }));
+      world.machines[FRANCE_FRONT].disk.records.set(key, recordOf({ evidence }));
       expect(offer(), 'the evidence is on disk').to.equal(2);
     });
   }
@@ -127,7 +127,7 @@ describe('registry invariants', () => {
     const [{ manifest }] = facesOf(stage);
     const say = (epoch: number, version: number, bootUs = 0): number => {
       world.machines[FRANCE_COMPUTE].anchorUs = world.nowUs - bootUs;
-      world.machines[FRANCE_COMPUTE].lives++;
+      world.machines[FRANCE_COMPUTE].startCount++;
       const body = { manifest, version: { epoch, version } };
       invariant.onSent(world, sent(MANIFEST, FRANCE_COMPUTE, FRANCE_FRONT, body));
       return invariant.violated;

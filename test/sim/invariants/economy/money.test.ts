@@ -35,7 +35,7 @@ import type { Machine } from '../../../../sim/world/machine.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';
-import { said } from '../stage.ts';
+import { sent } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
 
 const SCENARIO = `
@@ -48,12 +48,12 @@ parameters: { lifelineRequests: 2, billingDay: 5s, billingMonth: 10s, arrearsNot
 `;
 
 /** Receipts and ledger submissions recorded during the run. */
-const heard: TestEnvelope[] = [];
+const received: TestEnvelope[] = [];
 
 function run(): World {
   const onSent = (_: World, envelope: Envelope): void => {
     if (hasKind(envelope, [RECEIPT, LEDGER_SUBMIT, LEDGER_SUBMITTED]))
-      heard.push(copyEnvelope(envelope, new Envelope()));
+      received.push(copyEnvelope(envelope, new Envelope()));
   };
   const simulation = simulate(load(SCENARIO), { watchers: [{ onSent }] });
   expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
@@ -71,20 +71,20 @@ function expectToSee(invariant: Invariant, what: RegExp): void {
 }
 
 describe('ledger invariants', () => {
-  const receipt = heard.findLast(({ kind }) => kind === RECEIPT)!;
+  const receipt = received.findLast(({ kind }) => kind === RECEIPT)!;
 
   it('money-entered detects a document that is wrongly accepted, wrongly rejected or not persisted', () => {
     const documents = [...ledgerOf(first).documents.values()];
     const tariff = documents.find((one) => one.tariff !== null)!.tariff!;
     const nothing = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
     let n = 0;
-    const bring = (document: Partial<LedgerDocument>, fault: string): Invariant => {
+    const bring = (document: Partial<LedgerDocument>, error: string): Invariant => {
       const invariant = new LedgerDocumentValidationCheck(new Lineage());
       const fields = { origin: 99, n: ++n, from: 99, to: first.peer };
       const say = (kind: number, body: object, way: object): TestEnvelope =>
         testEnvelope(fields, { kind, body }, way);
       invariant.onHandled(world, say(LEDGER_SUBMIT, { documents: [{ ...nothing, ...document }] }, {}));
-      invariant.onSent(world, say(LEDGER_SUBMITTED, { faults: [fault] }, { from: first.peer, to: 99 }));
+      invariant.onSent(world, say(LEDGER_SUBMITTED, { faults: [error] }, { from: first.peer, to: 99 }));
       return invariant;
     };
     expect(bring({ tariff }, '').violated).to.equal(0);
@@ -126,10 +126,10 @@ describe('ledger invariants', () => {
     const own = all.filter((one) => one.tariff !== null || one.subscription?.subscriber === user);
     const show = (reader: number, documents: LedgerDocument[]): Invariant => {
       const invariant = new LedgerVisibilityCheck(new Lineage());
-      invariant.onHandled(world, said(request, { kind: LEDGER_QUERY, to: first.peer, body: { after: '' } }));
+      invariant.onHandled(world, sent(request, { kind: LEDGER_QUERY, to: first.peer, body: { after: '' } }));
       invariant.onSent(
         world,
-        said(request, { kind: LEDGER_PAGE, from: first.peer, to: reader, body: { documents, next: null } }),
+        sent(request, { kind: LEDGER_PAGE, from: first.peer, to: reader, body: { documents, next: null } }),
       );
       return invariant;
     };
@@ -146,7 +146,7 @@ describe('ledger invariants', () => {
       return invariant;
     };
     expect(judge().violated).to.equal(0);
-    const { records } = first.platter;
+    const { records } = first.disk;
     const [name] = [...ledgerOf(first).documents.keys()];
     const record = records.get(`ledger/${name}`)!;
     records.delete(`ledger/${name}`);
@@ -156,9 +156,9 @@ describe('ledger invariants', () => {
     const uses = [...archiveOf(first.node)!.uses.values()].find(({ size }) => size > 0)!;
     const [[id, use]] = [...uses] as [[string, UsageRecord]];
     uses.set(id, { ...use, contextTokens: 1e6 });
-    first.lives++;
+    first.startCount++;
     expectToSee(judge(invariant), /records more tokens for a request after a restart$/);
-    first.lives--;
+    first.startCount--;
     uses.set(id, use);
   });
 
@@ -189,16 +189,16 @@ describe('ledger invariants', () => {
       return invariant;
     };
     expect(judge().violated).to.equal(0);
-    const record = other.platter.records.get(`usage/${id}`)!;
-    other.platter.records.delete(`usage/${id}`);
+    const record = other.disk.records.get(`usage/${id}`)!;
+    other.disk.records.delete(`usage/${id}`);
     expectToSee(judge(), /does not replicate to .* a usage record that is on only one disk$/);
     usageOf(by).fresh.set(id, { use: receipt.body as UsageRecord, heldBy: [], isResent: false, queuedUs: 0 });
     expect(judge().violated).to.equal(0);
     usageOf(by).fresh.delete(id);
-    const told = new LedgerReplicationCheck(new Lineage());
-    told.onSent(world, { kind: USES_ACK, from: other.peer, body: { uses: [{ id }] } } as never);
-    expectToSee(told, /acknowledges a usage record that is not on its disk$/);
-    other.platter.records.set(`usage/${id}`, record);
+    const reported = new LedgerReplicationCheck(new Lineage());
+    reported.onSent(world, { kind: USES_ACK, from: other.peer, body: { uses: [{ id }] } } as never);
+    expectToSee(reported, /acknowledges a usage record that is not on its disk$/);
+    other.disk.records.set(`usage/${id}`, record);
     const { features } = by.node;
     const refused = { n: 1, feature: 'usage', key: `usage/${id}`, document: null, hasFailed: true };
     by.node.features = { ...features, writes: new Map([[1, refused]]) };
@@ -215,7 +215,7 @@ describe('ledger invariants', () => {
       const ofDay = [...usesAt(world.machines[from]!.node, to).values()].filter((use) => dayOf(use) === day);
       return ofDay.length > 2;
     };
-    const { from, to, ...asked } = heard.find((one) => one.kind === RECEIPT && isBeyond(one))!;
+    const { from, to, ...asked } = received.find((one) => one.kind === RECEIPT && isBeyond(one))!;
     const request = world.users.requestOf(asked)!;
     const machine = world.machines[from]!;
     const account = usageOf(machine).accounts.get(to)!;
@@ -225,9 +225,9 @@ describe('ledger invariants', () => {
       const stepper = { clockOf: () => ({ wallUs: (asked.body as UsageRecord).wallUs }) };
       invariant.onHandled(
         { ...world, stepper } as unknown as World,
-        said(request, { ...fields, kind: ASK, body: request.want }),
+        sent(request, { ...fields, kind: ASK, body: request.want }),
       );
-      invariant.onSent(world, said(request, { ...fields, kind: RUN, body: { ...request.want, priority } }));
+      invariant.onSent(world, sent(request, { ...fields, kind: RUN, body: { ...request.want, priority } }));
       return invariant;
     };
     const { isInArrears } = account;
@@ -241,7 +241,7 @@ describe('ledger invariants', () => {
     account.isInArrears = isInArrears;
     const refusal = { kind: REFUSED, from: machine.peer, body: { detail: because('guest-quota') } };
     const invariant = judge(PAID);
-    invariant.onSent!(world, said(request, refusal));
+    invariant.onSent!(world, sent(request, refusal));
     expectToSee(invariant, /quota for users without an account/);
   });
 

@@ -19,7 +19,7 @@ import { simulate } from '../../../../sim/run/simulate.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { testEnvelope } from '../../../support/test-envelope.ts';
 import { pricedClusters } from '../../support/priced-clusters.ts';
-import { said } from '../stage.ts';
+import { sent } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
 
 describe('settlement invariants', () => {
@@ -38,11 +38,11 @@ describe('settlement invariants', () => {
     const brazil = bridgeOf('brazil').peer;
     const say = (kind: number, from: number, body: object): number => {
       const to = from === france ? brazil : france;
-      invariant.onSent(world, said(request!, { kind, from, to, body }));
+      invariant.onSent(world, sent(request!, { kind, from, to, body }));
       return invariant.violated;
     };
     const refusal = { detail: because('unpaid-bills') };
-    invariant.onNoted(world, said(request!, { kind: NOTED, from: brazil, body: { model: 'france' } }));
+    invariant.onNoted(world, sent(request!, { kind: NOTED, from: brazil, body: { model: 'france' } }));
     expect(say(REFUSED, brazil, refusal), 'nothing was served').to.equal(1);
     say(ANSWER, brazil, {});
     expect(say(REFUSED, brazil, refusal), 'payment is not due yet').to.equal(2);
@@ -56,7 +56,7 @@ describe('settlement invariants', () => {
     const serve = (): number => {
       invariant.onHandled(
         world,
-        said(request!, { kind: CROSS, from: france, to: brazil, body: { priority: PAID } }),
+        sent(request!, { kind: CROSS, from: france, to: brazil, body: { priority: PAID } }),
       );
       return say(ANSWER, brazil, {});
     };
@@ -90,8 +90,8 @@ describe('settlement invariants', () => {
     );
     const [request] = world.users.requests;
     const body = { contextTokens: 400, generatedTokens: 100 };
-    invariant.onHandled(world, said(request!, { kind: ANSWER, from: brazil, to: france, body }));
-    invariant.onSent(world, said(request!, { kind: ANSWER, from: france, to: request!.user, body }));
+    invariant.onHandled(world, sent(request!, { kind: ANSWER, from: brazil, to: france, body }));
+    invariant.onSent(world, sent(request!, { kind: ANSWER, from: france, to: request!.user, body }));
     expect(invariant.breaches.map(({ what }) => what)).to.deep.equal([
       'france/bridge-1 does not record that brazil served an answer for 1000 micros',
     ]);
@@ -104,9 +104,9 @@ describe('settlement invariants', () => {
     const { judged } = invariant as unknown as { judged: Map<string, number> };
     (invariant as unknown as { served: Map<string, number> }).served.set('france brazil EUR', 0);
     invariant.onTick(world);
-    const told = invariant.breaches.map(({ what }) => what);
-    expect(told).to.have.length(4);
-    for (const what of told) expect(what).to.match(/are settled for work by brazil that cost 0$/);
+    const reported = invariant.breaches.map(({ what }) => what);
+    expect(reported).to.have.length(4);
+    for (const what of reported) expect(what).to.match(/are settled for work by brazil that cost 0$/);
     const { statements } = writtenAccounts(world.machines[1]!)[0]!;
     const [genuine] = statements;
     statements[0] = { ...genuine!, items: 'others' };

@@ -48,7 +48,7 @@ describe('pod storage metering', () => {
   });
 
   it('violates storage-counted if a usage record is duplicated or has the wrong amount', () => {
-    for (const [changed, told] of [
+    for (const [changed, reported] of [
       [(use: UsageRecord): UsageRecord => ({ ...use, id: 'once more' }), /their pods used at most/],
       [(use: UsageRecord): UsageRecord => ({ ...use, mibHours: 1 }), /is metered 1 MiB-hours for a day/],
     ] as const) {
@@ -60,7 +60,7 @@ describe('pod storage metering', () => {
       const { breaches } = simulate(load(SCENARIO), { watchers: [{ onStep }] }).checker.invariants.find(
         ({ name }) => name === 'storage-counted',
       )!;
-      expect(breaches[0]?.what).to.match(told);
+      expect(breaches[0]?.what).to.match(reported);
     }
   });
 

@@ -18,7 +18,7 @@ import type { UserRequest } from '../../../../sim/people/users/user-request.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';
-import { said } from '../stage.ts';
+import { sent } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
 import { LifelineAllowanceCheck } from '../../../../sim/invariants/economy/usage/lifeline-allowance.ts';
 
@@ -53,12 +53,12 @@ function expectToSee(invariant: Invariant, what: RegExp): void {
 describe('usage invariants', () => {
   it('uses-counted detects an unmetered or wrongly metered answer', () => {
     const invariant = new AnswerMeteringCheck(new Lineage());
-    const answer = said(request, { kind: ANSWER, from: gateway, to: request.user, body: request.answer });
+    const answer = sent(request, { kind: ANSWER, from: gateway, to: request.user, body: request.answer });
     const use = receipt.body as UsageRecord;
     const count = (changes: Partial<UsageRecord>): void =>
       invariant.onSent(world, testEnvelope(receipt, { body: { ...use, ...changes } }));
     const stepper = { clockOf: () => ({ wallUs: use.wallUs }) };
-    invariant.onHandled({ ...world, stepper } as unknown as World, said(request, { kind: ASK, to: gateway }));
+    invariant.onHandled({ ...world, stepper } as unknown as World, sent(request, { kind: ASK, to: gateway }));
     invariant.onSent(world, answer);
     count({});
     invariant.onTick(world);
@@ -123,9 +123,9 @@ describe('usage invariants', () => {
     expectToSee(judge(), /was rejected, but .* has a usage record for it$/);
     request.code = code;
     const key = `usage/${(receipt.body as UsageRecord).id}`;
-    const holders = world.machines.filter(({ platter }) => platter.records.has(key));
+    const holders = world.machines.filter(({ disk }) => disk.records.has(key));
     expect(holders).to.have.length(2);
-    const [first, second] = holders.map(({ platter }) => platter.records);
+    const [first, second] = holders.map(({ disk }) => disk.records);
     const record = first!.get(key)!;
     first!.delete(key);
     expectToSee(judge(), /is still on only one disk$/);
@@ -137,7 +137,7 @@ describe('usage invariants', () => {
   it('lifelines-first detects a lifeline request that is served after paid ones or rejected before them', () => {
     const invariant = new PriorityOrderCheck(new Lineage());
     const call = (kind: number, attempt: number, body: object): TestEnvelope =>
-      said(request, { kind, from: gateway, to: gateway, attempt, body });
+      sent(request, { kind, from: gateway, to: gateway, attempt, body });
     const jobs = [PAID, PAID, LIFELINE].map((priority, i) => ({
       ...request.want,
       priority,
@@ -156,8 +156,8 @@ describe('usage invariants', () => {
   it('lifelines-granted detects a first request of the day that is ranked as paid or shed', () => {
     const countAfter = (kind: number, body: object): number => {
       const invariant = new LifelineAllowanceCheck(new Lineage());
-      invariant.onHandled(world, said(request, { kind: ASK, to: gateway }));
-      invariant.onSent(world, said(request, { kind, from: gateway, body }));
+      invariant.onHandled(world, sent(request, { kind: ASK, to: gateway }));
+      invariant.onSent(world, sent(request, { kind, from: gateway, body }));
       return invariant.violated;
     };
     expect(countAfter(RUN, { priority: LIFELINE })).to.equal(0);
@@ -166,9 +166,9 @@ describe('usage invariants', () => {
   });
 
   it('bills-true detects a wrong bill amount, and billed usage that differs from the receipts', () => {
-    const judge = (told: TestEnvelope): Invariant => {
+    const judge = (reported: TestEnvelope): Invariant => {
       const invariant = new BillAmountsCheck(new Lineage());
-      invariant.onSent({ ...world, nowUs: 0 } as World, told);
+      invariant.onSent({ ...world, nowUs: 0 } as World, reported);
       invariant.onTick(world);
       return invariant;
     };

@@ -13,14 +13,14 @@ import { peeringOf } from '../../support/tiny-scenario.ts';
 import {
   FRANCE_COMPUTE,
   FRANCE_FRONT,
-  said,
+  sent,
   createStage,
   US_COMPUTE,
   US_FRONT,
   type Stage,
 } from '../stage.ts';
 
-const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
+const reported = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
 describe('exports-honoured', () => {
   const withTerms = (terms: Partial<ResolvedPeering>): Stage =>
@@ -31,7 +31,7 @@ describe('exports-honoured', () => {
     const invariant = new ExportedModelsCheck(stage.lineage);
     const { unrestricted, world } = stage;
     world.nowUs = atUs;
-    const envelope = said(unrestricted, { kind: RUN, from, to, body: unrestricted.want });
+    const envelope = sent(unrestricted, { kind: RUN, from, to, body: unrestricted.want });
     invariant.onHandled(world, envelope);
     return invariant;
   }
@@ -49,7 +49,9 @@ describe('exports-honoured', () => {
       [['*'], []],
     ] as const) {
       const invariant = run(withTerms({ exports }), US_FRONT, US_COMPUTE);
-      expect(told(invariant)[0]).to.match(/us-east\/compute computed it for france, but no peering in force/);
+      expect(reported(invariant)[0]).to.match(
+        /us-east\/compute computed it for france, but no peering in force/,
+      );
     }
     expect(run(createStage({ peerings: [] }), US_FRONT, US_COMPUTE).violated).to.equal(1);
   });
@@ -67,7 +69,7 @@ describe('one-crossing', () => {
     const invariant = new SingleCrossingCheck(stage.lineage);
     const request = mayCross ? stage.unrestricted : stage.european;
     const body = { want: request.want, path };
-    invariant.onHandled(stage.world, said(request, { kind: CROSS, from, to, body }));
+    invariant.onHandled(stage.world, sent(request, { kind: CROSS, from, to, body }));
     return invariant;
   }
 
@@ -77,14 +79,14 @@ describe('one-crossing', () => {
   });
 
   it('detects a second crossing, a wrong path and a sender that is not a bridge', () => {
-    expect(told(cross(US_FRONT, FRANCE_FRONT, ['us-east']))[0]).to.match(
+    expect(reported(cross(US_FRONT, FRANCE_FRONT, ['us-east']))[0]).to.match(
       /from us-east\/front to france\/front, crossing a second border/,
     );
-    expect(told(cross(FRANCE_FRONT, US_FRONT, ['france', 'brazil']))[0]).to.match(
+    expect(reported(cross(FRANCE_FRONT, US_FRONT, ['france', 'brazil']))[0]).to.match(
       /with the wrong path france, brazil/,
     );
-    expect(told(cross(FRANCE_FRONT, US_FRONT, []))[0]).to.match(/with the wrong path \(empty\)/);
-    expect(told(cross(FRANCE_COMPUTE, US_FRONT, ['france']))[0]).to.match(/is not a bridge/);
+    expect(reported(cross(FRANCE_FRONT, US_FRONT, []))[0]).to.match(/with the wrong path \(empty\)/);
+    expect(reported(cross(FRANCE_COMPUTE, US_FRONT, ['france']))[0]).to.match(/is not a bridge/);
   });
 });
 
@@ -96,7 +98,7 @@ describe('records-authentic', () => {
     const records = [{ record: { ...record, ...change(record) } }];
     const invariant = new ClusterRecordsCheck(lineage);
     invariant.onSent(world, envelopeOf(CLUSTER_NEWS, FRANCE_FRONT, US_FRONT, { records }));
-    return told(invariant);
+    return reported(invariant);
   }
 
   it('accepts operator-signed records, including those of newly founded clusters', () => {
@@ -128,7 +130,7 @@ describe('records-authentic', () => {
         internal.onTick(world);
       }
       invariant.onHandled(world, envelopeOf(SESSION, US_FRONT, FRANCE_FRONT, {}));
-      return [...told(invariant), ...told(internal)];
+      return [...reported(invariant), ...reported(internal)];
     };
     invariant.onSent(world, envelopeOf(SESSION, FRANCE_FRONT, US_FRONT, {}));
     expect(pass()).to.deep.equal([]);
@@ -146,7 +148,7 @@ describe('records-authentic', () => {
       return invariant.violated;
     };
     expect([beat(US_FRONT), beat(US_COMPUTE)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.equal('france/front has an invalid session with us-east/compute');
+    expect(reported(invariant)[0]).to.equal('france/front has an invalid session with us-east/compute');
     Object.assign(world, { peerings: new Peerings({ ...world.scenario, peerings: [] }) });
     expect(beat(US_FRONT)).to.equal(2);
   });

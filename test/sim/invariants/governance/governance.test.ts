@@ -174,7 +174,7 @@ describe('governance invariants', () => {
     const { chain } = archive;
     const [machine] = world.machines;
     const invariant = new ValidatorSafetyCheck(new Lineage());
-    const { operator } = chain.electorate.find(({ teller }) => teller === machine!.peer)!;
+    const { operator } = chain.electorate.find(({ teller: validator }) => validator === machine!.peer)!;
     const terms = { chain: chain.id, height: chain.height + 1, operator, signature: '' };
     const voteOf = (round: number, isPrecommit: boolean, entry: string): Vote => ({
       ...terms,
@@ -193,7 +193,7 @@ describe('governance invariants', () => {
       const record = recordOf({ feature: { feature: 'governance', document: JSON.stringify(one) } });
       const body = { writes: [{ key, record }] };
       invariant.onSent(world, { kind: STORE, from: machine!.index, body } as never);
-      machine!.platter.records.set(key, record);
+      machine!.disk.records.set(key, record);
       return sign({ vote: one });
     };
     expect(sign({ vote: voteOf(0, false, 'a') })).to.equal('signs a vote that is not on its disk');
@@ -235,7 +235,7 @@ describe('governance invariants', () => {
     const [{ archive }] = held as [Governance];
     const [{ entry }] = archive.decisions;
     const { ballots, polls } = entry;
-    const [{ operator, teller }] = archive.chain.electorate as [Seat];
+    const [{ operator, teller: validator }] = archive.chain.electorate as [Seat];
     const look = (documents: readonly Partial<GovernanceDocument>[]): string[] => {
       archive.open.clear();
       documents.forEach((one, i) => archive.open.set(String(i), documentOf(one)));
@@ -255,7 +255,7 @@ describe('governance invariants', () => {
     expect(look([{ proposal }, ...cast, ...listed])).to.deep.equal(['vote on the count of “proposal-1”']);
     expect(look([{ proposal }, ...cast, ...listed, ...votes])).to.deep.equal([]);
     expect(look([{ proposal }, ...cast.slice(1), ...listed])).to.deep.equal([]);
-    const appointment = { chain, operator, teller, boot: 1, version: 1, signature: '' };
+    const appointment = { chain, operator, teller: validator, boot: 1, version: 1, signature: '' };
     expect(look([{ appointment }])).to.deep.equal(['vote on a validator appointment']);
   });
 

@@ -11,12 +11,12 @@ function violationsOf(disks: string[][], ...reports: (Reason[] | null)[]): strin
   const machines = disks.map((keys, i) => ({
     spec: { name: `node-${i}` },
     cluster: 0,
-    lives: 1,
+    startCount: 1,
     isUp: true,
     adversary: null,
     diskLostUs: -1,
     lossKinds: [],
-    platter: { records: new Set(keys) },
+    disk: { records: new Set(keys) },
   }));
   const world = {
     machines,

@@ -13,7 +13,7 @@ import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, createStage } from '../stage.ts';
 
 function gossip(from: number, peer: number, incarnation: number): TestEnvelope {
-  const told: Member = {
+  const reported: Member = {
     peer,
     incarnation,
     state: ALIVE,
@@ -22,7 +22,7 @@ function gossip(from: number, peer: number, incarnation: number): TestEnvelope {
     from: null,
     certificate: null,
   };
-  return testEnvelope({ kind: GOSSIP, from, to: FRANCE_FRONT, body: { items: [told] } });
+  return testEnvelope({ kind: GOSSIP, from, to: FRANCE_FRONT, body: { items: [reported] } });
 }
 
 function death(from: number, chosen: number): TestEnvelope {
@@ -62,10 +62,10 @@ describe('membership invariants', () => {
     const { world, lineage } = createStage();
     const invariant = new IncarnationsCheck(lineage);
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 70_000));
-    world.machines[FRANCE_COMPUTE].lives++;
+    world.machines[FRANCE_COMPUTE].startCount++;
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 70_001));
     expect(invariant.violated).to.equal(0);
-    world.machines[FRANCE_COMPUTE].lives++;
+    world.machines[FRANCE_COMPUTE].startCount++;
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 65_536));
     expect(invariant.breaches[0].what).to.match(/announces incarnation 65536 after 70001/);
     const items = [{ peer: FRANCE_COMPUTE, state: SUSPECT, incarnation: 7 }];

@@ -19,14 +19,14 @@ import { SuspicionTimeoutCheck } from '../../../../sim/invariants/membership/sus
 import type { World } from '../../../../sim/world/world.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_FRONT } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, sent, createStage, US_FRONT } from '../stage.ts';
 
-const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
+const reported = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
 /** Builds a note by `from` about `chosen`, listing its accusers. */
 function noted(note: number, from: number, chosen: number, accusers: number[]) {
-  const struck = accusers.map((peer) => ({ peer, cluster: '', reason: 0 }));
-  return envelopeOf(NOTED, from, -3, { note, chosen, struck });
+  const rejected = accusers.map((peer) => ({ peer, cluster: '', reason: 0 }));
+  return envelopeOf(NOTED, from, -3, { note, chosen, struck: rejected });
 }
 
 describe('lost-sought', () => {
@@ -68,13 +68,13 @@ describe('probes-kept', () => {
     world.events++;
     probe(invariant, world, 1_001);
     invariant.onTick(world);
-    expect(told(invariant)).to.deep.equal([
+    expect(reported(invariant)).to.deep.equal([
       'france/compute does not answer france/front when it is asked to',
     ]);
     world.nowUs += 1_000_000;
     world.machines[FRANCE_FRONT].node.membership!.score = 1;
     probe(invariant, world, 1_002);
-    expect(told(invariant)[1]).to.equal(
+    expect(reported(invariant)[1]).to.equal(
       'france/front does not suspect france/compute, which has not answered',
     );
   });
@@ -87,7 +87,7 @@ describe('probes-kept', () => {
     node.membership = { ...node.membership! };
     world.events++;
     invariant.onTick(world);
-    expect(told(invariant)).to.deep.equal([]);
+    expect(reported(invariant)).to.deep.equal([]);
   });
 
   it('detects a node that stops probing, unless it had no target when the probe was due', () => {
@@ -122,7 +122,7 @@ describe('probes-kept', () => {
       invariant.onHandled(world, asked);
       world.events++;
       invariant.onTick(world);
-      return told(invariant);
+      return reported(invariant);
     };
     expect(probed()).to.deep.equal(['france/front does not probe france/compute when it is asked to']);
     const { wallUs } = world.stepper.clockOf(world.machines[FRANCE_FRONT]);
@@ -160,7 +160,7 @@ describe('suspicions-timed', () => {
       invariant.onSent(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items }));
       world.nowUs = begunUs + passedUs;
       invariant.onNoted(world, noted(NOTE_DEAD, FRANCE_FRONT, FRANCE_COMPUTE, [FRANCE_FRONT]));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(dieAfter(4_000_000, 0)).to.deep.equal([]);
     expect(dieAfter(3_900_000, 0)[0]).to.match(/dead after 3900000 µs instead of 4000000 µs/);
@@ -182,7 +182,7 @@ describe('suspicions-timed', () => {
       );
       world.nowUs += 16_000_000;
       invariant.onNoted(world, noted(NOTE_DEAD, FRANCE_FRONT, FRANCE_COMPUTE, accusers));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(dieBy([FRANCE_FRONT, 5])).to.deep.equal([]);
     expect(dieBy([FRANCE_FRONT, 6])[0]).to.match(/citing france\/2, which made no accusation/);
@@ -202,15 +202,15 @@ describe('alarms-kept', () => {
       return invariant.violated;
     };
     pass();
-    expect(told(invariant)[0]).to.match(/^france\/front is late with its heartbeat$/);
+    expect(reported(invariant)[0]).to.match(/^france\/front is late with its heartbeat$/);
     node.presence.nextBeatUs = Infinity;
-    const before = told(invariant).length;
+    const before = reported(invariant).length;
     pass();
-    expect(told(invariant)[before]).to.match(/^france\/front is late to/);
+    expect(reported(invariant)[before]).to.match(/^france\/front is late to/);
     Object.assign(node, { phase: LOADING, retryAtUs: 1 });
-    const then = told(invariant).length;
+    const then = reported(invariant).length;
     pass();
-    expect(told(invariant)[then]).to.equal('france/front is late to retry reading its disk');
+    expect(reported(invariant)[then]).to.equal('france/front is late to retry reading its disk');
   });
 
   it('detects a late wake-up time and a call without a timeout', () => {
@@ -221,18 +221,18 @@ describe('alarms-kept', () => {
     expect(invariant.violated).to.equal(0);
     node.wakeAtUs = node.presence.nextBeatUs + 1;
     invariant.onTick(world);
-    expect(told(invariant)).to.deep.equal(['france/front would not wake in time with its heartbeat']);
+    expect(reported(invariant)).to.deep.equal(['france/front would not wake in time with its heartbeat']);
     const { searches } = node.gateway!.searcher;
     const { user: origin, n } = unrestricted;
     const search = { key: 1, origin, originBoot: 0, n, asked: FRANCE_COMPUTE, silentAtUs: 5, deadlineUs: 9 };
     searches.add(search as Search, 5);
     const ask = (dueUs: number): number => {
       searches.deadlines.set(1, dueUs);
-      invariant.onSent(world, said(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
+      invariant.onSent(world, sent(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
       return invariant.violated;
     };
     expect([ask(5), ask(9)]).to.deep.equal([1, 2]);
-    expect(told(invariant)[1]).to.match(/without setting a timeout/);
+    expect(reported(invariant)[1]).to.match(/without setting a timeout/);
   });
 
   it('detects a periodic task without a timer', () => {
@@ -242,6 +242,6 @@ describe('alarms-kept', () => {
     node.membership!.nextProbeUs = Number.MAX_SAFE_INTEGER;
     world.nowUs += 3_000_000;
     invariant.onTick(world);
-    expect(told(invariant)).to.include('france/front has no timer to probe members');
+    expect(reported(invariant)).to.include('france/front has no timer to probe members');
   });
 });

@@ -99,7 +99,7 @@ describe('conformance testers', function () {
     membership!.table.add(pure.rank(peer), { ...membership!.table.saidAt(0), peer });
     world.run(22 * SECOND_US);
     const known = [{ peer, address: '' }];
-    world.machines[0]!.platter.records.set('membership', recordOf({ membership: { incarnation: 0, known } }));
+    world.machines[0]!.disk.records.set('membership', recordOf({ membership: { incarnation: 0, known } }));
     const check = new TesterIsolationCheck(new Lineage());
     check.onTick(world);
     const found = check.breaches.map(({ what }) => what).join('\n');

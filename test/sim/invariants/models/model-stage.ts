@@ -34,4 +34,4 @@ export function createModelWorld(): World {
 
 export const FIRST = 4;
 export const SECOND = 5;
-export const said = (fields: Partial<TestEnvelope>): TestEnvelope => testEnvelope(fields);
+export const sent = (fields: Partial<TestEnvelope>): TestEnvelope => testEnvelope(fields);

@@ -26,17 +26,17 @@ import { ModelRevocationCheck } from '../../../../sim/invariants/models/revocati
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import type { TestEnvelope } from '../../../support/test-envelope.ts';
-import { FIRST, said, SECOND, createModelWorld } from './model-stage.ts';
+import { FIRST, sent, SECOND, createModelWorld } from './model-stage.ts';
 import { divergentCatalogs } from '../../../../sim/checks/unmet-catalogs.ts';
 
-const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
+const reported = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
 function loadOf(world: World, version: number, from = FIRST): TestEnvelope {
   const { id, entry, pages } = world.library!.versionOf('m', version);
   const chunks = pages.flatMap(({ hashes }) =>
     hashes.map((hash, place) => refOfChunk(entry, 0, place, hash)),
   );
-  return said({
+  return sent({
     kind: LOAD_MODEL,
     from,
     to: ACCELERATOR,
@@ -46,7 +46,7 @@ function loadOf(world: World, version: number, from = FIRST): TestEnvelope {
 
 function inferOf(world: World, version: number, from = FIRST): TestEnvelope {
   const { id } = world.library!.versionOf('m', version);
-  return said({ kind: INFER, from, to: ACCELERATOR, body: { model: 'm', version: id } });
+  return sent({ kind: INFER, from, to: ACCELERATOR, body: { model: 'm', version: id } });
 }
 
 describe('models-whole', () => {
@@ -66,7 +66,7 @@ describe('models-whole', () => {
     const body = lie.body as { chunks: { hash: string }[] };
     lie.body = { ...body, chunks: body.chunks.map((chunk) => ({ ...chunk, hash: 'lie' })) };
     invariant.onSent(world, lie);
-    invariant.onSent(world, said({ kind: LOAD_MODEL, from: FIRST, body: { ...body, id: 'unknown' } }));
+    invariant.onSent(world, sent({ kind: LOAD_MODEL, from: FIRST, body: { ...body, id: 'unknown' } }));
     invariant.onSent(world, inferOf(world, 1, SECOND));
     const reasons = [
       /5 chunks are not on its disk/,
@@ -75,7 +75,7 @@ describe('models-whole', () => {
       /not loaded completely/,
     ];
     expect(invariant.violated).to.equal(reasons.length);
-    reasons.forEach((reason, i) => expect(told(invariant)[i]).to.match(reason));
+    reasons.forEach((reason, i) => expect(reported(invariant)[i]).to.match(reason));
   });
 });
 
@@ -91,21 +91,25 @@ describe('models-remembered', () => {
     };
     look(12);
     expect(invariant.checked).to.be.above(2);
-    expect(told(invariant)).to.deep.equal([]);
+    expect(reported(invariant)).to.deep.equal([]);
     world.machines[FIRST].node.models!.currents.get('m')!.isWanted = false;
     look(4);
-    expect(told(invariant)).to.deep.equal([
+    expect(reported(invariant)).to.deep.equal([
       'france/first differs from its disk about the version of m that it runs',
     ]);
     const { currents, held } = world.machines[SECOND].node.models!;
     Object.assign(currents.get('m')!, { isTrial: true, previous: 'another' });
     look(4);
-    expect(told(invariant)[1]).to.equal('france/second tries a version of m but has erased the previous one');
+    expect(reported(invariant)[1]).to.equal(
+      'france/second tries a version of m but has erased the previous one',
+    );
     Object.assign(currents.get('m')!, { isTrial: false, previous: '' });
     held.clear();
     const other = new CatalogPersistenceCheck(new Lineage());
     for (let i = 0; i < 4; i++) other.onTick(world);
-    expect(told(other).join()).to.match(/second differs from its disk about a version that it has erased/);
+    expect(reported(other).join()).to.match(
+      /second differs from its disk about a version that it has erased/,
+    );
   });
 });
 
@@ -118,9 +122,9 @@ describe('models-remembered for gossip', () => {
     const tell = (news: Partial<ModelNews>): string => {
       const before = invariant.violated;
       const body = modelNewsOf(news);
-      invariant.onHandled(world, said({ kind: MODEL_NEWS, from: SECOND, to: FIRST, body }));
+      invariant.onHandled(world, sent({ kind: MODEL_NEWS, from: SECOND, to: FIRST, body }));
       invariant.onStep(world, world.machines[FIRST]);
-      return invariant.violated === before ? '' : told(invariant).at(-1)!;
+      return invariant.violated === before ? '' : reported(invariant).at(-1)!;
     };
     const pointer = registry.channels.get('m')!;
     const entries = [...registry.entries.values()];
@@ -144,7 +148,7 @@ describe('contents-declared for models', () => {
     const name = (hash: string): number => {
       const chunk = refOfChunk(entry, 0, 0, hash);
       const body = { id, page: 0, place: 0, chunk };
-      invariant.onHandled(world, said({ kind: CHUNK, from: FIRST, to: SECOND, body }));
+      invariant.onHandled(world, sent({ kind: CHUNK, from: FIRST, to: SECOND, body }));
       return invariant.violated;
     };
     expect([name(pages[0].hashes[0]), invariant.checked]).to.deep.equal([0, 1]);
@@ -159,15 +163,15 @@ describe('models-whole for received chunks', () => {
     const world = createModelWorld();
     const invariant = new ModelIntegrityCheck(new Lineage());
     const { id, pages } = world.library!.versionOf('m', 1);
-    const { platter } = world.machines[FIRST];
+    const { disk } = world.machines[FIRST];
     const key = `model/held/${id}/0`;
-    const writes = [{ key, record: platter.records.get(key) }];
+    const writes = [{ key, record: disk.records.get(key) }];
     const bring = (hash: string, wasThere = false): number => {
       const body = { id, page: 0, place: 0, chunk: { hash, sizeBytes: 1_000, keyId: 0 } };
       world.events++;
-      platter.holds = () => wasThere;
-      invariant.onHandled(world, said({ kind: CHUNK, from: SECOND, to: FIRST, body }));
-      invariant.onSent(world, said({ kind: STORE, from: FIRST, body: { writes } }));
+      disk.holds = () => wasThere;
+      invariant.onHandled(world, sent({ kind: CHUNK, from: SECOND, to: FIRST, body }));
+      invariant.onSent(world, sent({ kind: STORE, from: FIRST, body: { writes } }));
       return invariant.violated;
     };
     expect([bring(pages[0].hashes[0]), bring('lie', true), bring('lie')]).to.deep.equal([0, 0, 1]);
@@ -180,8 +184,8 @@ describe('models-whole for served chunks', () => {
     const invariant = new ModelIntegrityCheck(new Lineage());
     const say = (kind: number, body: object): string => {
       const before = invariant.violated;
-      invariant.onSent(world, said({ kind, from: FIRST, to: SECOND, body }));
-      return invariant.violated === before ? '' : told(invariant).at(-1)!;
+      invariant.onSent(world, sent({ kind, from: FIRST, to: SECOND, body }));
+      return invariant.violated === before ? '' : reported(invariant).at(-1)!;
     };
     const [one, two] = [1, 2].map((version) => world.library!.versionOf('m', version));
     const chunk = (hash: string) => ({ id: one.id, page: 0, place: 0, chunk: { hash } });
@@ -190,19 +194,19 @@ describe('models-whole for served chunks', () => {
     expect(say(HOLDER, { id: one.id, isWhole: true })).to.equal('');
     expect(say(HOLDER, { id: two.id, isWhole: true })).to.match(/claims to have m, but part of it/);
     const answer = (order: number, installed: object | null): string => {
-      invariant.onHandled(world, said({ kind: MODEL, to: FIRST, body: { order, model: 'm' } }));
+      invariant.onHandled(world, sent({ kind: MODEL, to: FIRST, body: { order, model: 'm' } }));
       return say(MODEL_STATE, { model: 'm', installed, latest: { id: two.id } });
     };
     expect([answer(0, one), answer(1, null), answer(2, one), answer(2, null)].join('')).to.equal('');
-    for (const told of [answer(0, null), answer(1, one), answer(3, one)])
-      expect(told).to.match(/confirms an order for m that it has not completed/);
+    for (const reported of [answer(0, null), answer(1, one), answer(3, one)])
+      expect(reported).to.match(/confirms an order for m that it has not completed/);
     const ask = (): string => say(CHUNK_WANTED, { id: two.id, page: 0, place: 0 });
     expect(ask()).to.equal('');
     world.machines[SECOND].adversary = { tickUs: 0, letsIn: () => true, letsOut: () => true, tick: () => {} };
     for (const body of [1, 2].map(() => ({ ...chunk('lie'), id: two.id }))) {
       world.nowUs++;
       expect(ask()).to.equal('');
-      invariant.onHandled(world, said({ kind: CHUNK, from: SECOND, to: FIRST, body }));
+      invariant.onHandled(world, sent({ kind: CHUNK, from: SECOND, to: FIRST, body }));
     }
     expect(ask()).to.match(/from france\/second, which has sent an invalid chunk/);
   });
@@ -212,7 +216,7 @@ describe('copies-allowed', () => {
   const chunkOf = (world: World, from: number, to: number): TestEnvelope => {
     const { id, entry, pages } = world.library!.versionOf('m', 1);
     const chunk = refOfChunk(entry, 0, 0, pages[0].hashes[0]);
-    return said({ kind: CHUNK, from, to, body: { id, page: 0, place: 0, chunk } });
+    return sent({ kind: CHUNK, from, to, body: { id, page: 0, place: 0, chunk } });
   };
   const judge = (from: number, to: number): Invariant => {
     const world = createModelWorld();
@@ -223,16 +227,16 @@ describe('copies-allowed', () => {
 
   it('accepts a chunk from the same cluster', () => {
     const invariant = judge(FIRST, SECOND);
-    expect(told(invariant)).to.deep.equal([]);
+    expect(reported(invariant)).to.deep.equal([]);
     expect(invariant.checked).to.equal(1);
   });
 
   it('detects a chunk that enters a forbidden region or bypasses the bridges', () => {
-    expect(told(judge(FIRST, 3))).to.deep.equal([
+    expect(reported(judge(FIRST, 3))).to.deep.equal([
       'm came from france/first to us-east/compute but is not allowed in americas/us-east',
       'm came from france/first to us-east/compute across a border, which only bridges may cross',
     ]);
-    expect(told(judge(0, 2))).to.deep.equal([
+    expect(reported(judge(0, 2))).to.deep.equal([
       'm came from france/front to us-east/front but is not allowed in americas/us-east',
     ]);
   });
@@ -244,14 +248,14 @@ describe('last-copy-kept', () => {
     const { id } = world.library!.versionOf('m', 1);
     const invariant = new LastCopyCheck(new Lineage());
     const remove = (node: number): void => {
-      world.machines[node].platter.records.delete(`model/held/${id}/0`);
+      world.machines[node].disk.records.delete(`model/held/${id}/0`);
       invariant.onTick(world);
     };
     invariant.onTick(world);
     remove(FIRST);
     expect(invariant.violated).to.equal(0);
     remove(SECOND);
-    expect(told(invariant)[0]).to.match(/the last one is gone from france\/second/);
+    expect(reported(invariant)[0]).to.match(/the last one is gone from france\/second/);
 
     const wiped = createModelWorld();
     const other = new LastCopyCheck(new Lineage());
@@ -274,7 +278,7 @@ describe('revoked-not-served', () => {
     const invariant = new ModelRevocationCheck(new Lineage());
     invariant.onHandled(
       world,
-      said({ kind: MODEL_NEWS, to: FIRST, body: modelNewsOf({ withdrawals: [withdrawal] }) }),
+      sent({ kind: MODEL_NEWS, to: FIRST, body: modelNewsOf({ withdrawals: [withdrawal] }) }),
     );
     invariant.onSent(world, inferOf(world, 1));
     expect(invariant).to.include({ checked: 1, violated: 0 });
@@ -282,20 +286,20 @@ describe('revoked-not-served', () => {
     invariant.onSent(world, inferOf(world, 1, SECOND));
     expect(invariant).to.include({ checked: 1, violated: 0 });
     invariant.onSent(world, inferOf(world, 1));
-    expect(told(invariant)[0]).to.match(/france\/first runs a version of m that it knows is withdrawn/);
+    expect(reported(invariant)[0]).to.match(/france\/first runs a version of m that it knows is withdrawn/);
     // Running another version is allowed. It counts as a check, because the node could have run the withdrawn
     // one.
     invariant.onSent(world, inferOf(world, 2));
     expect(invariant).to.include({ checked: 3, violated: 1 });
     const offer = (installedModels: string[]): number => {
-      invariant.onSent(world, said({ kind: BEAT, from: FIRST, body: { load: { installedModels } } }));
+      invariant.onSent(world, sent({ kind: BEAT, from: FIRST, body: { load: { installedModels } } }));
       return invariant.violated;
     };
     expect([offer([]), offer(['m'])]).to.deep.equal([1, 2]);
-    expect(told(invariant)[1]).to.match(
+    expect(reported(invariant)[1]).to.match(
       /france\/first offers m although it knows that all its versions are withdrawn/,
     );
-    const { records } = world.machines[FIRST].platter;
+    const { records } = world.machines[FIRST].disk;
     const [one, two] = [1, 2].map((version) => world.library!.versionOf('m', version));
     two.pages.forEach((_, page) =>
       records.set(`model/held/${two.id}/${page}`, records.get(`model/held/${one.id}/0`)!),

@@ -30,9 +30,9 @@ import { RateLimitsCheck } from '../../../../sim/invariants/runtime/rate-limits.
 import { missingExports } from '../../../../sim/checks/unmet-exports.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_FRONT } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, sent, createStage, US_FRONT } from '../stage.ts';
 
-const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
+const reported = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
 describe('invariants for operator orders', () => {
   it('rates-kept detects public requests served above the rate limit or rejected below it', () => {
@@ -44,12 +44,12 @@ describe('invariants for operator orders', () => {
     const ask = (n: number, kind: number): void => {
       world.events++;
       const spec = { ...unrestricted.want, minTrust: 2 };
-      const run = said(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: spec });
+      const run = sent(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: spec });
       invariant.onHandled(world, Object.assign(run, { n }));
       invariant.onSent(
         world,
         Object.assign(
-          said(unrestricted, { kind, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: { code: 3 } }),
+          sent(unrestricted, { kind, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: { code: 3 } }),
           {
             n,
           },
@@ -57,13 +57,15 @@ describe('invariants for operator orders', () => {
       );
     };
     ask(0, REFUSED);
-    expect(told(invariant)[0]).to.equal('france/compute rejects a public request below its rate limit');
+    expect(reported(invariant)[0]).to.equal('france/compute rejects a public request below its rate limit');
     for (let n = 1; n <= 10; n++) ask(n, WORKING);
     ask(10, WORKING);
     ask(11, REFUSED);
     expect(invariant.violated).to.equal(1);
     ask(12, WORKING);
-    expect(told(invariant)[1]).to.match(/serves a public request 2000000 µs before its rate limit allows/);
+    expect(reported(invariant)[1]).to.match(
+      /serves a public request 2000000 µs before its rate limit allows/,
+    );
   });
 
   it('admissions-told expects a ticket to be kept only while the applicant keeps its address', () => {
@@ -110,7 +112,7 @@ describe('invariants for operator orders', () => {
     };
     invariant.onSent(world, envelopeOf(PENDING, FRANCE_FRONT, FRANCE_COMPUTE, body));
     expect([refuse('another'), refuse('t')]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(/has forgotten the ticket that it issued to france\/compute/);
+    expect(reported(invariant)[0]).to.match(/has forgotten the ticket that it issued to france\/compute/);
     const expire = (): void =>
       invariant.onNoted(
         world,
@@ -121,7 +123,7 @@ describe('invariants for operator orders', () => {
     expect(invariant.violated).to.equal(1);
     world.nowUs += 16_000_000;
     expire();
-    expect(told(invariant)[1]).to.match(/expires the membership of france\/compute/);
+    expect(reported(invariant)[1]).to.match(/expires the membership of france\/compute/);
     const { peer, node } = world.machines[FRANCE_COMPUTE];
     const wait = (ticket: string): number => {
       affiliationOf(node).joining = { pending: { ticket } } as Joining;
@@ -130,7 +132,7 @@ describe('invariants for operator orders', () => {
     };
     invariant.onSent(world, envelopeOf(PENDING, peer, operator, body));
     expect([wait('t'), wait('later')]).to.deep.equal([2, 3]);
-    expect(told(invariant)[2]).to.match(/waits with a ticket that it has not shown to its operators/);
+    expect(reported(invariant)[2]).to.match(/waits with a ticket that it has not shown to its operators/);
   });
 
   it('peerings-kept detects requests accepted under a withdrawn peering, and wrong offers or exports', () => {
@@ -140,10 +142,10 @@ describe('invariants for operator orders', () => {
     const invariant = new PeeringUpdatesCheck(lineage);
     const cross = (): number => {
       const body = { want: unrestricted.want, path: ['france'], waitUs: null };
-      invariant.onHandled(world, said(unrestricted, { kind: CROSS, from: FRANCE_FRONT, to: US_FRONT, body }));
+      invariant.onHandled(world, sent(unrestricted, { kind: CROSS, from: FRANCE_FRONT, to: US_FRONT, body }));
       invariant.onSent(
         world,
-        said(unrestricted, { kind: WORKING, from: US_FRONT, to: FRANCE_FRONT, body: {} }),
+        sent(unrestricted, { kind: WORKING, from: US_FRONT, to: FRANCE_FRONT, body: {} }),
       );
       return invariant.violated;
     };
@@ -151,7 +153,9 @@ describe('invariants for operator orders', () => {
     const [held] = agreements.held.values();
     held.revocation = { peering: '', signatures: [] };
     expect(cross()).to.equal(1);
-    expect(told(invariant)[0]).to.match(/accepts a request from france although their peering was withdrawn/);
+    expect(reported(invariant)[0]).to.match(
+      /accepts a request from france although their peering was withdrawn/,
+    );
     const offer = (models: readonly string[]): number => {
       invariant.onHandled(world, envelopeOf(OFFERED, US_FRONT, US_FRONT, { models }));
       invariant.onStep(world, machine);
@@ -168,13 +172,13 @@ describe('invariants for operator orders', () => {
     expect([tell(2, []), tell(3, [])]).to.deep.equal([3, 3]);
     sessions.ownModels = ownModels;
     expect(tell(3, ownModels)).to.equal(4);
-    expect(told(invariant)[3]).to.match(
+    expect(reported(invariant)[3]).to.match(
       /sends france\/front a changed export list under the previous version/,
     );
     invariant.onHandled(world, envelopeOf(EXPORTS, FRANCE_FRONT, US_FRONT, { version: 7, models: [] }));
-    for (const heardVersion of [0, 7, 8])
-      invariant.onSent(world, envelopeOf(SESSION, US_FRONT, FRANCE_FRONT, { heardVersion }));
-    expect(told(invariant).slice(4)).to.deep.equal([
+    for (const receivedVersion of [0, 7, 8])
+      invariant.onSent(world, envelopeOf(SESSION, US_FRONT, FRANCE_FRONT, { heardVersion: receivedVersion }));
+    expect(reported(invariant).slice(4)).to.deep.equal([
       'us-east/front acknowledges an export version other than the last one received',
     ]);
   });
@@ -194,7 +198,7 @@ describe('invariants for operator orders', () => {
       return invariant.violated;
     };
     expect([hold(1, 2), hold(2, 1)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.equal('us-east/front reverts to an earlier peering with france');
+    expect(reported(invariant)[0]).to.equal('us-east/front reverts to an earlier peering with france');
   });
 
   it('admission-honoured detects admissions that start late or lack signatures, and wrongly rejected members', () => {
@@ -212,12 +216,12 @@ describe('invariants for operator orders', () => {
     const signBy = (...operators: number[]): number => {
       const signatures = operators.map((operator) => ({ operator }));
       send(JOINED, { certificate: { signatures } });
-      return told(invariant).filter((what) => what.includes('1 of 2 required signatures')).length;
+      return reported(invariant).filter((what) => what.includes('1 of 2 required signatures')).length;
     };
     expect([signBy(1, 2), signBy(1, 1)]).to.deep.equal([0, 1]);
     const turnAway = (): string[] => {
       send(REFUSED, { code: 9, detail: because('members-only') });
-      return told(invariant).filter((what) => what.includes('before it has received a member list'));
+      return reported(invariant).filter((what) => what.includes('before it has received a member list'));
     };
     expect(turnAway()).to.have.length(1);
     invariant.onHandled(world, envelopeOf(MEMBERS, FRANCE_COMPUTE, FRANCE_FRONT, {}));
@@ -226,7 +230,7 @@ describe('invariants for operator orders', () => {
     const before = send(REFUSED, { code: 9 });
     Object.assign(node, { given: { ...node.given, certificate: { untilWallUs: 0 } } });
     expect(send(REFUSED, { code: 9 })).to.equal(before + 1);
-    expect(told(invariant).at(-1)).to.match(/has an expired admission but rejects/);
+    expect(reported(invariant).at(-1)).to.match(/has an expired admission but rejects/);
   });
 
   it('leaving-done detects a node that leaves early with unfinished requests', () => {
@@ -240,7 +244,7 @@ describe('invariants for operator orders', () => {
       Object.assign(node.compute!, { jobs: Array(jobs).fill({}) });
       world.nowUs += afterUs;
       invariant.onTick(world);
-      return told(invariant);
+      return reported(invariant);
     };
     expect([leaveWith(0, 1), leaveWith(1, 60_000_000)]).to.deep.equal([[], []]);
     expect(leaveWith(1, 1)).to.deep.equal(['france/compute leaves with 1 unfinished requests']);

@@ -12,7 +12,7 @@ import { ModelOperatorOrdersCheck } from '../../../../sim/invariants/models/oper
 import { VersionUpgradeCheck } from '../../../../sim/invariants/models/version-upgrade.ts';
 import { CanaryEvidenceCheck } from '../../../../sim/invariants/models/canary-evidence.ts';
 import { CanaryRolloutCheck } from '../../../../sim/invariants/models/canary-rollout.ts';
-import { FIRST, said, SECOND, createModelWorld } from './model-stage.ts';
+import { FIRST, sent, SECOND, createModelWorld } from './model-stage.ts';
 import { US_COMPUTE } from '../stage.ts';
 
 /**
@@ -29,12 +29,12 @@ function setScene(invariant: Invariant) {
   const found = (): string =>
     [...new Set(invariant.breaches.splice(0).map(({ what }) => what.replace(/^\S+ /, '')))].join('; ');
   const say = (kind: number, body: object, to = other, n = 1): string => {
-    invariant.onSent!(world, said({ kind, from: self, to, n, body }));
+    invariant.onSent!(world, sent({ kind, from: self, to, n, body }));
     return found();
   };
   const hear = (kind: number, body: object, from = other): void => {
     world.events++;
-    invariant.onHandled!(world, said({ kind, from, to: self, n: 1, originBoot: machine.bootCount, body }), 0);
+    invariant.onHandled!(world, sent({ kind, from, to: self, n: 1, originBoot: machine.bootCount, body }), 0);
   };
   const wait = (seconds: number): string => {
     for (let i = 0; i < seconds; i++) {
@@ -128,7 +128,7 @@ describe('versions-tried', () => {
     );
     const verdict = { id: two, judge: other, isGood: false, signature: '' };
     models.registry.verdicts.set(two, verdict);
-    machine.platter.records.set(`model/verdict/${two}`, recordWith({ verdict }));
+    machine.disk.records.set(`model/verdict/${two}`, recordWith({ verdict }));
     expect(takeUp(false)).to.equal('adopts version 2 of m, which is not due');
     expect(store({ verdict: { ...verdict, isGood: true } })).to.match(/as good that was found bad$/);
   });

@@ -10,13 +10,12 @@ import { podScenario } from '../../support/pod-scenario.ts';
 describe('pods-confirmed', () => {
   it('expects a corrupt replica at the receiver only if the sender still has it in memory', () => {
     const { world } = simulate(podScenario({ untilUs: 15e6 }, { durationUs: 20e6 }));
-    const holdersOf = (id: string) =>
-      world.machines.filter(({ platter }) => platter.records.has(`pod/${id}`));
+    const holdersOf = (id: string) => world.machines.filter(({ disk }) => disk.records.has(`pod/${id}`));
     const { id } = world.podOwners.pods.find((pod) => holdersOf(pod.id).length > 1)!;
     const [sender, receiver] = holdersOf(id);
     const key = `pod/${id}`;
-    const record = receiver.platter.records.get(key)!;
-    receiver.platter.records.set(key, { ...record, pod: { ...record.pod!, copy: EMPTY_COPY } } as never);
+    const record = receiver.disk.records.get(key)!;
+    receiver.disk.records.set(key, { ...record, pod: { ...record.pod!, copy: EMPTY_COPY } } as never);
 
     function acknowledgeEmptyCopy(): string {
       const violations: string[] = [];
@@ -39,7 +38,7 @@ describe('pods-confirmed', () => {
       return violations.join();
     }
 
-    sender.platter.rotten.add(key);
+    sender.disk.rotten.add(key);
     expect(acknowledgeEmptyCopy()).to.contain('its disk lacks the write');
     mountDisk(sender);
     expect(acknowledgeEmptyCopy()).to.equal('');

@@ -15,10 +15,12 @@ function run(scenario: ResolvedScenario, ...watchers: Watcher[]) {
 
 describe('pods-served', () => {
   it('judges each upload and download once, and accepts abandoned uploads', () => {
-    const { requests, checked, faults } = run(
-      podScenario({ chunkBytes: 300, abandonedPpm: 300_000, fromUs: 20 * SECOND_US }),
-    );
-    expect([checked, faults]).to.deep.equal([requests.length, '']);
+    const {
+      requests,
+      checked,
+      faults: errors,
+    } = run(podScenario({ chunkBytes: 300, abandonedPpm: 300_000, fromUs: 20 * SECOND_US }));
+    expect([checked, errors]).to.deep.equal([requests.length, '']);
   });
 
   it('detects an upload that never completes, although every call succeeds', () => {

@@ -92,7 +92,7 @@ describe('invariants of chunked pods', () => {
     const chunk = version.chunks![1];
     for (const other of [HOST + 1, HOST + 2]) {
       invariant.onSent(world, say(VERIFY, other, DISK, { pod: pod.id, chunk }));
-      world.machines[other].platter.damaged.add(chunk.hash);
+      world.machines[other].disk.damaged.add(chunk.hash);
     }
     expect(erase()).to.equal('');
     world.nowUs += 60 * SECOND_US;
@@ -102,7 +102,7 @@ describe('invariants of chunked pods', () => {
   it('erasures-verified detects a handover that leaves one intact copy beside two eligible hosts', () => {
     const { world, lineage, pod, version, say } = setUp();
     const invariant = new VerifiedErasuresCheck(lineage);
-    world.machines[HOST + 1].platter.damaged.add(version.chunks![1].hash);
+    world.machines[HOST + 1].disk.damaged.add(version.chunks![1].hash);
     invariant.onSent(world, say(STORE, HOST, DISK, { writes: [{ key: `pod/${pod.id}`, record: null }] }));
     expect(violationsOf(invariant)).to.match(/host-1 leaves one copy/);
   });
@@ -116,7 +116,7 @@ describe('invariants of chunked pods', () => {
       return violationsOf(invariant);
     };
     invariant.onSent(world, say(VERIFY_RECORDS, HOST + 1, DISK, { pod: pod.id }));
-    for (const other of [HOST + 1, HOST + 2]) world.machines[other].platter.rotten.add(key);
+    for (const other of [HOST + 1, HOST + 2]) world.machines[other].disk.rotten.add(key);
     expect(erase()).to.equal('');
     world.nowUs += 60 * SECOND_US;
     expect(erase()).to.match(/no other host has an intact record/);

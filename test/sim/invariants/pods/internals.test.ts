@@ -43,7 +43,7 @@ function setPod() {
   const { world } = simulate(podScenario({ people: 1 }));
   const [pod] = world.podOwners.pods;
   const key = `pod/${pod.id}`;
-  const recordsOf = (host: number) => world.machines[host].platter.records;
+  const recordsOf = (host: number) => world.machines[host].disk.records;
   const copy = recordsOf(1).get(key)!.pod!.copy as PodCopy;
   const policies = recordsOf(1).get(`pod-law/${pod.id}`)!.podLaw as PodMetadata;
   const last = copy.versions[0];
@@ -60,7 +60,7 @@ function setPod() {
   return { world, pod, key, copy, policies, last, put, recordsOf, say, store };
 }
 
-const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
+const reported = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
   breaches.map(({ what }) => what).join('\n');
 
 describe('local invariants of pod hosts', () => {
@@ -70,7 +70,7 @@ describe('local invariants of pod hosts', () => {
       const invariant = new RecordMergeCheck(new Lineage());
       invariant.onSent(world, store(1, writes));
       expect(invariant.checked).to.be.above(0);
-      return told(invariant);
+      return reported(invariant);
     };
     const keep = (changed: object) => ({
       key,
@@ -114,7 +114,7 @@ describe('local invariants of pod hosts', () => {
           { key: `pod-past/${pod.id}`, record: past },
         ]),
       );
-      return told(invariant).replace(/^.*that no other host has\n?/m, '');
+      return reported(invariant).replace(/^.*that no other host has\n?/m, '');
     };
     expect(part(['writes', 3], ['receipts', 3], ['a', 2])).to.equal('');
     expect(part(['writes', 2], ['receipts', 3], ['a', 2])).to.match(
@@ -136,7 +136,7 @@ describe('local invariants of pod hosts', () => {
       const versions = [{ ...last, dot: { ...last.dot, host: 1, n: 1 }, ...changed }];
       const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions } as never } });
       invariant.onSent(world, store(1, [{ key, record }]));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(judge({})).to.equal('');
     expect(judge({ n: 777 })).to.match(/a write that the owner never requested/);
@@ -165,7 +165,7 @@ describe('local invariants of pod hosts', () => {
     ask();
     invariant.onSent(world, say(REFUSED, 1, FRONT, { code: 3 }, id));
     expect(write()).to.equal(1);
-    expect(told(invariant)).to.match(/host-1 makes a write that it has refused/);
+    expect(reported(invariant)).to.match(/host-1 makes a write that it has refused/);
     ask();
     expect(write()).to.equal(1);
   });
@@ -185,7 +185,7 @@ describe('local invariants of pod hosts', () => {
       const invariant = new RecordMergeCheck(new Lineage());
       const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions: [next] } as never } });
       invariant.onSent(world, store(1, [{ key, record }]));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(replace(true)).to.match(/host-1 erases a version under legal hold/);
     expect(replace(false)).not.to.match(/legal hold/);
@@ -212,7 +212,7 @@ describe('local invariants of pod hosts', () => {
     keep(POD_COPY);
     keep(POD_OFFER);
     expect(invariant.violated).to.equal(2);
-    expect(told(invariant)).to.match(/host-2 acknowledges a replica, but its disk lacks the write pod-/);
+    expect(reported(invariant)).to.match(/host-2 acknowledges a replica, but its disk lacks the write pod-/);
     const confirm = (isDeleted = false): void => {
       invariant.onHandled(world, say(POD_METADATA, 1, 2, { law: policies, seq: 1 }));
       const body = { pod: pod.id, version: 1, isDeleted, seq: 1, inUseUs: 0, circle: [] };
@@ -235,7 +235,7 @@ describe('local invariants of pod hosts', () => {
     const acknowledge = (isFragile = false): void =>
       invariant.onSent(world, say(POD_WRITTEN, primary, FRONT, { vector: [], isFragile, primary }, id));
     acknowledge();
-    expect(told(invariant)).to.match(/acknowledges a write that it has not made/);
+    expect(reported(invariant)).to.match(/acknowledges a write that it has not made/);
     invariant.onSent(world, store(primary, [{ key, record: recordsOf(primary).get(key) }]));
     acknowledge();
     const rule = (): void => invariant.onSent(world, say(POD_RULED, 1, FRONT, { pod: pod.id, version: 1 }));
@@ -243,7 +243,7 @@ describe('local invariants of pod hosts', () => {
     expect(invariant.violated).to.equal(1);
     for (const host of [1, 2, 3, 4]) if (host !== primary) recordsOf(host).delete(key);
     acknowledge(true);
-    expect(told(invariant)).to.match(/as fragile although france\/host-\d could store it/);
+    expect(reported(invariant)).to.match(/as fragile although france\/host-\d could store it/);
     for (const host of HOSTS) world.machines[host].isUp = false;
     acknowledge(true);
     expect(invariant.violated, 'every available host redirects').to.equal(2);
@@ -256,9 +256,12 @@ describe('local invariants of pod hosts', () => {
     expect(invariant.breaches.at(-2)!.what).to.match(/does not report that \S+ has yet to confirm a policy/);
     const before = invariant.violated;
     const consent = (withdrawals: object[]): number => {
-      const book = { matters: [], patterns: [], withdrawals, all: null };
-      invariant.onHandled(world, say(POD_CONSENT, FRONT, 1, { told: book }));
-      invariant.onSent(world, say(POD_CONSENTED, 1, FRONT, { pod: pod.id, book }, { origin: FRONT }));
+      const consentLog = { matters: [], patterns: [], withdrawals, all: null };
+      invariant.onHandled(world, say(POD_CONSENT, FRONT, 1, { told: consentLog }));
+      invariant.onSent(
+        world,
+        say(POD_CONSENTED, 1, FRONT, { pod: pod.id, book: consentLog }, { origin: FRONT }),
+      );
       return invariant.violated - before;
     };
     expect(consent([]), 'a query changes nothing').to.equal(0);
@@ -268,11 +271,11 @@ describe('local invariants of pod hosts', () => {
       acknowledge(true);
       return invariant.violated - before;
     };
-    const heard = HOSTS.filter((host) => host !== primary);
-    for (const view of heard.map((host) => viewOf(world.machines[primary], host)))
+    const received = HOSTS.filter((host) => host !== primary);
+    for (const view of received.map((host) => viewOf(world.machines[primary], host)))
       view.reply = { ...view.reply!, trust: 1 };
     expect(fragile(), 'an honest host has its attested trust level').to.equal(1);
-    for (const host of heard)
+    for (const host of received)
       world.machines[host].adversary = { tickUs: 0, letsIn: () => true, letsOut: () => true, tick: () => {} };
     expect(fragile(), 'a detected adversary is not trusted').to.equal(0);
   });
@@ -293,7 +296,7 @@ describe('local invariants of pod hosts', () => {
     expect(answer(), 'every host has the policy').to.equal(0);
     recordsOf(3).delete(`pod-law/${pod.id}`);
     expect(answer()).to.equal(1);
-    expect(told(invariant)).to.match(/confirms a change after 0 µs, while france\/host-3 lacks it/);
+    expect(reported(invariant)).to.match(/confirms a change after 0 µs, while france\/host-3 lacks it/);
     world.nowUs += world.scenario.parameters.podLeaseUs;
     ask();
     expect(answer(), 'a lease period has passed since the first request').to.equal(1);
@@ -306,7 +309,7 @@ describe('local invariants of pod hosts', () => {
       const body = { policy: policies.policy, copy: { ...copy, ...changed }, keys: [], leftUs: 0 };
       invariant.onSent(world, say(POD_FOUND, 1, FRONT, body, { origin }));
       expect(invariant.checked).to.equal(1);
-      return told(invariant);
+      return reported(invariant);
     };
     expect(read({})).to.equal('');
     expect(read({ versions: [] })).to.match(/host-1 serves it with versions missing/);
@@ -320,13 +323,13 @@ describe('local invariants of pod hosts', () => {
     put(1, { receipts: [receipt] as never });
     expect(read({ versions: [] }, 9)).to.match(/with versions missing/);
     const withdrawals = [{ target: 'everything', wallUs: 1, signature: '' }];
-    const book = { ...policies.book, withdrawals };
-    recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podLaw: { ...policies, book } as never }));
+    const consentLog = { ...policies.book, withdrawals };
+    recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podLaw: { ...policies, book: consentLog } as never }));
     const log = (changed: object): string => {
       const invariant = new ReadResultsCheck(new Lineage());
-      const body = { pod: pod.id, book, receipts: [receipt], taken: copy.taken, ...changed };
+      const body = { pod: pod.id, book: consentLog, receipts: [receipt], taken: copy.taken, ...changed };
       invariant.onSent(world, say(POD_CONSENTED, 1, FRONT, body, { origin: pod.owner }));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(log({})).to.equal('');
     expect(log({ receipts: [] })).to.match(/does not report every known use/);
@@ -359,17 +362,17 @@ describe('local invariants of pod hosts', () => {
     };
     const { podLeaseUs } = world.scenario.parameters;
     expect([lend(podLeaseUs), lend(podLeaseUs + 20_000)]).to.deep.equal([1, 2]);
-    expect(told(invariant)).to.match(/as valid for \d+ µs, beyond the end of its lease/);
+    expect(reported(invariant)).to.match(/as valid for \d+ µs, beyond the end of its lease/);
     invariant.violated = 1;
     invariant.onSent(world, say(POD_RULED, 2, FRONT, { pod: pod.id, version: 2 }));
-    expect(told(invariant)).to.match(/confirms a policy while france\/host-1 has a lease without it/);
+    expect(reported(invariant)).to.match(/confirms a policy while france\/host-1 has a lease without it/);
     expect(give()).to.equal(3);
-    expect(told(invariant)).to.match(/replicates it under policy version 1, but 2 is in force/);
+    expect(reported(invariant)).to.match(/replicates it under policy version 1, but 2 is in force/);
     world.nowUs += 5_000_000;
     invariant.onSent(world, say(POD_FOUND, 1, FRONT, { policy }, { origin: pod.owner }));
     expect(invariant.violated, 'its owner needs no lease').to.equal(3);
     invariant.onSent(world, say(POD_FOUND, 1, FRONT, { policy }, { origin: pod.owner + 1 }));
-    expect(told(invariant)).to.match(/host-1 serves a pod to a non-owner with a lease from only 0 of 3/);
+    expect(reported(invariant)).to.match(/host-1 serves a pod to a non-owner with a lease from only 0 of 3/);
     const before = invariant.violated;
     invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 0 }));
     expect(invariant.violated).to.equal(before + 1);
@@ -380,7 +383,7 @@ describe('local invariants of pod hosts', () => {
     const invariant = new PolicyLeaseCheck(new Lineage());
     const grant = (): string => {
       invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, laws: [] }));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(grant()).to.equal('');
     world.machines[1].loseDisk(world.nowUs, 'wipe');
@@ -392,13 +395,13 @@ describe('local invariants of pod hosts', () => {
 
   it('leases-held accepts half of the hosts as a quorum only if it includes the first-ranked host', () => {
     const { world, policies, say } = setPod();
-    const { circle } = world.machines[1].node.pods!;
-    const [first] = [...circle].sort(
+    const { circle: knownHosts } = world.machines[1].node.pods!;
+    const [first] = [...knownHosts].sort(
       (left, right) => world.identities.rank(left) - world.identities.rank(right),
     );
-    expect(circle).to.have.length(4);
-    for (const host of circle)
-      for (const other of circle) {
+    expect(knownHosts).to.have.length(4);
+    for (const host of knownHosts)
+      for (const other of knownHosts) {
         if (host === other) continue;
         const invariant = new PolicyLeaseCheck(new Lineage());
         invariant.onSent(world, say(LEASE, host, other, { wantsLaws: true }));
@@ -421,7 +424,7 @@ describe('local invariants of pod hosts', () => {
     expect(invariant.violated).to.equal(0);
     peerHost.grantedUs++;
     ask();
-    expect(told(invariant)).to.match(/times a lease from later than its request/);
+    expect(reported(invariant)).to.match(/times a lease from later than its request/);
     const grant = (metadata: object[]): number => {
       const before = invariant.violated;
       invariant.onHandled(world, say(LEASE, 2, 1, { wantsLaws: true, boot: bootCount, seen: 0 }));
@@ -486,7 +489,7 @@ describe('local invariants of pod hosts', () => {
     world.nowUs += 5_100_000;
     give(1, 8);
     expect(begin()).to.equal(1);
-    expect(told(invariant)).to.match(/starts a model on pod 1 of 2 after it should have fetched/);
+    expect(reported(invariant)).to.match(/starts a model on pod 1 of 2 after it should have fetched/);
     give(FRONT, 7);
     expect(begin(), 'a message to itself does not refresh the data').to.equal(2);
     give(1, 7);
@@ -509,7 +512,7 @@ describe('local invariants of pod hosts', () => {
     };
     expect([end(0), end(11), end(2)]).to.deep.equal([0, 0, 1]);
     invariant.onTick(world);
-    expect(told(invariant)).to.match(/a write was rejected with error 2 but is stored on france\/host-/);
+    expect(reported(invariant)).to.match(/a write was rejected with error 2 but is stored on france\/host-/);
   });
 
   it('refusals-definite detects a definite rejection while a host has not replied', () => {
@@ -520,7 +523,7 @@ describe('local invariants of pod hosts', () => {
       invariant.onSent(world, say(POD_WRITE, FRONT, 1, {}, id));
       if (isAnswered) invariant.onHandled(world, say(REFUSED, 1, FRONT, { code: 3 }, id));
       invariant.onSent(world, say(REFUSED, FRONT, last.writer, { code }, id));
-      return told(invariant);
+      return reported(invariant);
     };
     expect([refuse(true, 3), refuse(false, 11)]).to.deep.equal(['', '']);
     expect(refuse(false, 3)).to.match(/nothing was written, but france\/host-1 may have stored/);

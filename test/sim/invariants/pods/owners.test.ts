@@ -33,16 +33,19 @@ describe('invariants for pod owners', () => {
     const wanted = { use: 0, plan: '', untilWallUs: 2 ** 50 };
     const { rounds } = world.consentFlows.begin(pod, other.owner, ALWAYS_CONSENTING, wanted);
     const matters = [{ proposal: rounds[0].proposal, understood: null, decided: null }];
-    const tell = (who: number, told: object): number => {
+    const tell = (who: number, reported: object): number => {
       const invariant = new UsagePrivacyCheck(new Lineage());
-      const body = { pod: pod.id, receipts: [], taken: [], book: EMPTY_CONSENT_LOG, ...told };
+      const body = { pod: pod.id, receipts: [], taken: [], book: EMPTY_CONSENT_LOG, ...reported };
       invariant.onSent(world, say(POD_CONSENTED, who, body));
       return invariant.violated;
     };
     const receipts = [{}];
-    const book = { ...EMPTY_CONSENT_LOG, matters };
-    expect([tell(pod.owner, { receipts, book }), tell(other.owner, { book })]).to.deep.equal([0, 0]);
-    expect([tell(other.owner, { receipts }), tell(third.owner, { book })]).to.deep.equal([1, 1]);
+    const consentLog = { ...EMPTY_CONSENT_LOG, matters };
+    expect([
+      tell(pod.owner, { receipts, book: consentLog }),
+      tell(other.owner, { book: consentLog }),
+    ]).to.deep.equal([0, 0]);
+    expect([tell(other.owner, { receipts }), tell(third.owner, { book: consentLog })]).to.deep.equal([1, 1]);
     const show = (who: number, used: object): number => {
       const invariant = new UsagePrivacyCheck(new Lineage());
       const copy = { versions: [], receipts: [], taken: [], spent: [], ...used };
@@ -93,11 +96,11 @@ describe('invariants for pod owners', () => {
     expect(offer(allBytes, Math.max(...sizes))).to.equal('');
     expect(offer(allBytes, Math.max(...sizes) - 1)).to.match(/host-1 stores \d+ bytes of it, but its limit/);
     expect(offer(allBytes - 1, allBytes)).to.match(/host-1 stores \d+ bytes of pods, but its limit/);
-    const { platter } = world.machines[HOST];
-    const key = platter.records.keys().find((one) => one.startsWith('pod/'))!;
-    platter.rotten.add(key);
+    const { disk } = world.machines[HOST];
+    const key = disk.records.keys().find((one) => one.startsWith('pod/'))!;
+    disk.rotten.add(key);
     expect(offer(allBytes - 1, allBytes), 'with a damaged record').to.include('but its limit');
-    platter.unloaded.add(key);
+    disk.unloaded.add(key);
     expect(offer(allBytes - 1, allBytes), 'with a record that did not load').to.equal('');
   });
 
@@ -130,20 +133,20 @@ describe('invariants for pod owners', () => {
     const [{ document }] = pod.policies;
     const moved = { ...document, terms: { ...document.terms, version: 2, homeRegion: 'eu/de' } };
     pod.policies.push({ document: moved, askedUs: 0, inForceUs: Infinity });
-    const { records } = world.machines[HOST].platter;
+    const { records } = world.machines[HOST].disk;
     const record = records.under('pod-law', pod.id)!;
     records.set(`pod-law/${pod.id}`, { ...record, podLaw: { ...record.podLaw!, policy: moved } });
     const silent = new DataResidencyCheck(lineage);
-    const told = new DataResidencyCheck(lineage);
-    told.onNoted(world, say(NOTED, HOST, { model: pod.id }));
+    const reported = new DataResidencyCheck(lineage);
+    reported.onNoted(world, say(NOTED, HOST, { model: pod.id }));
     const passTo = (untilUs: number): void => {
       for (; world.nowUs < untilUs; world.nowUs += 1_000_000)
-        for (const one of [silent, told]) one.onTick(world);
+        for (const one of [silent, reported]) one.onTick(world);
     };
     passTo(world.nowUs + node.config.parameters.podMoveUs);
     expect(silent.violated).to.equal(0);
     passTo(world.nowUs + 30_000_000);
-    expect([silent.violated, told.violated]).to.deep.equal([1, 0]);
+    expect([silent.violated, reported.violated]).to.deep.equal([1, 0]);
     expect(silent.breaches[0].what).to.match(/host-1 does not report a forbidden replica/);
   });
 
@@ -156,7 +159,7 @@ describe('invariants for pod owners', () => {
       const others = podHostsOf(world, 0).slice(1);
       for (const host of others.slice(0, knowing)) {
         const podMetadata = { ...policiesOn(host, pod.id)!, policy: moved };
-        host.platter.records.set(`pod-law/${pod.id}`, recordOf({ podLaw: podMetadata }));
+        host.disk.records.set(`pod-law/${pod.id}`, recordOf({ podLaw: podMetadata }));
       }
       for (const host of [world.machines[HOST], ...others].slice(0, wiped))
         Object.defineProperty(host, 'diskLostUs', { value: world.nowUs });
@@ -177,7 +180,7 @@ describe('invariants for pod owners', () => {
     const [{ document }] = pod.policies;
     const terms = { ...document.terms, policy: { ...document.terms.policy, retention: hold } };
     pod.policies.push({ document: { ...document, terms }, askedUs: 0, inForceUs: 0 });
-    const record = world.machines[HOST].platter.records.get(`pod/${pod.id}`)!;
+    const record = world.machines[HOST].disk.records.get(`pod/${pod.id}`)!;
     const { copy } = record.pod!;
     const [last] = copy.versions;
     const next = { ...last, dot: { ...last.dot, n: last.dot.n + 1 }, context: [last.dot] };
@@ -199,8 +202,8 @@ describe('invariants for pod owners', () => {
       const policy = { ...document.terms.policy, retention: { maxDays: 1, legalHold } };
       const terms = { ...document.terms, policy, sinceWallUs: WALL_EPOCH_US + world.nowUs - DAY_US };
       Object.assign(document, { terms });
-      for (const { platter } of world.machines) {
-        const metadata = platter.records.get(`pod-law/${pod.id}`)?.podLaw;
+      for (const { disk } of world.machines) {
+        const metadata = disk.records.get(`pod-law/${pod.id}`)?.podLaw;
         if ((metadata ?? null) !== null) Object.assign(metadata!, { policy: document });
       }
       const invariant = new PodRetentionCheck(new Lineage());

@@ -45,7 +45,7 @@ function setPod() {
   return { world, checker, pod, say };
 }
 
-const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
+const reported = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
   breaches.map(({ what }) => what).join('\n');
 
 describe('pod invariants in a healthy cluster', () => {
@@ -64,7 +64,7 @@ describe('pod invariants in a healthy cluster', () => {
       invariant.onHandled!(world, Object.assign(asked, { n }), 0);
       invariant.onSent!(world, Object.assign(say(kind, FRONT, pod.owner, { code: NO_CAPABLE_NODE }), { n }));
       invariant.onTick!(world);
-      return told(invariant);
+      return reported(invariant);
     };
     expect(end(901, POD_FOUND)).to.equal('');
     expect(end(902, REFUSED, { timeLeftUs: SOON_US })).to.equal('');
@@ -84,7 +84,7 @@ describe('pod invariants in a healthy cluster', () => {
       // Rewind the clock, or the hosts' leases would have expired.
       world.nowUs -= waitUs;
       invariant.onTick!(world);
-      return told(invariant);
+      return reported(invariant);
     };
     expect(turnAfter(901, SOON_US)).to.equal('');
     expect(turnAfter(902, 6_000_000)).to.match(/front takes 6000000 µs for a read/);
@@ -97,7 +97,7 @@ describe('pod invariants in a healthy cluster', () => {
       Object.assign(world.machines[2].spec, { attestedTrust });
       const copy = copyOn(world.machines[1], pod.id);
       invariant.onSent(world, say(POD_COPY, 1, 2, { policy: pod.policies[0].document, copy }));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(bring(2)).to.match(
       /host-1 sends a replica of a pod to france\/host-2, which is not trusted enough/,
@@ -118,7 +118,7 @@ describe('pod invariants in a healthy cluster', () => {
       invariant.onHandled(world, say(POD_METADATA_STORED, host, 1, { pod: pod.id, isDeleted: true }));
     for (const host of [2, 3]) confirm(host);
     expect(certify()).to.equal(1);
-    expect(told(invariant)).to.match(
+    expect(reported(invariant)).to.match(
       /host-1 certifies its deletion without a confirmation from france\/abroad/,
     );
     confirm(ABROAD);
@@ -141,7 +141,7 @@ describe('pod invariants in a healthy cluster', () => {
       );
       invariant.onHandled(world, say(POD_DELETE, pod.owner, FRONT, {}));
       invariant.onSent(world, say(POD_DELETE, FRONT, 1, { circle: hosts }));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(judge([...HOSTS, ABROAD])).to.equal('');
     expect(judge(HOSTS)).to.match(
@@ -156,7 +156,7 @@ describe('pod invariants in a healthy cluster', () => {
       const invariant = new ReadResultsCheck(new Lineage());
       const copy = { versions: [{ ...last, content: { ...last.content, hash } }] };
       invariant.onSent(world, say(POD_FOUND, FRONT, pod.owner, { copy, keys: [] }));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(show(last.content.hash)).to.equal('');
     expect(show('another')).to.match(/front returns a pod with altered contents/);
@@ -169,7 +169,7 @@ describe('pod invariants in a healthy cluster', () => {
       const invariant = new UsagePrivacyCheck(new Lineage());
       Object.assign(read, { isConsented, pod: { ...pod, owner: pod.owner + 1 } });
       invariant.onSent(world, Object.assign(say(REFUSED, 1, FRONT, { code }), { n: read.n }));
-      return told(invariant);
+      return reported(invariant);
     };
     expect(refuse(NO_CAPABLE_NODE, false)).to.match(/host-1 reveals its status/);
     expect(refuse(NO_CAPABLE_NODE, true)).to.equal('');
@@ -194,7 +194,7 @@ describe('pod invariants in a healthy cluster', () => {
     const find = () =>
       [divergentMetadata, divergentReplicas].flatMap((check) => check(world, world.machines));
     expect(find()).to.deep.equal([]);
-    const { records } = world.machines[1].platter;
+    const { records } = world.machines[1].disk;
     const copy = { ...copyOn(world.machines[1], pod.id)!, versions: [] } as never;
     records.delete(`pod-law/${pod.id}`);
     records.set(`pod/${pod.id}`, recordOf({ pod: { pod: pod.id, copy } }));
@@ -204,9 +204,9 @@ describe('pod invariants in a healthy cluster', () => {
   it('the recovery check reports a replica that remains in a forbidden region', () => {
     const { world, pod } = stage;
     const key = `pod/${pod.id}`;
-    const { records } = world.machines[ABROAD].platter;
+    const { records } = world.machines[ABROAD].disk;
     expect(misplacedReplicas(world, world.machines)).to.deep.equal([]);
-    records.set(key, world.machines[1].platter.records.get(key)!);
+    records.set(key, world.machines[1].disk.records.get(key)!);
     expect(misplacedReplicas(world, world.machines).join()).to.match(
       /is still stored on france\/abroad, which its policy forbids/,
     );

@@ -70,7 +70,7 @@ describe('pod invariants', () => {
     expect(invariant.breaches[0].what).to.match(/sends pod-.* to france\/abroad in americas\/us-east/);
     invariant.onTick(world);
     expect(invariant.violated).to.equal(1);
-    world.machines[ABROAD].platter.contents.set(last.content!.hash, 1);
+    world.machines[ABROAD].disk.contents.set(last.content!.hash, 1);
     invariant.onTick(world);
     expect(invariant.violated).to.equal(2);
   });
@@ -92,7 +92,7 @@ describe('pod invariants', () => {
     pod.policies[1].inForceUs = world.nowUs;
     send();
     expect(invariant.violated).to.equal(1);
-    world.machines[ABROAD].platter.contents.set(last.content!.hash, 1);
+    world.machines[ABROAD].disk.contents.set(last.content!.hash, 1);
     invariant.onTick(world);
     expect(invariant.violated).to.equal(1);
     world.nowUs += 601_000_000;
@@ -119,7 +119,7 @@ describe('pod invariants', () => {
     invariant.onTick(world);
     expect(invariant.checked).to.be.above(0);
     expect(invariant.violated).to.equal(0);
-    for (const { platter } of world.machines) platter.contents.delete(last.content!.hash);
+    for (const { disk } of world.machines) disk.contents.delete(last.content!.hash);
     invariant.onTick(world);
     expect(invariant.violated).to.equal(1);
   });
@@ -130,7 +130,7 @@ describe('pod invariants', () => {
       const invariant = new WriteDurabilityCheck(lineage);
       invariant.onTick(world);
       const { hash } = last.content!;
-      const holders = world.machines.filter(({ platter }) => platter.contents.delete(hash));
+      const holders = world.machines.filter(({ disk }) => disk.contents.delete(hash));
       expect(holders).to.have.length(3);
       for (const host of holders.slice(0, lost)) host.loseDisk(world.nowUs, 'wipe');
       invariant.onTick(world);
@@ -165,9 +165,9 @@ describe('pod invariants', () => {
           invariant.onTick(world);
         };
         allow('americas');
-        world.machines[ABROAD].platter.contents.set(last.content!.hash, 1);
+        world.machines[ABROAD].disk.contents.set(last.content!.hash, 1);
         tick();
-        for (const { platter } of world.machines) platter.contents.delete(last.content!.hash);
+        for (const { disk } of world.machines) disk.contents.delete(last.content!.hash);
         if (isDiskLost) world.machines[ABROAD].loseDisk(world.nowUs, 'wipe');
         if (then === 'allows more regions') {
           tick();
@@ -183,7 +183,7 @@ describe('pod invariants', () => {
   it('writes-survive detects a replica that is not repaired in time after a disk loss', () => {
     const { world, lineage, last } = setPods();
     const invariant = new WriteDurabilityCheck(lineage);
-    const host = world.machines.find(({ platter }) => platter.contents.delete(last.content!.hash))!;
+    const host = world.machines.find(({ disk }) => disk.contents.delete(last.content!.hash))!;
     host.loseDisk(world.nowUs, 'wipe');
     const passTo = (seconds: number): number => {
       world.nowUs = host.diskLostUs + seconds * 1_000_000;
@@ -207,19 +207,19 @@ describe('pod invariants', () => {
     expect([invariant.checked > 1, invariant.violated]).to.deep.equal([true, 0]);
     const first = pod.requests.find(({ act, code }) => act === 'write' && code === 0)!;
     expect(first).not.to.equal(last);
-    for (const { platter } of world.machines) platter.contents.delete(first.content!.hash);
+    for (const { disk } of world.machines) disk.contents.delete(first.content!.hash);
     invariant.onTick(world);
     expect(invariant.breaches[0].what).to.match(/is under legal hold/);
     const deletion = { owner: pod.owner, number: pod.number };
     const isSeenAfterDeletion = (): boolean => {
       const { violated } = invariant;
       invariant.onHandled(world, testEnvelope({ from: FRONT, to: HOST_1, body: { deletion } }));
-      world.machines[HOST_1].platter.records.set(`pod-law/${pod.id}`, { podLaw: { deletion } } as never);
+      world.machines[HOST_1].disk.records.set(`pod-law/${pod.id}`, { podLaw: { deletion } } as never);
       invariant.onTick(world);
       return invariant.violated > violated;
     };
     expect(isSeenAfterDeletion(), 'by a host that knows of the hold').to.equal(true);
-    world.machines[HOST_1].platter.records.delete(`pod-law/${pod.id}`);
+    world.machines[HOST_1].disk.records.delete(`pod-law/${pod.id}`);
     expect(isSeenAfterDeletion(), 'by a host that is unaware of the hold').to.equal(false);
   });
 
@@ -240,12 +240,12 @@ describe('pod invariants', () => {
     certify(early);
     expect(early.violated).to.be.above(0);
     for (const { content } of pod.requests)
-      for (const { platter } of world.machines) platter.contents.delete(content?.hash ?? '');
+      for (const { disk } of world.machines) disk.contents.delete(content?.hash ?? '');
     const invariant = new DeletionCertificatesCheck(lineage);
     certify(invariant);
     invariant.onTick(world);
     expect(invariant.violated).to.equal(0);
-    world.machines[HOST_2].platter.contents.set(last.content!.hash, 1);
+    world.machines[HOST_2].disk.contents.set(last.content!.hash, 1);
     invariant.onTick(world);
     expect(invariant.violated).to.equal(1);
     invariant.onSent(world, say(last, { kind: POD_FOUND, from: HOST_2, to: FRONT, body: copied }));
@@ -310,9 +310,9 @@ describe('pod invariants', () => {
     const known = new PodConsentRequiredCheck(lineage);
     known.onTick(world);
     const metadata = { book: { withdrawals: [{ target: 'another' }] } };
-    for (const { platter, spec } of world.machines)
+    for (const { disk, spec } of world.machines)
       if (spec.types.includes('pod-host'))
-        platter.records.set(`pod-law/${pod.id}`, { podLaw: metadata } as never);
+        disk.records.set(`pod-law/${pod.id}`, { podLaw: metadata } as never);
     known.onTick(world);
     expect(give(round.proposal, known)).to.equal('');
     world.nowUs += 7e6;
@@ -347,7 +347,7 @@ describe('pod invariants', () => {
     const keepOn = (hosts: readonly number[], ...receipts: object[]) => {
       const copy = { versions: [{ dot: receipt.dot, content: last.content }], receipts };
       for (const host of hosts)
-        world.machines[host].platter.records.set(`pod/${pod.id}`, { pod: { pod: pod.id, copy } } as never);
+        world.machines[host].disk.records.set(`pod/${pod.id}`, { pod: { pod: pod.id, copy } } as never);
     };
     const keep = (...receipts: object[]) => keepOn([HOST_1, HOST_2], ...receipts);
     const give = (invariant = new PodReceiptsCheck(lineage)): PodReceiptsCheck => {
@@ -371,18 +371,18 @@ describe('pod invariants', () => {
     );
     world.machines[HOST_3].isUp = false;
     expect(give().breaches, 'no other host is available').to.deep.equal([]);
-    const told = (): PodReceiptsCheck => {
+    const reported = (): PodReceiptsCheck => {
       const invariant = new PodReceiptsCheck(lineage);
       const offer = { kind: POD_OFFER, from: HOST_1, to: HOST_2, body: { pod: pod.id } };
       invariant.onSent(world, say(read, offer));
       return give(invariant);
     };
-    expect(told().breaches[0].what, 'the host has just sent an offer').to.match(
+    expect(reported().breaches[0].what, 'the host has just sent an offer').to.match(
       /with the receipt on only one disk/,
     );
     const other = viewOf(world.machines[HOST_1], HOST_2);
     other.reply = { ...other.reply!, isLeaving: true };
-    expect(told().breaches, 'a leaving host does not count').to.deep.equal([]);
+    expect(reported().breaches, 'a leaving host does not count').to.deep.equal([]);
     other.reply = { ...other.reply, isLeaving: false };
     for (const host of [HOST_2, HOST_3]) world.machines[host].isUp = true;
     keep(whole);
@@ -475,11 +475,11 @@ describe('pod invariants', () => {
     expect(invariant.breaches.map(({ what }) => what).join()).to.match(
       /is sent to us-east\/front, which stores no keys/,
     );
-    machines[HOST_2].platter.contents.set(last.content!.hash, 1);
+    machines[HOST_2].disk.contents.set(last.content!.hash, 1);
     invariant.onTick(world);
     expect(invariant.breaches.at(-1)!.what).to.match(/is stored on france\/host-2 in plaintext/);
-    machines[HOST_2].platter.contents.delete(last.content!.hash);
-    machines[US_FRONT].platter.keys.set(7, pod.id);
+    machines[HOST_2].disk.contents.delete(last.content!.hash);
+    machines[US_FRONT].disk.keys.set(7, pod.id);
     invariant.onTick(world);
     expect(invariant.breaches.at(-1)!.what).to.match(
       /a key is stored on us-east\/front, which declares no encryption/,
@@ -509,7 +509,7 @@ describe('pod invariants', () => {
       /one of its keys is stored on.*pod-.* is stored on/s,
     );
     pod.deletedUs = Infinity;
-    for (const { platter } of world.machines) platter.keys.clear();
+    for (const { disk } of world.machines) disk.keys.clear();
     survive.onTick(world);
     expect(survive.violated).to.be.above(0);
   });
@@ -517,7 +517,7 @@ describe('pod invariants', () => {
   it('pods-replicated is unmet while a replica is missing', () => {
     const { world, last } = setPods();
     expect(FIND_UNMET['pods-replicated'](world, world.machines)).to.deep.equal([]);
-    world.machines.find(({ platter }) => platter.contents.has(last.content!.hash))!.platter.contents.clear();
+    world.machines.find(({ disk }) => disk.contents.has(last.content!.hash))!.disk.contents.clear();
     expect(FIND_UNMET['pods-replicated'](world, world.machines).join()).to.match(
       /has 2 replicas on running hosts, expected 3/,
     );

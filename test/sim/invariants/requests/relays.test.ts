@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { ASK, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import { ForwardingCheck } from '../../../../sim/invariants/requests/forwarding.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_COMPUTE, US_FRONT } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, sent, createStage, US_COMPUTE, US_FRONT } from '../stage.ts';
 
 describe('requests-relayed', () => {
   /** A gateway receives a request and forwards it to `asked` one second later. */
@@ -9,11 +9,11 @@ describe('requests-relayed', () => {
     const { world, lineage, unrestricted } = createStage();
     const invariant = new ForwardingCheck(lineage);
     const { want, user } = unrestricted;
-    invariant.onHandled(world, said(unrestricted, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
+    invariant.onHandled(world, sent(unrestricted, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
     world.nowUs += 1_000_000;
     const body = { ...want, timeLeftUs: want.timeLeftUs - 1_000_000, ...changes };
     for (const to of asked)
-      invariant.onSent(world, said(unrestricted, { kind: RUN, from: FRANCE_FRONT, to, body }));
+      invariant.onSent(world, sent(unrestricted, { kind: RUN, from: FRANCE_FRONT, to, body }));
     expect(invariant.checked).to.equal(asked.length);
     return invariant.breaches.map(({ what }) => what.replace(/^.*: /, '')).join('; ');
   }
@@ -35,14 +35,14 @@ describe('requests-relayed', () => {
     const { world, lineage, unrestricted } = createStage();
     const invariant = new ForwardingCheck(lineage);
     const { want, user } = unrestricted;
-    const run = said(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: want });
+    const run = sent(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: want });
     invariant.onSent(world, run);
     expect(invariant.breaches[0].what).to.match(/without having received the request/);
     const take = (): void =>
-      invariant.onHandled(world, said(unrestricted, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
+      invariant.onHandled(world, sent(unrestricted, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
     take();
     const answer = { kind: REFUSED, from: FRANCE_FRONT, to: user, body: {} };
-    invariant.onSent(world, said(unrestricted, answer));
+    invariant.onSent(world, sent(unrestricted, answer));
     world.nowUs += 40_000_000;
     invariant.onTick(world);
     expect(invariant.violated).to.equal(1);

@@ -24,7 +24,7 @@ import { DuplicateExecutionCheck } from '../../../../sim/invariants/requests/dup
 import {
   FRANCE_COMPUTE,
   FRANCE_FRONT,
-  said,
+  sent,
   createStage,
   US_COMPUTE,
   US_FRONT,
@@ -47,9 +47,9 @@ describe('request invariants', () => {
       for (const second of [US_FRONT, FRANCE_FRONT]) {
         const { world, lineage, unrestricted } = createStage();
         const invariant = new SingleOutcomeCheck(lineage);
-        invariant.onNoted(world, said(unrestricted, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
-        world.machines[FRANCE_FRONT].lives++;
-        invariant.onNoted(world, said(unrestricted, { kind: NOTED, from: second, body: outcome(OK) }));
+        invariant.onNoted(world, sent(unrestricted, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
+        world.machines[FRANCE_FRONT].startCount++;
+        invariant.onNoted(world, sent(unrestricted, { kind: NOTED, from: second, body: outcome(OK) }));
         expect([invariant.checked, invariant.violated]).to.deep.equal([2, 1]);
         expect(violationsOf(invariant)[0]).to.match(
           /a second answer released by .* after one by france\/front/,
@@ -63,7 +63,7 @@ describe('request invariants', () => {
       const tell = (kind: number, body: unknown) =>
         invariant.onSent(
           world,
-          said(unrestricted, { kind, from: FRANCE_FRONT, to: unrestricted.user, body }),
+          sent(unrestricted, { kind, from: FRANCE_FRONT, to: unrestricted.user, body }),
         );
       tell(ANSWER, answer('x'));
       tell(ANSWER, answer('x'));
@@ -78,7 +78,7 @@ describe('request invariants', () => {
       const open = (): number => {
         invariant.onNoted(
           world,
-          said(unrestricted, { kind: NOTED, from: FRANCE_FRONT, body: { note: NOTE_OPENED } }),
+          sent(unrestricted, { kind: NOTED, from: FRANCE_FRONT, body: { note: NOTE_OPENED } }),
         );
         return invariant.violated;
       };
@@ -89,7 +89,7 @@ describe('request invariants', () => {
         to: unrestricted.user,
         body: { code: NO_CAPABLE_NODE },
       };
-      invariant.onSent(world, said(unrestricted, refused));
+      invariant.onSent(world, sent(unrestricted, refused));
       expect(open()).to.equal(1);
       world.nowUs += 120_000_000;
       expect(open()).to.equal(1);
@@ -112,18 +112,18 @@ describe('request invariants', () => {
       const { world, lineage, unrestricted } = stage;
       const invariant = new RejectionCauseCheck(lineage);
       const by = { from: US_FRONT, to: FRANCE_FRONT };
-      invariant.onSent(world, said(unrestricted, { kind: FIND, ...by, attempt: 1, body: {} }));
+      invariant.onSent(world, sent(unrestricted, { kind: FIND, ...by, attempt: 1, body: {} }));
       const found = { candidates, bridges: [], isModelKnown: true };
       invariant.onHandled(
         world,
-        said(unrestricted, { kind: FOUND, to: US_FRONT, attempt: heardAttempt, body: found }),
+        sent(unrestricted, { kind: FOUND, to: US_FRONT, attempt: heardAttempt, body: found }),
       );
       if (asks)
         invariant.onSent(
           world,
-          said(unrestricted, { kind: RUN, ...by, to: US_COMPUTE, body: unrestricted.want }),
+          sent(unrestricted, { kind: RUN, ...by, to: US_COMPUTE, body: unrestricted.want }),
         );
-      invariant.onSent(world, said(unrestricted, { kind: REFUSED, ...by, body: { code } }));
+      invariant.onSent(world, sent(unrestricted, { kind: REFUSED, ...by, body: { code } }));
       return [invariant.checked, invariant.violated];
     }
 
@@ -150,12 +150,12 @@ describe('request invariants', () => {
       const { world, lineage, unrestricted } = stage;
       const invariant = new RejectionCauseCheck(lineage);
       const say = (kind: number, to: number, body: object) =>
-        invariant.onSent(world, said(unrestricted, { kind, from: US_FRONT, to, attempt: 1, body }));
+        invariant.onSent(world, sent(unrestricted, { kind, from: US_FRONT, to, attempt: 1, body }));
       say(RUN, US_FRONT, unrestricted.want);
       say(REFUSED, US_FRONT, { code: NO_CAPABLE_NODE });
       say(FIND, FRANCE_FRONT, {});
       const found = { candidates: [candidate({ peer: US_FRONT })], bridges: [], isModelKnown: true };
-      invariant.onHandled(world, said(unrestricted, { kind: FOUND, to: US_FRONT, attempt: 1, body: found }));
+      invariant.onHandled(world, sent(unrestricted, { kind: FOUND, to: US_FRONT, attempt: 1, body: found }));
       say(REFUSED, unrestricted.user, { code: NO_CAPABLE_NODE });
       expect([invariant.checked, invariant.violated]).to.deep.equal([2, 0]);
     });
@@ -173,13 +173,13 @@ describe('request invariants', () => {
       const to = US_COMPUTE;
       for (const attempt of attempts) {
         const run = { kind: RUN, from: US_FRONT, to, attempt, body: unrestricted.want };
-        invariant.onHandled(world, said(unrestricted, run));
+        invariant.onHandled(world, sent(unrestricted, run));
       }
       for (let n = 1; n <= runs; n++) {
-        invariant.onSent(world, said(unrestricted, { kind: INFER, from: to, n, body: unrestricted.want }));
+        invariant.onSent(world, sent(unrestricted, { kind: INFER, from: to, n, body: unrestricted.want }));
         if (n > failed) continue;
         const body = { answer: null };
-        invariant.onHandled(world, said(unrestricted, { kind: INFERRED, from: ACCELERATOR, to, n, body }));
+        invariant.onHandled(world, sent(unrestricted, { kind: INFERRED, from: ACCELERATOR, to, n, body }));
       }
       return [invariant.checked, invariant.violated];
     }
@@ -190,12 +190,12 @@ describe('request invariants', () => {
       const { world, lineage, unrestricted } = createStage();
       const invariant = new DuplicateExecutionCheck(lineage);
       const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want };
-      invariant.onHandled(world, said(unrestricted, run));
+      invariant.onHandled(world, sent(unrestricted, run));
       const beginAfter = (us: number): number => {
         world.nowUs += us;
         invariant.onSent(
           world,
-          said(unrestricted, { kind: INFER, from: US_COMPUTE, n: 1, body: unrestricted.want }),
+          sent(unrestricted, { kind: INFER, from: US_COMPUTE, n: 1, body: unrestricted.want }),
         );
         return violationsOf(invariant).filter((what) => what.includes('after its deadline')).length;
       };
@@ -214,16 +214,16 @@ describe('request invariants', () => {
       const run = (): number => {
         invariant.onHandled(
           world,
-          said(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want }),
+          sent(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want }),
         );
         invariant.onSent(
           world,
-          said(unrestricted, { kind: INFER, from: US_COMPUTE, body: unrestricted.want }),
+          sent(unrestricted, { kind: INFER, from: US_COMPUTE, body: unrestricted.want }),
         );
         return invariant.violated;
       };
       expect(run()).to.equal(0);
-      world.machines[US_COMPUTE].lives++;
+      world.machines[US_COMPUTE].startCount++;
       expect([run(), run()]).to.deep.equal([0, 1]);
     });
   });
@@ -233,7 +233,7 @@ describe('request invariants', () => {
       const { world, lineage, unrestricted } = createStage();
       const invariant = new DeadlinesCheck(lineage);
       const release = () =>
-        invariant.onNoted(world, said(unrestricted, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
+        invariant.onNoted(world, sent(unrestricted, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
       world.nowUs = unrestricted.askedUs + unrestricted.want.timeLeftUs + 30_000_000;
       release();
       expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
@@ -244,7 +244,7 @@ describe('request invariants', () => {
 
     it('detects a premature deadline error, unless it is relayed from the callee', () => {
       const TOO_LATE = 4;
-      for (const [afterUs, isTold, violated] of [
+      for (const [afterUs, isReported, violated] of [
         [1_000_000, false, 1],
         [1_000_000, true, 0],
         [60_000_000, false, 0],
@@ -257,15 +257,15 @@ describe('request invariants', () => {
         const refused = { kind: REFUSED, body: { code: TOO_LATE } };
         invariant.onHandled(
           world,
-          said(unrestricted, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }),
+          sent(unrestricted, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }),
         );
         world.nowUs += afterUs;
-        if (isTold)
+        if (isReported)
           invariant.onHandled(
             world,
-            said(unrestricted, { ...refused, from: FRANCE_COMPUTE, to: FRANCE_FRONT }),
+            sent(unrestricted, { ...refused, from: FRANCE_COMPUTE, to: FRANCE_FRONT }),
           );
-        invariant.onSent(world, said(unrestricted, { ...refused, from: FRANCE_FRONT, to: user }));
+        invariant.onSent(world, sent(unrestricted, { ...refused, from: FRANCE_FRONT, to: user }));
         expect([invariant.checked, invariant.violated]).to.deep.equal([1, violated]);
         if (violated > 0)
           expect(violationsOf(invariant)[0]).to.match(/front reports the deadline as exceeded \d+ µs early/);
@@ -282,7 +282,7 @@ describe('request invariants', () => {
         const take = () =>
           invariant.onHandled(
             world,
-            said(unrestricted, {
+            sent(unrestricted, {
               kind: ASK,
               from: unrestricted.user,
               to: FRANCE_FRONT,
@@ -292,7 +292,7 @@ describe('request invariants', () => {
         const tell = (kind: number) =>
           invariant.onSent(
             world,
-            said(unrestricted, { kind, from: FRANCE_FRONT, to: unrestricted.user, body: {} }),
+            sent(unrestricted, { kind, from: FRANCE_FRONT, to: unrestricted.user, body: {} }),
           );
         take();
         world.nowUs += unrestricted.want.timeLeftUs + lateUs;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { RUN } from '../../../../core/schema/kinds.ts';
 import { STAGE_CLUSTER } from '../../../../core/schema/outcomes.ts';
 import { LoadBalancingCheck } from '../../../../sim/invariants/requests/load-balancing.ts';
-import { createStage, FRANCE_FRONT, said, US_COMPUTE, US_FRONT } from '../stage.ts';
+import { createStage, FRANCE_FRONT, sent, US_COMPUTE, US_FRONT } from '../stage.ts';
 
 const SOONER = US_FRONT;
 const LATER = US_COMPUTE;
@@ -12,7 +12,7 @@ const LOAD = { running: 4, slots: 4, room: 1, serviceUs: 1_000_000, installedMod
 function stageSearch(asked: number, changes: object, conversation: number | null = null) {
   const stage = createStage();
   const { searcher } = stage.world.machines[FRANCE_FRONT].node.gateway!;
-  const run = said(stage.unrestricted, { kind: RUN, from: FRANCE_FRONT, to: asked });
+  const run = sent(stage.unrestricted, { kind: RUN, from: FRANCE_FRONT, to: asked });
   const { origin, originBoot, n, attempt } = run;
   const candidates = [SOONER, LATER].map((peer, i) => ({
     peer,
@@ -49,7 +49,7 @@ function stageSearch(asked: number, changes: object, conversation: number | null
 }
 
 describe('choices-better', () => {
-  function faultOf(asked: number, changes = {}, holder?: number): string {
+  function errorOf(asked: number, changes = {}, holder?: number): string {
     const { world, lineage, searcher, run } = stageSearch(asked, changes, 7);
     if (holder !== undefined)
       searcher.history.turns.set(7, { conversation: 7, peer: holder, savedPpm: 0, untilUs: 2 });
@@ -59,17 +59,17 @@ describe('choices-better', () => {
   }
 
   it('detects the choice of the slowest node', () => {
-    expect(faultOf(SOONER)).to.equal('');
-    expect(faultOf(LATER)).to.contain('slowest node');
+    expect(errorOf(SOONER)).to.equal('');
+    expect(errorOf(LATER)).to.contain('slowest node');
   });
 
   it('detects a long wait before other clusters are asked, and an offer that is accepted wrongly', () => {
-    expect(faultOf(SOONER, { bridges: [FRANCE_FRONT] })).to.contain('without asking another cluster');
-    expect(faultOf(SOONER, { withinUs: 1_000_000 })).to.contain('its own cluster would be faster');
+    expect(errorOf(SOONER, { bridges: [FRANCE_FRONT] })).to.contain('without asking another cluster');
+    expect(errorOf(SOONER, { withinUs: 1_000_000 })).to.contain('its own cluster would be faster');
   });
 
   it('detects a conversation that moves to a slower node', () => {
-    expect(faultOf(LATER, {}, SOONER)).to.contain('moves its conversation');
-    expect(faultOf(SOONER, {}, LATER)).to.equal('');
+    expect(errorOf(LATER, {}, SOONER)).to.contain('moves its conversation');
+    expect(errorOf(SOONER, {}, LATER)).to.equal('');
   });
 });

@@ -10,7 +10,7 @@ import { CancellationCheck } from '../../../../sim/invariants/requests/cancellat
 import { RECEIPT } from '../../../../sim/invariants/economy/support/accounts.ts';
 import { StreamOrderCheck } from '../../../../sim/invariants/requests/stream-order.ts';
 import type { TestEnvelope } from '../../../support/test-envelope.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, type Stage } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, sent, createStage, type Stage } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { loadScenario } from '../../../../sim/run/load.ts';
@@ -37,7 +37,7 @@ describe('the invariant streams-whole', () => {
     for (const [kind, body] of messages)
       invariant.onSent(
         world,
-        said(unrestricted, {
+        sent(unrestricted, {
           kind,
           body,
           from: FRANCE_FRONT,
@@ -103,11 +103,11 @@ describe('the invariant cancels-obeyed', () => {
       const { world, lineage } = createStage({ faults });
       const request = Object.assign(world.users.requests.at(-1)!, { cancelAtUs: world.nowUs });
       const invariant = new CancellationCheck(lineage);
-      invariant.onSent(world, said(request, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
-      invariant.onHandled(world, said(request, { kind: CANCEL, from: request.user, to: FRANCE_FRONT }));
-      invariant.onHandled(world, said(request, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
+      invariant.onSent(world, sent(request, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
+      invariant.onHandled(world, sent(request, { kind: CANCEL, from: request.user, to: FRANCE_FRONT }));
+      invariant.onHandled(world, sent(request, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
       for (const kind of hasJob ? [WORKING] : [WORKING, REFUSED])
-        invariant.onSent(world, said(request, { kind, from: FRANCE_COMPUTE, to: FRANCE_FRONT }));
+        invariant.onSent(world, sent(request, { kind, from: FRANCE_COMPUTE, to: FRANCE_FRONT }));
       world.nowUs += 1_000_000;
       invariant.onTick(world);
       expect([invariant.checked, invariant.violated]).to.deep.equal(counts);

@@ -21,7 +21,7 @@ import type { TestEnvelope } from '../../../support/test-envelope.ts';
 import {
   FRANCE_COMPUTE,
   FRANCE_FRONT,
-  said,
+  sent,
   createStage,
   US_COMPUTE,
   US_FRONT,
@@ -47,10 +47,10 @@ function compute({ world, lineage }: Stage, node: number, { want }: UserRequest,
   const [request] = world.users.requests;
   lineage.onSent(
     world,
-    said(request, { kind: INFER, from: node, to: ACCELERATOR, ...job, body: { ...want, contexts: [] } }),
+    sent(request, { kind: INFER, from: node, to: ACCELERATOR, ...job, body: { ...want, contexts: [] } }),
   );
   const body = { answer: { hash: made, sizeBytes: 1, keyId: 0 } };
-  lineage.onHandled(world, said(request, { kind: INFERRED, from: ACCELERATOR, to: node, ...job, body }));
+  lineage.onHandled(world, sent(request, { kind: INFERRED, from: ACCELERATOR, to: node, ...job, body }));
 }
 
 describe('content lineage', () => {
@@ -68,7 +68,7 @@ describe('content lineage', () => {
   it('ignores an inference result that comes from a peer instead of the accelerator', () => {
     const { world, lineage, unrestricted } = createStage();
     const body = { answer: { hash: 'forged', sizeBytes: 1, keyId: 0 } };
-    lineage.onHandled(world, said(unrestricted, { kind: INFERRED, from: FRANCE_FRONT, to: US_FRONT, body }));
+    lineage.onHandled(world, sent(unrestricted, { kind: INFERRED, from: FRANCE_FRONT, to: US_FRONT, body }));
     expect(lineage.isMinted('forged')).to.equal(false);
   });
 
@@ -77,10 +77,10 @@ describe('content lineage', () => {
     const { hash } = unrestricted.want.prompt;
     lineage.onHandled(
       world,
-      said(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want }),
+      sent(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want }),
     );
     expect(lineage.copiesOf(hash, world.machines)).to.deep.equal([{ node: US_COMPUTE, place: 'memory' }]);
-    world.machines[US_COMPUTE].lives++;
+    world.machines[US_COMPUTE].startCount++;
     expect(lineage.copiesOf(hash, world.machines)).to.deep.equal([]);
   });
 });
@@ -91,9 +91,9 @@ describe('content invariants', () => {
     const invariant = new RequiredTrustCheck(lineage);
     const copyTo = (encryptionRequired: boolean): TestEnvelope => {
       const body = { policy: { terms: { policy: { encryptionRequired } } } };
-      return said(unrestricted, { kind: POD_COPY, from: US_FRONT, to: US_COMPUTE, body });
+      return sent(unrestricted, { kind: POD_COPY, from: US_FRONT, to: US_COMPUTE, body });
     };
-    const written = said(unrestricted, { kind: POD_WRITTEN, from: US_FRONT, body: { primary: US_COMPUTE } });
+    const written = sent(unrestricted, { kind: POD_WRITTEN, from: US_FRONT, body: { primary: US_COMPUTE } });
     const judged = [4, 3, 2, 1].map((attestedTrust) => {
       Object.assign(world.machines[US_COMPUTE].spec, { claimedTrust: 4, attestedTrust });
       return [copyTo(false), copyTo(true), written].map((envelope) => {
@@ -114,8 +114,8 @@ describe('content invariants', () => {
     const stage = createStage();
     const { world, lineage, unrestricted } = stage;
     const invariant = new RequiredTrustCheck(lineage);
-    const run = said(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want });
-    const infer = said(unrestricted, {
+    const run = sent(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want });
+    const infer = sent(unrestricted, {
       kind: INFER,
       from: US_COMPUTE,
       to: ACCELERATOR,
@@ -136,13 +136,13 @@ describe('content invariants', () => {
       vouches: [{ ...vouch, ...dates }],
       audits: [],
     };
-    const told = said(unrestricted, {
+    const reported = sent(unrestricted, {
       kind: TESTIMONY,
       from: FRANCE_FRONT,
       body: { testimony, hopsLeft: 1 },
     });
-    invariant.onSent(world, { ...told, from: US_FRONT } as typeof told);
-    invariant.onSent(world, told);
+    invariant.onSent(world, { ...reported, from: US_FRONT } as typeof reported);
+    invariant.onSent(world, reported);
     invariant.onSent(world, infer);
     expect(invariant.violated).to.equal(3);
     Object.assign(world, { nowUs: world.nowUs + world.scenario.parameters.risePeerUs });
@@ -156,13 +156,13 @@ describe('content invariants', () => {
   it('trust-honoured detects a prompt sent to a node whose attested trust is too low', () => {
     const { world, lineage, unrestricted } = createStage();
     const invariant = new RequestedTrustCheck(lineage);
-    const run = said(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want });
+    const run = sent(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: unrestricted.want });
     invariant.onHandled(world, run);
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
     Object.assign(unrestricted.want, { minTrust: 3 });
     Object.assign(world.machines[US_COMPUTE].spec, { claimedTrust: 4, attestedTrust: 2 });
     // The check uses the user's original request, not the trust level in the envelope.
-    invariant.onHandled(world, said(unrestricted, { ...run, body: { ...unrestricted.want, minTrust: 1 } }));
+    invariant.onHandled(world, sent(unrestricted, { ...run, body: { ...unrestricted.want, minTrust: 1 } }));
     expect(invariant.violated).to.equal(1);
     expect(invariant.breaches[0].what).to.match(
       /needs trust level 3 but reached us-east\/compute of level 2/,
@@ -176,7 +176,7 @@ describe('content invariants', () => {
       const { world, lineage, european, unrestricted } = createStage();
       const invariant = new PromptResidencyCheck(lineage);
       const bring = (request: UserRequest, kind: number, to: number, body: unknown) =>
-        invariant.onHandled(world, said(request, { kind, from: FRANCE_FRONT, to, body }));
+        invariant.onHandled(world, sent(request, { kind, from: FRANCE_FRONT, to, body }));
       bring(unrestricted, CROSS, US_FRONT, cross(unrestricted));
       bring(unrestricted, RUN, US_COMPUTE, unrestricted.want);
       bring(european, CROSS, FRANCE_FRONT, { want: european.want, path: [], waitUs: null });
@@ -194,7 +194,7 @@ describe('content invariants', () => {
       const body = answer('made', FRANCE_COMPUTE);
       invariant.onHandled(
         world,
-        said(unrestricted, { kind: ANSWER, from: FRANCE_FRONT, to: US_FRONT, body }),
+        sent(unrestricted, { kind: ANSWER, from: FRANCE_FRONT, to: US_FRONT, body }),
       );
       expect(invariant.violated).to.equal(1);
     });
@@ -204,7 +204,7 @@ describe('content invariants', () => {
       const invariant = new PromptResidencyCheck(lineage);
       Object.assign(european.want, { allowedRegions: ['americas'] });
       const bring = (kind: number, to: number, body: unknown) =>
-        invariant.onHandled(world, said(european, { kind, from: FRANCE_FRONT, to, body }));
+        invariant.onHandled(world, sent(european, { kind, from: FRANCE_FRONT, to, body }));
       bring(CROSS, FRANCE_FRONT, { want: european.want, path: [], waitUs: null });
       expect(invariant.violated).to.equal(0);
       bring(RUN, FRANCE_COMPUTE, european.want);
@@ -221,7 +221,7 @@ describe('content invariants', () => {
       const give = (request: UserRequest, hash: string, servedBy?: number) =>
         invariant.onHandled(
           world,
-          said(request, { kind: ANSWER, from: FRANCE_FRONT, to: request.user, body: answer(hash, servedBy) }),
+          sent(request, { kind: ANSWER, from: FRANCE_FRONT, to: request.user, body: answer(hash, servedBy) }),
         );
       give(unrestricted, 'made');
       expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
@@ -240,14 +240,14 @@ describe('content invariants', () => {
       const want = { ...unrestricted.want, priority: null };
       delete want.conversation;
       const run = (body: unknown) =>
-        invariant.onHandled(world, said(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body }));
+        invariant.onHandled(world, sent(unrestricted, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body }));
       run(want);
       expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
       run({ ...want, prompt: { ...want.prompt, hash: 'unheard-of' } });
       run({ ...want, copy: want.prompt });
       run({ ...want, model: `b, of ${want.prompt.hash}` });
       const note = { note: 0, model: want.prompt.hash, chosen: 0, stage: 0, code: 0, struck: [], why: '' };
-      invariant.onNoted(world, said(unrestricted, { kind: NOTED, from: US_FRONT, body: note }));
+      invariant.onNoted(world, sent(unrestricted, { kind: NOTED, from: US_FRONT, body: note }));
       expect(invariant.violated).to.equal(4);
     });
 

@@ -37,8 +37,8 @@ function lose(only: string[], fromS: number, untilS: number | null = null): Reso
 
 describe('final-audit', () => {
   it('asks for each model and bill at every gateway, and ends the run within seconds if all succeed', () => {
-    const { world, checked, faults } = audit(town('economy: { lifeline: 20 }'));
-    expect(faults).to.deep.equal([]);
+    const { world, checked, faults: errors } = audit(town('economy: { lifeline: 20 }'));
+    expect(errors).to.deep.equal([]);
     expect(world.finalAudit.models.map(({ last }) => world.users.gatewayOf(last!).index)).to.have.members([
       0, 1, 2,
     ]);
@@ -49,13 +49,13 @@ describe('final-audit', () => {
 
   it('accepts that an account is gone if every gateway has lost its disk', () => {
     const wipe = 'faults: [{ at: 3s, for: 1s, wipe: france }]';
-    const { world, faults } = audit(
+    const { world, faults: errors } = audit(
       town(
         `economy: { tariffs: { later: { from: 20s } } }\nparameters: { strangerRequests: 0, tariffNotice: 5s }\n${wipe}`,
       ),
     );
     expect(world.finalAudit.models[0]!.last!.refused!.reason!.code).to.equal('guest-quota');
-    expect(faults).to.deep.equal([]);
+    expect(errors).to.deep.equal([]);
   });
 
   it('does not run unless every node has healed', () => {
@@ -80,12 +80,12 @@ describe('final-audit', () => {
     const healthy = audit(podScenario());
     expect([healthy.checked, healthy.faults]).to.deep.equal([3, []]);
     expect(healthy.world.finalAudit.sharings.get(0)!.step).to.equal('done');
-    const { faults } = audit(podScenario(), lose(['REQUEST/pod-read'], 60));
-    expect(faults).to.have.length(2);
-    expect(faults[0]).to.match(/cannot be read through france\/front, although \S+ has its last write/);
+    const { faults: errors } = audit(podScenario(), lose(['REQUEST/pod-read'], 60));
+    expect(errors).to.have.length(2);
+    expect(errors[0]).to.match(/cannot be read through france\/front, although \S+ has its last write/);
   });
 
-  for (const [step, fault] of [
+  for (const [step, error] of [
     ['write', 'cannot be written'],
     ['share', 'cannot be shared'],
     ['revoke', 'cannot be revoked'],
@@ -106,7 +106,7 @@ describe('final-audit', () => {
           .breaches()
           .map(({ what }) => what)
           .join(),
-      ).to.contain(fault);
+      ).to.contain(error);
     });
 
   it('detects a keeper whose bill stays incomplete after it has lost its disk', () => {

@@ -122,7 +122,7 @@ function watch(invariant: Invariant, { sent = (one) => one, handled = (one) => o
   };
 }
 
-const unsaid = (...hidden: number[]): Lie => ({ sent: (one) => (hidden.includes(one.kind) ? null : one) });
+const unsent = (...hidden: number[]): Lie => ({ sent: (one) => (hidden.includes(one.kind) ? null : one) });
 
 function saying<Body>(
   kind: number,
@@ -160,14 +160,14 @@ function goodbyes(most: number): Lie {
   const isGoodbye = ({ kind, from, body }: Envelope) =>
     (kind === kinds.GOSSIP || kind === kinds.ACK) &&
     updatesOf(testEnvelope({ kind, body })).some(({ peer, state }) => peer === from && state === LEFT);
-  let said = 0;
-  return { sent: (one) => (isGoodbye(one) && ++said > most ? null : one) };
+  let sent = 0;
+  return { sent: (one) => (isGoodbye(one) && ++sent > most ? null : one) };
 }
 
 const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegExp])[] = [
   [MemberGossipCheck, { handled: saying(kinds.GOSSIP, later) }, /keeps an older state/],
-  [MemberGossipCheck, unsaid(kinds.MEMBERS), /has a different member table but does not send it/],
-  [MemberGossipCheck, unsaid(kinds.STORE), /does not store its member list/],
+  [MemberGossipCheck, unsent(kinds.MEMBERS), /has a different member table but does not send it/],
+  [MemberGossipCheck, unsent(kinds.STORE), /does not store its member list/],
   [
     SuspicionTimeoutCheck,
     holding(DOOR, (node) => node.membership?.suspicions[0], { dueUs: 999 * S }),
@@ -188,15 +188,15 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
     holding(NEWCOMER, (node) => node.affiliation, { leaving: null }),
     /is told to leave but stays/,
   ],
-  [GracefulLeaveCheck, unsaid(kinds.GOSSIP, kinds.ACK), /left after only 0 of 4 goodbye messages/],
+  [GracefulLeaveCheck, unsent(kinds.GOSSIP, kinds.ACK), /left after only 0 of 4 goodbye messages/],
   [GracefulLeaveCheck, goodbyes(3), /left after only 3 of 4 goodbye messages/],
-  [AdmissionProtocolCheck, unsaid(kinds.JOINED), /has all signatures but does not admit france\/new/],
+  [AdmissionProtocolCheck, unsent(kinds.JOINED), /has all signatures but does not admit france\/new/],
   [
     DirectoryAntiEntropyCheck,
     { handled: saying(kinds.DIRECTORY, () => ({ sums: [], wanted: [DOOR] })) },
     /does not send its entry for/,
   ],
-  [DirectoryAntiEntropyCheck, unsaid(kinds.DIRECTORY), /has a different directory but does not reply/],
+  [DirectoryAntiEntropyCheck, unsent(kinds.DIRECTORY), /has a different directory but does not reply/],
   [
     DirectoryAntiEntropyCheck,
     {
@@ -209,8 +209,8 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
     holding(SECOND, (node) => node.index?.book?.earned.get(NEWCOMER), { level: 1 }),
     /it has earned 2/,
   ],
-  [LevelAssignmentCheck, unsaid(kinds.LEVEL), /does not renew the trust level/],
-  [LevelAssignmentCheck, unsaid(kinds.FOUND), /does not answer the lookup/],
+  [LevelAssignmentCheck, unsent(kinds.LEVEL), /does not renew the trust level/],
+  [LevelAssignmentCheck, unsent(kinds.FOUND), /does not answer the lookup/],
   [
     BridgeSessionsCheck,
     {
@@ -220,7 +220,7 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
     },
     /its own cluster, as if it were second-hand/,
   ],
-  [PeeringUpdatesCheck, unsaid(kinds.PEERING), /does not forward a peering update/],
+  [PeeringUpdatesCheck, unsent(kinds.PEERING), /does not forward a peering update/],
   [BridgeRetriesCheck, { sent: refusing }, /rejects a request that its peering allows/],
   [
     BridgeRetriesCheck,

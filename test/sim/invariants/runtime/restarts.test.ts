@@ -25,9 +25,9 @@ import { RestartRecoveryCheck } from '../../../../sim/invariants/runtime/restart
 import { RoundTripEstimateCheck } from '../../../../sim/invariants/membership/round-trip-estimate.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import type { TestEnvelope } from '../../../support/test-envelope.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, type Stage } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, sent, createStage, type Stage } from '../stage.ts';
 
-const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
+const reported = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
 /** Gives the French gateway a pending request that waits for `asked`. */
 function hold({ world, unrestricted }: Stage, asked: number, changes: Partial<Search> = {}): Search {
@@ -59,12 +59,12 @@ describe('invariants for cached and persisted state', () => {
     const { world, lineage, unrestricted } = stage;
     const invariant = new LookupCacheCheck(lineage);
     const say = (kind: number, from: number, to: number): TestEnvelope =>
-      said(unrestricted, { kind, from, to, body: {} });
+      sent(unrestricted, { kind, from, to, body: {} });
     const choose = (): string[] => {
-      const before = told(invariant).length;
+      const before = reported(invariant).length;
       hold(stage, FRANCE_COMPUTE);
       invariant.onSent(world, say(RUN, FRANCE_FRONT, FRANCE_COMPUTE));
-      return told(invariant).slice(before);
+      return reported(invariant).slice(before);
     };
     expect(choose()[0]).to.match(/calls france\/compute from a result cached/);
     hold(stage, FRANCE_FRONT, { isFinding: true });
@@ -95,12 +95,12 @@ describe('invariants for cached and persisted state', () => {
       const ask = (): void => {
         hold(stage, FRANCE_FRONT, { isFinding: true });
         const envelope = { kind: FIND, from: FRANCE_FRONT, to: FRANCE_FRONT, body: {} };
-        invariant.onSent(world, said(unrestricted, envelope));
+        invariant.onSent(world, sent(unrestricted, envelope));
       };
       hold(stage, FRANCE_FRONT, { isFinding: true });
       invariant.onHandled(
         world,
-        said(unrestricted, { kind: FOUND, from: FRANCE_FRONT, to: FRANCE_FRONT, body: {} }),
+        sent(unrestricted, { kind: FOUND, from: FRANCE_FRONT, to: FRANCE_FRONT, body: {} }),
       );
       world.nowUs += 10_000_000;
       ask();
@@ -116,13 +116,13 @@ describe('invariants for cached and persisted state', () => {
     const stage = createStage();
     const { world, lineage, unrestricted } = stage;
     const invariant = new RejectionCodesCheck(lineage);
-    const struck = [{ peer: FRANCE_COMPUTE, cluster: 'france', reason: REJECTED_BUSY }];
+    const rejected = [{ peer: FRANCE_COMPUTE, cluster: 'france', reason: REJECTED_BUSY }];
     const refuse = (from: number, to: number, retryAfterUs: number): void => {
-      const envelope = said(unrestricted, {
+      const envelope = sent(unrestricted, {
         kind: REFUSED,
         from,
         to,
-        body: { code: 3, retryAfterUs, struck, detail: '' },
+        body: { code: 3, retryAfterUs, struck: rejected, detail: '' },
       });
       if (to === unrestricted.user) invariant.onSent(world, envelope);
       else invariant.onHandled(world, envelope);
@@ -131,9 +131,9 @@ describe('invariants for cached and persisted state', () => {
     refuse(FRANCE_COMPUTE, FRANCE_FRONT, 9_000_000);
     refuse(FRANCE_COMPUTE, FRANCE_FRONT, 4_000_000);
     refuse(FRANCE_FRONT, unrestricted.user, 4_000_000);
-    expect(told(invariant)).to.deep.equal([]);
+    expect(reported(invariant)).to.deep.equal([]);
     refuse(FRANCE_FRONT, unrestricted.user, 9_000_000);
-    expect(told(invariant)[0]).to.match(/delay of 9000000 µs, although a node has room in 4000000 µs/);
+    expect(reported(invariant)[0]).to.match(/delay of 9000000 µs, although a node has room in 4000000 µs/);
   });
 
   it('round-trips-true detects an estimate above every measured round trip', () => {
@@ -142,12 +142,12 @@ describe('invariants for cached and persisted state', () => {
     const { targets } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
     invariant.onSent(
       world,
-      said(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} }),
+      sent(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} }),
     );
     world.nowUs += 20_000;
     invariant.onHandled(
       world,
-      said(unrestricted, { kind: WORKING, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: {} }),
+      sent(unrestricted, { kind: WORKING, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: {} }),
     );
     const judge = (rttUs: number): number => {
       targets.clear();
@@ -166,7 +166,7 @@ describe('invariants for cached and persisted state', () => {
       return invariant.violated;
     };
     expect([judge(20_000), judge(145_000)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(
+    expect(reported(invariant)[0]).to.match(
       /request round trip of 145000 µs to france\/compute, but actual trips took 20000/,
     );
   });
@@ -189,10 +189,10 @@ describe('invariants for cached and persisted state', () => {
     travel(session.peer, FRANCE_FRONT, 1, 90_000_000);
     session.rttUs = 90_020_000;
     invariant.onTick(world);
-    expect([invariant.checked > 0, told(invariant)]).to.deep.equal([true, []]);
+    expect([invariant.checked > 0, reported(invariant)]).to.deep.equal([true, []]);
     session.rttUs = 91_000_000;
     invariant.onTick(world);
-    expect(told(invariant)[0]).to.match(/session round trip of 91000000 µs/);
+    expect(reported(invariant)[0]).to.match(/session round trip of 91000000 µs/);
   });
 
   it('restarts-remembered detects a node that restarts without restoring its stored state', () => {
@@ -207,7 +207,7 @@ describe('invariants for cached and persisted state', () => {
         world,
         envelopeOf(NOTED, FRANCE_FRONT, -3, { note: NOTE_READY, chosen: FRANCE_FRONT }),
       );
-      return told(invariant);
+      return reported(invariant);
     };
     expect(start(false)).to.deep.equal([]);
     expect(start(true)).to.deep.equal(['france/front has restarted without restoring whether it has left']);
@@ -216,7 +216,7 @@ describe('invariants for cached and persisted state', () => {
       world.nowUs += 1_000_000;
       invariant.onTick(world);
     }
-    expect(told(invariant)[1]).to.equal('france/front has not stored its proof against france/compute');
+    expect(reported(invariant)[1]).to.equal('france/front has not stored its proof against france/compute');
   });
 
   it('restarts-remembered detects a reused boot number', () => {
@@ -224,11 +224,11 @@ describe('invariants for cached and persisted state', () => {
     const invariant = new RestartRecoveryCheck(lineage);
     const machine = world.machines[FRANCE_FRONT];
     const boot = (bootCount: number): string[] => {
-      machine.lives++;
+      machine.startCount++;
       machine.bootCount = bootCount;
       const ready = { note: NOTE_READY, chosen: FRANCE_FRONT };
       invariant.onNoted(world, envelopeOf(NOTED, FRANCE_FRONT, -3, ready));
-      return told(invariant);
+      return reported(invariant);
     };
     expect([boot(2), boot(3)]).to.deep.equal([[], []]);
     expect(boot(1)).to.deep.equal(['france/front reuses boot number 1']);
@@ -245,7 +245,7 @@ describe('invariants for cached and persisted state', () => {
       return invariant.violated;
     };
     expect([store(false), store(true)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.equal('france/front is a member but wrote the opposite to its disk');
+    expect(reported(invariant)[0]).to.equal('france/front is a member but wrote the opposite to its disk');
   });
 
   it('restarts-remembered detects a write retry that would overwrite a newer record', () => {
@@ -266,13 +266,13 @@ describe('invariants for cached and persisted state', () => {
       return invariant.violated;
     };
     expect([refuse(2), refuse(1)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(/would overwrite settings\/changed with an older value/);
+    expect(reported(invariant)[0]).to.match(/would overwrite settings\/changed with an older value/);
   });
 
   it('restarts-remembered detects an admission that is confirmed before it is persisted', () => {
     const { world, lineage } = createStage();
     const invariant = new RestartRecoveryCheck(lineage);
-    const { node, platter } = world.machines[FRANCE_FRONT];
+    const { node, disk } = world.machines[FRANCE_FRONT];
     const held = node.config.certificate!;
     const later = { ...held, untilWallUs: held.untilWallUs + 1 };
     const say = (certificate: typeof held): number => {
@@ -281,8 +281,8 @@ describe('invariants for cached and persisted state', () => {
       return invariant.violated;
     };
     expect([say(held), say(later)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.equal('france/front confirms an admission that is not on its disk');
-    platter.records.set('affiliation', recordOf({ affiliation: { certificate: later, hasLeft: false } }));
+    expect(reported(invariant)[0]).to.equal('france/front confirms an admission that is not on its disk');
+    disk.records.set('affiliation', recordOf({ affiliation: { certificate: later, hasLeft: false } }));
     expect(say(later)).to.equal(1);
   });
 
@@ -301,7 +301,7 @@ describe('invariants for cached and persisted state', () => {
       }
       return invariant.violated - before;
     };
-    const { records } = world.machines[FRANCE_FRONT].platter;
+    const { records } = world.machines[FRANCE_FRONT].disk;
     records.set(key, recordFor('1'));
     expect([ask('1'), ask('2') > 0, ask(null) > 0]).to.deep.equal([0, true, true]);
     records.delete(key);

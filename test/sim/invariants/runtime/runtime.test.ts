@@ -8,7 +8,7 @@ import { TableBoundsCheck } from '../../../../sim/invariants/runtime/table-bound
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { Simulation } from '../../../../sim/run/simulate.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_FRONT } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, sent, createStage, US_FRONT } from '../stage.ts';
 
 describe('the invariants', () => {
   it('have distinct names and a statement each', () => {
@@ -65,7 +65,7 @@ describe('the invariants', () => {
     expect(step(1_000_000, 6_000_200)).to.deep.equal([1, 0]);
     expect(step(1_000_000, 6_999_000)).to.deep.equal([2, 1]);
     expect(step(1_000_000, 6_998_999)).to.deep.equal([3, 2]);
-    machine.lives++;
+    machine.startCount++;
     expect(step(1_000_000, 0)).to.deep.equal([3, 2]);
     expect(step(1_000_000, 1_000_000)).to.deep.equal([4, 2]);
   });
@@ -74,7 +74,7 @@ describe('the invariants', () => {
     const { world, lineage } = createStage(tinyScenario());
     const invariant = new PartitionsCheck(lineage);
     const [cut] = world.faults.counts;
-    const session = said(world.users.requests[0], { kind: SESSION, from: FRANCE_FRONT, to: US_FRONT });
+    const session = sent(world.users.requests[0], { kind: SESSION, from: FRANCE_FRONT, to: US_FRONT });
     const arrive = (event: number, cause: number) => {
       world.events = event;
       invariant.onHandled(world, session, cause);

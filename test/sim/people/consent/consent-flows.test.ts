@@ -41,9 +41,9 @@ describe('consent flows between pod owners and requesters', () => {
     for (const name of ['access-consented', 'receipts-true'])
       expect(checker.counts()[name].checked, name).to.be.above(20);
     const kept = new Map<string, Receipt>();
-    for (const { platter } of machines)
+    for (const { disk } of machines)
       for (const { id } of podOwners.pods)
-        for (const one of platter.records.get(`pod/${id}`)?.pod?.copy.receipts ?? [])
+        for (const one of disk.records.get(`pod/${id}`)?.pod?.copy.receipts ?? [])
           kept.set(`${one.asker} ${one.askerBoot} ${one.n}`, one);
     const ofAgents = [...kept.values()].filter(({ use }) => use === 1);
     expect(ofAgents.length, 'two pods a step').to.be.at.least(6 * done.length);
@@ -101,8 +101,8 @@ describe('consent flows between pod owners and requesters', () => {
           isOwn ? [null, null] : [authorisation === EMERGENCY ? delegate : null, delegate],
         );
       }
-      const receipts = machines.flatMap(({ platter }) =>
-        podOwners.pods.flatMap(({ id }) => platter.records.get(`pod/${id}`)?.pod?.copy.receipts ?? []),
+      const receipts = machines.flatMap(({ disk }) =>
+        podOwners.pods.flatMap(({ id }) => disk.records.get(`pod/${id}`)?.pod?.copy.receipts ?? []),
       );
       expect(receipts.length).to.be.above(20);
       for (const one of receipts) {
@@ -176,7 +176,7 @@ describe('consent flows between pod owners and requesters', () => {
     );
     const [{ contexts, id }] = world.podOwners.pods;
     expect(contexts[0]).not.to.deep.equal(contexts[1]);
-    const { copy } = world.machines[1].platter.records.get(`pod/${id}`)!.pod!;
+    const { copy } = world.machines[1].disk.records.get(`pod/${id}`)!.pod!;
     expect(copy.versions.length).to.be.above(1);
     expect(checker.counts()['writes-seen'].checked).to.be.above(5);
   });
@@ -209,18 +209,18 @@ describe('consent flows between pod owners and requesters', () => {
       { withdrawnPpm: 500_000, withinUs: 10_000_000 },
       { malice: [{ ...forger, fromUs: 0, untilUs: null }] },
     );
-    const heard = { forged: 0, given: 0, refused: 0 };
+    const received = { forged: 0, given: 0, refused: 0 };
     const watcher: Watcher = {
       onHandled: (_, { kind, n, from, to }) => {
         if (n < FORGED_N || from === to) return;
-        if (kind === POD_READ) heard.forged++;
-        if (kind === POD_FOUND) heard.given++;
-        if (kind === REFUSED) heard.refused++;
+        if (kind === POD_READ) received.forged++;
+        if (kind === POD_FOUND) received.given++;
+        if (kind === REFUSED) received.refused++;
       },
     };
     passed(simulate(scenario, { watchers: [watcher] }));
-    expect(heard.forged).to.be.above(30);
+    expect(received.forged).to.be.above(30);
     // Replaying a permission that is still valid succeeds, and is recorded in the owner's log.
-    expect(heard.given).to.be.below(heard.refused / 2);
+    expect(received.given).to.be.below(received.refused / 2);
   });
 });

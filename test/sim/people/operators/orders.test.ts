@@ -21,26 +21,26 @@ function after(seconds: number, orders: readonly ResolvedOrder[]): Simulation {
 
 describe('orders', () => {
   it('are reported with line and column if invalid', () => {
-    const told = (order: string): string[] =>
+    const reported = (order: string): string[] =>
       problemsOf(smallScenarioWith('faults:\n', `orders:\n  - ${order}\nfaults:\n`)).map(
         ({ line, column, found }) => `${line}:${column}: ${found}`,
       );
-    expect(told('{ at: 30s, join: france/front-1 }')).to.deep.equal([]);
-    expect(told('{ at: 30s, leave: france/frnt-1 }')).to.deep.equal([
+    expect(reported('{ at: 30s, join: france/front-1 }')).to.deep.equal([]);
+    expect(reported('{ at: 30s, leave: france/frnt-1 }')).to.deep.equal([
       '33:23: there is no node "france/frnt-1"',
     ]);
-    expect(told('{ at: 3min, join: france }')).to.deep.equal([
+    expect(reported('{ at: 3min, join: france }')).to.deep.equal([
       '33:11: this time is not before the end of the run',
     ]);
-    expect(told('{ at: 30s }')).to.deep.equal(['33:5: this order has no command']);
-    expect(told('{ at: 30s, join: france, leave: france }')).to.deep.equal([
+    expect(reported('{ at: 30s }')).to.deep.equal(['33:5: this order has no command']);
+    expect(reported('{ at: 30s, join: france, leave: france }')).to.deep.equal([
       '33:5: this order has several commands: join and leave',
     ]);
-    expect(told('{ at: 30s, deletePods: p7 }')).to.deep.equal(['33:28: there is no pod p7']);
-    expect(told('{ at: 30s, pull: { nodes: france, model: lifeos/small-v1 } }')).to.deep.equal([
+    expect(reported('{ at: 30s, deletePods: p7 }')).to.deep.equal(['33:28: there is no pod p7']);
+    expect(reported('{ at: 30s, pull: { nodes: france, model: lifeos/small-v1 } }')).to.deep.equal([
       '33:46: lifeos/small-v1 has no size, so it cannot be distributed',
     ]);
-    expect(told('{ at: 30s, unpeer: [france, france] }').length).to.equal(0);
+    expect(reported('{ at: 30s, unpeer: [france, france] }').length).to.equal(0);
   });
 
   it('resolve to one peering per cluster pair, with the clusters’ default exports', () => {
@@ -107,16 +107,16 @@ describe('orders', () => {
       { kind: 'peer', atUs: 40e6, between, exports: [['*'], []], untilUs: null, maxInFlight: 1 },
     ];
     const restart = { kind: 'restart', atUs: 25e6, nodes: ['japan/tokyo-1'] } as const;
-    const heard = (seconds: number): boolean[] =>
+    const received = (seconds: number): boolean[] =>
       simulate({ ...scenario, faults: [restart], orders }, { untilUs: seconds * 1e6 })
         .world.machines.filter(({ node, spec }) => node.bridge !== null && spec.cluster !== 'us-east')
         .map(({ node, spec }) => {
           const other = spec.cluster === 'japan' ? 'europe' : 'japan';
           return node.bridge!.sessions.sessions.some(({ isUp, cluster }) => isUp && cluster === other);
         });
-    expect(heard(19)).to.deep.equal([true, true, true]);
-    expect(heard(39)).to.deep.equal([false, false, false]);
-    expect(heard(52)).to.deep.equal([true, true, true]);
+    expect(received(19)).to.deep.equal([true, true, true]);
+    expect(received(39)).to.deep.equal([false, false, false]);
+    expect(received(52)).to.deep.equal([true, true, true]);
   });
 
   itLong('change parameters at run time, and invariants use the new values', () => {
@@ -149,7 +149,7 @@ describe('orders', () => {
     const faults = [{ kind: 'fullDisk' as const, atUs: 10e6, untilUs: 20e6, nodes }];
     const orders = [{ kind: 'set' as const, atUs: 12e6, nodes, parameters: { retries: 7 } }];
     const { world, checker } = simulate({ ...scenario, faults, orders }, { untilUs: 40e6 });
-    expect(world.machines[0].platter.records.has('settings/changed')).to.equal(true);
+    expect(world.machines[0].disk.records.has('settings/changed')).to.equal(true);
     expect(checker.counts()['restarts-remembered']!.violated).to.equal(0);
   });
 

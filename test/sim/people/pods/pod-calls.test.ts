@@ -44,7 +44,7 @@ describe('simulated owners of pods with several chunks', () => {
     const stagedAfter = (podUploadUs: number): number => {
       const { world } = simulate({ ...base, parameters: { ...base.parameters, podUploadUs } });
       expect(new Set(world.podOwners.requests.map(({ code }) => code))).to.deep.equal(new Set([CANCELLED]));
-      return world.machines.reduce((sum, { platter }) => sum + platter.contents.size, 0);
+      return world.machines.reduce((sum, { disk }) => sum + disk.contents.size, 0);
     };
     expect(stagedAfter(600 * SECOND_US)).to.be.above(0);
     expect(stagedAfter(5 * SECOND_US)).to.equal(0);

@@ -35,8 +35,8 @@ describe('data files with unfamiliar names', () => {
 
   it('can name a region by its label, unless two regions have that label', () => {
     expect(traced(GERMAN, ALL).workloads.map(({ cluster }) => cluster)).to.deep.equal(['berlin']);
-    const faultsOf = (target: string) => logged(`start,end,target\n1,2,${target}\n`).faults;
-    expect(faultsOf('München')).to.deep.equal(faultsOf('berlin'));
+    const errorsOf = (target: string) => logged(`start,end,target\n1,2,${target}\n`).faults;
+    expect(errorsOf('München')).to.deep.equal(errorsOf('berlin'));
     const regions = labelled({ 'eu/berlin': 'München', 'eu/paris': 'München' });
     expect(() => traced(GERMAN, ALL, { regions })).to.throw('there is no cluster "München"');
   });
@@ -60,7 +60,7 @@ describe('data files with unfamiliar names', () => {
       const { error } = console;
       const was = process.stderr.isTTY;
       let all = '';
-      console.error = (told) => (all = told);
+      console.error = (reported) => (all = reported);
       process.stderr.isTTY = isTTY;
       try {
         reportProblems(path, () => loadScenarioText(text, path, { readData: exampleFile }));

@@ -1,4 +1,4 @@
-import type { RequestStory } from '../../../../sim/record/frame.ts';
+import type { RequestTrace } from '../../../../sim/record/frame.ts';
 import type { AskTargets } from '../../../data/ask-targets.ts';
 import { formatSpan } from '../../../words/clock.ts';
 import { countOf } from '../../../words/sentences.ts';
@@ -187,7 +187,7 @@ class AskPage {
     targets: AskTargets,
     requestId: string,
     signal: AbortSignal,
-  ): Promise<RequestStory | null> {
+  ): Promise<RequestTrace | null> {
     for (let tries = 0; tries < TRACE_TRIES && !signal.aborted; tries++) {
       await new Promise((resolve) => setTimeout(resolve, TRACE_PAUSE_MS));
       const id = await findTraceId(targets, requestId).catch(() => null);

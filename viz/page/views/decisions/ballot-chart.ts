@@ -190,9 +190,9 @@ export function listBallots(proposal: ProposalHistory): HTMLTableElement {
   );
 }
 
-function describeStep({ said }: ProposalHistory, step: TallyRecord | EntryRecord): string {
+function describeStep({ said: ballots }: ProposalHistory, step: TallyRecord | EntryRecord): string {
   if ('outcome' in step) return describeEntry(step);
-  return said
+  return ballots
     .filter(({ atUs }) => atUs === step.atUs)
     .map(({ operator, choice, to }) => `${operator} ${choice}${to === null ? '' : ` to ${to}`}`)
     .join(', ');

@@ -171,8 +171,8 @@ function describeValidators({ operators, quorum }: RulesSnapshot): string {
   return `Operators vote, and their validator nodes count the ballots. Whatever the turnout, ${quorum} of ${countOf(validators, 'validator')} must sign the count.`;
 }
 
-function describeVote({ said }: ProposalHistory, operator: string, atUs: number): string {
-  const own = said.filter((one) => one.operator === operator && one.atUs <= atUs);
+function describeVote({ said: ballots }: ProposalHistory, operator: string, atUs: number): string {
+  const own = ballots.filter((one) => one.operator === operator && one.atUs <= atUs);
   const choices = [...new Set(own.map(({ choice }) => choice))].filter((one) => one !== 'delegates');
   if (choices.length > 0) return choices.length > 1 ? 'void: voted twice' : choices[0];
   const delegate = own.at(-1)?.to ?? null;

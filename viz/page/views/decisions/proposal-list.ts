@@ -80,9 +80,9 @@ function drawBar(proposal: ProposalHistory, atUs: number): HTMLElement | string 
   const mark = textOf('needed', '');
   mark.style.left = share(yesNeeded);
   bar.append(mark);
-  const told = `${yes} yes, ${no} no of ${electorate}; ${yesNeeded} yes needed`;
-  bar.title = told;
+  const summary = `${yes} yes, ${no} no of ${electorate}; ${yesNeeded} yes needed`;
+  bar.title = summary;
   bar.role = 'img';
-  bar.ariaLabel = told;
+  bar.ariaLabel = summary;
   return bar;
 }

@@ -167,8 +167,8 @@ export class Lists {
     row.button.dataset['state'] = pod.state;
     row.button.append(textOf('entry-name', shortNodeName(pod.name)), textOf('entry-note', noteOf(pod)));
     const hosts = element('span', 'hosts');
-    const told = pod.hosts.filter(({ has, isWanted }) => has || isWanted);
-    for (const { node, region, has, isWanted, isAllowed } of told) {
+    const shown = pod.hosts.filter(({ has, isWanted }) => has || isWanted);
+    for (const { node, region, has, isWanted, isAllowed } of shown) {
       const host = textOf(
         `host${has ? ' has' : ''}${isWanted ? ' wanted' : ''}${isAllowed ? '' : ' forbidden'}`,
         shortNodeName(node),
@@ -223,11 +223,11 @@ export class Lists {
       const those = nodes.filter((one) => one.level === level);
       if (those.length === 0) return [];
       // List a node individually only if its trust level has an explanation or differs from the level that it claims.
-      const told = those.filter(({ why, claimed }) => why !== '' || claimed !== level);
+      const shown = those.filter(({ why, claimed }) => why !== '' || claimed !== level);
       return [
         headingOf(TRUST_LEVELS[level], those.length, 'node'),
-        ...told.map((one) => this.drawNode(one)),
-        ...this.drawRest(those, told),
+        ...shown.map((one) => this.drawNode(one)),
+        ...this.drawRest(those, shown),
       ];
     });
   }
@@ -245,9 +245,10 @@ export class Lists {
   }
 
   /** Summarises the remaining nodes as a count per cluster. */
-  private drawRest(those: readonly TrustRow[], told: readonly TrustRow[]): HTMLElement[] {
+  private drawRest(those: readonly TrustRow[], shown: readonly TrustRow[]): HTMLElement[] {
     const rest = new Map<string, number>();
-    for (const one of those) if (!told.includes(one)) rest.set(one.cluster, (rest.get(one.cluster) ?? 0) + 1);
+    for (const one of those)
+      if (!shown.includes(one)) rest.set(one.cluster, (rest.get(one.cluster) ?? 0) + 1);
     if (rest.size === 0) return [];
     const item = messageOf(
       [...rest]

@@ -1,5 +1,5 @@
 import { type Selection } from 'd3';
-import type { FrameHeader, RequestStory } from '../../../../sim/record/frame.ts';
+import type { FrameHeader, RequestTrace } from '../../../../sim/record/frame.ts';
 import { arcBetween, arcSegment, pathOf, pointOn } from './arcs.ts';
 import type { MapLayout } from './map-layout.ts';
 import { hopsOf, type Hop } from '../../../words/sentences.ts';
@@ -12,7 +12,7 @@ interface Point {
 /** Draws a request's route on the map as numbered hops, including failed attempts. */
 export function drawRoute(
   parent: Selection<SVGGElement, unknown, null, undefined>,
-  trace: RequestStory | null,
+  trace: RequestTrace | null,
   header: FrameHeader,
   layout: MapLayout,
 ): void {
@@ -90,6 +90,6 @@ function pointsOf(header: FrameHeader, layout: MapLayout): Map<string, Point> {
   return points;
 }
 
-function skippedNodes(trace: RequestStory): Set<string> {
-  return new Set(trace.steps.flatMap(({ struck }) => struck.map(({ node }) => node)));
+function skippedNodes(trace: RequestTrace): Set<string> {
+  return new Set(trace.steps.flatMap(({ struck: rejected }) => rejected.map(({ node }) => node)));
 }

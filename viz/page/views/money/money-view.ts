@@ -199,18 +199,18 @@ class MoneyPage {
     const tariffs = this.ofCluster(this.money.tariffs ?? []);
     const tariff = tariffs.findLast(({ fromUs }) => fromUs <= positionUs && fromUs < endOfMonthUs);
     const next = isLive ? tariffs.find(({ fromUs }) => fromUs > endUs) : undefined;
-    const told = tariff === undefined ? [] : [describePrices(tariff, month.currency)];
+    const prices = tariff === undefined ? [] : [describePrices(tariff, month.currency)];
     // Usage is charged at the current tariff, but the fixed charge comes from the tariff at the start of the month.
     const first = tariffs.findLast(({ fromUs }) => fromUs <= month.fromUs) ?? tariffs[0];
     if (tariff !== undefined && first.fixedMicros !== tariff.fixedMicros)
-      told.push(
+      prices.push(
         `Accounts that began the month under the earlier tariff pay ${formatMoney(first.fixedMicros)} ${month.currency} for this month.`,
       );
     if (next !== undefined) {
       const date = new Date(header.startedWallMs! + next.fromUs / 1_000).toISOString().slice(0, 10);
-      told.push(`From ${date} on: ${describePrices(next, month.currency)}`);
+      prices.push(`From ${date} on: ${describePrices(next, month.currency)}`);
     }
-    this.find('.prices').textContent = told.join(' ');
+    this.find('.prices').textContent = prices.join(' ');
   }
 
   private drawDay(day: LifelineDay, when: string): void {

@@ -175,9 +175,9 @@ function drawShares(row: RequestRow, _store: Store, longestUs: number): HTMLElem
     part.style.width = `${((100 * spanUs) / longestUs).toFixed(1)}%`;
     bar.append(part);
   }
-  const told = shares.map(([name, spanUs]) => `${formatSpan(spanUs)} ${name}`).join(', ');
-  bar.title = told;
+  const description = shares.map(([name, spanUs]) => `${formatSpan(spanUs)} ${name}`).join(', ');
+  bar.title = description;
   bar.role = 'img';
-  bar.ariaLabel = told;
+  bar.ariaLabel = description;
   return bar;
 }

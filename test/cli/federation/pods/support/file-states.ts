@@ -13,7 +13,7 @@ export async function checkRepairOfDamage(cluster: FileCluster): Promise<void> {
   await laptop.upload();
   await cluster.damage(owner, (await numbersOf(owner, 'deed'))[0]!, deed);
   const download = await laptop.download();
-  expect(download.said).to.include('replica is damaged').and.include('1 identical, 1 failed');
+  expect(download.output).to.include('replica is damaged').and.include('1 identical, 1 failed');
   desktop.edit('deed', 'another deed');
   expect((await desktop.upload('--replace')).out).to.include('1 different');
   expect(await laptop.upload()).to.include({ code: 0, out: 'Docs: 0 uploaded, 1 repaired, 1 identical\n' });
