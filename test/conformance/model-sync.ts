@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { ModelRefused, type NodeModels } from '../../live/node/model-sync.ts';
+import type { describeLong } from '../support/long.ts';
 
 export const MODEL = 'lifeos/sense-maker-v1';
 
@@ -21,8 +22,12 @@ export interface ModelStage {
 }
 
 /** Defines the contract tests of `ModelSync` (§7.2) for a simulated or live driver. */
-export function testModelSync(driver: string, setUp: () => Promise<ModelStage>): void {
-  describe(`R5.1-4, R7.2-1: ModelSync, ${driver}`, function () {
+export function testModelSync(
+  driver: string,
+  setUp: () => Promise<ModelStage>,
+  define: typeof describeLong = describe,
+): void {
+  define(`R5.1-4, R7.2-1: ModelSync, ${driver}`, function () {
     this.timeout(120_000);
     let stage: ModelStage;
     before(async () => (stage = await setUp()));

@@ -5,7 +5,9 @@ import { World } from '../../sim/world/world.ts';
 import { briefQuickstart } from './brief-quickstart.ts';
 import { outcomesOf } from './outcomes.ts';
 import { faultyScenario } from './faulty-scenario.ts';
-import { itLong, caseCount } from '../support/long.ts';
+import { itLong } from '../support/long.ts';
+import { testSeed } from '../support/seeds.ts';
+import { itWithCases } from '../support/property.ts';
 
 function runWhole(scenario: ResolvedScenario): World {
   const world = new World(scenario);
@@ -39,9 +41,9 @@ describe('a simulation divided into parts', function () {
   ];
 
   for (const [title, partOf, lookaheadUs] of splits) {
-    it(`gives the same result as an undivided one: ${title}`, () => {
-      for (let seed = 1; seed <= caseCount(2); seed++) {
-        const scenario = faultyScenario({ seed });
+    itWithCases(`gives the same result as an undivided one: ${title}`, 2, (cases) => {
+      for (let seed = 1; seed <= cases; seed++) {
+        const scenario = faultyScenario({ seed: testSeed(seed) });
         const whole = runWhole(scenario);
         const parts = runParts(scenario, partOf);
         expect(parts.lookaheadUs).to.equal(lookaheadUs);

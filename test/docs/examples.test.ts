@@ -36,7 +36,7 @@ interface Example {
   readonly text: string;
 }
 
-/** These pages need their own folders. See *-guide.long.ts and test/sim/extensions/policies.test.ts. */
+/** These pages need their own folders. See *-guide.test.ts and test/sim/extensions/policies.test.ts. */
 const TESTED_APART = [
   'docs/guides/extensions.md',
   'docs/guides/aggregate.md',

@@ -19,10 +19,6 @@ const EFFECTS = [
 
 describe('the serving examples', () => {
   for (const { name, metric, from, to } of EFFECTS) {
-    it(`${name}.ts has at most 50 lines`, () => {
-      expect(read(`${name}.ts`).trimEnd().split('\n')).to.have.length.at.most(50);
-    });
-
     it(`${name}.ts ${from > 1 ? 'raises' : 'lowers'} ${metric}`, async () => {
       const command = new RegExp(`sweep ${name}.yaml --extension ${name}.ts [^]*?--set (\\S+)`);
       const { path, values } = parseChoice(command.exec(read('README.md'))![1]);

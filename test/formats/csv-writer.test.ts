@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import Papa from 'papaparse';
 import { csvOf } from '../../formats/csv-writer.ts';
+import { testSeed } from '../support/seeds.ts';
 
 describe('the CSV writer', () => {
   it('gives Excel decimal commas in numbers, but not in text', () => {
@@ -15,6 +16,6 @@ describe('the CSV writer', () => {
       const text = csvOf(rows, isExcel).slice(0, -1);
       expect(Papa.parse(text, { delimiter: isExcel ? ';' : ',', newline: '\n' }).data).to.deep.equal(rows);
     });
-    fc.assert(property, { seed: 1 });
+    fc.assert(property, { seed: testSeed(1) });
   });
 });

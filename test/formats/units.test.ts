@@ -12,6 +12,7 @@ import {
   SIZE,
   suggestQuantity,
 } from '../../formats/units.ts';
+import { testSeed } from '../support/seeds.ts';
 
 describe('the quantity parser', () => {
   it('reads each unit exactly', () => {
@@ -57,7 +58,7 @@ describe('the quantity parser', () => {
       fc.property(fc.integer({ min: 0, max: 1e13 }), (us) => {
         expect(parseDuration(formatDuration(us))).to.equal(us);
       }),
-      { seed: 54 },
+      { seed: testSeed(54) },
     );
   });
 
@@ -112,7 +113,7 @@ describe('spelling distance', () => {
         expect(distance).to.be.at.most(Math.max(left.length, right.length));
         expect(distance === 0).to.equal(left === right);
       }),
-      { seed: 55 },
+      { seed: testSeed(55) },
     );
   });
 

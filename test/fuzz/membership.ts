@@ -9,6 +9,7 @@ import type { ResolvedFault } from '../../sim/scenario/faults/resolved-faults.ts
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { World } from '../../sim/world/world.ts';
 import { tinyNode, tinyScenario } from '../sim/support/tiny-scenario.ts';
+import { testSeed } from '../support/seeds.ts';
 
 const SECOND_US = 1_000_000;
 const FROM_US = 15 * SECOND_US;
@@ -135,7 +136,7 @@ export function fuzzMembership(seed: number, runs: number): MembershipReport {
   const property = fc.property(cases, ([members, run, schedule]) => {
     weather(members, run, schedule, report);
   });
-  fc.assert(property, { seed, numRuns: runs });
+  fc.assert(property, { seed: testSeed(seed), numRuns: runs });
   return report;
 }
 
@@ -157,7 +158,7 @@ export function fuzzFlappingLinks(seed: number, runs: number): MembershipReport 
     const deaths = weather(members, run, flap([from], [to], bothWays, onUs, offUs), report);
     if (deaths > 0) throw new Error(`${deaths} members were declared dead although none was isolated`);
   });
-  fc.assert(property, { seed, numRuns: runs });
+  fc.assert(property, { seed: testSeed(seed), numRuns: runs });
   return report;
 }
 
@@ -169,7 +170,7 @@ export function fuzzFlappingMember(seed: number, runs: number): MembershipReport
     const others = Array.from({ length: members }, (_, i) => i).filter((i) => i !== one);
     weather(members, run, flap([one], others, bothWays, onUs, offUs), report);
   });
-  fc.assert(property, { seed, numRuns: runs });
+  fc.assert(property, { seed: testSeed(seed), numRuns: runs });
   return report;
 }
 

@@ -8,7 +8,6 @@ import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { bundleSources, OUTDATED_PATCH } from '../mutation/bug-runner.ts';
 import { combineBugs } from '../mutation/schemata.ts';
 import { createScratch } from '../mutation/scratch.ts';
-import { itLong } from '../support/long.ts';
 import { ROOT } from '../support/repository.ts';
 import { REGRESSIONS, RESTORED_BUGS } from './stored-schedules.ts';
 
@@ -29,8 +28,8 @@ describe('fault schedules that once exposed a bug', function () {
     Reflect.deleteProperty(globalThis, 'activeBug');
   });
 
-  for (const { about, bug, mark, isLong, file, seed, storm } of REGRESSIONS) {
-    (isLong ? itLong : it)(`pass: ${about}`, () => {
+  for (const { about, bug, mark, file, seed, storm } of REGRESSIONS) {
+    it(`pass: ${about}`, () => {
       const scenario = { ...loadScenario(join(ROOT, 'scenarios', file)), seed };
       const fixed = simulator.runUnder(scenario, storm);
       expect(fixed.failure, fixed.reasons.join('\n')).to.equal(null);
@@ -60,7 +59,7 @@ describe('decision chains that fork during a partition', () => {
 
 describe('scenarios that once exposed a bug in the core or a checker', () => {
   for (const name of ['crossed-twice', 'drawn-twice', 'rate-used-up', 'refused-late', 'test-waits'])
-    itLong(`pass: ${name}`, () => {
+    it(`pass: ${name}`, () => {
       const simulation = simulate(loadScenario(fileURLToPath(new URL(`./${name}.yaml`, import.meta.url))));
       expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
     });

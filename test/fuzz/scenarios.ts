@@ -9,6 +9,7 @@ import {
 import { loadScenario } from '../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/run/simulate.ts';
+import { testSeed } from '../support/seeds.ts';
 
 /** Shipped scenarios that together exercise every invariant. */
 export const FUZZED_SCENARIOS = [
@@ -46,14 +47,14 @@ export class ScenarioFuzzReport {
 }
 
 /**
- * Runs a scenario under the fault schedules of seeds 1, 2, … until `leastEvents` events have been handled, and throws
+ * Runs a scenario under the fault schedules of consecutive seeds until `leastEvents` events have been handled, and throws
  * at the first failure. The slower self-checks are on until `contents-declared`, which needs them, has been checked.
  */
 export function fuzzScenario(fuzzed: FuzzedScenario, leastEvents: number, report: ScenarioFuzzReport): void {
   const scenario = loadScenario(fileURLToPath(new URL(`../../scenarios/${fuzzed}.yaml`, import.meta.url)));
   const countScans = (): number => report.checked.get('contents-declared') ?? 0;
   const earlierScans = countScans();
-  for (let seed = 1, events = 0; events < leastEvents; seed++) {
+  for (let seed = testSeed(1), events = 0; events < leastEvents; seed++) {
     events += weather({ ...scenario, seed }, countScans() === earlierScans, report);
     report.events.set(fuzzed, events);
   }

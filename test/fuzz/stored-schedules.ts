@@ -14,8 +14,6 @@ interface Regression {
   readonly bug?: readonly (readonly string[])[];
   /** The coverage mark of the bug's situation. The schedule must reach it. */
   readonly mark?: Mark;
-  /** If set, the case runs only under `npm run test:long`. */
-  readonly isLong?: true;
   /** Path relative to `scenarios/`. */
   readonly file: string;
   readonly seed: number;

@@ -23,6 +23,7 @@ import {
   treeOf,
 } from '../live/portability/sample-pods.ts';
 import { as, isInstalled, SolidServer } from './solid-servers.ts';
+import { testSeed } from '../support/seeds.ts';
 
 const ANN = 'https://ann.example/profile/card#me';
 const BOB = 'https://bob.example/profile/card#me';
@@ -108,7 +109,7 @@ for (const language of LANGUAGES)
           expect(found.tree).to.deep.equal(tree);
           expect(Buffer.from(found.packed!).equals(packed)).to.equal(true);
         }),
-        { seed: 604, numRuns: 12 },
+        { seed: testSeed(604), numRuns: 12 },
       );
     });
 

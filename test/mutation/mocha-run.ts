@@ -53,6 +53,7 @@ export async function runMocha(request: RunRequest): Promise<RunResult> {
   const { root, files, pattern, resultPath, environment, limitMs } = request;
   const options = [
     '--bail',
+    '--long=also',
     '--grep',
     pattern,
     '--reporter',
@@ -62,8 +63,7 @@ export async function runMocha(request: RunRequest): Promise<RunResult> {
   ];
   const child = spawn(process.execPath, ['node_modules/mocha/bin/mocha.js', ...options, ...files], {
     cwd: root,
-    // Include the long tests that `npm test` skips.
-    env: { ...process.env, ALL_CASES: 'yes', ...environment },
+    env: { ...process.env, ...environment },
     stdio: ['ignore', 'ignore', 'pipe'],
     // Start a new process group for `killGroup`.
     detached: true,

@@ -11,7 +11,7 @@ function testFiles(folder = 'test'): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = `${folder}/${entry.name}`;
     if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : testFiles(path);
-    return /\.(test|long)\.ts$/.test(entry.name) ? [path] : [];
+    return entry.name.endsWith('.test.ts') ? [path] : [];
   });
 }
 

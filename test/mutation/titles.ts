@@ -1,7 +1,7 @@
 import ts from 'typescript';
 
 /** Functions whose first argument is the title of a test or of a group of tests. */
-const TITLED = new Set(['it', 'itLong', 'describe', 'itProperty']);
+const TITLED = new Set(['it', 'itLong', 'describe', 'describeLong', 'itProperty', 'itWithCases']);
 
 /** Returns the titles in a test file, with `…` for computed parts. */
 export function titlesIn(source: string): string[] {

@@ -6,6 +6,7 @@ import { codeOf } from '../../core/wording/reason.ts';
 import { leave, restart, setStorage, startHosts } from '../support/large-pods.ts';
 import { holdersOf } from '../support/pods.ts';
 import { SECOND_US, type Rig } from '../support/rig.ts';
+import { testSeed } from '../support/seeds.ts';
 
 const THREE = ['eu/fr', 'eu/fr', 'eu/fr'];
 
@@ -156,6 +157,6 @@ describe('§6.1 Handovers', () => {
         expect(holders()).to.have.length(2).and.not.include(leaving);
       },
     );
-    fc.assert(property, { seed: 619, numRuns: 15 });
+    fc.assert(property, { seed: testSeed(619), numRuns: 15 });
   });
 });

@@ -9,7 +9,7 @@ export function listTestFiles(folder = ''): string[] {
     .flatMap((entry) => {
       const path = folder + entry.name;
       if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : listTestFiles(`${path}/`);
-      return /\.(test|long|real)\.ts$/.test(path) ? [path] : [];
+      return /\.(test|real)\.ts$/.test(path) ? [path] : [];
     })
     .sort();
 }

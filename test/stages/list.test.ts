@@ -12,8 +12,8 @@ describe('the list of test stages', () => {
     expect(unassigned, 'add these to test/stages/list.ts').to.deep.equal([]);
   });
 
-  it('does not assign a file in an unknown folder, or a new long test of the simulator', () => {
-    for (const file of ['unknown/a.test.ts', 'sim/a.long.ts']) expect(findStage(file)).to.equal(undefined);
+  it('does not assign a file in an unknown folder', () => {
+    expect(findStage('unknown/a.test.ts')).to.equal(undefined);
   });
 
   it('has no pattern that selects nothing', () => {

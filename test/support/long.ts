@@ -1,19 +1,21 @@
-/** True under `npm run test:long`, and in a stage that runs all cases. */
-const isThorough = (): boolean => process.env['ALL_CASES'] !== undefined;
+/** The marker of slow tests. `long-selection.ts` decides whether they run. */
 
-/** Defines a slow test that runs only if ALL_CASES is set, but can share a file with quick tests. */
-export function itLong(title: string, test: (this: Mocha.Context) => void | Promise<void>): void {
-  if (!isThorough()) return;
-  const defined = it(title, test);
-  defined.timeout(Math.max(defined.timeout(), 300_000));
+const marked = new WeakSet<Mocha.Test | Mocha.Suite>();
+
+/** Defines a slow test, which is deferred to `npm run test:long`. It must not depend on other tests having run. */
+export function itLong(title: string, body: (this: Mocha.Context) => void | Promise<void>): Mocha.Test {
+  const test = it(title, body);
+  marked.add(test);
+  return test.timeout(Math.max(test.timeout(), 300_000));
 }
 
-/** Like `itLong`, for a whole suite. */
-export function describeLong(title: string, suite: (this: Mocha.Suite) => void): void {
-  if (isThorough()) describe(title, suite);
+/** Defines a suite in which every test is slow. */
+export function describeLong(title: string, body: (this: Mocha.Suite) => void): Mocha.Suite {
+  const suite = describe(title, body);
+  marked.add(suite);
+  return suite;
 }
 
-/** Returns the number of cases or seeds to run: all if ALL_CASES is set, and otherwise a quarter. */
-export function caseCount(cases: number): number {
-  return isThorough() ? cases : Math.ceil(cases / 4);
+export function isLong(test: Mocha.Test | Mocha.Suite): boolean {
+  return marked.has(test) || (test.parent !== undefined && isLong(test.parent));
 }

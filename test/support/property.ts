@@ -1,5 +1,6 @@
 import fc from 'fast-check';
-import { caseCount } from './long.ts';
+import { itLong } from './long.ts';
+import { testSeed } from './seeds.ts';
 
 export interface PropertyOptions {
   /** A fixed seed, which makes failures reproducible. */
@@ -26,18 +27,30 @@ export function checkProperty<T>(
       ran++;
       if (check(value)) sent++;
     }),
-    { seed, numRuns: Math.max(caseCount(runs), Math.min(runs, FEWEST)) },
+    { seed: testSeed(seed), numRuns: runs },
   );
   if (sent * 2 < ran)
     throw new Error(`the premise held in ${sent} of ${ran} cases: this law has hardly been tested`);
 }
 
-/** Declares a mocha test for one property. */
+/** Defines a test with a quarter of the cases, but at least `fewest`, and a long test with all of them. */
+export function itWithCases(
+  title: string,
+  cases: number,
+  body: (cases: number) => void | Promise<void>,
+  fewest = 1,
+): void {
+  const quickCases = Math.min(cases, Math.max(Math.ceil(cases / 4), fewest));
+  it(title, () => body(quickCases));
+  if (quickCases < cases) itLong(`${title} (all cases)`, () => body(cases));
+}
+
+/** Defines the tests of one property, as `itWithCases` does. */
 export function itProperty<T>(
   title: string,
   cases: fc.Arbitrary<T>,
   check: (value: T) => boolean,
-  options: PropertyOptions,
+  { seed, runs }: PropertyOptions,
 ): void {
-  it(title, () => checkProperty(cases, check, options));
+  itWithCases(title, runs, (count) => checkProperty(cases, check, { seed, runs: count }), FEWEST);
 }

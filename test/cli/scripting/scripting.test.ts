@@ -129,7 +129,7 @@ describe('commands in scripts', function () {
     });
 
     it('print only JSON, for every command that reads from a gateway', async () => {
-      // simulate-proposal.long.ts has the load that `cluster simulate` needs.
+      // simulate-proposal.test.ts has the load that `cluster simulate` needs.
       for (const { path, server, output, line } of COMMANDS)
         if (server === 'gateway' && output === 'shows' && path !== 'cluster simulate')
           JSON.parse(await must(`${line} --json`, path === 'pod certificate' ? 1 : 0));

@@ -8,6 +8,7 @@ import type { Genesis } from '../../../core/schema/admission-documents.ts';
 import { genesisHash, withOperatorTerms } from '../../../core/trust/genesis.ts';
 import { Identities } from '../../../sim/base/identities.ts';
 import { endorseDraft } from '../../../core/board/drafts.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const ids = new Identities(1);
 const [first, second, third, stranger, ...nodes] = [...'abcdefg'].map((name) => ids.add(name));
@@ -117,7 +118,7 @@ describe('merging boards', () => {
         expect(join(join(a, b), c)).to.deep.equal(join(a, join(b, c)));
         expect(merged([a, a]).revision).to.equal(merged([a]).revision);
       }),
-      { seed: 57, numRuns: 100 },
+      { seed: testSeed(57), numRuns: 100 },
     );
   });
 
@@ -133,7 +134,7 @@ describe('merging boards', () => {
           );
         }
       }),
-      { seed: 57, numRuns: 100 },
+      { seed: testSeed(57), numRuns: 100 },
     );
   });
 
@@ -152,7 +153,7 @@ describe('merging boards', () => {
         ]);
         expect([...board.grants.keys()]).to.have.members([...expected]);
       }),
-      { seed: 57, numRuns: 100 },
+      { seed: testSeed(57), numRuns: 100 },
     );
   });
 
@@ -196,7 +197,7 @@ describe('merging boards', () => {
           [...drafts.values()].flatMap(({ endorsements }) => endorsements.map(({ operator }) => operator)),
         ).to.deep.equal([second, third].filter((one) => valid.some(({ operator }) => operator === one)));
       }),
-      { seed: 58, numRuns: 100 },
+      { seed: testSeed(58), numRuns: 100 },
     );
   });
 

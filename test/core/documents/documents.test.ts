@@ -11,6 +11,7 @@ import { genesisHash, withOperatorTerms, withRecordedAdmissions } from '../../..
 import { peeringFor, recordFor, signByOperators } from '../../support/agreements.ts';
 import { WALL_START_US } from '../../support/genesis.ts';
 import { attest, envelopeOf, FEDERATION, Rig, SECOND_US } from '../../support/rig.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const UNPEERED = FEDERATION.map((spec) => ({ ...spec, peered: [] }));
 type Overrides = Partial<SuppliedDocuments['overrides']>;
@@ -162,7 +163,7 @@ describe('documents that an owner supplies at run time', () => {
           expect(effectiveTrust(now, { claimedTrust: 4 }, attestations)).to.equal(4);
         },
       ),
-      { seed: 49, numRuns: 20 },
+      { seed: testSeed(49), numRuns: 20 },
     );
   });
 
@@ -193,7 +194,7 @@ describe('documents that an owner supplies at run time', () => {
           expect(error === null).to.equal(from < 1_000 && isListed && wallUs < Math.min(claimed, recorded));
         },
       ),
-      { seed: 49, numRuns: 300 },
+      { seed: testSeed(49), numRuns: 300 },
     );
   });
 });

@@ -8,6 +8,7 @@ import { countVotes } from '../../../core/governance/voting/tally.ts';
 import { findRuleWarnings } from '../../../live/client/governance-warnings.ts';
 import { SECOND_US } from '../../support/rig.ts';
 import { Assembly, change, QUICK } from './assembly.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const SAFE = SAFEGUARDED_TRACKS.map((track) => ({ ...track, ballotUs: 60 * SECOND_US, swingUs: 0 }));
 const ROUTINE = new Set(['parameter', 'export', 'peering', 'model', 'ready', 'tariff']);
@@ -39,7 +40,7 @@ describe('the majority rule', () => {
         if (outcome === PASSED) passed++;
         return outcome !== PASSED || 2 * yes > all.length;
       }),
-      { seed: 1, numRuns: 500 },
+      { seed: testSeed(1), numRuns: 500 },
     );
     expect(passed).to.be.above(50);
   });

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { expectedJobUs, recordJob, typicalJobUs } from '../../../core/inference/service-times.ts';
 import { FEDERATION, Rig } from '../../support/rig.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 type Times = Parameters<typeof recordJob>[0];
 
@@ -32,6 +33,6 @@ describe('the estimate of service times', () => {
         expect(expectedJobUs(times, { ...want, maxTokens: 1e6 }, 3)).to.equal(expectedJobUs(times, want, 3));
       },
     );
-    fc.assert(property, { seed: 1 });
+    fc.assert(property, { seed: testSeed(1) });
   });
 });

@@ -20,6 +20,7 @@ import { ANN, subscriptionOf, useOf } from '../economy/fixtures.ts';
 import { GATEWAYS, startMetered } from '../economy/metered-rig.ts';
 import { Treasury } from '../economy/treasury.ts';
 import { KeyCluster } from '../economy/api-keys/key-cluster.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 function order(rig: Rig, name: string, kind: number, body: object = {}): void {
   const operator = rig.peer(`operator 1 of ${rig.node(name).config.manifest.cluster}`);
@@ -86,7 +87,7 @@ describe('the handover of a leaving node', function () {
         ),
       ).to.equal(149);
     });
-    fc.assert(property, { seed: 58, numRuns: 12 });
+    fc.assert(property, { seed: testSeed(58), numRuns: 12 });
   });
 
   it('reports usage records if all gateways leave together', () => {

@@ -4,6 +4,7 @@ import { AssertionFailure } from '../../../core/kernel/assert.ts';
 import { Deadlines } from '../../../core/kernel/deadlines.ts';
 import { Digest } from '../../../core/kernel/digest.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 /** Naive reference implementation of `Deadlines`. */
 class Model {
@@ -76,7 +77,7 @@ describe('deadlines', () => {
         expect(drain(deadlines)).to.deep.equal(sorted);
         expect(drain(copy), 'the clone has its own heap').to.deep.equal(sorted);
       }),
-      { seed: 31, numRuns: 1_000 },
+      { seed: testSeed(31), numRuns: 1_000 },
     );
   });
 

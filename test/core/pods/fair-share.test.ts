@@ -5,6 +5,7 @@ import type { Vector } from '../../../core/schema/pod-version.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import { podCluster, PodOwner, signPolicy } from '../../support/pods.ts';
 import { Rig, SECOND_US } from '../../support/rig.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 /** Starts one host per size. A pod may have 200 bytes. */
 function start(sizes: readonly number[], maxPods = 100) {
@@ -49,7 +50,7 @@ describe('an owner’s share of a pod host', () => {
         expect(flood.map((bytes, i) => write(mallory, i + 1, bytes))).to.include('owner-space-share');
         expect(write(ben, 1, 200 - fifth)).to.equal('written');
       }),
-      { seed: 1, numRuns: 15 },
+      { seed: testSeed(1), numRuns: 15 },
     );
   });
 

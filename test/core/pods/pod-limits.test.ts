@@ -9,6 +9,7 @@ import { metadataKey, RELEASES_KEY } from '../../../core/schema/pod-records.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import { contentOf, podCluster, PodOwner, signPolicy } from '../../support/pods.ts';
 import { Rig, SECOND_US } from '../../support/rig.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const HOSTS = ['host-1', 'host-2', 'host-3'];
 
@@ -95,7 +96,7 @@ describe('the limits on the number of pods', () => {
           expect(hasLease(station.node, station.node.pods!, rig.nowOf(station))).to.equal(true);
         }
       }),
-      { seed: 1, numRuns: 8 },
+      { seed: testSeed(1), numRuns: 8 },
     );
   });
 

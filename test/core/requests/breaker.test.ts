@@ -11,6 +11,7 @@ import {
   noteSuccess,
   type Targets,
 } from '../../../core/requests/breaker.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const PARAMETERS = DEFAULT_PARAMETERS;
 const { breakerFailures, breakerLeastUs, breakerMostUs, silenceUs } = PARAMETERS;
@@ -137,7 +138,7 @@ describe('circuit breakers', () => {
           if (size < 10) expect(length).to.be.at.most(size / 2);
           expect(length).to.be.at.most(failing);
         }),
-        { seed: 1 },
+        { seed: testSeed(1) },
       );
     });
   });

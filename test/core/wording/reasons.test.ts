@@ -17,6 +17,7 @@ import {
 import { LiveIds } from '../../../live/base/identity.ts';
 import { reasonShape, explainInReply } from '../../../core/wording/reason-shape.ts';
 import { upgradeReason, explainReceived } from '../../../core/wording/released.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const ids = new LiveIds([]);
 const CODES = Object.keys(WORDINGS) as ReasonCode[];
@@ -54,7 +55,7 @@ describe('reason codes', () => {
         expect(sentByRelease(seenByRelease(reason)!)).to.deep.equal(reason);
       }
     });
-    fc.assert(property, { seed: 1, numRuns: 20 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 20 });
   });
 
   it('reach a node of release 0.2.0 in English', () => {

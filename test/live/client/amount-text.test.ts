@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { readAmount, formatAmount } from '../../../live/client/amount-text.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 describe('amounts of money on the command line', () => {
   it('are parsed in common notations', () => {
@@ -46,7 +47,7 @@ describe('amounts of money on the command line', () => {
       fc.property(fc.nat({ max: Number.MAX_SAFE_INTEGER }), (micros) => {
         expect(readAmount(formatAmount(micros, 'EUR'), 'EUR')).to.equal(micros);
       }),
-      { seed: 1 },
+      { seed: testSeed(1) },
     );
   });
 });

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { readDate, formatTime } from '../../../live/client/times.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const at = (iso: string): number => Date.parse(iso) * 1_000;
 
@@ -48,7 +49,7 @@ describe('times on the command line', () => {
           const wallUs = nowUs + distance * 1_000_000;
           expect(readDate(formatTime(wallUs, nowUs), nowUs)).to.equal(wallUs);
         }),
-        { seed: 1 },
+        { seed: testSeed(1) },
       );
     }
   });

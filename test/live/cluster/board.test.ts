@@ -24,6 +24,7 @@ import { RenewalAgenda } from '../../../core/board/renewal.ts';
 import type { Ruling } from '../../../core/rulings/ruling.ts';
 import { inEnglish } from '../../support/reasons.ts';
 import { findBatchWarnings } from '../../../cli/cluster/batch-warnings.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const CHOICES = { trust: 3, runBy: '' };
 const ids = new LiveIds([]);
@@ -245,7 +246,7 @@ describe('a cluster’s board', () => {
           }
         },
       ),
-      { seed: 58, numRuns: 40 },
+      { seed: testSeed(58), numRuns: 40 },
     );
   });
 
@@ -313,7 +314,7 @@ describe('a cluster’s board', () => {
         for (const board of boards)
           expect([board.digest, board.grants.size]).to.deep.equal([boards[0]!.digest, complete.length]);
       }),
-      { seed: 49, numRuns: 30 },
+      { seed: testSeed(49), numRuns: 30 },
     );
   });
 

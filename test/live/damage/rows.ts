@@ -9,12 +9,13 @@ import { damage, FAULTS, type Fault } from './faults.ts';
 import { Pilot, WAIT_MS } from './pilot.ts';
 import { listFiles, Snapshot } from './snapshot.ts';
 import { BACKUP_FILES, NODE_FILES, type FileKind } from './table.ts';
+import { itLong } from '../../support/long.ts';
 
 /** The suffix of a file that is being replaced. It counts as the kind that it will become. */
 const DRAFT = /(\.\d+-\d+)?\.(new|erasing)(?=(-lock)?$)/;
 
-/** Defines a test for every row, or for the rows whose titles are in `sample`. */
-export function describeRows(size: 1 | 3, sample?: readonly string[]): void {
+/** Defines a test for every row. Those whose titles are not in `sample` are long. */
+export function describeRows(size: 1 | 3, sample: readonly string[]): void {
   describe(`damaged files with ${size === 1 ? 'one host' : 'three hosts'}`, function () {
     this.timeout(10 * WAIT_MS);
     const rows = new Map<string, { kind: FileKind; fault: Fault }>(
@@ -26,8 +27,8 @@ export function describeRows(size: 1 | 3, sample?: readonly string[]): void {
     before(() => (pilot = new Pilot()).build(size));
     after(() => pilot.close());
 
-    for (const title of sample ?? rows.keys())
-      it(title, async () => {
+    for (const title of new Set([...sample, ...rows.keys()]))
+      (sample.includes(title) ? it : itLong)(title, async () => {
         const { kind, fault } = rows.get(title)!;
         await pilot.rollBack();
         try {

@@ -4,6 +4,7 @@ import { hashBytes, ephemeralIdentity } from '../../../live/base/identity.ts';
 import { Contents } from '../../../live/devices/contents.ts';
 import * as payloads from '../../../live/devices/payloads.ts';
 import { deriveAgreement } from '../../../live/devices/encryption.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const TASK = { kind: 'text', text: 'yes' } as const;
 const ANSWER = { model: 'a/b', output: { kind: 'text', text: 'Downhill.', finishReason: 'stop' } } as const;
@@ -27,7 +28,7 @@ describe('prompts, pieces and answers as bytes', () => {
       const answer = { model: text, output: { kind: 'embeddings', vectors: floats } } as const;
       expect(payloads.decodeAnswer(payloads.encodeAnswer(answer))).to.deep.equal(answer);
     });
-    fc.assert(property, { seed: 1, numRuns: 30 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 30 });
   });
 
   it('reads the prompts and results that version 0.1.0 stored for agents', () => {

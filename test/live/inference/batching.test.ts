@@ -8,6 +8,7 @@ import type { LoadedModel, ModelJob, Progress } from '../../../live/inference/mo
 import { TransformerGraph } from '../../../live/inference/transformer-graph.ts';
 import { EXPECTED_EMBED, TINY_CHAT, TINY_EMBED, complete, expectSameChoices } from './tiny-models.ts';
 import { failureOf, graphVariant, largestDifference, useVariants } from './tiny-models.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const SETTINGS = { provider: 'cpu', cpuThreads: 1, tokenizerLimits: DEFAULT_TOKENIZER_LIMITS } as const;
 
@@ -108,7 +109,7 @@ describe('batching and prefix reuse', function () {
           if (found.cachedTokens > 0) hits++;
         }
       });
-      await fc.assert(property, { seed: 1, numRuns: 24 });
+      await fc.assert(property, { seed: testSeed(1), numRuns: 24 });
       expect(hits > 0).to.equal(form !== 'merged');
       expect(sizes.failed).to.deep.equal([]);
     });

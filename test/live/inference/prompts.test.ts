@@ -4,6 +4,7 @@ import { PromptEncoder } from '../../../live/inference/prompt-encoder.ts';
 import type { ChatMessage } from '../../../live/inference/task.ts';
 import { TextStream } from '../../../live/inference/text-stream.ts';
 import { EXPECTED_CHAT, TINY_CHAT, TINY_EMBED, readJson, useVariants } from './tiny-models.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const END_OF_TEXT = 0;
 const START = 1;
@@ -108,7 +109,7 @@ describe('prompts', () => {
       const property = fc.property(conversations, (messages) => {
         expect(controlsIn(encoder.encodeChat(messages, 4_096))).to.deep.equal(messages.map(() => START));
       });
-      fc.assert(property, { seed: 46, numRuns: 300 });
+      fc.assert(property, { seed: testSeed(46), numRuns: 300 });
     });
   }
 
@@ -193,6 +194,6 @@ describe('prompts', () => {
       expect(stream.isStopped).to.equal(text.includes(stop));
       for (const piece of pieces) expect(piece).not.to.match(/\p{Surrogate}/u);
     });
-    fc.assert(property, { seed: 46, numRuns: 500 });
+    fc.assert(property, { seed: testSeed(46), numRuns: 500 });
   });
 });

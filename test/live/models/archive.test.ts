@@ -7,6 +7,7 @@ import { encodeHeader, unpackModel } from '../../../live/models/archive.ts';
 import { ModelError } from '../../../live/models/file-names.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { externalTensor, failureOf, graphBytes, nest } from './graph-bytes.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const GRAPH = graphBytes(['input_ids'], ['logits']);
 
@@ -56,7 +57,7 @@ describe('model archives', () => {
       expect(await unpackModel(cut(bytes, size), folder)).to.deep.equal({ path: folder, graph: names[0] });
       for (const [i, name] of names.entries()) expect(readFileSync(join(folder, name))).to.deep.equal(all[i]);
     });
-    await fc.assert(property, { seed: 1, numRuns: 40 });
+    await fc.assert(property, { seed: testSeed(1), numRuns: 40 });
   });
 
   it("unpack an earlier release's plain ONNX file, and a graph without a tokenizer, to the graph's path", async () => {

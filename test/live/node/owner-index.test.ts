@@ -4,6 +4,7 @@ import { createEntry, createPodHost, entriesInOrder, noteChange } from '../../..
 import { metadataAfter } from '../../../core/pods/metadata/lease.ts';
 import { NO_CONSENT_LOG } from '../../../core/pods/metadata/metadata.ts';
 import { listOwnedPods } from '../../../live/node/owner-index.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 describe('the indexes of a pod host', () => {
   it('return the same pages as a scan, while pods are added and changed', () => {
@@ -33,7 +34,7 @@ describe('the indexes of a pod host', () => {
           expect(pods.index.lawSeq.size).to.be.at.most(2 * pods.entries.size);
         }
       }),
-      { seed: 1, numRuns: 30 },
+      { seed: testSeed(1), numRuns: 30 },
     );
   });
 });

@@ -6,6 +6,7 @@ import { RDF_FORMAT_NAMES, RDF_FORMATS } from '../../../live/portability/rdf-for
 import { treeOfContent } from '../../../live/portability/pod-content.ts';
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
 import { Owners, samplePod } from './sample-pods.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const RUNS = 400;
 
@@ -141,7 +142,7 @@ describe('fuzzed input is parsed, or rejected with a reason', function () {
           }, text);
           if (await isRead(RDF_FORMATS[form].read(changed, iriOfPath(path), path))) read++;
         }),
-        { seed: 605, numRuns: RUNS },
+        { seed: testSeed(605), numRuns: RUNS },
       );
       expect(read, 'some mutated files are still valid').to.be.above(0);
     });
@@ -155,7 +156,7 @@ describe('fuzzed input is parsed, or rejected with a reason', function () {
       fc.asyncProperty(texts, async (text) => {
         await isRead(RDF_FORMATS['json-ld'].read(text, iriOfPath('a'), 'a'));
       }),
-      { seed: 606, numRuns: 2 * RUNS },
+      { seed: testSeed(606), numRuns: 2 * RUNS },
     );
   });
 
@@ -178,7 +179,7 @@ describe('fuzzed input is parsed, or rejected with a reason', function () {
         await isRead(readArchive(bytes, owners.ids));
         await isRead(treeOfContent(bytes));
       }),
-      { seed: 607, numRuns: RUNS },
+      { seed: testSeed(607), numRuns: RUNS },
     );
   });
 });

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { ANY_DISK, portablePaths, type Disk } from '../../../live/portability/portable-paths.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const assign = (paths: string[], disk = ANY_DISK): string[] => {
   const assigned = portablePaths(paths, disk);
@@ -58,7 +59,7 @@ describe('portable paths', () => {
       }
       expect(assign(paths.toReversed(), diskWith(saved))).to.deep.equal(saved.toReversed());
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 300 });
   });
 
   it('stay with their files when a later download has more files', () => {
@@ -66,6 +67,6 @@ describe('portable paths', () => {
       const saved = assign(first);
       expect(assign([...added, ...first], diskWith(saved)).slice(added.length)).to.deep.equal(saved);
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 300 });
   });
 });

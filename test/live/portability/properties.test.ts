@@ -11,7 +11,9 @@ import { contentOfTree, treeOfContent } from '../../../live/portability/pod-cont
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
 import { hashOf, hashOfTree, type ResourceTree } from '../../../live/portability/tree.ts';
 import { arbitraryTrees, Owners, samplePod, treeOf, type SampledTree } from './sample-pods.ts';
-import { itLong, caseCount } from '../../support/long.ts';
+import { itLong } from '../../support/long.ts';
+import { itWithCases } from '../../support/property.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 /**
  * Hashes a pod as one dataset with a graph per resource. Unlike hashOfTree, it canonicalises the blank nodes
@@ -51,7 +53,7 @@ describe('properties of archives', function () {
   };
 
   for (const form of RDF_FORMAT_NAMES)
-    it(`R6.2-3: export and import as ${form} preserve a pod`, async () => {
+    itWithCases(`R6.2-3: export and import as ${form} preserve a pod`, 60, async (cases) => {
       await fc.assert(
         fc.asyncProperty(trees, async (drawn) => {
           const tree = await make(drawn);
@@ -65,7 +67,7 @@ describe('properties of archives', function () {
             'the same bytes',
           ).to.equal(true);
         }),
-        { seed: 601, numRuns: caseCount(60) },
+        { seed: testSeed(601), numRuns: cases },
       );
     });
 
@@ -83,7 +85,7 @@ describe('properties of archives', function () {
         expect(Buffer.from(await contentOfTree(at)).equals(content), 'identical contents').to.equal(true);
         expect(await treeOfContent(content)).to.deep.equal(tree);
       }),
-      { seed: 602, numRuns: caseCount(30) },
+      { seed: testSeed(602), numRuns: 30 },
     );
   });
 
@@ -101,7 +103,7 @@ describe('properties of archives', function () {
         const problem = await read(bytes.with(place, bytes[place]! ^ by)).catch((error: unknown) => error);
         expect(problem, `byte ${place}`).to.be.instanceOf(ArchiveError);
       }),
-      { seed: 603, numRuns: 600 },
+      { seed: testSeed(603), numRuns: 600 },
     );
   });
 

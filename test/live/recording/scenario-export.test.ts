@@ -13,6 +13,7 @@ import { changeOf } from '../../../live/client/change-text.ts';
 import { applyChange, type ChangeContext, type WhatIf } from '../../../live/recording/what-if.ts';
 import { projectBill } from '../../../sim/record/projected-bill.ts';
 import { tariffOf } from '../../core/economy/fixtures.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const flat = (value: number) => new Array<number>(21).fill(value);
 
@@ -162,7 +163,7 @@ describe('an exported scenario', function () {
         );
         expect(scenario.nodes).to.have.length(5);
       }),
-      { seed: 1, numRuns: 80 },
+      { seed: testSeed(1), numRuns: 80 },
     );
   });
 

@@ -13,6 +13,7 @@ import {
   writeModel,
 } from './model-cluster.ts';
 import { askUntil, expectReplays, pilotNode, readMetric, sleep, until } from './pilot.ts';
+import { describeLong } from '../../support/long.ts';
 
 /** Seeded, to make failures reproducible. The machine's timing adds enough randomness. */
 function createDraw(seed: number): (below: number) => number {
@@ -25,7 +26,7 @@ function createDraw(seed: number): (below: number) => number {
 
 /** A node pulls a model from two others, and is killed repeatedly during the download. */
 export function describeKilledPull(kills: number, sizeBytes: number): void {
-  describe('R7.2-1: a model download interrupted by crashes', function () {
+  describeLong('R7.2-1: a model download interrupted by crashes', function () {
     this.timeout(300_000);
     let town: ModelCluster;
     let child: NodeChild | null = null;

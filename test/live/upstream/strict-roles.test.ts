@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import type { ChatMessage } from '../../../live/inference/task.ts';
 import { simplifyRoles } from '../../../live/upstream/strict-roles.ts';
 import { errorOf, TemplateRejection } from '../../../live/upstream/errors.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 function messageOf([role, hasImage]: [ChatMessage['role'], boolean], i: number): ChatMessage {
   const call = { id: `<call${i}>`, type: 'function', function: { name: 'f', arguments: '' } } as const;
@@ -37,6 +38,6 @@ describe('simplifying the roles of a conversation', () => {
         expect(form.at(-1)!.role === 'assistant').to.equal(messages.at(-1)!.role === 'assistant');
       }
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 300 });
   });
 });

@@ -9,6 +9,7 @@ import { UpstreamError } from '../../../live/upstream/errors.ts';
 import { Upstream } from '../../../live/upstream/upstream.ts';
 import { until } from '../support/pilot.ts';
 import { answer, delta, events, reply, ScriptedServer, usage, type Script } from './scripted-server.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const KEY = 'sk-secret-0123456789';
 const PROMPT = 'a private question';
@@ -251,7 +252,7 @@ describe('an upstream', () => {
         expect([stream.text, pieces.join('')]).to.deep.equal([text, text]);
         for (const piece of pieces) expect(piece).not.to.match(/\p{Surrogate}/u);
       });
-      fc.assert(property, { seed: 1 });
+      fc.assert(property, { seed: testSeed(1) });
     });
 
     it('interleaved tool calls, with keep-alives while they arrive', async () => {

@@ -6,6 +6,7 @@ import { sumsOver } from '../../../sim/aggregate/records.ts';
 import { AggregateSimulation, simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { zoomIn } from '../../../sim/aggregate/zoom.ts';
 import { load, town, TOWN } from './support.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const example = (name: string) =>
   readFileSync(new URL(`../../../examples/clusters/${name}.yaml`, import.meta.url), 'utf8');
@@ -191,7 +192,7 @@ describe('clusters as actors', function () {
         );
         for (const { kind } of events) seen.add(kind);
       }),
-      { seed: 5, numRuns: 40 },
+      { seed: testSeed(5), numRuns: 40 },
     );
     expect([...seen]).to.include.members(['left', 'insolvent', 'sold', 'limited']);
   });

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { sumOf } from '../../../sim/base/arithmetic.ts';
 import { itLong } from '../../support/long.ts';
 import { runPair, scenarios } from './pairs.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 /** In percentage points of a cluster's requests. A cluster sends only 400 to 1,100, so these include sampling noise. */
 const ANSWERED_TOLERANCE = 8;
@@ -30,7 +31,7 @@ describe('generated scenarios at both fidelities', function () {
         }
         expect(charged[1] / charged[0], 'ratio of the bills').to.be.closeTo(1, CHARGED_TOLERANCE);
       }),
-      { seed: 1, numRuns, endOnFailure: true },
+      { seed: testSeed(1), numRuns, endOnFailure: true },
     );
     expect(withoutWarning, 'pairs without any warning').to.be.at.least(numRuns / 2);
     expect(sumOf(gaps, (gap) => gap) / gaps.length).to.be.below(MEAN_ANSWERED_TOLERANCE);

@@ -9,6 +9,7 @@ import type { ResolvedFault } from '../../../sim/scenario/faults/resolved-faults
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import type { Watcher } from '../../../sim/world/watcher.ts';
 import { podScenario } from '../support/pod-scenario.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const S = 1_000_000;
 const HOSTS = ['host-1', 'host-2', 'host-3', 'abroad'].map((name) => `france/${name}`);
@@ -124,7 +125,7 @@ describe('the fault model', () => {
       expect(kept).not.to.have.length(0);
       expect(exceededBy(kept, 30)).to.deep.equal([]);
     });
-    fc.assert(property, { seed: 1, numRuns: 8 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 8 });
   });
 
   it('lets the injector keep scripted losses, and a later one after repair', () => {

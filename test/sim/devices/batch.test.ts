@@ -9,6 +9,7 @@ import {
   steadyLatencyUs,
 } from '../../../sim/devices/profile-times.ts';
 import type { Curve, Timings } from '../../../sim/scenario/base/profile-schema.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const upTo = (max: number, min = 0) => fc.integer({ min, max });
 const curves = (step: number) =>
@@ -108,7 +109,7 @@ describe('continuous batching', () => {
       expect(events).to.be.at.most(1 + 5 * (all.length + preemptions));
       preempted += preemptions;
     });
-    fc.assert(property, { seed: 1, numRuns: 1_000 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 1_000 });
     expect(preempted).to.be.above(100);
   });
 
@@ -125,7 +126,7 @@ describe('continuous batching', () => {
       const departures = all.filter(({ stayUs }) => stayUs !== null).length;
       if (capacity === Infinity) expect(events).to.be.at.most(1 + 3 * all.length + departures);
     });
-    fc.assert(property, { seed: 1, numRuns: 1_000 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 1_000 });
   });
 
   it('gives a lone request the time on the prefill curve', () => {
@@ -136,7 +137,7 @@ describe('continuous batching', () => {
       // Where the curve is flat, each further pass still takes a microsecond.
       expect(endUs - prefillUs(profile.prefill, prompt)).to.be.within(0, Math.floor(prompt / 2_048));
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 300 });
   });
 
   it('has the latency in a closed loop that aggregate mode assumes, within 5%', () => {

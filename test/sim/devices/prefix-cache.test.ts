@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { PromptCache } from '../../../live/inference/prompt-cache.ts';
 import { PrefixCache, type CacheablePrompt } from '../../../sim/devices/prefix-cache.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const upTo = (max: number, min = 0) => fc.integer({ min, max });
 const turnOf = (partition: string, tokens: number): CacheablePrompt => ({
@@ -52,7 +53,7 @@ describe('the simulated prefix cache', () => {
         hits += compareCaches(capacity, jobs);
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 200 });
     expect(hits).to.be.above(100);
   });
 
@@ -77,7 +78,7 @@ describe('the simulated prefix cache', () => {
         hits += compareCaches(capacity, jobs);
       },
     );
-    fc.assert(property, { seed: 2, numRuns: 200 });
+    fc.assert(property, { seed: testSeed(2), numRuns: 200 });
     expect(hits).to.be.above(100);
   });
 

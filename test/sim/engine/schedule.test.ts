@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { Schedule } from '../../../sim/engine/schedule.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 interface Event {
   time: number;
@@ -130,7 +131,7 @@ describe('Schedule', () => {
         expect(pendingOf(pair.schedule)).to.deep.equal(pair.model.events);
         pair.drain();
       }),
-      { seed: 20_260_101, numRuns: 300 },
+      { seed: testSeed(20_260_101), numRuns: 300 },
     );
   });
 
@@ -261,7 +262,7 @@ describe('Schedule', () => {
         expect(drain(shuffled)).to.deep.equal(drain(given));
         expect(drain(given)).to.deep.equal([...given].sort(compareEvents));
       }),
-      { seed: 7, numRuns: 100 },
+      { seed: testSeed(7), numRuns: 100 },
     );
   });
 

@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import { checkProperty, loadScenarioText, simulate, type Simulation } from '../../../sim/index.ts';
-import { caseCount } from '../../support/long.ts';
 import { useFolders } from './support.ts';
+import { testSeed } from '../../support/seeds.ts';
+import { itWithCases } from '../../support/property.ts';
 
 /** Each run and cluster samples its own bias. The policies also overwrite their views, which must have no effect. */
 const POLICIES = `
@@ -119,7 +120,7 @@ describe('arbitrary routing, retry and scaling policies', function () {
     ]);
   });
 
-  it('keep every invariant under random faults', async () => {
-    checkProperty(await load(), expectRulesKept, { runs: caseCount(10), seed: 1 });
+  itWithCases('keep every invariant under random faults', 10, async (cases) => {
+    checkProperty(await load(), expectRulesKept, { runs: cases, seed: testSeed(1) });
   });
 });

@@ -10,7 +10,8 @@ import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/reso
 import { countMissing } from '../../../sim/base/tally.ts';
 import { World, type Fate } from '../../../sim/world/world.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
-import { caseCount } from '../../support/long.ts';
+import { itWithCases } from '../../support/property.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const S = 1_000_000;
 const MS = 1_000;
@@ -444,25 +445,29 @@ describe('message conservation', () => {
   const heal = span.map(({ atUs }): ResolvedFault => ({ kind: 'heal', atUs }));
   const schedule = fc.array(fc.oneof({ weight: 5, arbitrary: ofLinks }, ofNodes, heal), { maxLength: 6 });
 
-  it('every sent or duplicated message is handled, dropped or pending under random faults', () => {
-    let held = 0;
-    let waiting = 0;
-    fc.assert(
-      fc.property(schedule, fc.nat(1_000), (faults, seed) => {
-        const world = new World({ ...under(...faults), seed });
-        world.start();
-        for (let nowUs = 0; nowUs <= 60 * S; nowUs += 700 * MS) {
-          world.run(nowUs);
-          const census = world.census();
-          held += census.held;
-          waiting += census.waiting;
-          expect(countMissing(world.tally, census), `at ${nowUs} µs`).to.equal(0);
-        }
-      }),
-      { seed: 1, numRuns: caseCount(60) },
-    );
-    expect(Math.min(held, waiting), 'some were held, some waited').to.be.greaterThan(0);
-  });
+  itWithCases(
+    'every sent or duplicated message is handled, dropped or pending under random faults',
+    60,
+    (cases) => {
+      let held = 0;
+      let waiting = 0;
+      fc.assert(
+        fc.property(schedule, fc.nat(1_000), (faults, seed) => {
+          const world = new World({ ...under(...faults), seed });
+          world.start();
+          for (let nowUs = 0; nowUs <= 60 * S; nowUs += 700 * MS) {
+            world.run(nowUs);
+            const census = world.census();
+            held += census.held;
+            waiting += census.waiting;
+            expect(countMissing(world.tally, census), `at ${nowUs} µs`).to.equal(0);
+          }
+        }),
+        { seed: testSeed(1), numRuns: cases },
+      );
+      expect(Math.min(held, waiting), 'some were held, some waited').to.be.greaterThan(0);
+    },
+  );
 
   it('an unaccounted message is reported as missing', () => {
     const { world } = run();

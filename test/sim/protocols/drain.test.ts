@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { simulate } from '../../../sim/run/simulate.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const base = tinyScenario();
 const nodes = [
@@ -43,6 +44,6 @@ describe('draining a compute node before a restart', () => {
       expect(servedUs.some((us) => us < atUs)).to.equal(true);
       expect(servedUs.some((us) => us > restartUs)).to.equal(true);
     });
-    fc.assert(property, { seed: 1, numRuns: 5 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 5 });
   }).timeout(60_000);
 });

@@ -8,6 +8,7 @@ import { profileOf } from '../../../sim/generators/profiles.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import type { Watcher } from '../../../sim/world/world.ts';
 import { loadWithBundled } from '../support/overflow-scenario.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const INDEXES = ['index-1', 'index-2', 'index-3'];
 const HELPERS = ['helper-1', 'helper-2', 'helper-3', 'helper-4', 'helper-5'];
@@ -49,7 +50,7 @@ describe('a cluster with lasting missing paths', () => {
         expect(requests.map(({ code }) => code).filter((code) => code !== OK)).to.deep.equal([]);
         expect(run.verdict().reasons).to.deep.equal([]);
       }),
-      { seed: 1, numRuns: 25, examples: [[beyondRetries, 1]], endOnFailure: true },
+      { seed: testSeed(1), numRuns: 25, examples: [[beyondRetries, 1]], endOnFailure: true },
     );
   });
 

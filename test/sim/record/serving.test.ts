@@ -10,6 +10,7 @@ import { servingMetrics } from '../../../viz/data/series/serving-metrics.ts';
 import type { View } from '../../../viz/data/view.ts';
 import { ask, scenarioOf } from '../support/profile-scenario.ts';
 import { load, SMALL } from '../support/scenario-text.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const STREAMED = { streamed: '100%' };
 const gpu = { gpus: 6, power: { idle: '600W', busy: '3.6kW' } };
@@ -114,7 +115,7 @@ describe('serving metrics', () => {
       for (const { firstToken, perToken, latency } of requests)
         if (tokens > 1) expect(firstToken! + perToken! * (tokens - 1)).to.be.closeTo(latency!, 1e-4);
     });
-    fc.assert(property, { seed: 1, numRuns: 12 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 12 });
   });
 
   it('count work for the serving cluster, and goodput for the home cluster', () => {

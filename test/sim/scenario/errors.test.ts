@@ -17,7 +17,8 @@ import { ScenarioError } from '../../../sim/scenario/scenario-error.ts';
 import { formatProblems } from '../../../formats/problem-report.ts';
 import { wrapResolved } from '../../../sim/scenario/resolved-file.ts';
 import { smallScenarioWith, load, problemsOf, SMALL, problemLinesOf } from '../support/scenario-text.ts';
-import { caseCount } from '../../support/long.ts';
+import { itWithCases } from '../../support/property.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 /** One invalid edit: the text replacement, and the position and message that it should produce. */
 type Case = [title: string, from: string, to: string, reported: string, expected: string, hint?: string];
@@ -664,7 +665,7 @@ describe('scenario problems', () => {
     expect(bell).not.to.match(/\x1b/);
   });
 
-  it('never crash the loader under random edits', () => {
+  itWithCases('never crash the loader under random edits', 300, (cases) => {
     const lines = SMALL.split('\n');
     const edit = fc.record({
       line: fc.nat(lines.length - 2),
@@ -687,7 +688,7 @@ describe('scenario problems', () => {
           if (problem.line > 0) expect(problem.column).to.be.at.least(1);
         }
       }),
-      { seed: 53, numRuns: caseCount(300) },
+      { seed: testSeed(53), numRuns: cases },
     );
   });
 });

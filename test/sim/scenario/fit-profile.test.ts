@@ -12,6 +12,7 @@ import { fitProfile, formatProfile } from '../../../sim/scenario/models/fit-prof
 import { median } from '../../../core/kernel/quantile.ts';
 import { profileSchema } from '../../../sim/scenario/base/profile-schema.ts';
 import { requireData } from '../../support/outside-data.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const [SHIPPED, SHIPPED_8B] = ['gpus', 'gpus-8b'].map(
   (name) => parse(readFileSync(new URL(`../../../scenarios/${name}.yaml`, import.meta.url), 'utf8')).profiles,
@@ -57,7 +58,7 @@ describe('fitting an accelerator profile', () => {
         decodePer1000Tokens,
       });
     });
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 200 });
   });
 
   it('reads units and decimal commas', () => {

@@ -1,5 +1,5 @@
 /**
- * Shipped scenarios that are slow in checking mode. Only shipped-checked.long.ts runs them in that mode;
+ * Shipped scenarios that are slow in checking mode. Only shipped-checked.test.ts runs them in that mode;
  * smaller scenarios cover the same code.
  */
 export const LARGE: readonly string[] = [

@@ -4,7 +4,8 @@ import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { loadScenarioText } from '../../../sim/run/load.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import type { Json } from '../../live/support/pilot.ts';
-import { caseCount } from '../../support/long.ts';
+import { itWithCases } from '../../support/property.ts';
+import { testSeed } from '../../support/seeds.ts';
 
 const MODEL = 'lifeos/memory-retriever-v1';
 const NEGLIGIBLE = '0.0001%';
@@ -78,7 +79,7 @@ function outcomesOf(written: Json): string[] {
 
 describe('the shares of request outcomes', () => {
   Object.entries(CHANGES).forEach(([name, change], i) =>
-    it(`stay within sampling noise after adding ${name}`, () => {
+    itWithCases(`stay within sampling noise after adding ${name}`, 16, (cases) => {
       const property = fc.property(clusters, (cluster) => {
         const written = writeScenario(cluster);
         const plain = outcomesOf(written);
@@ -94,7 +95,7 @@ describe('the shares of request outcomes', () => {
           expect(right, outcome).to.be.closeTo(left, 3 * standardError);
         }
       });
-      fc.assert(property, { seed: i + 1, numRuns: caseCount(16), endOnFailure: true });
+      fc.assert(property, { seed: testSeed(i + 1), numRuns: cases, endOnFailure: true });
     }),
   );
 });

@@ -6,6 +6,7 @@ import { KEYS_PAGE, KEYS_PULL } from '../../../../core/economy/api-keys/replicat
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
 import { KeyCluster } from './key-cluster.ts';
+import { testSeed } from '../../../support/seeds.ts';
 
 const NAMES = ['a', 'b', 'c', 'd'];
 const ACTIONS = [
@@ -90,7 +91,7 @@ describe('API keys under random faults', () => {
         expect([...sums][0]).to.be.at.most(spent.get(grant) ?? 0);
       }
     });
-    fc.assert(property, { seed: 49, numRuns: 60 });
+    fc.assert(property, { seed: testSeed(49), numRuns: 60 });
     expect(refusedUnaware, 'checks at a gateway that had missed the revocation').to.be.above(0);
   });
 });

@@ -14,6 +14,7 @@ import { DEFAULT_PARAMETERS } from '../../../../core/schema/parameters.ts';
 import { Rig, SECOND_US } from '../../../support/rig.ts';
 import { documentOf, paymentOf, spendingOf, subscriptionOf, tariffOf } from '../fixtures.ts';
 import { Treasury } from '../treasury.ts';
+import { testSeed } from '../../../support/seeds.ts';
 
 const MONTH_US = 30 * 24 * HOUR_US;
 
@@ -83,7 +84,7 @@ describe('the reversal of a ledger entry', () => {
           ]);
         }
       }),
-      { seed: 1, numRuns: 25 },
+      { seed: testSeed(1), numRuns: 25 },
     );
   });
 

@@ -10,7 +10,8 @@ import {
 } from '../../../../core/governance/consensus/consensus.ts';
 import { findEquivocations, NONE } from '../../../../core/governance/consensus/vote-groups.ts';
 import { consensusSchedules, runSchedule } from './consensus-model.ts';
-import { caseCount } from '../../../support/long.ts';
+import { itWithCases } from '../../../support/property.ts';
+import { testSeed } from '../../../support/seeds.ts';
 
 const QUIET: ConsensusInput = {
   chain: 'chain',
@@ -31,12 +32,16 @@ function hearAll(before: ConsensusState, round: number): ConsensusState {
 }
 
 describe('validator consensus (R8.2-5)', () => {
-  it('decides one entry despite delays, message loss, disk loss and Byzantine validators', () => {
-    fc.assert(fc.property(consensusSchedules([1, 2, 3, 4, 4, 5, 6, 7], 100), runSchedule), {
-      seed: 1,
-      numRuns: caseCount(600),
-    });
-  });
+  itWithCases(
+    'decides one entry despite delays, message loss, disk loss and Byzantine validators',
+    600,
+    (cases) => {
+      fc.assert(fc.property(consensusSchedules([1, 2, 3, 4, 4, 5, 6, 7], 100), runSchedule), {
+        seed: testSeed(1),
+        numRuns: cases,
+      });
+    },
+  );
 
   it('is idle while there is nothing to decide', () => {
     const { closing, ask, wakeAtUs } = advanceHeight(beginHeight(1, 0), QUIET, 0);

@@ -4,6 +4,7 @@ import { PASSED } from '../../../../core/governance/documents/documents.ts';
 import { nameOf } from '../../../../core/governance/documents/hashes.ts';
 import { isValidEntry, makeRoster } from '../../../../core/governance/log/entries.ts';
 import { Assembly, change, QUICK } from '../assembly.ts';
+import { testSeed } from '../../../support/seeds.ts';
 
 /** Tracks on which emergency changes expire after two minutes. */
 const TRACKS = QUICK.map((track) => (track.name === 'emergency' ? { ...track, lastsUs: 120e6 } : track));
@@ -76,7 +77,7 @@ describe('operators that appoint the same validator', () => {
         }
         expect(chainOf(assembly).height).to.be.above(0);
       }),
-      { seed: 1, numRuns: 12 },
+      { seed: testSeed(1), numRuns: 12 },
     );
   }).timeout(60_000);
 

@@ -14,6 +14,7 @@ import {
   Upload,
 } from '../../../support/large-pods.ts';
 import { SECOND_US } from '../../../support/rig.ts';
+import { testSeed } from '../../../support/seeds.ts';
 
 const host = fc.constantFrom('host-1', 'host-2', 'host-3');
 const action = fc.oneof(
@@ -89,7 +90,7 @@ describe('chunked pods under loss, restarts and damage', () => {
         }
       },
     );
-    fc.assert(property, { seed: 61, numRuns: 30 });
+    fc.assert(property, { seed: testSeed(61), numRuns: 30 });
   });
 });
 

@@ -8,6 +8,7 @@ import { vectorOf, type Vector } from '../../../../core/schema/pod-version.ts';
 import { chunksOn, download, fileOf, foundIn, look, Upload } from '../../../support/large-pods.ts';
 import { PodOwner, signPolicy } from '../../../support/pods.ts';
 import { Rig, SECOND_US } from '../../../support/rig.ts';
+import { testSeed } from '../../../support/seeds.ts';
 
 const HOSTS = ['server', 'home-1', 'home-2'];
 const TICK_US = 10_000;
@@ -98,7 +99,7 @@ describe('replication between a server and two homes', () => {
         expect(pilot.countFromHomes(kinds.POD_CHUNK)).to.equal(primary === 'server' ? 0 : count);
       },
     );
-    fc.assert(property, { seed: 84, numRuns: 20 });
+    fc.assert(property, { seed: testSeed(84), numRuns: 20 });
   });
 
   const failures: Record<string, (pilot: HomePilot) => unknown> = {

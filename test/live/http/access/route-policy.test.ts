@@ -1,4 +1,4 @@
-/** Calls every route that a `node init` node mounts, on both ports. route-policy.long.ts covers removed callers. */
+/** Calls every route that a `node init` node mounts, on both ports. route-policy.hosts.test.ts covers removed callers. */
 import { expect } from 'chai';
 import type { Express } from 'express';
 import pino from 'pino';

@@ -16,9 +16,7 @@ import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 import { readRawScenario, type RawScenario } from '../../../../sim/scenario/raw-scenario.ts';
 import { parseSource } from '../../../../formats/source.ts';
 import { FILE, SMALL } from '../../support/scenario-text.ts';
-import { caseCount } from '../../../support/long.ts';
-
-const SEEDS = Array.from({ length: caseCount(25) }, (_, i) => i + 1);
+import { itWithCases } from '../../../support/property.ts';
 
 /** Normalises the parts of a scenario that affect a run. Workloads are clipped to its duration. */
 function essence(scenario: ResolvedScenario): object {
@@ -126,17 +124,17 @@ describe('a scenario with a random fault schedule', () => {
     'model-rollout',
     'gpu-batching',
   ])
-    it(`is equivalent after being written and reloaded: ${name}`, () => {
+    itWithCases(`is equivalent after being written and reloaded: ${name}`, 25, (cases) => {
       const file = `scenarios/${name}.yaml`;
       const scenario = loadScenario(file);
       const written = readRawScenario(file)!;
-      for (const seed of SEEDS) expectEquivalent(written, { ...scenario, seed }, file);
-    }).timeout(30_000);
+      for (let seed = 1; seed <= cases; seed++) expectEquivalent(written, { ...scenario, seed }, file);
+    });
 
-  it('is equivalent after being written and reloaded: generated federations', () => {
-    for (let seed = 1; seed <= caseCount(200); seed++)
+  itWithCases('is equivalent after being written and reloaded: generated federations', 200, (cases) => {
+    for (let seed = 1; seed <= cases; seed++)
       expectEquivalent(drawFederation(seed), loadFederation(seed), FILE);
-  }).timeout(120_000);
+  });
 
   it('keeps the speed, bandwidth and claimed trust of a late pod host that copies another', () => {
     const file = 'scenarios/pods-at-home.yaml';
@@ -156,7 +154,7 @@ describe('a scenario with a random fault schedule', () => {
     );
     expect(seeds).not.to.have.length(0);
     for (const seed of seeds) expectEquivalent(written, { ...scenario, seed }, file);
-  }).timeout(30_000);
+  });
 
   it('repeats the same run from the file, with faults on all links of several clusters', () => {
     const seed = Array.from({ length: 200 }, (_, i) => i + 1).find((one) => {
@@ -173,7 +171,7 @@ describe('a scenario with a random fault schedule', () => {
     expect(simulate(written).world.digest()).to.equal(
       simulate(underSchedule(scenario, schedule)).world.digest(),
     );
-  }).timeout(120_000);
+  });
 });
 
 describe('shrinking a scenario', () => {
@@ -202,7 +200,7 @@ describe('shrinking a scenario', () => {
     expect(text).to.match(/^ {2}- \{ at: \d+s, crash: \S+ \}$/m);
     expect(text.split('\n').length).to.be.lessThan(25);
     expect(loadScenarioText(text, FILE)).to.deep.equal(scenario);
-  }).timeout(60_000);
+  });
 
   it('rebases local include paths to the output file, and leaves shipped includes unchanged', () => {
     const written = { include: ['small-world.yaml', 'regions.yaml'] };

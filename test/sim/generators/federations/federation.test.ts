@@ -5,7 +5,7 @@ import { drawFederation } from '../../../../sim/generators/federations/federatio
 import { hasOnlyRequests } from '../../../../sim/generators/membership/event-scripts.ts';
 import { drawFaultSchedule, underSchedule } from '../../../../sim/generators/fault-schedule.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
-import { caseCount } from '../../../support/long.ts';
+import { itWithCases } from '../../../support/property.ts';
 
 type Trait = (scenario: ResolvedScenario) => boolean;
 
@@ -79,9 +79,9 @@ describe('generated federations', () => {
       expect(scenarios.filter(holds).length).to.be.within(3, scenarios.length - 3);
     });
 
-  it('pass a small campaign in which requests are answered', () => {
-    const results = scenarios.slice(0, caseCount(6)).map((scenario) => runSeed(scenario, scenario.seed));
+  itWithCases('pass a small campaign in which requests are answered', 6, (cases) => {
+    const results = scenarios.slice(0, cases).map((scenario) => runSeed(scenario, scenario.seed));
     expect(results.filter(({ failure }) => failure !== null).map(({ reasons }) => reasons)).to.deep.equal([]);
     for (const { seed, witnesses } of results) expect(witnesses, `seed ${seed}`).to.include('OK');
-  }).timeout(120_000);
+  });
 });

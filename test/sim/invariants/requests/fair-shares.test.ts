@@ -6,6 +6,7 @@ import { withChecks } from '../../../../sim/checks/suspensions.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 import { loadWithBundled } from '../../support/overflow-scenario.ts';
+import { testSeed } from '../../../support/seeds.ts';
 
 const ASKS =
   'demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1, regions: anywhere }]';
@@ -63,7 +64,7 @@ describe('beside a flood', () => {
     const property = fc.property(...sizes, (slots, queue, seed) =>
       expectFair(flood(clusterWith(`slots: ${slots}, queue: ${queue}`), seed)),
     );
-    fc.assert(property, { seed: 85, numRuns: 6, examples: [[1, 1, 1]], endOnFailure: true });
+    fc.assert(property, { seed: testSeed(85), numRuns: 6, examples: [[1, 1, 1]], endOnFailure: true });
   });
 
   it('a request that waits for a place in a peering can be cancelled without a violation', () => {

@@ -9,6 +9,7 @@ import { readCsv } from '../../../../sim/scenario/data/csv.ts';
 import { readWhole } from '../../../../sim/scenario/data/data-content.ts';
 import { inlineData } from '../../../../sim/scenario/inline-data.ts';
 import { BASE, exampleFile, load, MODEL } from './fixture.ts';
+import { testSeed } from '../../../support/seeds.ts';
 
 const HEADER = 'time,input_tokens,output_tokens';
 const traced = (content: string | Uint8Array, keys = {}, sections = {}) =>
@@ -145,7 +146,7 @@ describe('the streaming reader', function () {
     const sorted = fc.array(row).map((rows) => rows.toSorted((a, b) => a.atUs - b.atUs));
     fc.assert(
       fc.property(sorted, (rows) => void expect(unpackRows(packRows(rows))).to.deep.equal(rows)),
-      { seed: 1 },
+      { seed: testSeed(1) },
     );
   });
 });

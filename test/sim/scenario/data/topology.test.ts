@@ -12,6 +12,7 @@ import { graphmlOf, graphmlOfTopology } from '../../../../sim/tables/graphml.ts'
 import { PartitionedWorld } from '../../../../sim/world/partition.ts';
 import { World } from '../../../../sim/world/world.ts';
 import { EXAMPLE, exampleFile, load } from './fixture.ts';
+import { testSeed } from '../../../support/seeds.ts';
 
 const graph = (keys: string, body: string) =>
   `<?xml version="1.0"?>\n<graphml xmlns="http://graphml.graphdrawing.org/xmlns" xmlns:y="http://www.yworks.com/xml/graphml">${keys}\n<graph edgedefault="directed">\n${body}</graph></graphml>`;
@@ -114,7 +115,7 @@ describe('a topology', () => {
         );
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    fc.assert(property, { seed: testSeed(1), numRuns: 300 });
   });
 
   it('reroutes after one cut, is partitioned by a second, and recovers', () => {

@@ -1,0 +1,79 @@
+/** Runs the commands of docs/guides/aggregate.md in a copy of its examples. */
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { describeLong } from '../support/long.ts';
+
+const HOME = fileURLToPath(new URL('../..', import.meta.url));
+const PAGE = readFileSync(join(HOME, 'docs/guides/aggregate.md'), 'utf8');
+const COMMANDS = [...PAGE.replaceAll('\\\n', '').matchAll(/^npx watershed (.*)$/gm)].map(([, line]) => line);
+
+describeLong('the guide to aggregate mode', function () {
+  this.timeout(300_000);
+  let folder: string;
+  const read = (file: string) => readFileSync(join(folder, file), 'utf8');
+
+  function watershed(line: string, expected = 0) {
+    const words = [join(HOME, 'cli/watershed.js'), ...line.split(/\s+/)];
+    const { status, stdout, stderr } = spawnSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
+    if (process.env['SHOW'] !== undefined) console.log(`$ ${line}\n${stdout}${stderr}`);
+    expect(status, stdout + stderr).to.equal(expected);
+    for (const printed of (stdout + stderr).split('\n')) expect(printed.length, printed).to.be.at.most(80);
+    return stdout + stderr;
+  }
+  const documented = (start: string) => watershed(COMMANDS.find((line) => line.startsWith(start))!);
+
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), 'watershed-aggregate-guide-'));
+    for (const name of ['two-tariffs', 'quadratic-voting', 'assembly'])
+      cpSync(join(HOME, 'examples', name), folder, { recursive: true });
+  });
+  after(() => rmSync(folder, { recursive: true, force: true }));
+
+  it('runs five years, and exports the same months with `tables`', () => {
+    expect(documented('run blocks.yaml')).to.contain('60 months, 20,000 subscribers, 90 operators');
+    expect(read('runs/blocks-1/months.csv').trim().split('\n')).to.have.length(1 + 60 * 5);
+    watershed('tables runs/blocks-1');
+    expect(read('runs/blocks-1/tables/months.csv')).to.equal(read('runs/blocks-1/months.csv'));
+  });
+
+  it('compares two tariffs', () => {
+    expect(documented('compare')).to.contain('consumer surplus');
+  });
+
+  it('compares quadratic voting with majority rule', () => {
+    expect(PAGE).to.contain(read('quadratic.ts'));
+    expect(documented('sweep')).to.contain('welfare efficiency');
+    expect(watershed('check scenario.yaml --extension quadratic.ts')).to.match(/^equal/);
+  });
+
+  it('replays the critical hour, and gets about the share of answers that the model expects', () => {
+    const expected = Number(/answers ([\d.]+) %/.exec(documented('zoom'))![1]);
+    documented('run blocks-month-26.yaml');
+    const { requests } = JSON.parse(read('runs/blocks-month-26-1/summary.json'));
+    expect(expected).to.be.below(90);
+    expect((100 * requests.ok) / requests.total).to.be.closeTo(expected, 5);
+  });
+
+  it("finds the tariffs that the guide to members' assemblies reports", () => {
+    const printed = watershed(
+      'sweep metering.yaml --set aggregate.spread=0%,10%,20%,50% --seeds 1..10 --metrics adopted',
+    );
+    const means = printed.replace(/\[.*?\]/g, '').replace(/\s+/g, ' ');
+    expect(means).to.contain(['1 100 0 0', '2 100 0 0', '3 20 80 0', '4 0 0 100'].join(' '));
+  });
+
+  it('refuses the commands that need messages', () => {
+    for (const line of [
+      'fuzz blocks.yaml',
+      'live blocks.yaml',
+      'run blocks.yaml --trace',
+      'trace runs/blocks-1 1',
+      'why runs/blocks-1 node a',
+    ])
+      expect(watershed(line, 64)).to.contain('needs the message level');
+  });
+});

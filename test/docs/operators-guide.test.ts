@@ -1,0 +1,406 @@
+/**
+ * Follows the operator's guide through 400 days. The nodes keep running while their clocks jump, and a member uses the
+ * page in Chromium. Each runbook starts a day after its incident, when gossip has long forgotten a dead node.
+ */
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { parse, stringify } from 'yaml';
+import { issueCertificate } from '../real/pilot/certificate.ts';
+import { Guide, RUNBOOKS } from '../real/pilot/guide.ts';
+import { ROOT, type Job } from '../real/pilot/machines.ts';
+import { Member } from '../real/pilot/member.ts';
+import { LAST_DAY, LETTER, soon, Year } from '../real/pilot/year.ts';
+import { describeLong } from '../support/long.ts';
+
+const fingerprintOf = ({ output }: Job) => /fingerprint is ([\w-]+)/.exec(output)![1]!;
+const gatewayOf = ({ output }: Job) => /watershed-gateway:\S+/.exec(output)![0];
+
+/** Returns the command that a remedy quotes. */
+function commandIn(remedy: string, start: string): string {
+  const command = new RegExp(`watershed ${start}[^\`\n]*`).exec(remedy)?.[0];
+  expect(command, remedy).to.be.a('string');
+  return command!;
+}
+
+describeLong("a cooperative's first 400 days @browser", function () {
+  this.timeout(1_800_000).bail(true);
+  let year: Year;
+  let parisUrl: string;
+  const set = (name: string, value: string) => void (year.variables[name] = value.trim());
+  const chat = () => year.vic.chat('europe/chat');
+  const passed = (title: string) =>
+    soon(title, async () => {
+      expect((await year.run('Ann', 'watershed decisions')).output).to.match(new RegExp(`passed +${title}`));
+    });
+
+  async function propose(title: string, change: string): Promise<void> {
+    await year.run('Ann', `watershed propose '${title}' ${change}`);
+    for (const name of ['Ann', 'Bo']) await year.run(name, `watershed vote '${title}' yes`);
+  }
+
+  async function addNode(machine: string, name: string, options: string): Promise<void> {
+    year.open('Add nodes');
+    set('LINE', (await year.quoted('Ann', 'watershed cluster invite')).out);
+    const job = await year.run(
+      machine,
+      `watershed node start ./${name} --name ${name} ${options} --join "$LINE"`,
+    );
+    const sign = 'watershed cluster sign --approve FINGERPRINT';
+    await year.quoted('Ann', sign, { FINGERPRINT: `${fingerprintOf(job)}=verified` });
+    await year.quoted('Bo', sign, { FINGERPRINT: fingerprintOf(job) });
+    await soon(`${name} is ready`, () => job.output.includes('"msg":"ready"'));
+  }
+
+  before(async function () {
+    year = new Year();
+    year.vic = await Member.open(this, year.machines);
+    await year.skip(0);
+    const { machines } = year;
+    for (const machine of ['Ann', 'Host C'])
+      cpSync(join(ROOT, 'test/tiny-models/tiny-chat'), machines.path(machine, 'chat-model'), {
+        recursive: true,
+      });
+    symlinkSync(join(ROOT, 'node_modules'), machines.path('Uma', 'node_modules'));
+    writeFileSync(machines.path('Uma', 'chat.mjs'), new Guide().program);
+    writeFileSync(machines.path('Host B', 'passphrase.txt'), 'a passphrase for the pilot\n');
+    mkdirSync(machines.path('Host B', 'backups'));
+  });
+  after(async () => {
+    await year.vic?.close();
+    await year.machines.close();
+  });
+
+  it('the operators found a cluster', async () => {
+    year.open('Found the cluster');
+    for (const name of ['ANN', 'BO', 'CY']) set(name, (await year.step('cluster key')).out);
+    const paris = await year.step('./paris');
+    paris.output.match(/watershed-join:\S+/g)!.forEach((line, i) => set(`LINE_${i + 1}`, line));
+    set('GATEWAY', gatewayOf(paris));
+    set('PARIS', fingerprintOf(paris));
+    set('LYON', fingerprintOf(await year.step('./lyon')));
+    set('BERLIN', fingerprintOf(await year.step('./berlin')));
+    year.open('Sign the admissions, prices and voting rules');
+    set('TARIFF', /--approve (\S+)/.exec((await year.step('export', 'tariff')).out)![1]!);
+    await year.step('sign', 'export', 'sign', 'export', 'sign');
+    await year.until('node status', /No problems/);
+  });
+
+  it('a member joins, chats and stores a file', async () => {
+    year.open('Serve a model');
+    // The export needs PyTorch, so a tiny model takes the place of its result.
+    for (const hint of ['pip install', '-o chat-model']) year.take(hint);
+    await year.step('publish', 'pull', 'attest');
+    await year.until('node status', /No problems/);
+    year.open('Install a trusted certificate');
+    set('CERTS', await issueCertificate(year.machines));
+    set('PID', String(year.nodes.get('paris')!.job.child.pid));
+    parisUrl = (await year.step('install', 'sed', 'kill', '--client')).out;
+    set('GATEWAY', parisUrl);
+    await year.step('export', 'export', 'export');
+    year.open('Invite a member');
+    await year.vic.join((await year.step('ledger invite')).out.trim());
+    expect(await soon('the first chat', chat)).to.contain('europe/berlin');
+    await soon('the upload', () => year.vic.upload('letter.txt', LETTER));
+  });
+
+  it('the cluster peers with another, and serves a member on the command line', async () => {
+    year.open('Peer with another cluster');
+    set('DORA', (await year.step('cluster key')).out);
+    const gpu = await year.step('./gpu');
+    set('GATEWAY', gatewayOf(gpu));
+    set('FINGERPRINT', fingerprintOf(gpu));
+    await year.step('export', 'sign');
+    await soon('gpu is ready', () => gpu.output.includes('"msg":"ready"'));
+    set('LINE', (await year.step('--invite')).out);
+    set('CODE', /Signed (\S+)\./.exec((await year.step('cluster peer')).output)![1]!);
+    await year.step('sign');
+    await year.until('sign', /Signed/);
+    await year.until('cluster peer', /lab: in force/);
+
+    year.open('Use the command line and the API');
+    set('GATEWAY', parisUrl);
+    set('UMA', (await year.step('export', 'pod key')).out);
+    await year.step('subscribe', 'key create', 'export');
+    await year.until('chat.mjs', /Computed in lab/);
+    await year.step(
+      'receipts',
+      'bill',
+      'settle',
+      'ask',
+      'create',
+      'write',
+      'create',
+      'write',
+      'where',
+      'where',
+    );
+    await year.expectHealthy();
+  });
+
+  it('a pod is erased after a backup', async () => {
+    await year.liveUntil(10);
+    year.open('Backup');
+    await year.step('export', 'node backup', 'verify-backup');
+    await year.skip(1);
+    await year.expectServed();
+    year.open('Erasure request');
+    await year.step('pod delete');
+    await year.until('pod certificate', /deleted from every pod host/);
+  });
+
+  it('a lost host is still reported a day later, and its backup restores it', async () => {
+    await year.stop('lyon');
+    rmSync(year.machines.path('Host B', 'lyon'), { recursive: true });
+    await year.expectProblem('paris', /lyon/);
+    await year.skip(1);
+    await year.expectServed();
+    year.open('Lost node');
+    expect((await year.step('pod read')).out).to.contain('by the river');
+    expect((await year.take('node status')(1)).output).to.match(/lyon[^]*replica/);
+    year.open('Restore');
+    await year.step('node restore', 'node start');
+    await year.until('node status', /No problems/);
+    await year.expectHealthy();
+  });
+
+  it('a stolen API key is revoked', async () => {
+    await year.skip(1);
+    await soon("the thief's request", () => year.run('Uma', 'node chat.mjs Hello'));
+    year.open('Stolen API key');
+    await year.step('key revoke');
+    expect((await year.run('Uma', 'node chat.mjs Hello', 1)).output).to.contain('401');
+  });
+
+  for (const [name, model, cause] of [
+    ['berlin', 'europe/chat', /europe\/chat.*berlin/],
+    ['gpu', 'lab/chat', /lab\/chat.*\blab\b/],
+  ] as const)
+    it(`status explains why ${model} fails a day after ${name} died`, async () => {
+      await year.stop(name);
+      await year.skip(1);
+      expect(await year.expectOutage(() => year.vic.chat(model), cause)).to.match(/Start|node status/);
+      const { out } = await year.run('Host C', `watershed node status ./${name}`, 3);
+      await year.run('Host C', commandIn(out, 'node start'));
+      await year.expectHealthy();
+    });
+
+  it('status explains why reads fail after a long shutdown from which one host does not return', async () => {
+    for (const name of ['paris', 'lyon', 'berlin']) await year.stop(name);
+    await year.skip(35);
+    await year.run('Host A', 'watershed node start ./paris');
+    await year.run('Host C', 'watershed node start ./berlin');
+    await year.skip(1);
+    expect(await year.expectOutage(() => year.vic.download(), /quarantine.*lyon/)).to.match(/start/i);
+    await year.run('Host B', 'watershed node start ./lyon');
+    await year.expectHealthy();
+  });
+
+  it('a lost majority is reported, and returns with its hosts', async () => {
+    for (const name of ['lyon', 'berlin']) await year.stop(name);
+    await year.skip(1);
+    year.open('Lost majority');
+    await year.expectProblem('paris', /majority/);
+    expect((await year.run('Host A', 'watershed node reset-majority ./paris', 1)).output).to.contain(
+      'undone',
+    );
+    await year.run('Host B', 'watershed node start ./lyon');
+    await year.run('Host C', 'watershed node start ./berlin');
+    await year.expectHealthy();
+  });
+
+  it('a host with a full disk says so, and resumes without a restart', async () => {
+    const pid = String(year.nodes.get('lyon')!.job.child.pid);
+    // A limit on the size of files makes the node's writes fail.
+    execFileSync('prlimit', ['--pid', pid, '--fsize=0:']);
+    await year.skip(1);
+    await year.expectServed();
+    year.open('Full disk');
+    expect(await year.expectProblem('lyon', /disk is full/)).to.contain('Free some space');
+    execFileSync('prlimit', ['--pid', pid, '--fsize=unlimited:']);
+    await soon('a write', () => year.run('Uma', 'echo More by the river. | watershed pod write diary'));
+    await year.expectHealthy();
+  });
+
+  it('full pod storage is reported until the host is given more space', async () => {
+    const file = year.machines.path('Host B', 'lyon', 'node.yaml');
+    const original = readFileSync(file, 'utf8');
+    const restartWith = async (text: string) => {
+      await year.stop('lyon', 'SIGTERM');
+      writeFileSync(file, text);
+      await year.run('Host B', 'watershed node start ./lyon');
+    };
+    await year.run('Uma', 'watershed pod create large --home eu/fr');
+    await year.run('Uma', 'head -c 900000 /dev/zero | watershed pod write large');
+    await year.expectHealthy();
+    const settings = parse(original);
+    await restartWith(
+      stringify({ ...settings, podStorage: { ...settings.podStorage, size: '1MB', maxPod: '1MB' } }),
+    );
+    year.open('Full pod storage');
+    expect(await year.expectProblem('paris', /pod storage of.*lyon/)).to.contain('podStorage.size');
+    await restartWith(original);
+    await year.expectHealthy();
+    await year.run('Uma', 'watershed pod delete large');
+  });
+
+  it('a cluster with too many files is reported until a vote raises the limit', async () => {
+    await propose('Few files', '--set maxPods=2');
+    await year.skip(8);
+    await passed('Few files');
+    year.open('Too many files');
+    const remedy = await year.expectProblem('paris', /of at most/);
+    await year.expectServed();
+    await propose('Room', /--set maxPods=\d+/.exec(remedy)![0]);
+    await year.skip(8);
+    await passed('Room');
+    await year.expectHealthy();
+  });
+
+  it('a damaged replica is repaired', async () => {
+    const folder = year.machines.path('Host B', 'lyon', 'contents');
+    const find = () =>
+      readdirSync(folder, { recursive: true, withFileTypes: true })
+        .flatMap((one) => (one.isFile() ? [join(one.parentPath, one.name)] : []))
+        .find((file) => readFileSync(file).includes('More by the river.'));
+    writeFileSync(find()!, 'Less by the river.\n');
+    await year.skip(1);
+    year.open('Damaged replica');
+    await soon('the repair', () => find() !== undefined);
+    await year.expectHealthy();
+  });
+
+  it('status names the host with a wrong clock', async () => {
+    const errorsMs = { [year.machines.path('Host B')]: -600_000 };
+    await year.skip(0, errorsMs);
+    await year.skip(1, errorsMs);
+    year.open('Wrong clock');
+    expect(await year.expectProblem('paris', /clock of europe.lyon/)).to.contain('NTP');
+    await year.skip(0);
+    await year.expectHealthy();
+    await year.quoted('Ann', 'watershed pod hosts');
+  });
+
+  it('a gateway returns a day after it was stopped for an upgrade', async () => {
+    expect((await year.run('Host A', 'watershed node status ./paris')).out).to.contain('Safe to stop: yes');
+    expect(await year.stop('paris', 'SIGTERM')).to.equal(0);
+    await year.skip(1);
+    await year.expectProblem('lyon', /paris/);
+    year.open('Upgrade');
+    await year.step('node start');
+    await year.until('node status', /No problems/);
+  });
+
+  it('renewals keep the promoted node in service beyond day 180', async () => {
+    await year.liveUntil(200);
+    expect(year.renewalDays).to.have.length.within(1, 3);
+  });
+
+  it('a demotion survives a renewal, and the remedy that status gives restores chat', async () => {
+    year.open('Suspect node');
+    await year.step('trust revoke', 'trust show');
+    await year.skip(1);
+    await soon('the other model', () => year.vic.chat('lab/chat'));
+    year.open('Routine work');
+    await year.step('renewal', 'renewal');
+    const remedy = await year.expectOutage(chat, /europe\/chat.*trust/);
+    await year.run('Ann', commandIn(remedy, 'trust attest'));
+    await year.expectHealthy();
+  });
+
+  it('a revoked model is reported until a new version is published', async () => {
+    year.open('Bad model');
+    await year.step('model revoke', 'model versions');
+    await year.skip(1);
+    expect(await year.expectOutage(chat, /europe\/chat.*revoked/)).to.contain('publish');
+    await year.run('Ann', 'watershed model publish ./chat-model --name europe/chat --regions eu');
+    await year.expectHealthy();
+  });
+
+  it("a stolen member key loses its account, but can still read the member's pods", async () => {
+    await year.liveUntil(year.day + 1);
+    year.open('Lost or stolen member key');
+    const ask = 'watershed ask Hello --model europe/chat --region eu --max-tokens 5';
+    await year.run('Uma', ask);
+    await year.quoted('Ann', 'watershed ledger subscribe ID --end', { ID: '"$UMA"' });
+    await soon('the refusal', () => year.run('Uma', ask, 1));
+    expect((await year.run('Uma', 'watershed pod read diary')).out).to.contain('river');
+    await year.run('Uma', 'watershed pod delete diary');
+  });
+
+  it('a node is replaced', async () => {
+    const ports = '--address 192.0.2.2:7401 --users 192.0.2.2:7444 --metrics 192.0.2.2:7491';
+    await addNode(
+      'Host B',
+      'nice',
+      `--region eu/fr --roles gateway,index,bridge,pod-host --default-regions eu ${ports}`,
+    );
+    await year.skip(1);
+    await year.expectServed();
+    year.open('Replace a node');
+    await year.quoted('Bo', 'watershed appoint NEW', { NEW: 'nice' });
+    await soon('lyon leaves', () => year.quoted('Host B', 'watershed node leave DIR', { DIR: './lyon' }));
+    await year.stop('lyon');
+    year.open('Routine work');
+    await year.step('renewal', 'renewal');
+    await year.liveUntil(240);
+  });
+
+  it("an operator's lost key is replaced by vote", async () => {
+    rmSync(year.machines.path('Cy', 'my-key'), { recursive: true });
+    await year.liveUntil(year.day + 1);
+    year.open('Lost operator key');
+    set('NEW_KEY', (await year.run('Cy', 'watershed cluster key ./my-key')).out);
+    await propose('New key for Cy', '--replace-key "3=$NEW_KEY"');
+    await year.skip(8);
+    await passed('New key for Cy');
+    await year.run('Cy', 'watershed appoint berlin');
+    year.open('Routine work');
+    await year.step('renewal', 'renewal');
+    await year.liveUntil(300);
+  });
+
+  it('a node with a stolen key is removed by name a day after it was switched off', async () => {
+    await year.stop('berlin');
+    await year.skip(1);
+    await year.expectOutage(chat, /europe\/chat.*berlin/);
+    await year.run('Ann', 'watershed trust revoke berlin');
+    year.open('Stolen node key');
+    await year.step('--remove-node', 'vote', 'vote');
+    await year.until('decisions', /passed +Remove berlin/);
+    const remedy = await year.expectProblem('paris', /Remove berlin/);
+    await propose('Confirm the removal of berlin', /--confirm \d+/.exec(remedy)![0]);
+
+    await addNode('Host C', 'bonn', '--region eu/de --address 192.0.2.3 --roles index,compute,pod-host');
+    await year.run('Cy', 'watershed appoint bonn');
+    const advice = await year.expectOutage(chat, /europe\/chat: no node/);
+    await year.run(
+      'Ann',
+      `${commandIn(advice, 'model publish')} ./chat-model --name europe/chat --regions eu`,
+    );
+    await year.run('Host C', commandIn(advice, 'model pull').replace('DIR', './bonn'));
+    await year.skip(8);
+    await passed('Confirm the removal of berlin');
+    await year.liveUntil(340);
+  });
+
+  it('an operator with a stolen key is removed, and the removal is confirmed', async () => {
+    await year.liveUntil(year.day + 1);
+    year.open('Stolen operator key');
+    await year.step('propose', 'vote', 'vote');
+    await year.until('decisions', /passed +Remove Cy/);
+    set('NUMBER', /--confirm (\d+)/.exec(await year.expectProblem('paris', /Remove Cy/))![1]!);
+    await year.step('renewal', 'renewal', '--confirm', 'vote', 'vote');
+    await year.skip(8);
+    await passed('Confirm the removal of Cy');
+  });
+
+  it('members are served on day 400, and the removed key stays out', async () => {
+    await year.liveUntil(LAST_DAY);
+    await year.run('Ann', 'watershed ledger pay Vic 1EUR');
+    expect((await year.run('Cy', 'watershed ledger pay Vic 1EUR', 1)).output).to.match(/operator/);
+    expect((await year.run('Ann', 'watershed ledger accounts')).out).to.match(/Vic.*overdue/);
+    expect([...year.followed]).to.include.members(RUNBOOKS);
+  });
+});

@@ -1,0 +1,65 @@
+/** Runs the sizing guide's commands in a shell, with a local hub, and compares the results that it shows. */
+import { expect } from 'chai';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { ScriptedHub } from '../live/models/scripted-hub.ts';
+import { ROOT } from '../support/repository.ts';
+import { describeLong } from '../support/long.ts';
+
+const PAGE = readFileSync(join(ROOT, 'docs/guides/sizing.md'), 'utf8');
+const QWEN3_32B = {
+  model_type: 'qwen3',
+  hidden_size: 5_120,
+  intermediate_size: 25_600,
+  num_hidden_layers: 64,
+  num_attention_heads: 64,
+  num_key_value_heads: 8,
+  head_dim: 128,
+  vocab_size: 151_936,
+  max_position_embeddings: 40_960,
+};
+
+function blocksIn(language: string): string[] {
+  return [...PAGE.matchAll(/^```(\w+)\n([^]*?)^```$/gm)].flatMap(([, one, code]) =>
+    one === language ? code : [],
+  );
+}
+
+describeLong('the sizing guide', () => {
+  it('has commands that give the results that it shows', async function () {
+    this.timeout(600_000);
+    const cwd = mkdtempSync(join(tmpdir(), 'watershed-sizing-'));
+    const hub = await ScriptedHub.open();
+    const env = { HF_ENDPOINT: hub.url, HF_HOME: cwd, NODE: process.execPath, ROOT };
+    const shell = (code: string) =>
+      promisify(execFile)(
+        '/bin/sh',
+        ['-c', code.replace('npx watershed', '"$NODE" "$ROOT/cli/watershed.js"')],
+        { cwd, env },
+      );
+    try {
+      hub.repositories.set('Qwen/Qwen3-32B', { files: { 'config.json': JSON.stringify(QWEN3_32B) } });
+      writeFileSync(join(cwd, 'sizing.yaml'), blocksIn('yaml')[0]);
+      const [estimate, sweep, calibrate] = blocksIn('sh');
+      expect((await shell(estimate)).stderr).to.equal(blocksIn('text')[0]);
+      expect((await shell(sweep)).stdout).to.include('is an estimate');
+
+      const { variants } = JSON.parse(readFileSync(join(cwd, 'study/study.json'), 'utf8'));
+      const shown = PAGE.match(/^\| \d.*/gm)!.flatMap((row) => row.split('|').slice(2, -1).map(Number));
+      expect(shown).to.have.length(variants.length);
+      shown.forEach((percent, i) =>
+        expect(variants[i].measures['demand within objective, %'].mean, variants[i].name).to.be.closeTo(
+          percent,
+          1,
+        ),
+      );
+      expect((await shell(calibrate)).stderr).to.include('it was calibrated');
+    } finally {
+      hub.close();
+      rmSync(cwd, { recursive: true, force: true });
+    }
+  });
+});

@@ -1,3 +1,0 @@
-import { testGuarantees } from './guarantees-campaigns.ts';
-
-testGuarantees();

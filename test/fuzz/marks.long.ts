@@ -1,3 +1,0 @@
-import { testMarks } from './marks-campaigns.ts';
-
-testMarks();

@@ -1,4 +1,0 @@
-import { describeRows } from './rows.ts';
-
-describeRows(1);
-describeRows(3);
