@@ -24,7 +24,6 @@ import type { Attestation } from '../schema/manifest.ts';
 import { DEFAULT_PARAMETERS, type ParameterName, type Parameters } from '../schema/parameters.ts';
 import { applyAudits } from '../trust/ruled-levels.ts';
 import type { Node } from '../feature/node.ts';
-import type { Rulings } from '../rulings/state.ts';
 import { clusterArchiveOf } from '../governance/state.ts';
 
 export interface RenewedLevel extends Pick<Admission, 'trust' | 'runBy'> {
@@ -196,7 +195,7 @@ export function offersSameTerms({ ids, wallUs }: Board, { peering, revocation, o
 }
 
 export function rulingsOf({ features }: Node): ReadonlyMap<Peer, readonly Ruling[]> {
-  return (features['rulings'] as Rulings | null)?.rulings ?? new Map();
+  return features.rulings?.rulings ?? new Map();
 }
 
 /** Returns the agenda that an operator gets from this node. */

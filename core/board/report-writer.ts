@@ -3,7 +3,6 @@ import type { Node } from '../feature/node.ts';
 import { CLUSTER } from '../governance/documents/documents.ts';
 import { documentsIn, type Archive } from '../governance/log/archive.ts';
 import { documentJson } from '../governance/log/exported-log.ts';
-import type { Scopes } from '../governance/state.ts';
 import { memoryOf } from '../models/registry.ts';
 import { doesExport, sideOf } from '../peering/peering.ts';
 import { genesisShape } from '../schema/admission-documents.ts';
@@ -62,9 +61,7 @@ function termsFor(board: Board, node: Node, genesis: string): ReportTerms {
 
 /** Returns the decision log for a partner, but only if it has changed the operators or removed a node. */
 function archiveOf({ config, given, features }: Node): Archive | null {
-  return config.genesis === given.genesis
-    ? null
-    : (features['governance'] as Scopes).scopes.get(CLUSTER)!.archive;
+  return config.genesis === given.genesis ? null : features.governance!.scopes.get(CLUSTER)!.archive;
 }
 
 function writeDecisions({ given, pure }: Node, archive: Archive): string {

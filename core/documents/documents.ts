@@ -78,6 +78,12 @@ const documentsBody = record({
 });
 export type SuppliedDocuments = Of<typeof documentsBody>;
 
+declare module '../feature/node.ts' {
+  interface FeatureStates {
+    documents: State;
+  }
+}
+
 export const documents: Feature<State, Of<typeof savedShape>> = {
   name: 'documents',
   state: stateShape,

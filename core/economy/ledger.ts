@@ -99,6 +99,12 @@ const pageShape = record({
 });
 export type Page = Readonly<Of<typeof pageShape>>;
 
+declare module '../feature/node.ts' {
+  interface FeatureStates {
+    ledger: Ledger;
+  }
+}
+
 /** The ledger feature. Every member of the cluster stores all ledger documents (R2-10). */
 export const ledger: Feature<Ledger, LedgerDocument> = {
   name: 'ledger',

@@ -16,7 +16,7 @@ import type { AnsweredRequest, CrossClusterAnswer, Ranking } from '../requests/n
 import type { NodeConfig } from '../schema/config.ts';
 import type { Priority } from '../schema/priority.ts';
 import { write } from './feature-writes.ts';
-import { forgetNextWake, type Node } from './node.ts';
+import { forgetNextWake, type NameOfState, type Node } from './node.ts';
 import { reply, send, type ReplyTarget } from '../base/send.ts';
 import type { Reason } from '../wording/reason.ts';
 import type { Message } from '../base/message.ts';
@@ -26,8 +26,8 @@ import type { Message } from '../base/message.ts';
  * Each hook gets a `Step` for state, messages, storage and signing. Failed writes are retried by feature-writes.ts.
  */
 export interface Feature<State = unknown, Saved = unknown> {
-  /** A permanent, unique name. It appears in digests and storage keys. */
-  readonly name: string;
+  /** A permanent, unique name. It appears in digests and storage keys, and must be declared in `FeatureStates`. */
+  readonly name: NameOfState<State>;
   /** In-memory state. It is null, and uses no memory, until the feature sets it. */
   readonly state: Shape<State>;
   /** The shape of the records that the feature stores under its own keys. */
@@ -69,7 +69,8 @@ export interface Feature<State = unknown, Saved = unknown> {
 }
 
 /** A feature as the core sees it, without the types of its messages. */
-export interface RegisteredFeature<State = unknown> extends Omit<Feature<State>, 'messages'> {
+export interface RegisteredFeature<State = unknown> extends Omit<Feature<State>, 'name' | 'messages'> {
+  readonly name: string;
   readonly messages?: readonly { readonly kind: Kind }[];
 }
 

@@ -17,12 +17,24 @@ export const SHARED_FIELDS = {
   writeAgainUs: optional(integer),
 };
 
+/**
+ * The type of each feature's state, by the feature's name. A feature adds itself with `declare module`, as `core/settings/` does.
+ * @public
+ */
+// oxlint-disable-next-line typescript/no-empty-object-type
+export interface FeatureStates {}
+
+/** The names whose declared state has this type. */
+export type NameOfState<State> = {
+  [Name in keyof FeatureStates]: FeatureStates[Name] extends State ? Name : never;
+}[keyof FeatureStates];
+
+type SharedFields = { [Name in keyof typeof SHARED_FIELDS]: Of<(typeof SHARED_FIELDS)[Name]> };
+type States = { [Name in keyof FeatureStates]: FeatureStates[Name] | null };
+
 /** Each feature's state, by name. Nodes without any share one object, so modify it only via `hooks.ownFeatures`. */
 export type Features = Readonly<OwnFeatures>;
-export type OwnFeatures = { [Name in keyof typeof SHARED_FIELDS]: Of<(typeof SHARED_FIELDS)[Name]> } & Record<
-  string,
-  unknown
->;
+export type OwnFeatures = SharedFields & States & Record<string, unknown>;
 
 /** Invalidates the cached wake-up time. Call it whenever a feature runs. */
 export function forgetNextWake(node: Node): void {

@@ -99,6 +99,12 @@ type GovernanceQuery = Readonly<Of<typeof queryShape>>;
 const pageShape = record({ documents: list(shared(documentShape), MAX_PAGE), next: optional(integer) });
 export type Page = Readonly<Of<typeof pageShape>>;
 
+declare module '../feature/node.ts' {
+  interface FeatureStates {
+    governance: Scopes;
+  }
+}
+
 export const governance: Feature<Scopes, GovernanceRecord> = {
   name: 'governance',
   state: scopesShape,

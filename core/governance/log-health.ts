@@ -7,7 +7,7 @@ import { CLUSTER } from './documents/documents.ts';
 import { nameOf } from './documents/hashes.ts';
 import { waitingContinuationsOf } from './log/continuation.ts';
 import { rivalsOf } from './log/decisions.ts';
-import type { Governance, Scopes } from './state.ts';
+import type { Governance } from './state.ts';
 
 interface WaitingSeat {
   readonly operator: Peer;
@@ -28,7 +28,7 @@ export interface LogHealth {
 
 /** Returns null if the cluster has no charter. */
 export function logHealthOf(node: Node): LogHealth | null {
-  const state = (node.features['governance'] as Scopes | null)?.scopes.get(CLUSTER);
+  const state = node.features.governance?.scopes.get(CLUSTER);
   if (state === undefined) return null;
   const { archive } = state;
   const entries = rivalsOf(archive).map(({ entry }) => nameOf(node.pure, 'entry', entry));

@@ -198,5 +198,5 @@ export function findDocument({ archive }: Governance, name: string): GovernanceD
 
 /** Returns the node's copy of its own cluster's log, or null without a charter. */
 export function clusterArchiveOf({ features }: Pick<GovernanceStep['node'], 'features'>): Archive | null {
-  return (features['governance'] as Scopes | null)?.scopes.get(CLUSTER)?.archive ?? null;
+  return features.governance?.scopes.get(CLUSTER)?.archive ?? null;
 }

@@ -1,5 +1,4 @@
 import { assertDirectory } from '../directory/assertions.ts';
-import type { Ledger } from '../economy/ledger/state.ts';
 import { check } from '../kernel/check.ts';
 import type { Now } from '../kernel/time.ts';
 import { assertMembership } from '../membership/assertions.ts';
@@ -29,7 +28,7 @@ export function assertCounters(node: Node, { monoUs }: Now): void {
         page?.count === page?.have.filter(Boolean).length,
         'model chunks are miscounted',
       );
-  const ledger = features['ledger'] as Ledger | null;
+  const ledger = features.ledger;
   if (ledger === null || ledger.names === null) return;
   const { sum, sums, parts } = ledger.names;
   const count = parts.reduce((all, part) => all + part.length, 0);

@@ -9,7 +9,7 @@ import { isSessionLive, sessionWith } from '../peering/sessions.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { isPermitted } from '../trust/permissions.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
-import { NO_RECORD, updateRulings, type BridgeReport, type Rulings, type RulingsStep } from './state.ts';
+import { NO_RECORD, updateRulings, type BridgeReport, type RulingsStep } from './state.ts';
 
 export const DEMOTED_BRIDGES = kindOf('ANNOUNCE', 13);
 
@@ -43,7 +43,7 @@ export function onBridgeReport(step: RulingsStep, reporter: Peer, report: Bridge
 
 /** Returns true if `peer` is reported as demoted by a bridge that is still listed in its cluster's record. */
 export function isReportedDemoted({ features, bridge }: Node, cluster: string, peer: Peer): boolean {
-  const reports = (features['rulings'] as Rulings | null)?.reports;
+  const reports = features.rulings?.reports;
   if (reports === undefined || reports.size === 0) return false;
   return bridge!.sessions.sessions.some(
     (session) => session.genesis === cluster && reports.get(session.peer)?.demoted.includes(peer) === true,

@@ -19,7 +19,6 @@ import {
   NO_RECORD,
   putRuling,
   updateRulings,
-  type Rulings,
   type RulingsStep,
 } from './state.ts';
 import { because, type Reason } from '../wording/reason.ts';
@@ -47,7 +46,7 @@ export type Sync = Readonly<Of<typeof syncShape>>;
 
 /** Returns the rulings of current attestors and auditors in a deterministic order. Other nodes would reject the rest. */
 export function currentRulings({ config, features }: Pick<Node, 'config' | 'features'>): Ruling[] {
-  const all = [...((features['rulings'] as Rulings | null)?.rulings.values() ?? [])].flat();
+  const all = [...(features.rulings?.rulings.values() ?? [])].flat();
   return all
     .filter((ruling) => isAuthorised(config, ruling))
     .sort((left, right) => (left.signature < right.signature ? -1 : 1));

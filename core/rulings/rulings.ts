@@ -72,6 +72,12 @@ const FIRST_PUSH = 64;
 const MAX_WAITING = 64;
 const common = { section: 'R8.1-5', class: CONTROL } as const;
 
+declare module '../feature/node.ts' {
+  interface FeatureStates {
+    rulings: Rulings;
+  }
+}
+
 export const rulings: Feature<Rulings, RulingsRecord> = {
   name: 'rulings',
   state: rulingsShape,

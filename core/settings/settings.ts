@@ -27,6 +27,12 @@ export type Settings = Of<typeof settingsShape>;
 const setBody = record({ wanted: list(record({ name, value: optional(integer) }), MAX_SETTINGS) });
 type Wanted = Of<typeof setBody>;
 
+declare module '../feature/node.ts' {
+  interface FeatureStates {
+    settings: Settings;
+  }
+}
+
 /** The settings feature. Parameter overrides are stored on disk and included in the node's digest (R8.2-3). */
 export const settings: Feature<Settings, Settings> = {
   name: 'settings',

@@ -17,6 +17,12 @@ export const VOIDING_KEY = 'time';
 /** A time further ahead is rejected, because one wrong clock could otherwise void all future grants of the cluster. */
 const MAX_AHEAD_US = 24 * HOUR_US;
 
+declare module '../feature/node.ts' {
+  interface FeatureStates {
+    voiding: Voiding;
+  }
+}
+
 export const voiding: Feature<Voiding, Voiding> = {
   name: 'voiding',
   state: voidingShape,

@@ -5,7 +5,6 @@ import { relationsOf } from '../../core/board/relations.ts';
 import { nodeNamesOf } from '../../core/board/supply.ts';
 import { findJoinedCouncil } from '../../core/governance/councils/following.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
-import type { Scopes } from '../../core/governance/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { resolveRulings } from '../../core/rulings/ruling.ts';
@@ -33,7 +32,7 @@ const NODES = '{nodes}';
 
 /** Returns the deadlines, earliest first. The documents of `self` are listed apart, without a name. */
 export function listDeadlines(node: Node, board: Board, self: Peer | null): Expiry[] {
-  const state = node.features['governance'] as Scopes | null;
+  const state = node.features.governance;
   const [archive = null, council = null] = [CLUSTER, state && findJoinedCouncil(state)?.charter].map(
     (scope) => state?.scopes.get(scope ?? '')?.archive,
   );
@@ -131,7 +130,7 @@ function* listUnrenewedPromotion(
 
 /** Returns the time at which a decision about the key last began or ended. */
 function dismissalOf({ features }: Node, key: Peer, wallUs: number): number {
-  const effects = (features['governance'] as Scopes | null)?.scopes.get(CLUSTER)?.archive.chain.effects ?? [];
+  const effects = features.governance?.scopes.get(CLUSTER)?.archive.chain.effects ?? [];
   const dates = effects.flatMap((one) =>
     one.change.subject === key ? [one.fromWallUs, one.untilWallUs] : [],
   );

@@ -18,12 +18,10 @@ import {
 import { hasAddress, validCertificateOf } from '../../core/board/supply.ts';
 import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
 import { nameOfDocument } from '../../core/economy/ledger/records.ts';
-import type { Ledger } from '../../core/economy/ledger/state.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
 import { documentOf } from '../../core/governance/log/archive.ts';
-import type { Scopes } from '../../core/governance/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { because, explain, type Reason } from '../../core/wording/reason.ts';
@@ -41,7 +39,7 @@ const MAX_DESCRIPTION_BYTES = 1_000_000;
 export function listDraftStates(replica: BoardReplica): DraftState[] {
   const { board, live } = replica;
   const { node } = live.driver;
-  const ledger = node.features['ledger'] as Ledger | null;
+  const ledger = node.features.ledger;
   return [...board.drafts]
     .filter(([, { terms }]) =>
       terms.charter?.council === null ? !node.config.decided : !isEntered(node, terms),
@@ -96,7 +94,7 @@ function findError({ board, live }: BoardReplica, terms: DraftTerms): Reason | n
 
 /** Passes a council's charter to the core, once every seat holder has signed it and the cluster has voted to join. */
 export function submitCouncilCharter({ board, live, console }: BoardReplica): void {
-  const state = live.driver.node.features['governance'] as Scopes | null;
+  const state = live.driver.node.features.governance;
   const joined = state && findJoinedCouncil(state);
   if (!joined || state.scopes.has(joined.charter)) return;
   for (const draft of board.drafts.values()) {
@@ -115,10 +113,9 @@ export function submitCouncilCharter({ board, live, console }: BoardReplica): vo
 }
 
 function isEntered({ features, pure }: Node, { charter, entry }: DraftTerms): boolean {
-  if (charter === null)
-    return (features['ledger'] as Ledger | null)?.documents.has(nameOfDocument(pure, entry!)) === true;
+  if (charter === null) return features.ledger?.documents.has(nameOfDocument(pure, entry!)) === true;
   const id = nameOf(pure, 'charter', charter);
-  const log = (features['governance'] as Scopes | null)?.scopes.get(charter.council === null ? CLUSTER : id);
+  const log = features.governance?.scopes.get(charter.council === null ? CLUSTER : id);
   return log?.archive.chain.id === id;
 }
 

@@ -100,7 +100,7 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
   warnings.push(...checkAppointments(live, chain, rules));
   for (const archive of [archiveOf(live), councilArchiveOf(live)])
     warnings.push(...findDateWarnings(archive, Date.now() * 1_000));
-  const state = live.driver.node.features['governance'] as Scopes;
+  const state = live.driver.node.features.governance!;
   const followed = findFollowedLogs(state).filter(
     (one) => !isOfCouncil(one) || one.charter === findJoinedCouncil(state)?.charter,
   );
@@ -164,7 +164,7 @@ function* checkRedundancy(live: LiveNode): Generator<GovernanceWarning> {
   yield* findMissingPeerings(config.genesis.cluster, members, peeredClustersOf(live));
   // Among three validators, recovery needs both others. It ends after two log entries, and an appointment makes one.
   if (seats.length !== 3 || seats.every(({ teller: validator }) => validator !== self)) return;
-  const { closing } = (features['governance'] as Scopes).scopes.get(chain.id)!;
+  const { closing } = features.governance!.scopes.get(chain.id)!;
   if ((closing?.wholeFrom ?? Infinity) > chain.height + 1)
     yield {
       code: 'validator-recovering',

@@ -1,13 +1,8 @@
 import { apiKeysIn, spentTokensOf } from '../../core/economy/api-keys/key-status.ts';
-import type { Ledger } from '../../core/economy/ledger/state.ts';
-import type { Settlement } from '../../core/economy/settlement/state.ts';
-import type { Usage } from '../../core/economy/usage/state.ts';
-import type { Scopes } from '../../core/governance/state.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { hashDocument } from '../../core/kernel/document-codec.ts';
 import { GONE } from '../../core/membership/affiliation.ts';
 import type { Node } from '../../core/node/node-state.ts';
-import type { Rulings } from '../../core/rulings/state.ts';
 import { podMetadataShape } from '../../core/schema/pod-records.ts';
 
 /** Facts by description. A null value means that the fact has not been written to disk yet. */
@@ -46,7 +41,7 @@ function differencesOf(now: object, given: object): string {
 }
 
 function addDecisions(facts: Facts, { features }: Node): void {
-  for (const [place, { archive }] of (features['governance'] as Scopes | null)?.scopes ?? []) {
+  for (const [place, { archive }] of features.governance?.scopes ?? []) {
     facts.set(`the decision log of ${place}`, archive.chain.head);
     facts.set(`the open documents of ${place}`, listOf(archive.open.keys()));
   }
@@ -55,7 +50,7 @@ function addDecisions(facts: Facts, { features }: Node): void {
 function addAuthority(facts: Facts, node: Node): void {
   const { ruled, vouches } = node.config;
   facts.set('the vouches', listOf(vouches.map(({ signature }) => signature)));
-  const { rulings, reports } = (node.features['rulings'] as Rulings | null) ?? {};
+  const { rulings, reports } = node.features.rulings ?? {};
   for (const subject of ruled?.keys() ?? [])
     facts.set(
       `the rulings on node ${subject}`,
@@ -70,9 +65,9 @@ function addAuthority(facts: Facts, node: Node): void {
 }
 
 function addMoney(facts: Facts, { features }: Node): void {
-  const ledger = features['ledger'] as Ledger | null;
-  const usage = features['usage'] as Usage | null;
-  const settlement = features['settlement'] as Settlement | null;
+  const ledger = features.ledger;
+  const usage = features.usage;
+  const settlement = features.settlement;
   if (ledger !== null) facts.set('the ledger documents', listOf(ledger.documents.keys()));
   for (const [subscriber, { records }] of usage?.accounts ?? [])
     if (records > 0) facts.set(`the number of usage records of subscriber ${subscriber}`, String(records));

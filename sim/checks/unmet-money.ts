@@ -1,6 +1,5 @@
 import type { Remittance } from '../../core/economy/ledger/settlement-documents.ts';
-import type { Ledger } from '../../core/economy/ledger/state.ts';
-import type { AccountState, Settlement } from '../../core/economy/settlement/state.ts';
+import type { AccountState } from '../../core/economy/settlement/state.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { compareRemittances } from '../invariants/economy/settlement/remittances.ts';
@@ -20,7 +19,7 @@ const FAILOVER_US = 5 * SECOND_US;
 export function missingLedgerEntries(world: World, machines: readonly Machine[]): string[] {
   return flatMap(world.treasurers.list, ({ cluster, courier }) => {
     const own = machines.filter((one) => one.cluster === cluster && isAvailable(world, one));
-    const ledgers = own.map(({ node }) => node.features['ledger'] as Ledger | null);
+    const ledgers = own.map(({ node }) => node.features.ledger);
     const names = new Set<string>();
     for (const ledger of ledgers) for (const name of ledger?.documents.keys() ?? []) names.add(name);
     const waiting =
@@ -118,7 +117,7 @@ function isOfferStuck({ held }: SettleableAccount): boolean {
 
 /** Returns the clusters that a bridge throttles because of unpaid debts. */
 export function debtorsOf({ machines }: World, { node }: Machine): string[] {
-  const state = node.features['settlement'] as Settlement | null;
+  const state = node.features.settlement;
   return flatMap(
     [...(state?.accounts.values() ?? [])].filter(({ isLimited }) => isLimited),
     ({ account: { left, right } }) => {
@@ -135,7 +134,7 @@ function heldBy(
   bridges: readonly Machine[],
 ): AccountState | undefined {
   const keys = new Set(bridges.map((one) => one.node.bridge?.agreements.own));
-  const state = node.features['settlement'] as Settlement | null;
+  const state = node.features.settlement;
   return [...(state?.accounts.values() ?? [])].find(
     ({ account }) => between.length === 2 && keys.has(account.left) && keys.has(account.right),
   );

@@ -2,10 +2,8 @@ import { billsOf, type BillSummary } from '../../core/economy/billing/bill.ts';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import { type RecordCache, mergeBacklog } from '../../core/economy/ledger/record-cache.ts';
 import { mergeUses } from '../../core/economy/ledger/records.ts';
-import type { Ledger } from '../../core/economy/ledger/state.ts';
 import { historyOf, accountStatusOf } from '../../core/economy/usage/account-status.ts';
 import { summariseBills } from '../../core/economy/usage/charges.ts';
-import type { Usage } from '../../core/economy/usage/state.ts';
 import { keyRangeBetween, END_US } from '../../core/economy/usage/tables.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { usesAt, KnownAccounts, tokensOf, debtOf } from '../invariants/economy/support/accounts.ts';
@@ -39,13 +37,12 @@ export class UsageTotalsCheck extends InternalCheck {
     for (const machine of world.own) {
       if (!machine.isUp || machine.node.phase !== READY) continue;
       const { features } = machine.node;
-      const cache = (features['ledger'] as Ledger | null)?.records ?? null;
+      const cache = features.ledger?.records ?? null;
       if (cache !== null && !this.caches.has(cache)) {
         this.caches.add(cache);
         this.record(world, machine, findCacheError(machine, cache));
       }
-      const subscribers =
-        this.ticks % EVERY === 0 ? [...((features['usage'] as Usage | null)?.accounts.keys() ?? [])] : [];
+      const subscribers = this.ticks % EVERY === 0 ? [...(features.usage?.accounts.keys() ?? [])] : [];
       if (subscribers.length === 0) continue;
       const subscriber = subscribers[(this.ticks / EVERY) % subscribers.length];
       const { wallUs } = world.stepper.clockOf(machine);

@@ -1,5 +1,4 @@
 import type { Node } from '../../core/feature/node.ts';
-import type { Ledger } from '../../core/economy/ledger/state.ts';
 import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 import type { Archive } from '../../core/governance/log/archive.ts';
 import {
@@ -110,9 +109,7 @@ export class ProposalHistories {
     for (const { history } of this.known.values())
       for (const { what, name } of history.changes) {
         if (what !== 'tariff' || this.prices.has(name)) continue;
-        const [tariff] = nodes.flatMap(
-          ({ features }) => (features['ledger'] as Ledger | null)?.documents.get(name)?.tariff ?? [],
-        );
+        const [tariff] = nodes.flatMap(({ features }) => features.ledger?.documents.get(name)?.tariff ?? []);
         if (tariff === undefined) continue;
         const { currency, fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
         this.prices.set(name, { currency, fixedMicros, lifelineRequests, blocks, storageMicros });

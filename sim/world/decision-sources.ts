@@ -1,5 +1,4 @@
 /** The two sources of the nodes' decision logs. They are classes because a checkpoint cannot copy a function. */
-import type { Scopes } from '../../core/governance/state.ts';
 import { writtenLogOf } from '../invariants/support/written-records.ts';
 import { DecidedSettings, type DecisionLog } from '../people/governance/expected-settings.ts';
 import type { Scope } from '../people/governance/scopes.ts';
@@ -14,6 +13,6 @@ export class WrittenDecisions extends DecidedSettings {
 
 export class DecisionsInMemory extends DecidedSettings {
   protected override logOf({ node }: Machine, { key }: Scope): DecisionLog | undefined {
-    return (node.features['governance'] as Scopes | null)?.scopes.get(key)?.archive;
+    return node.features.governance?.scopes.get(key)?.archive;
   }
 }

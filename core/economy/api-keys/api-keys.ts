@@ -78,6 +78,12 @@ export type KeySubmitted = Readonly<Of<typeof submittedShape>>;
 const spendShape = record({ id: keyId, tokens: integer });
 type KeySpend = Readonly<Of<typeof spendShape>>;
 
+declare module '../../feature/node.ts' {
+  interface FeatureStates {
+    'api-keys': ApiKeys;
+  }
+}
+
 export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
   name: 'api-keys',
   state: apiKeysShape,

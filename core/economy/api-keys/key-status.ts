@@ -24,7 +24,7 @@ export type KeyStatus =
   | 'unverified';
 
 export function apiKeysIn({ features }: Node): ApiKeys | null {
-  return features['api-keys'] as ApiKeys | null;
+  return features['api-keys'];
 }
 
 export function spentTokensOf({ spent }: KeyRecord): number {

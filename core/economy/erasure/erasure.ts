@@ -69,6 +69,12 @@ type Vote = Readonly<Of<typeof voteShape>>;
 /** How long a request waits for the certificate before it reports the hosts that are missing. */
 const CERTIFY_US = 5 * SECOND_US;
 
+declare module '../../feature/node.ts' {
+  interface FeatureStates {
+    erasure: Erasure;
+  }
+}
+
 export const erasure: Feature<Erasure, Timer> = {
   name: 'erasure',
   state: erasureShape,

@@ -11,7 +11,6 @@ import { confirmedTime, watchClock } from '../../pods/metadata/absence.ts';
 import { recordsOf } from '../ledger/accounts.ts';
 import type { Measure } from '../ledger/measures.ts';
 import { NOTICE_US } from '../ledger/notices.ts';
-import type { Ledger } from '../ledger/state.ts';
 import { erasureOf, type Erasure, type ErasureStep, type Timer } from './state.ts';
 
 /** Longer than any gap that `watchClock` lets pass. */
@@ -33,7 +32,7 @@ function advance(node: Node, now: Now, { countedUs }: Erasure, timer: Timer): Ti
 
 /** Returns how much of a notice period is left on this pod host. It never ends before the date that the owner is shown. */
 export function noticeLeftUs(node: Node, now: Now, { name, signed }: Measure<'notice'>): number {
-  const state = node.features['erasure'] as Erasure | null;
+  const state = node.features.erasure;
   const timer = state?.timers.get(name);
   const elapsedUs = timer === undefined ? 0 : advance(node, now, state!, timer).elapsedUs;
   return Math.max(0, periodOf(node) - Math.min(elapsedUs, now.wallUs - signed.wallUs));
@@ -49,7 +48,7 @@ export function updateTimers(step: ErasureStep): void {
   if (notices.length === 0) return;
   watchClock(step, node.pods);
   const state = erasureOf(step);
-  const storing = new Set((node.features['ledger'] as Ledger).storing.values());
+  const storing = new Set(node.features.ledger!.storing.values());
   state.nextUs = NEVER_US;
   for (const { name, signed } of notices) {
     const known = state.timers.get(name);

@@ -1,7 +1,6 @@
 import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import type { Subscription, Tariff } from './documents.ts';
-import type { Ledger } from './state.ts';
 import { buildCache, mergeBacklog, type RecordCache } from './record-cache.ts';
 import { subscriptionAt, type Records } from './records.ts';
 import { isOperatorInOffice } from '../../trust/authority.ts';
@@ -18,7 +17,7 @@ const NO_RECORDS: Records = {
 type LedgerNode = Pick<Node, 'features' | 'config' | 'pure'>;
 
 function cacheOf({ features, config, pure }: LedgerNode): RecordCache | null {
-  const ledger = features['ledger'] as Ledger | null;
+  const ledger = features.ledger;
   if (ledger === null) return null;
   const decided = config.decided?.tariffs ?? null;
   if (ledger.records === null || ledger.records.decided !== decided)
@@ -30,7 +29,7 @@ function cacheOf({ features, config, pure }: LedgerNode): RecordCache | null {
 export function recordsOf(node: LedgerNode): Records {
   const cache = cacheOf(node);
   if (cache === null) return NO_RECORDS;
-  const ledger = node.features['ledger'] as Ledger;
+  const ledger = node.features.ledger!;
   ledger.records = mergeBacklog(node.pure, cache);
   return ledger.records.records;
 }

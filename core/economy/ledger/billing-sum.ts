@@ -3,13 +3,12 @@ import { aggregateMap } from '../../kernel/growing-map.ts';
 import { rankOfId } from '../../kernel/peers.ts';
 import { recordsOf } from './accounts.ts';
 import { nameOf } from './names.ts';
-import type { Ledger } from './state.ts';
 
 const MODULUS = 2 ** 52;
 
 /** Returns a checksum of what bills depend on besides usage: the ledger, and the dates that votes have given its tariffs. */
 export function billingSumOf(node: Node): number {
-  const ledger = node.features['ledger'] as Ledger | null;
+  const ledger = node.features.ledger;
   if (ledger === null) return 0;
   const { sum } = aggregateMap(
     ledger.documents,

@@ -85,7 +85,7 @@ export function requestLedgerSums(step: Step<unknown>, to: Peer): void {
 
 /** Returns true if, since its boot, this node has fetched all documents of at least one other member. */
 export function hasComparedLedger({ features }: Node): boolean {
-  return ((features['ledger'] as Ledger | null)?.comparisons ?? 0) >= COMPARISONS;
+  return (features.ledger?.comparisons ?? 0) >= COMPARISONS;
 }
 
 /** Notes that anti-entropy has brought a document, so more may be missing. */

@@ -7,7 +7,7 @@
  */
 import type { Node } from '../../feature/node.ts';
 import { ENTRY_KINDS, type Reversal, type Voucher } from './documents.ts';
-import { reversedNamesOf, type Ledger } from './state.ts';
+import { reversedNamesOf } from './state.ts';
 import type { Ids } from '../../kernel/peers.ts';
 
 /**
@@ -41,6 +41,6 @@ export function isMemo({ entry, subscriber }: Reversal): boolean {
 }
 
 export function hasMemo({ features }: Node, topic: MemoTopic, subject: string): boolean {
-  const ledger = features['ledger'] as Ledger | null;
+  const ledger = features.ledger;
   return ledger !== null && reversedNamesOf(ledger).has(`${topic} ${subject}`);
 }

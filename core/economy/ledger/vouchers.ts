@@ -17,7 +17,7 @@ import { isOperator, recordsOf, subscriptionOf } from './accounts.ts';
 import { redemptionShape, type LedgerDocument, type Subscription, type Voucher } from './documents.ts';
 import { hasMemo } from './memos.ts';
 import { nameOf } from './names.ts';
-import { ledgerOf, MAX_WAITING, putDocument, type Ledger, type LedgerStep } from './state.ts';
+import { ledgerOf, MAX_WAITING, putDocument, type LedgerStep } from './state.ts';
 
 /** The client repeats this request for as long as the reply is `voucher-pending`. The reply '' confirms the account. */
 export const REDEEM = kindOf('REQUEST', 15);
@@ -62,7 +62,7 @@ export function reusesVoucher(node: Node, { subscription }: LedgerDocument): boo
 }
 
 function findAccount({ features, pure }: Node, voucher: Voucher): Subscription | undefined {
-  const ledger = features['ledger'] as Ledger | null;
+  const ledger = features.ledger;
   if (ledger === null) return undefined;
   const accounts = aggregateMap(
     ledger.documents,
@@ -88,7 +88,7 @@ export function checkVoucher(node: Node, wallUs: number, voucher: Voucher, subsc
   const hasAccount = subscriptionOf(node, subscriber, Math.max(wallUs, opened?.fromWallUs ?? 0)) !== null;
   if (opened !== undefined)
     return opened.subscriber === subscriber && hasAccount ? '' : because('voucher-used');
-  const ledger = node.features['ledger'] as Ledger | null;
+  const ledger = node.features.ledger;
   const pending = [...(ledger?.redeeming.values() ?? [])];
   const isRival = (one: Subscription): boolean =>
     one.subscriber === subscriber || one.redemption!.voucher.nonce === voucher.nonce;

@@ -93,6 +93,12 @@ function findAccountState(step: SettlementStep, account: Account, { from }: Enve
   return null;
 }
 
+declare module '../../feature/node.ts' {
+  interface FeatureStates {
+    settlement: Settlement;
+  }
+}
+
 /** The settlement feature: each answer served between two clusters is settled at most once (R2-9). */
 export const settlement: Feature<Settlement, SettlementRecord> = {
   name: 'settlement',

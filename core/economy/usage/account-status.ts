@@ -12,7 +12,7 @@ import { findTariff } from '../ledger/tariffs.ts';
 import { summariseBills, summariseBillsAsOf } from './charges.ts';
 import { countDailyRequests } from './daily-requests.ts';
 import type { History } from './history.ts';
-import { gatewaysOf, keepersOf, readHistory, type Usage } from './state.ts';
+import { gatewaysOf, keepersOf, readHistory } from './state.ts';
 
 /** An account's status, as computed by a keeper (a gateway that stores the subscriber's usage records). */
 export interface AccountStatus {
@@ -30,7 +30,7 @@ export function priorityAt(node: Node, subscriber: Peer, wallUs: number): Priori
   const tariff = tariffAt(node, wallUs);
   if (tariff === null) return null;
   if (subscriptionOf(node, subscriber, wallUs) === null) return NO_ACCOUNT;
-  const account = (node.features['usage'] as Usage | null)?.accounts.get(subscriber);
+  const account = node.features.usage?.accounts.get(subscriber);
   const used = countDailyRequests(node, subscriber, dayOf(node.config.parameters, wallUs));
   if (used < tariff.lifelineRequests) return LIFELINE;
   return account?.isInArrears === true ? ARREARS : PAID;

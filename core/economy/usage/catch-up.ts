@@ -49,6 +49,12 @@ declare module '../../kernel/payload.ts' {
 const ROUND_US = 5 * SECOND_US;
 const RETRY_US = SECOND_US / 2;
 
+declare module '../../feature/node.ts' {
+  interface FeatureStates {
+    'catch-up': CatchUp;
+  }
+}
+
 export const catchUp: Feature<CatchUp> = {
   name: 'catch-up',
   state: catchUpShape,
@@ -77,7 +83,7 @@ export const catchUp: Feature<CatchUp> = {
     },
   ],
   onReady(step) {
-    if (step.node.features['ledger'] !== null) startCatchUp(step);
+    if (step.node.features.ledger !== null) startCatchUp(step);
   },
   nextWakeUs: ({ nextUs }) => nextUs,
   onWake: askGateways,

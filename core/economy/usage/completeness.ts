@@ -8,7 +8,7 @@ import { hasDeparted, membersOf, memberStateOf } from '../../membership/members.
 import { knownContactsOf } from '../../membership/push-pull.ts';
 import { isRemoved } from '../../trust/genesis.ts';
 import { hasComparedLedger } from '../ledger/gossip.ts';
-import { gatewaysOf, keepersOf, type Usage } from './state.ts';
+import { gatewaysOf, keepersOf } from './state.ts';
 import { MAX_LAG_US, viewOf, type CatchUp, type Link } from './catch-up-state.ts';
 
 /** After a boot, a gateway waits this long for its first member before it assumes that it is alone. */
@@ -33,7 +33,7 @@ export interface BillingStatus {
 
 /** Returns null if the node knows of no billing in its cluster. */
 export function billingStatusOf(node: Node, now: Now): BillingStatus | null {
-  if (node.features['ledger'] === null && node.features['catch-up'] === null) return null;
+  if (node.features.ledger === null && node.features['catch-up'] === null) return null;
   return {
     gap: node.gateway === null ? null : findBillingGap(node, now),
     isReplicated: isReplicated(node, now),
@@ -57,7 +57,7 @@ export function findBillingGap(node: Node, now: Now): BillingGap | null {
 
 /** Returns null if the state belongs to an earlier view. */
 function stateOf(node: Node): CatchUp | null {
-  const state = node.features['catch-up'] as CatchUp | null;
+  const state = node.features['catch-up'];
   return state?.view === viewOf(node) ? state : null;
 }
 
@@ -85,7 +85,7 @@ function mayLackLedger(node: Node, now: Now): boolean {
 }
 
 function isReplicated(node: Node, now: Now): boolean {
-  const usage = node.features['usage'] as Usage | null;
+  const usage = node.features.usage;
   if (usage === null || usage.uses === 0) return true;
   const gateways = gatewaysOf({ node });
   const others = gateways.filter((one) => one !== node.self);

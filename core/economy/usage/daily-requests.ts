@@ -7,20 +7,12 @@ import type { Peer } from '../../kernel/peers.ts';
 import { integer } from '../../kernel/shape.ts';
 import { dayOf } from '../billing/calendar.ts';
 import type { UsageRecord } from '../ledger/documents.ts';
-import {
-  accountOf,
-  isKeeper,
-  readHistory,
-  usageOf,
-  type KeeperReport,
-  type Usage,
-  type UsageStep,
-} from './state.ts';
+import { accountOf, isKeeper, readHistory, usageOf, type KeeperReport, type UsageStep } from './state.ts';
 import { requestsOf } from './totals.ts';
 
 /** This node's records and a keeper's report overlap, so the result is the larger of the two counts, not their sum. */
 export function countDailyRequests(node: Node, subscriber: Peer, day: number): number {
-  const report = (node.features['usage'] as Usage | null)?.accounts.get(subscriber)?.report;
+  const report = node.features.usage?.accounts.get(subscriber)?.report;
   const reported = report?.day === day ? countFromReport(node, subscriber, report) : 0;
   return Math.max(reported, countHeldRequests(node, subscriber, day));
 }
@@ -32,7 +24,7 @@ export function countHeldRequests(node: Node, subscriber: Peer, day: number): nu
 
 /** Adds to a keeper's count the new records of this node that the keeper has not acknowledged. */
 function countFromReport(node: Node, subscriber: Peer, { keeper, day, requests }: KeeperReport): number {
-  const { fresh, pending } = node.features['usage'] as Usage;
+  const { fresh, pending } = node.features.usage!;
   const countOf = (use: UsageRecord): number =>
     use.subscriber === subscriber && dayOf(node.config.parameters, use.wallUs) === day ? requestsOf(use) : 0;
   let count = requests;

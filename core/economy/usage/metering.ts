@@ -56,6 +56,12 @@ declare module '../../kernel/payload.ts' {
   }
 }
 
+declare module '../../feature/node.ts' {
+  interface FeatureStates {
+    usage: Usage;
+  }
+}
+
 /** The usage feature. Under a tariff, a gateway holds each answer until its usage record is on a disk (R2-7). */
 export const usage: Feature<Usage, UsageRecord> = {
   name: 'usage',

@@ -125,7 +125,7 @@ export function readHistory<T>(
   result: Shape<T>,
   query: (history: History) => T,
 ): T {
-  const unstored = (features['usage'] as Usage | null)?.unstored.values();
+  const unstored = features.usage?.unstored.values();
   return archive.read(result, (tables) =>
     query(new History(new UsageTables(tables, pure), subscriber, unstored)),
   );

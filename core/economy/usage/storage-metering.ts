@@ -5,7 +5,6 @@ import { bytesOf, entriesInOrder, type PodEntry } from '../../pods/base/state.ts
 import { podId } from '../../schema/pod-terms.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';
-import type { Ledger } from '../ledger/state.ts';
 import { recordUsage, usage } from './metering.ts';
 import { nameOfPodDay } from '../ledger/names.ts';
 
@@ -25,6 +24,12 @@ const storageShape = record({
 type Storage = Of<typeof storageShape>;
 type StorageStep = Step<Storage>;
 
+declare module '../../feature/node.ts' {
+  interface FeatureStates {
+    storage: Storage;
+  }
+}
+
 /** Bills each pod's end-of-day size for the whole day (R2-7). All replica hosts report it under one id, billed once. */
 export const storage: Feature<Storage> = {
   name: 'storage',
@@ -38,7 +43,7 @@ export const storage: Feature<Storage> = {
 export function startCounting(step: StorageStep): void {
   const { features, pods } = step.node;
   if (pods === null || step.state !== null) return;
-  const documents = (features['ledger'] as Ledger | null)?.documents.values() ?? [];
+  const documents = features.ledger?.documents.values() ?? [];
   if ([...documents].every(({ tariff }) => (tariff?.storageMicros ?? null) === null)) return;
   waitForDayEnd(step);
 }

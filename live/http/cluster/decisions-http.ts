@@ -2,9 +2,7 @@
 import type { Express } from 'express';
 import { recordsOf } from '../../../core/economy/ledger/accounts.ts';
 import { tariffShape } from '../../../core/economy/ledger/documents.ts';
-import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import { CLUSTER } from '../../../core/governance/documents/documents.ts';
-import type { Scopes } from '../../../core/governance/state.ts';
 import { findDivergences, type Divergence } from '../../../core/governance/councils/guidance.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { genesisShape } from '../../../core/schema/admission-documents.ts';
@@ -64,7 +62,7 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
   const { node } = driver;
   const { genesis, manifest } = node.given;
   const idOf = (peer: number): string => ids.idOf(peer);
-  const governance = node.features['governance'] as Scopes | null;
+  const governance = node.features.governance;
   const held = governance?.scopes.get(CLUSTER);
   const documents = held === undefined ? [] : verifiableDocumentsIn(held.archive);
   const own = config.roster.filter(({ cluster }) => cluster === manifest.cluster);
@@ -91,7 +89,7 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
 /** Returns the log of the cluster's council, or null if it has joined none. It has no documents until the charter arrives. */
 function describeCouncil(live: LiveNode): CouncilResponse | null {
   const { ids, names, driver } = live;
-  const state = driver.node.features['governance'] as Scopes | null;
+  const state = driver.node.features.governance;
   const joined = state && findJoinedCouncil(state);
   if (!joined) return null;
   const archive = state.scopes.get(joined.charter)?.archive;
@@ -117,7 +115,7 @@ function describeSuspended(
 }
 
 function listTariffs({ ids, driver: { node } }: LiveNode): DecisionsResponse['tariffs'] {
-  const ledger = node.features['ledger'] as Ledger | null;
+  const ledger = node.features.ledger;
   const adopted = new Map(recordsOf(node).tariffs.map(({ name, fromWallUs }) => [name, fromWallUs]));
   return [...(ledger?.documents ?? [])]
     .filter(([, { tariff }]) => tariff !== null)

@@ -3,7 +3,6 @@ import type { Express } from 'express';
 import { trustAt } from '../../../core/directory/trust-reports.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { rulingShape } from '../../../core/rulings/ruling.ts';
-import type { Rulings } from '../../../core/rulings/state.ts';
 import { attestationShape } from '../../../core/schema/manifest.ts';
 import { isAttestor, isAuditor, isPublisher } from '../../../core/trust/authority.ts';
 import { toJson } from '../../base/json-shape.ts';
@@ -102,7 +101,7 @@ function describeTrust(live: LiveNode): TrustReport {
 function describeNode(live: LiveNode, peer: Peer, types: readonly string[]): NodeTrustReport {
   const { node } = live.driver;
   const id = live.ids.idOf(peer);
-  const rulings = (node.features['rulings'] as Rulings | null)?.rulings.get(peer) ?? [];
+  const rulings = node.features.rulings?.rulings.get(peer) ?? [];
   return {
     id,
     name: live.names.get(id) ?? id.slice(0, 12),

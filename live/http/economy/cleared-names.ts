@@ -1,11 +1,10 @@
 /** Keeps the names that operators have cleared out of responses. The signed documents on the disks still have them. */
 import type { LedgerDocument, Reversal, Subscription } from '../../../core/economy/ledger/documents.ts';
-import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import { aggregateMap } from '../../../core/kernel/growing-map.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 
 function documentsOf({ features }: Node): ReadonlyMap<string, LedgerDocument> {
-  return (features['ledger'] as Ledger | null)?.documents ?? new Map();
+  return features.ledger?.documents ?? new Map();
 }
 
 function addClearing(dates: Map<string, number>, { reversal: memo }: LedgerDocument): void {

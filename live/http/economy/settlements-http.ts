@@ -2,12 +2,7 @@
 import type { Express } from 'express';
 import { isOperator } from '../../../core/economy/ledger/accounts.ts';
 import type { Arrears, Statement } from '../../../core/economy/ledger/settlement-documents.ts';
-import {
-  accountsOf,
-  unsettledOf,
-  type AccountState,
-  type Settlement,
-} from '../../../core/economy/settlement/state.ts';
+import { accountsOf, unsettledOf, type AccountState } from '../../../core/economy/settlement/state.ts';
 import { counterpartyName } from '../../../core/economy/settlement/parties.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { sendError } from '../base/http-replies.ts';
@@ -65,7 +60,7 @@ export function routeSettlements(app: Express, live: LiveNode, authenticator: Au
 
 /** The node must be a bridge. */
 export function describeSettlements({ driver: { node } }: LiveNode): SettlementReport[] {
-  const settlement = node.features['settlement'] as Settlement | null;
+  const settlement = node.features.settlement;
   return (settlement === null ? [] : accountsOf(settlement)).map((held) =>
     describe(held, node.bridge!.agreements.own === held.account.left, counterpartyName(node, held.account)),
   );

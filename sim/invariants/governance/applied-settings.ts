@@ -1,4 +1,3 @@
-import type { Settings } from '../../../core/settings/settings.ts';
 import type { ParameterName } from '../../../core/schema/parameters.ts';
 import type { Effect, DecidedEffects } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -142,7 +141,7 @@ export class AppliedSettingsCheck extends InternalCheck {
   /** Checks that an operator's local setting applies if no decision covers it (R8.2-3). */
   private checkLocalSettings(world: World, machine: Machine, { own, council }: DecidedEffects): void {
     const { features, config } = machine.node;
-    const settings = features['settings'] as Settings | null;
+    const settings = features.settings;
     if (settings === null) return;
     const decided = new Set([...own, ...council].map(settingOf));
     for (const { name, value } of settings.changed) {

@@ -1,6 +1,6 @@
 import type { Chain } from '../../../core/governance/log/chain.ts';
 import type { Appointment } from '../../../core/governance/documents/documents.ts';
-import type { Governance, Scopes } from '../../../core/governance/state.ts';
+import type { Governance } from '../../../core/governance/state.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
@@ -51,7 +51,7 @@ export const DECLARED: readonly number[] = [IS_READY, IMPLEMENTED, OBJECTED];
 /** Returns a node's governance state for a scope (by default its own cluster), or null. */
 export function decisionsOf({ node, spec }: Machine, scope?: Scope): Governance | null {
   if ((scope?.cluster ?? spec.cluster) !== spec.cluster) return null;
-  const scopes = node.features['governance'] as Scopes | null;
+  const scopes = node.features.governance;
   return scopes?.scopes.get(scope?.key ?? 'cluster') ?? null;
 }
 

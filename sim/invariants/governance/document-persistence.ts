@@ -1,5 +1,5 @@
 import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
-import type { Governance, Scopes } from '../../../core/governance/state.ts';
+import type { Governance } from '../../../core/governance/state.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -73,7 +73,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
     // Messages from other clusters depend on bridge sessions and are not checked.
     if (isOfNode && (world.machines[from].cluster !== machine.cluster || !acceptsFrom(world, machine, from)))
       return;
-    const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
+    const { scopes } = machine.node.features.governance ?? {};
     if (scopes === undefined) return;
     for (const document of body.documents) {
       const { ballot, delegation } = document;

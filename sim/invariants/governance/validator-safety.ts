@@ -4,7 +4,7 @@ import type {
   Position,
   Vote,
 } from '../../../core/governance/documents/documents.ts';
-import type { Governance, Scopes } from '../../../core/governance/state.ts';
+import type { Governance } from '../../../core/governance/state.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SIGN, STORE, type Store } from '../../../core/schema/kinds.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
@@ -71,7 +71,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
     machine: Machine,
     { chain: of, operator, heard: received }: Position,
   ): void {
-    const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
+    const { scopes } = machine.node.features.governance ?? {};
     const held = [...(scopes?.values() ?? [])].find(({ archive }) => archive.chain.id === of);
     if (held !== undefined && received.some(({ boot }) => boot === machine.bootCount))
       this.look(world, machine, held).answers.add(operator);
@@ -159,7 +159,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
     }
     // With `isChecking`, nodes have their own peer numbers, which this check does not translate.
     if (machine.adversary !== null || machine.wire !== null) return;
-    const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
+    const { scopes } = machine.node.features.governance ?? {};
     for (const [place, held] of scopes ?? []) {
       const document = held.signing.get(n);
       const scope = world.scopes.find(
@@ -173,7 +173,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
     const { node, peer, bootCount } = machine;
     for (const { key, record } of writes) {
       if (!record?.feature || !key.endsWith('/closing')) continue;
-      const { scopes } = (node.features['governance'] as Scopes | null) ?? {};
+      const { scopes } = node.features.governance ?? {};
       const held = scopes?.get(key.split('/')[1]);
       if (!held?.closing) continue;
       const { closing } = held;

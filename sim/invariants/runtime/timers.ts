@@ -1,5 +1,3 @@
-import type { Ledger } from '../../../core/economy/ledger/state.ts';
-import type { Usage } from '../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { RequestEntry, RequestTable } from '../../../core/kernel/request-table.ts';
 import type { Now } from '../../../core/kernel/time.ts';
@@ -90,10 +88,10 @@ function findMissedByAlarm(node: Node, now: Now): string | null {
   if (models?.pull?.wanted.some(({ dueUs }) => dueUs < wakeAtUs) === true)
     return 'to time out a chunk request';
   if ((features.writeAgainUs ?? NEVER_US) < wakeAtUs) return 'to retry a disk write';
-  const ledger = features['ledger'] as Ledger | null;
+  const ledger = features.ledger;
   if (ledger !== null && Math.min(ledger.nextPassUs, ledger.nextRoundUs) < wakeAtUs)
     return 'to gossip its ledger';
-  const usage = features['usage'] as Usage | null;
+  const usage = features.usage;
   return usage !== null && Math.min(usage.nextBringUs, usage.nextRoundUs) < wakeAtUs
     ? 'to replicate usage records'
     : null;
@@ -162,10 +160,10 @@ function findUntimed(node: Node): string | null {
     return 'to send keep-alives for jobs';
   if (bridge !== null && bridge.sessions.sessions.length > 0 && bridge.sessions.nextBeatUs === NEVER_US)
     return 'for the heartbeat of its sessions';
-  const ledger = features['ledger'] as Ledger | null;
+  const ledger = features.ledger;
   if (ledger !== null && ledger.documents.size > 0 && ledger.nextRoundUs === NEVER_US)
     return 'to compare ledgers';
-  const usage = features['usage'] as Usage | null;
+  const usage = features.usage;
   if (usage === null) return null;
   if (usage.fresh.size + usage.resends.size > 0 && usage.nextBringUs === NEVER_US)
     return 'to replicate usage records';

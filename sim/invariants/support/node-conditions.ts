@@ -1,5 +1,4 @@
 import type { Directory } from '../../../core/directory/directory.ts';
-import type { SuppliedDocuments } from '../../../core/documents/documents.ts';
 import type { Payload } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Node } from '../../../core/node/node-state.ts';
@@ -147,8 +146,7 @@ export function isAdmissionValidAt(
   if (world.scenario.clusters[machine.cluster].governance === undefined) return true;
   if (fromWallUs > 0 || machine.wire !== null) return false;
   // After a change of operators, the node must assume backdating unless its owner has recorded the admission.
-  const { admitted } =
-    (machine.node.features['documents'] as Pick<SuppliedDocuments, 'admitted'> | null) ?? {};
+  const { admitted } = machine.node.features.documents ?? {};
   const isRecorded = admitted?.some((one) => one.subject === subject && one.untilWallUs >= untilWallUs);
   if (
     isRecorded === false &&

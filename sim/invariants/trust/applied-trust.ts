@@ -115,5 +115,5 @@ export class AppliedTrustCheck extends InternalCheck {
 }
 
 export function rulingsAt({ node }: Machine): Rulings | null {
-  return node.features['rulings'] as Rulings | null;
+  return node.features.rulings;
 }

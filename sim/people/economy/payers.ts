@@ -15,10 +15,8 @@ import { incomesOf } from './incomes.ts';
 import { Payer, type PaymentBehaviour } from './payer.ts';
 import type { UserRequest } from '../users/user-request.ts';
 import { collectRecords } from '../../../core/economy/ledger/records.ts';
-import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import { CLUSTER } from '../../../core/governance/documents/documents.ts';
 import { configure, findActiveEffects } from '../../../core/governance/rules/effects.ts';
-import type { Scopes } from '../../../core/governance/state.ts';
 
 /** Salts for random sampling. */
 const ACCOUNT = 1;
@@ -176,8 +174,8 @@ export class Payers {
 
 /** Derives the tariffs from a gateway's ledger and decisions by the reader's clock, because the gateway's may be late. */
 function readTariffs(node: Node, wallUs: number): readonly TariffInForce[] {
-  const state = (node.features['governance'] as Scopes | null)?.scopes.get(CLUSTER);
-  const ledger = node.features['ledger'] as Ledger | null;
+  const state = node.features.governance?.scopes.get(CLUSTER);
+  const ledger = node.features.ledger;
   if (state === undefined || ledger === null || wallUs < state.inForce.untilWallUs) return tariffsOf(node);
   const { chain, charter } = state.archive;
   const { decided } = configure(findActiveEffects(chain, wallUs), node.given, charter.wallUs);

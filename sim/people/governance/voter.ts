@@ -23,7 +23,6 @@ import type { Opinions } from './opinions.ts';
 import { findSeatChanges } from './council-seats.ts';
 import type { VotingBody, Voters } from './voters.ts';
 import { awaitedMembersOf, lacksWitness } from '../../../core/governance/sole-validator.ts';
-import type { Scopes } from '../../../core/governance/state.ts';
 import type { Machine } from '../../world/machine.ts';
 import { chooseContinuation, findUncontestable, hasLostQuorum, reachedThrough } from './continuations.ts';
 
@@ -274,7 +273,7 @@ export class Voter {
     const seat = seatOf(chain, this.operator);
     if (seat === undefined) return;
     const machine = machines[seat.teller];
-    const state = (machine.node.features['governance'] as Scopes | null)?.scopes.get(CLUSTER);
+    const state = machine.node.features.governance?.scopes.get(CLUSTER);
     const isWaiting =
       machine.isUp &&
       state?.archive.chain.id === chain.id &&

@@ -8,7 +8,6 @@ import {
   type LedgerSubmitted,
 } from '../../../core/economy/ledger.ts';
 import { LEDGER_GOSSIP } from '../../../core/economy/ledger/gossip.ts';
-import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, type Rig } from '../../support/rig.ts';
@@ -65,7 +64,7 @@ export class Treasury {
   }
 
   heldBy(node: string): string[] {
-    const ledger = this.rig.node(node).features['ledger'] as Ledger | null;
+    const ledger = this.rig.node(node).features.ledger;
     return [...(ledger?.documents.keys() ?? [])].sort();
   }
 

@@ -13,7 +13,7 @@ import {
   GOVERNANCE_SUBMITTED,
   type GovernanceSubmitted,
 } from '../../../core/governance/governance.ts';
-import type { Governance, Scopes } from '../../../core/governance/state.ts';
+import type { Governance } from '../../../core/governance/state.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { CLUSTER_TRACKS, type Track } from '../../../core/governance/documents/tracks.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
@@ -97,7 +97,7 @@ export class Assembly {
   }
 
   stateOf(node: string): Governance {
-    return (this.rig.node(node).features['governance'] as Scopes).scopes.get(CLUSTER)!;
+    return this.rig.node(node).features.governance!.scopes.get(CLUSTER)!;
   }
 
   /** Submits a document to a node. Returns the reason for rejection, or ''. */

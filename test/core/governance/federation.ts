@@ -12,7 +12,7 @@ import {
   GOVERNANCE_SUBMITTED,
   type GovernanceSubmitted,
 } from '../../../core/governance/governance.ts';
-import type { Governance, Scopes } from '../../../core/governance/state.ts';
+import type { Governance } from '../../../core/governance/state.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import type { Track } from '../../../core/governance/documents/tracks.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
@@ -126,7 +126,7 @@ export class Federation {
 
   /** Returns a node's state for a chain. */
   stateOf(node: string, chain = CLUSTER): Governance | undefined {
-    return (this.rig.node(node).features['governance'] as Scopes).scopes.get(chain);
+    return this.rig.node(node).features.governance!.scopes.get(chain);
   }
 
   /** The first voter proposes, and all vote yes except those in `against`. Returns the proposal's hash. */

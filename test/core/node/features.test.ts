@@ -1,12 +1,30 @@
 import { expect } from 'chai';
 import { Outbox } from '../../../core/kernel/envelope.ts';
 import { DISK_FAILED } from '../../../core/schema/disk-conditions.ts';
-import { Step } from '../../../core/node/feature.ts';
+import { Step, type Feature } from '../../../core/node/feature.ts';
+import type { Node } from '../../../core/node/node-state.ts';
+import { ledgerShape, type Ledger } from '../../../core/economy/ledger/state.ts';
 import { checkNames } from '../../../core/node/feature-states.ts';
 import { endWrite, write } from '../../../core/feature/feature-writes.ts';
 import { FIND_MEMBERS } from '../../../core/schema/kinds.ts';
 import { settings, SET } from '../../../core/settings/settings.ts';
 import { envelopeOf, FEDERATION, OpenRig, Rig, SECOND_US } from '../../support/rig.ts';
+
+/** `npm run types` fails if a line that is marked as an error compiles. */
+export function readStates({ features }: Node): unknown[] {
+  // @ts-expect-error: a name that is declared with another state
+  const misnamed: Feature<Ledger> = { name: 'settings', state: ledgerShape };
+  return [
+    misnamed,
+    features.ledger?.documents.size,
+    // @ts-expect-error: the state may be null
+    features.ledger.documents,
+    // @ts-expect-error: another feature's field
+    features.ledger?.scopes,
+    // @ts-expect-error: a misspelt name
+    features.legder?.documents,
+  ];
+}
 
 describe('features', () => {
   it('need unique, well-formed names that do not collide with other disk key prefixes', () => {

@@ -34,7 +34,7 @@ describe('settings', () => {
     set('retries', 7);
     set('retries', null);
     expect([retries(), reported()]).to.deep.equal([usual, { changed: [] }]);
-    expect(rig.node('front').features['settings']).to.equal(null);
+    expect(rig.node('front').features.settings).to.equal(null);
     expect([...rig.station('front').disk.keys()].filter((key) => key.startsWith('settings/'))).to.deep.equal(
       [],
     );

@@ -1,12 +1,11 @@
 import { expect } from 'chai';
-import type { Settlement } from '../../../core/economy/settlement/state.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { pricedClusters } from '../support/priced-clusters.ts';
 
 function settledBy({ machines }: World): number[] {
   return machines.flatMap(({ node }) => {
-    const state = node.features['settlement'] as Settlement | null;
+    const state = node.features.settlement;
     return [...(state?.accounts.values() ?? [])].map(({ statements }) =>
       statements.reduce((sum, { leftMicros, rightMicros }) => sum + leftMicros + rightMicros, 0),
     );
@@ -29,7 +28,7 @@ describe('settlement between clusters', () => {
     const workloads = row.workloads.map((group) => ({ ...group, untilUs: 35e6 }));
     const { machines } = simulate({ ...row, workloads }).world;
     const counts = machines.flatMap(({ node }) => {
-      const state = node.features['settlement'] as Settlement | null;
+      const state = node.features.settlement;
       return [...(state?.accounts.values() ?? [])].map(({ statements }) => statements.length);
     });
     expect(counts).to.deep.equal([2, 2, 2, 2]);

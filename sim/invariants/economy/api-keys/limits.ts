@@ -1,4 +1,4 @@
-import type { ApiKeys, KeyRecord } from '../../../../core/economy/api-keys/state.ts';
+import type { KeyRecord } from '../../../../core/economy/api-keys/state.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { OwnedKey } from '../../../people/economy/key-owners.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -58,7 +58,7 @@ export class KeyLimitsCheck extends InternalCheck {
     );
     // A live host does not count before it has caught up, or after it has retired (R6.1-11). A placeholder
     // for a disk that never replied can confirm nothing, so no later majority relies on it.
-    const disks = (gateway.node.features['api-keys'] as ApiKeys).majority.current.set?.disks.filter(
+    const disks = gateway.node.features['api-keys']!.majority.current.set?.disks.filter(
       (one) => isCounted(one) && one.disk !== UNKNOWN_DISK,
     );
     const counted = hosts.filter(
@@ -77,7 +77,7 @@ export class KeyLimitsCheck extends InternalCheck {
   override onTick(world: World): void {
     for (const key of world.orders.keyOwners.keys)
       for (const host of keyHostsOf(world, key.cluster)) {
-        const entry = (host.node.features['api-keys'] as ApiKeys | null)?.entries.get(key.id);
+        const entry = host.node.features['api-keys']?.entries.get(key.id);
         if (entry === undefined || host.node.gateway === null || !isHonest(host)) continue;
         this.checked++;
         const error = this.findError(world, host, key, entry);

@@ -1,6 +1,3 @@
-import type { Ledger } from '../../../../core/economy/ledger/state.ts';
-import type { Settlement } from '../../../../core/economy/settlement/state.ts';
-import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
@@ -47,9 +44,9 @@ export class LedgerPersistenceCheck extends InternalCheck {
 
   private check(world: World, machine: Machine): void {
     const { features } = machine.node;
-    const ledger = features['ledger'] as Ledger | null;
-    const usage = features['usage'] as Usage | null;
-    const settlement = features['settlement'] as Settlement | null;
+    const ledger = features.ledger;
+    const usage = features.usage;
+    const settlement = features.settlement;
     if (ledger === null && usage === null && settlement === null) return;
     this.checked++;
     if (usage !== null && usage.unstored.size > 0)

@@ -1,5 +1,4 @@
 import type { Settlement } from '../../../../core/economy/settlement/state.ts';
-import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { UsesAck } from '../../../../core/economy/usage/replication.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf, NOTE_DEAD, type NOTED } from '../../../../core/schema/kinds.ts';
@@ -58,7 +57,7 @@ export class LedgerReplicationCheck extends InternalCheck {
 
   /** Checks that acknowledged records are on disk. The receiver relies on that to erase its copy or to send an answer. */
   private checkHeld(world: World, { node, disk, spec }: Machine, { uses }: UsesAck): void {
-    const { accounts } = node.features['usage'] as Usage;
+    const { accounts } = node.features.usage!;
     this.checked++;
     // A record that was forwarded and erased in the meantime is no longer in memory either.
     const isUnkept = ({ id }: UsesAck['uses'][number]): boolean =>
@@ -74,7 +73,7 @@ export class LedgerReplicationCheck extends InternalCheck {
     for (const machine of world.own) {
       if (!isHonest(machine)) continue;
       this.checkRefused(world, machine);
-      const settlement = machine.node.features['settlement'] as Settlement | null;
+      const settlement = machine.node.features.settlement;
       if (settlement === null) continue;
       const to = partnerOf(world, machine, 'bridge');
       if (to !== null) this.checkBatches(world, machine, to, settlement);
@@ -98,7 +97,7 @@ export class LedgerReplicationCheck extends InternalCheck {
     if (to.disk.records.has(`usage/${id}`)) return true;
     if (!isHonest(by)) return false;
     this.checked++;
-    const usage = by.node.features['usage'] as Usage | null;
+    const usage = by.node.features.usage;
     if (usage?.fresh.has(id) === true) return false;
     this.violate(
       world,
@@ -110,7 +109,7 @@ export class LedgerReplicationCheck extends InternalCheck {
   /** If a gateway's disk rejects a usage record, the gateway must replicate the record so that it can release the answer. */
   private checkRefused(world: World, by: Machine): void {
     const { writes } = by.node.features;
-    const usage = by.node.features['usage'] as Usage | null;
+    const usage = by.node.features.usage;
     if (usage === null || usage.pending.size === 0 || writes === null) return;
     const refused = new Set([...writes.values()].flatMap(({ key, hasFailed }) => (hasFailed ? [key] : [])));
     for (const id of usage.pending.keys()) {
@@ -125,7 +124,7 @@ export class LedgerReplicationCheck extends InternalCheck {
   }
 
   private checkBatches(world: World, by: Machine, to: Machine, { accounts }: Settlement): void {
-    const theirs = (to.node.features['settlement'] as Settlement | null)?.accounts;
+    const theirs = to.node.features.settlement?.accounts;
     for (const [account, held] of accounts) {
       const { growing, batches, uncopied } = held;
       const length = batches.get(growing)?.length ?? 0;

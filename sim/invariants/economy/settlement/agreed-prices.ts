@@ -1,4 +1,4 @@
-import type { AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { AccountState } from '../../../../core/economy/settlement/state.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadAdversary } from '../../fault-model/history.ts';
@@ -38,7 +38,7 @@ export function isPaidFor({ treasurers, peerings }: World): boolean {
 
 /** Returns a bridge's accounts with other clusters, or none if the node is not running. */
 export function accountsAt({ isUp, node }: Machine): AccountState[] {
-  const state = node.features['settlement'] as Settlement | null;
+  const state = node.features.settlement;
   return state === null || !isUp || node.phase !== READY ? [] : [...state.accounts.values()];
 }
 

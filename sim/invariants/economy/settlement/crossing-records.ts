@@ -1,4 +1,3 @@
-import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -48,7 +47,7 @@ export class CrossingRecordsCheck extends InternalCheck {
     if (micros === 0) return;
     this.checked++;
     const across = left.genesis === own ? right.genesis : left.genesis;
-    const accounts = (node.features['settlement'] as Settlement | null)?.accounts.values() ?? [];
+    const accounts = node.features.settlement?.accounts.values() ?? [];
     const kept = [...accounts].find(
       ({ account }) => account.currency === price.currency && [account.left, account.right].includes(across),
     );

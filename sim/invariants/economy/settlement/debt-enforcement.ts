@@ -1,4 +1,4 @@
-import type { AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { AccountState } from '../../../../core/economy/settlement/state.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import type { World } from '../../../world/world.ts';
 import { onceSettled } from '../../fault-model/limits.ts';
@@ -33,7 +33,7 @@ export class DebtEnforcementCheck extends InternalCheck {
   override onTick(world: World): void {
     if (++this.turn % EVERY !== 0 || !isPaidFor(world)) return;
     for (const machine of world.own) {
-      const state = machine.node.features['settlement'] as Settlement | null;
+      const state = machine.node.features.settlement;
       if (state === null || !isHonest(machine)) continue;
       const { bridge, config } = machine.node;
       const { wallUs } = world.stepper.clockOf(machine);

@@ -1,5 +1,4 @@
 import type { Subscription, Tariff, UsageRecord } from '../../../../core/economy/ledger/documents.ts';
-import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { DecidedTariffs } from '../../../../core/schema/config.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
@@ -140,7 +139,7 @@ export function usesOnDisk(world: World, machine: Machine, user: Peer): UsageRec
 export function usesAt(node: Node, subscriber: Peer): ReadonlyMap<string, UsageRecord> {
   const stored = (node.archive as Partial<SimulatedArchive>).uses?.get(subscriber) ?? NO_USES;
   let amended: Map<string, UsageRecord> | null = null;
-  for (const { use, isDropped } of (node.features['usage'] as Usage | null)?.unstored.values() ?? []) {
+  for (const { use, isDropped } of node.features.usage?.unstored.values() ?? []) {
     if (use.subscriber !== subscriber) continue;
     amended ??= new Map(stored);
     if (isDropped) amended.delete(use.id);

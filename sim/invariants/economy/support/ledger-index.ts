@@ -1,5 +1,4 @@
 import type { LedgerDocument, Subscription, Tariff } from '../../../../core/economy/ledger/documents.ts';
-import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 import { flatMap } from '../../support/lists.ts';
@@ -30,7 +29,7 @@ const readings = new WeakMap<object, Reading>();
 
 /** Indexes the ledger in a node's memory, if it has one. */
 export function indexOfLedger({ node }: Machine): LedgerIndex | null {
-  return indexOf((node.features['ledger'] as Ledger | null)?.documents);
+  return indexOf(node.features.ledger?.documents);
 }
 
 export function indexOfWrittenLedger(machine: Machine): LedgerIndex | null {
@@ -123,7 +122,7 @@ export function signatureOf({
 
 /** Returns a node's subscriptions, payments and spending that no reversal cancels, optionally for one subscriber. */
 export function entriesInForce(machine: Machine, subscriber?: Peer): LedgerDocument[] {
-  const { documents } = machine.node.features['ledger'] as Ledger;
+  const { documents } = machine.node.features.ledger!;
   const { bySubscriber, reversed } = indexOf(documents)!;
   const names = subscriber === undefined ? [...documents.keys()] : (bySubscriber.get(subscriber) ?? []);
   return flatMap(names, (name) => {

@@ -1,5 +1,4 @@
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
-import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { NOTE_POD_GONE, SIGN, type NOTED } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -40,7 +39,7 @@ export class HostMeteringCheck extends InternalCheck {
   override onSent(world: World, { from, n }: Envelope): void {
     const machine = world.machines[from];
     if (machine.node.pods === null) return;
-    const use = (machine.node.features['usage'] as Usage | null)?.signing.get(n)?.use;
+    const use = machine.node.features.usage?.signing.get(n)?.use;
     if (use === undefined || use.mibHours === null) return;
     this.dayEnds.of(machine).counted.push(use);
   }

@@ -1,5 +1,4 @@
-import type { Ledger } from '../../../../core/economy/ledger/state.ts';
-import type { Account, Usage } from '../../../../core/economy/usage/state.ts';
+import type { Account } from '../../../../core/economy/usage/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { AGENT, ASK, CROSS, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../../people/users/user-request.ts';
@@ -182,8 +181,8 @@ export class PriorityAssignmentCheck extends InternalCheck {
   /** Checks the accounts that have usage records. Only gateways are checked, since other nodes forward their records. */
   private checkAccounts(world: World, machine: Machine, subscribers: ReadonlySet<Peer>): void {
     const { features, gateway } = machine.node;
-    const ledger = features['ledger'] as Ledger | null;
-    const usage = features['usage'] as Usage | null;
+    const ledger = features.ledger;
+    const usage = features.usage;
     if (gateway === null || ledger === null || usage === null) return;
     const observed = (this.observed[machine.index] ??= new Map());
     const { startCount } = machine;
@@ -264,6 +263,6 @@ function countUsed(world: World, machine: Machine, request: UserRequest, enough:
 }
 
 function accountOf(world: World, machine: Machine, user: Peer): Account | undefined {
-  const usage = machine.node.features['usage'] as Usage | null;
+  const usage = machine.node.features.usage;
   return usage?.accounts.get(ownPeerOf(world, machine, user));
 }

@@ -5,7 +5,6 @@ import {
   hashItems,
   PERIODS,
   type Entry,
-  type Settlement,
   type SettlementStep,
 } from '../../../../core/economy/settlement/state.ts';
 import {
@@ -249,7 +248,7 @@ describe('settlement between clusters', () => {
       const account = { ...trade.held('spain-1', 'france')!.account, currency: 'XYZ' };
       const asked = { account, number: 0, untilWallUs: 0, after: '' };
       rig.deliver(envelopeOf(SETTLEMENT_QUERY, rig.peer('france-1'), rig.peer('spain-1'), asked));
-      const { accounts } = rig.node('spain-1').features['settlement'] as Settlement;
+      const { accounts } = rig.node('spain-1').features.settlement!;
       expect(accounts.size).to.equal(1);
     });
 

@@ -10,7 +10,6 @@ import {
   unsettledOf,
   rankBridges,
   type AccountState,
-  type Settlement,
   type SettlementStep,
 } from '../../../../core/economy/settlement/state.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
@@ -84,7 +83,7 @@ export class TradingClusters {
   }
 
   held(node: string, other: string): AccountState | undefined {
-    const state = this.rig.node(node).features['settlement'] as Settlement | null;
+    const state = this.rig.node(node).features.settlement;
     const { own, held } = this.rig.node(node).bridge!.agreements;
     const key = [...held.keys()].find((one) => {
       const { left, right } = held.get(one)!.peering;

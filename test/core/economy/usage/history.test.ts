@@ -129,7 +129,7 @@ describe('the usage history of an account', () => {
 });
 
 describe('a keeper with a long usage history', () => {
-  const usageAt = (rig: Rig, name: string): Usage => rig.node(name).features['usage'] as Usage;
+  const usageAt = (rig: Rig, name: string): Usage => rig.node(name).features.usage!;
   const countAt = (rig: Rig, name: string): number => usesAt(rig.node(name), rig.peer('ann')).size;
   const keepersIn = (rig: Rig): string[] =>
     findKeepers(rig.node('front'), rig.peer('ann')).map((one) => rig.cast.nameOf(one));

@@ -3,7 +3,6 @@ import { findChangeError } from '../../../../core/governance/log/change-validati
 import type { Change } from '../../../../core/governance/documents/changes.ts';
 import { CLUSTER, PASSED, REJECTED } from '../../../../core/governance/documents/documents.ts';
 import { findDivergences } from '../../../../core/governance/councils/guidance.ts';
-import type { Scopes } from '../../../../core/governance/state.ts';
 import { drawReviewers } from '../../../../core/governance/councils/model-reviews.ts';
 import { keyOf, type Effect } from '../../../../core/governance/rules/rules.ts';
 import { COUNCIL_TRACKS, REGION_TRACKS } from '../../../../core/governance/documents/tracks.ts';
@@ -124,7 +123,7 @@ describe('a council', () => {
       federation.advance(180);
       expect(avoided()).to.deep.equal(['france', 'japan']);
       const [differing, ...more] = findDivergences(
-        federation.rig.node('brazil-2').features['governance'] as Scopes,
+        federation.rig.node('brazil-2').features.governance!,
         'americas/x',
       );
       expect([differing!.council.name, differing!.council.value, differing!.own.value]).to.deep.equal([

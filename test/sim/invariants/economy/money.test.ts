@@ -63,8 +63,8 @@ function run(): World {
 }
 const world = run();
 const [first, second] = world.machines as [Machine, Machine];
-const ledgerOf = ({ node }: Machine): Ledger => node.features['ledger'] as Ledger;
-const usageOf = ({ node }: Machine): Usage => node.features['usage'] as Usage;
+const ledgerOf = ({ node }: Machine): Ledger => node.features.ledger!;
+const usageOf = ({ node }: Machine): Usage => node.features.usage!;
 
 function expectToSee(invariant: Invariant, what: RegExp): void {
   expect(invariant.breaches.at(-1)?.what).to.match(what);

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../../core/economy/settlement/messages.ts';
 import type { StatementItem, Remittance } from '../../../../core/economy/ledger/settlement-documents.ts';
-import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import { ANSWER, CROSS, NOTED, REFUSED } from '../../../../core/schema/kinds.ts';
 import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
 import { unsettledMonths, unsignedMonths } from '../../../../sim/checks/unmet-money.ts';
@@ -155,9 +154,7 @@ describe('settlement invariants', () => {
     const bridges = world.machines.flatMap(({ spec }, i) => (spec.types.includes('bridge') ? [i] : []));
     const asker = bridges[0]!;
     const validator = bridges.at(-1)!;
-    const held = [
-      ...(world.machines[validator]!.node.features['settlement'] as Settlement).accounts.values(),
-    ][0]!;
+    const held = [...world.machines[validator]!.node.features.settlement!.accounts.values()][0]!;
     const { account } = held;
     const items = [...held.batches.values()].flat();
     const tellOf = (untilWallUs: number): string[] => {
@@ -181,7 +178,7 @@ describe('settlement invariants', () => {
       return invariant.breaches.map(({ what }) => what);
     };
     expect(judge()).to.deep.equal([]);
-    const { accounts } = world.machines[1]!.node.features['settlement'] as Settlement;
+    const { accounts } = world.machines[1]!.node.features.settlement!;
     const [held] = accounts.values();
     const { arrears } = held!;
     held!.arrears = { micros: 1, limitedWallUs: 1 };
@@ -194,7 +191,7 @@ describe('settlement invariants', () => {
 
   it('the recovery checks report missing statements and unsettled months', () => {
     expect(unsettledMonths(world, world.machines).join()).not.to.include('lacks');
-    const { accounts } = world.machines[1]!.node.features['settlement'] as Settlement;
+    const { accounts } = world.machines[1]!.node.features.settlement!;
     const [held] = accounts.values();
     const { statements } = held!;
     held!.statements = statements.slice(1);
@@ -202,7 +199,7 @@ describe('settlement invariants', () => {
     held!.statements = statements;
     expect(unsignedMonths(world, world.machines)).to.deep.equal([]);
     for (const { node } of world.machines)
-      for (const one of (node.features['settlement'] as Settlement | null)?.accounts.values() ?? []) {
+      for (const one of node.features.settlement?.accounts.values() ?? []) {
         one.statements = [];
         one.settled = new Map();
       }

@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
 
@@ -9,7 +8,7 @@ describe('voucher-single-use', () => {
     const { world, checker } = simulate(tinyScenario({ faults: [], orders }), { untilUs: 15e6 });
     expect(checker.breaches()).to.deep.equal([]);
     for (const { node } of world.machines.filter(({ cluster }) => cluster === 0))
-      Object.assign(node.features['ledger']!, {
+      Object.assign(node.features.ledger!, {
         documents: new Map(),
         names: null,
         records: null,
@@ -26,7 +25,7 @@ describe('voucher-single-use', () => {
     const { world, checker } = simulate(tinyScenario({ faults: [], orders }), { untilUs: 15e6 });
     expect(checker.breaches()).to.deep.equal([]);
     for (const { node } of world.machines.filter(({ cluster }) => cluster === 0)) {
-      const ledger = node.features['ledger'] as Ledger;
+      const ledger = node.features.ledger!;
       expect(ledger.documents.size, 'the invitation and the account').to.equal(2);
       Object.assign(ledger, { documents: new Map(), names: null, records: null });
     }

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { recordsOf } from '../../../../core/economy/ledger/accounts.ts';
-import type { Erasure } from '../../../../core/economy/erasure/state.ts';
 import type { Node } from '../../../../core/node/node-state.ts';
 import { ORDERED } from '../../../../core/schema/pod-terms.ts';
 import { policiesOn } from '../../../../sim/invariants/pods/support/record-order.ts';
@@ -39,8 +38,7 @@ describe('erasure-noticed', () => {
   it('accepts an erasure after notice, and detects one before the period has ended', () => {
     expect(run('erasePods')).to.deep.equal({ erased: 2, violations: '' });
     const { violations } = run('erasePods', ({ features }) => {
-      for (const timer of (features['erasure'] as Erasure | null)?.timers.values() ?? [])
-        timer.elapsedUs = 1e9;
+      for (const timer of features.erasure?.timers.values() ?? []) timer.elapsedUs = 1e9;
     });
     expect(violations).to.contain('have had the notice for its period');
   });

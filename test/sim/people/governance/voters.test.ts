@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { OUTCOMES } from '../../../../core/governance/documents/documents.ts';
-import type { Scopes } from '../../../../core/governance/state.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { World } from '../../../../sim/world/world.ts';
 import { load } from '../../support/scenario-text.ts';
@@ -22,7 +21,7 @@ const RETRIES = 'proposals: [{ at: 20s, by: 2, parameters: { retries: 5 } }]';
 const run = (text: string): World => simulate(load(text)).world;
 
 const archivesOf = ({ machines }: World) =>
-  machines.map(({ node }) => (node.features['governance'] as Scopes).scopes.get('cluster')!.archive);
+  machines.map(({ node }) => node.features.governance!.scopes.get('cluster')!.archive);
 
 /** Returns the outcome of each counted proposal, and asserts that all nodes agree. */
 function outcomesOf(world: World): string[] {
