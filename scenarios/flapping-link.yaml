@@ -57,7 +57,7 @@ faults:
     cut: { isolate: france/helper-1 }
 
 expect:
-  always: [one-outcome, one-crossing, cuts-respected]
+  always: [one-outcome, one-crossing, partitions-respected]
   never: [noted-dead, INTERNAL]
   sometimes:
     [

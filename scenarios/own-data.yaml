@@ -131,7 +131,7 @@ expect:
     - sealed-pods
     - deletion-true
     - writes-survive
-    - writes-seen
+    - write-version-vectors
   sometimes:
     - consent-given
     - consent-withdrawn

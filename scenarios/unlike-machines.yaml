@@ -55,6 +55,6 @@ users:
 
 expect:
   okAtLeast: 99%
-  always: [versions-tried, versions-followed, copies-handed]
+  always: [versions-tried, versions-followed, model-chunk-serving]
   eventually:
     - { goal: versions-converge, within: 150s }

@@ -16,7 +16,14 @@ import { parseSeeds } from '../experiments/seed-range.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { readBaseline, campaignFingerprint, baselinePath, writeBaseline } from './baseline-file.ts';
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
-import { GENERATED, createReport, printCoverage, printReport, type FuzzReport } from './fuzz-report.ts';
+import {
+  GENERATED,
+  createReport,
+  printCoverage,
+  printReport,
+  withFormerNames,
+  type FuzzReport,
+} from './fuzz-report.ts';
 import { describePlan, describeProgress } from './fuzz-progress.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 import { withFastMode } from '../../sim/base/fast-mode.ts';
@@ -105,7 +112,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
     if (baseline !== null) printLine(`\n${baseline}`);
   }
   stop.close();
-  if (options.json === true) console.log(JSON.stringify({ campaigns }));
+  if (options.json === true) console.log(JSON.stringify({ campaigns: campaigns.map(withFormerNames) }));
   const worst = (['violated', 'unknown', 'vacuous'] as const).find((one) =>
     campaigns.some(({ verdict }) => verdict === one),
   );

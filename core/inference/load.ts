@@ -101,7 +101,11 @@ export function timeJob(compute: Compute, job: Job, inferred: Inferred, { monoUs
   const isTimedOut = inferred.failure === FAILURE_TIMED_OUT;
   if (tookUs === 0 || (inferred.answer === null && !isTimedOut)) return;
   const otherJobs = (busyUs - job.busyUsAtStart) / tookUs - 1;
-  check?.('services-timed', otherJobs >= 0 && job.startedUs >= job.acceptedUs, 'a job is timed wrongly');
+  check?.(
+    'service-time-estimates',
+    otherJobs >= 0 && job.startedUs >= job.acceptedUs,
+    'a job is timed wrongly',
+  );
   recordJob(times, job.want, { generatedTokens: inferred.generatedTokens, tookUs, otherJobs });
   const gapUs = Math.min(monoUs - compute.answeredUs, tookUs);
   compute.answerGapUs = blend(compute.answerGapUs, gapUs, 1 / Math.min(countSamples(times), GAP_WINDOW));

@@ -70,7 +70,7 @@ export function recordJob(times: ServiceTimes, want: RequestSpec, sample: JobSam
   const errorNs = Math.abs(paceNs - own.paceNs);
   own.paceNs = blend(own.paceNs, paceNs, weight);
   check?.(
-    'services-timed',
+    'service-time-estimates',
     Math.abs(paceNs - own.paceNs) <= (1 - weight) * errorNs + 1,
     'the service time is wrong',
   );

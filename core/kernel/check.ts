@@ -19,16 +19,16 @@ export const ASSERTED_INVARIANTS = {
     'a member continues ledger anti-entropy when the other side has a different checksum or a document that it lacks',
   'memory-reserved':
     'loaded and loading models fit in accelerator memory minus the reserve, a model in use is never unloaded, and unused models are unloaded',
-  'models-told':
+  'catalog-gossip':
     'the anti-entropy checksum covers the whole model catalog, and bridges send other clusters only exported models',
-  'owners-advised':
+  'pod-host-failover':
     'a gateway skips pod hosts that time out, tries all others, and returns a host’s real error rather than a redirect',
   'primaries-found': 'a pod host redirects a write only to a host that it considers alive',
   'pulls-proceed':
     'a node downloads a few chunks at a time, switches holder on timeout, and does not count a chunk that its disk rejected',
-  'services-timed': 'each finished job moves a node’s service time towards that job’s duration',
+  'service-time-estimates': 'each finished job moves a node’s service time towards that job’s duration',
   'state-consistent': 'a node’s state satisfies the assertions that belong to no other invariant',
-  'writes-seen':
+  'write-version-vectors':
     'the version vector returned for a write covers that write and nothing else that the writer had not seen',
 } as const;
 

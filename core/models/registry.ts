@@ -162,7 +162,7 @@ export function onRoundAlarm(step: Step, host: ModelHost): void {
   if (check !== null)
     for (const [name, { size }] of Object.entries(host.registry))
       check(
-        'models-told',
+        'catalog-gossip',
         size === 0 || registryChecksum({ ...host.registry, [name]: new Map() }) !== body.sum,
         'the checksum omits part of the catalog',
       );
@@ -183,7 +183,7 @@ export function spreadVerdict(step: Step, verdict: Verdict): void {
 function sendDocuments(step: Step, to: readonly Peer[], news: ModelNews, asks: boolean): void {
   const body: ModelNews = { ...news, asks };
   check?.(
-    'models-told',
+    'catalog-gossip',
     to.every((peer) => mayReceive(step.node, peer, news)),
     'another cluster is sent verdicts or unexported models',
   );

@@ -16,7 +16,7 @@ import { witnessesOfConsent } from '../people/consent/consent-intentions.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
 import { selectInvariants, dispatchOf, type Dispatch, type ActiveInvariants } from './dispatch.ts';
 import { GoalWatch } from './goals.ts';
-import { resolveAlias } from '../invariants/aliases.ts';
+import { formerNameOf, resolveAlias, withAliases } from '../invariants/aliases.ts';
 import { createInvariants } from '../invariants/all.ts';
 import { AssertedInvariant } from '../invariants/asserted.ts';
 import type { Violation, Invariant, Tier } from '../invariants/support/invariant.ts';
@@ -77,6 +77,8 @@ export interface InvariantCount {
 export interface NamedViolation extends Violation {
   /** Name of the violated invariant. */
   readonly invariant: string;
+  /** The name that the invariant had up to release 0.5.0, if it was renamed. */
+  readonly formerName?: string;
   /** The tier of the invariant. Absent in runs recorded by earlier releases. */
   readonly tier?: Tier;
 }
@@ -209,10 +211,12 @@ export class Checker implements Watcher {
     return this.invariants.some(({ violated }) => violated > 0);
   }
 
-  /** Returns the check and violation counts, keyed by invariant name. */
+  /** Returns the check and violation counts, keyed by invariant name. An alias repeats the counts of its invariant. */
   counts(): Record<string, InvariantCount> {
-    return Object.fromEntries(
-      this.invariants.map(({ name, tier, checked, violated }) => [name, { tier, checked, violated }]),
+    return withAliases<InvariantCount>(
+      Object.fromEntries(
+        this.invariants.map(({ name, tier, checked, violated }) => [name, { tier, checked, violated }]),
+      ),
     );
   }
 
@@ -282,7 +286,10 @@ export class Checker implements Watcher {
   /** Returns the first 20 violations in time order. A verdict's reasons start with these. */
   breaches(): NamedViolation[] {
     const violations = this.invariants.flatMap(({ name, tier, breaches }) =>
-      breaches.map((violation) => ({ invariant: name, tier, ...violation })),
+      breaches.map((violation): NamedViolation => {
+        const formerName = formerNameOf(name);
+        return { invariant: name, ...(formerName && { formerName }), tier, ...violation };
+      }),
     );
     return violations.sort((left, right) => left.event - right.event).slice(0, MAX_REASONS);
   }

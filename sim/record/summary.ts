@@ -18,7 +18,6 @@ import {
   type TariffReport,
 } from '../checks/money.ts';
 import type { Checker, InvariantCount, NamedViolation, Verdict } from '../checks/checker.ts';
-import { withAliases } from '../invariants/aliases.ts';
 import { listRoutingWarnings } from '../extensions/router.ts';
 import { projectBill } from './projected-bill.ts';
 import type { DebtReport } from '../people/economy/creditors.ts';
@@ -279,7 +278,7 @@ export function summarize(
     dropped: tally.dropped,
     duplicated: tally.duplicated,
     refused: sumRefusals(world),
-    invariants: checker === null ? undefined : withAliases(checker.counts()),
+    invariants: checker?.counts(),
     breaches: checker?.breaches(),
     witnesses: checker?.witnesses(world),
     faults: world.faults.counts.map(({ label, armed, fired, affected, beganUs, endedUs, isActing }) => ({

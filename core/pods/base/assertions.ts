@@ -54,5 +54,5 @@ export function assertWriteVector(vector: Vector, context: Vector, dot: Dot | nu
   const isExact = [...vector, ...context, ...own].every(
     (one) => countOf(vector, one) === Math.max(countOf(context, one), countOf(own, one)),
   );
-  check('writes-seen', isExact, 'a returned version vector differs from what the writer has seen');
+  check('write-version-vectors', isExact, 'a returned version vector differs from what the writer has seen');
 }

@@ -72,7 +72,7 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
     // If no host will have room before the deadline, refuse now.
     if (request.retryAfterUs > request.dueUs - now.monoUs) request.dueUs = now.monoUs;
     check?.(
-      'owners-advised',
+      'pod-host-failover',
       client.agreement === '' || places.every(({ peer }) => request.tried.includes(peer)),
       'a round ends before every host was asked',
     );
@@ -83,7 +83,7 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
     return;
   }
 
-  check?.('owners-advised', !request.tried.includes(next.peer), 'a host is asked twice in one round');
+  check?.('pod-host-failover', !request.tried.includes(next.peer), 'a host is asked twice in one round');
   request.tried.push(next.peer);
   request.asked = next.peer;
   const { agreement } = client;
@@ -128,7 +128,7 @@ export function sendToHost<K extends kinds.PodRequestKind | typeof kinds.POD_KEY
   const silentAtUs = Math.min(request.dueUs, now.monoUs + node.config.parameters.podSilenceUs);
   client.pending.deadlines.set(request.key, silentAtUs);
   check?.(
-    'owners-advised',
+    'pod-host-failover',
     client.pending.deadlines.nextUs <= now.monoUs + node.config.parameters.podSilenceUs,
     'a request waits for a host beyond the timeout',
   );

@@ -78,7 +78,7 @@ function onHostRefusal(
   if (code === UNKNOWN_OUTCOME) request.isDoubtful = true;
   if (!isRetryable(code) || code === UNKNOWN_OUTCOME || code === DEADLINE_EXCEEDED) {
     check?.(
-      'owners-advised',
+      'pod-host-failover',
       code !== NO_CAPABLE_NODE && code !== OVERLOADED && code !== NOT_READY,
       'one host’s temporary error ends a request',
     );
@@ -98,7 +98,7 @@ function onHostRefusal(
   if (code === NO_CAPABLE_NODE && request.asked === from) request.misses++;
   if (!isExplained && !isKeyless) recordError(request, body);
   check?.(
-    'owners-advised',
+    'pod-host-failover',
     code === NO_CAPABLE_NODE
       ? !hadCause || request.tried.length <= 1 || request.code !== code
       : request.code === code && request.retryAfterUs === body.retryAfterUs,

@@ -22,7 +22,7 @@ const MOST_LISTED = 64;
 
 /** Checks a host's reports about an agent against its disk and the owner's requests (R4-6). */
 export class AgentStatusReportsCheck extends InternalCheck {
-  readonly name = 'agents-told-true';
+  readonly name = 'agent-status-reports';
   readonly holds = ALWAYS;
   override readonly subject = 'agents';
   readonly promise =

@@ -17,7 +17,7 @@ import { InternalCheck, type Handled } from '../support/invariant.ts';
 
 /** A directory is the CRDT merge of all the announcements that its index node has received (R3-2). */
 export class DirectoryMergeCheck extends InternalCheck {
-  readonly name = 'directories-joined';
+  readonly name = 'directory-merge';
   readonly holds = ALWAYS;
   readonly promise =
     'an index node lists every received announcement in that version or a later one, keeps last-heard times accurate, requests the manifest of an unknown sender, and quarantines exactly the nodes against which it has proof';

@@ -35,7 +35,7 @@ interface Memory {
 
 /** Checks how gateways and bridges query index nodes and cache the results (R3-1). */
 export class LookupCacheCheck extends InternalCheck {
-  readonly name = 'recalled-true';
+  readonly name = 'lookup-cache-fallback';
   readonly holds = onceSettled();
   readonly promise =
     'when an index node times out, a caller skips it for a while, tries the others, then falls back on unexpired cached results, excluding nodes that have left or died';

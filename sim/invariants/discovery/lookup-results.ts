@@ -37,7 +37,7 @@ interface HeartbeatLog {
 
 /** Checks the candidates that index nodes return for a lookup (R3-3, R3-4). */
 export class LookupResultsCheck extends InternalCheck {
-  readonly name = 'discovery-true';
+  readonly name = 'lookup-results';
   readonly holds = ALWAYS;
   readonly promise =
     'lookup results match each node’s last heartbeat and include every eligible node, and an index node removes only nodes that are gone';

@@ -25,7 +25,7 @@ interface ReceivedRecord {
 
 /** Checks the sessions between bridges, and the cluster records that they exchange (R5.1-5, R5.2-4). */
 export class BridgeSessionsCheck extends InternalCheck {
-  readonly name = 'borders-told';
+  readonly name = 'bridge-sessions';
   readonly holds = onceSettled();
   readonly promise =
     'bridges report the correct age and hop count of cluster records, keep exactly the records and sessions that their peerings need, track which are up, use only live sessions, and enforce a peering’s concurrency limit exactly';

@@ -42,7 +42,7 @@ interface Owed {
 
 /** Checks the gossip of governance documents. A ballot that reaches the validators late is not counted (R8.2-2, R8.2-5). */
 export class DecisionGossipCheck extends InternalCheck {
-  readonly name = 'decisions-told';
+  readonly name = 'decision-gossip';
   readonly holds = onceSettled();
   override readonly subject = 'decisions';
   readonly promise =

@@ -17,7 +17,7 @@ const OFFER_US = 2 * SECOND_US;
 
 /** Checks that validators take each consensus step in time (R8.2-5). */
 export class ValidatorLivenessCheck extends InternalCheck {
-  readonly name = 'tellers-prompt';
+  readonly name = 'validator-liveness';
   readonly holds = onceSettled();
   override readonly subject = 'decisions';
   readonly promise =

@@ -49,7 +49,7 @@ interface ValidatorState {
 
 /** Checks the rules that each validator must follow for consensus to be safe (R8.2-5). */
 export class ValidatorSafetyCheck extends InternalCheck {
-  readonly name = 'tellers-true';
+  readonly name = 'validator-safety';
   readonly holds = ALWAYS;
   override readonly subject = 'decisions';
   readonly promise =

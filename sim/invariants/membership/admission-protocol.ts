@@ -28,7 +28,7 @@ interface Ticket {
 
 /** Checks applications, admission tickets and renewals (R5.1-2). */
 export class AdmissionProtocolCheck extends InternalCheck {
-  readonly name = 'admissions-told';
+  readonly name = 'admission-protocol';
   readonly holds = onceSettled();
   readonly promise =
     'applicants show their tickets to operators, a sponsor keeps tickets for the signing period and admits an applicant once enough have signed, and renewals reach members in time';

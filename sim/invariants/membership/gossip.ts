@@ -22,7 +22,7 @@ const UNKNOWN = -1;
 
 /** A member table is the CRDT merge of all updates received (R5.2-2, R3-2). */
 export class MemberGossipCheck extends InternalCheck {
-  readonly name = 'news-taken';
+  readonly name = 'member-gossip';
   readonly holds = ALWAYS;
   readonly promise =
     'a member keeps and gossips the latest update about each other member, sends its table when checksums differ, and stores the members that it knows';

@@ -15,7 +15,7 @@ const DRAINING = 0;
 
 /** Checks that a leaving node drains its work and announces its departure (R5.1-3). */
 export class GracefulLeaveCheck extends InternalCheck {
-  readonly name = 'leaving-done';
+  readonly name = 'graceful-leave';
   readonly holds = ALWAYS;
   readonly promise =
     'a leaving node accepts no new work, announces its departure in at least retransmitMult messages, and goes once it has drained its requests and pods or timed out';

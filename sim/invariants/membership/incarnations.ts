@@ -8,7 +8,7 @@ import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts'
 
 /** Checks how members raise their incarnation numbers and refute suspicions (R5.2-2). */
 export class IncarnationsCheck extends InternalCheck {
-  readonly name = 'incarnation-own';
+  readonly name = 'incarnation-numbers';
   readonly holds = ALWAYS;
   readonly promise =
     'only a member itself raises its incarnation, which increases across restarts, and a suspected member refutes the suspicion in its reply';

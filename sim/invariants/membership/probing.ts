@@ -49,7 +49,7 @@ interface Due {
 
 /** Checks SWIM with the Lifeguard extensions against the messages that members send (R5.2-2). */
 export class ProbingCheck extends InternalCheck {
-  readonly name = 'probes-kept';
+  readonly name = 'member-probing';
   readonly holds = onceSettled();
   readonly promise =
     'members probe each other in turn, answer probes immediately, probe an unresponsive member through relays, and suspect it if that fails';

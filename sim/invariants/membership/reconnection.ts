@@ -13,7 +13,7 @@ const LONGEST_REST = 8;
 
 /** A partitioned cluster heals only if members keep contacting the nodes that they lost (R5.2-2, R3-2). */
 export class ReconnectionCheck extends InternalCheck {
-  readonly name = 'lost-sought';
+  readonly name = 'reconnection-attempts';
   readonly holds = onceSettled();
   readonly promise =
     'in each anti-entropy round a member also contacts a dead or missing member, and an isolated member tries all its contacts in turn';

@@ -20,7 +20,7 @@ interface RelayRequest {
 
 /** Checks how nodes serve model chunks, and how bridges fetch and cache versions (R7.2-1, R5.2-4). */
 export class ChunkServingCheck extends InternalCheck {
-  readonly name = 'copies-handed';
+  readonly name = 'model-chunk-serving';
   readonly holds = onceSettled();
   override readonly subject = 'releases';
   readonly promise =

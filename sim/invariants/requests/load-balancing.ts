@@ -30,7 +30,7 @@ interface Bounds {
 
 /** Checks the choice of a compute node (R3-4, R3-6, R6.1-7). The chosen node is never the worst of all. */
 export class LoadBalancingCheck extends InternalCheck {
-  readonly name = 'choices-better';
+  readonly name = 'load-balancing';
   readonly holds = ALWAYS;
   readonly promise =
     'a request never goes to the node that is expected to be slowest, a conversation stays on its node unless that is slower, and other clusters are asked before a long wait';

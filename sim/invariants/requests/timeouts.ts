@@ -25,7 +25,7 @@ interface Wait {
 
 /** Checks that a caller waits while keep-alives arrive, and moves on after a timeout (R5.3-3). */
 export class TimeoutsCheck extends InternalCheck {
-  readonly name = 'silences-timed';
+  readonly name = 'request-timeouts';
   readonly holds = onceSettled();
   readonly promise =
     'a caller waits while keep-alives arrive, and moves on after a timeout or a refused connection';

@@ -9,7 +9,7 @@ const SLACK_US = 2;
 
 /** All timeouts depend on the monotonic clock, which may drift but never goes back. */
 export class MonotonicClocksCheck extends InternalCheck {
-  readonly name = 'clocks-steady';
+  readonly name = 'monotonic-clocks';
   readonly holds = ALWAYS;
   readonly promise =
     'a monotonic clock starts at each boot, jumps only forward with the wall clock, and drifts by at most 200 ppm';

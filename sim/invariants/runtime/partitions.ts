@@ -35,7 +35,7 @@ const ON_LINKS = KINDS.flatMap((entry) =>
 
 /** Checks the simulated network itself: a message sent during a partition never arrives. */
 export class PartitionsCheck extends InternalCheck {
-  readonly name = 'cuts-respected';
+  readonly name = 'partitions-respected';
   readonly holds = ALWAYS;
   readonly promise = 'no message that was sent across a network partition is delivered';
   readonly watches = {

@@ -14,7 +14,7 @@ import { NEVER_US } from '../support/constants.ts';
 
 /** Checks that a node's single alarm covers all its timers, because a timer that the alarm misses never fires. */
 export class TimersCheck extends InternalCheck {
-  readonly name = 'alarms-kept';
+  readonly name = 'timers-scheduled';
   readonly holds = onceSettled();
   readonly promise =
     'a node has a timer for all pending work, wakes at the earliest one, and does the work then';

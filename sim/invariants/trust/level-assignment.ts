@@ -28,9 +28,9 @@ import { COMMUNITY, MILLION, PEER, VERIFIED } from '../support/constants.ts';
 type Index = NonNullable<Machine['node']['index']>;
 type TrustLog = NonNullable<Index['book']>;
 
-/** Recomputes trust levels from an index node's uptime records and documents, which `levels-earned` checks (R8.1-2, R8.1-3). */
+/** Recomputes trust levels from an index node's uptime records and documents, which `trust-level-evidence` checks (R8.1-2, R8.1-3). */
 export class LevelAssignmentCheck extends InternalCheck {
-  readonly name = 'levels-due';
+  readonly name = 'trust-level-assignment';
   readonly holds = ALWAYS;
   readonly promise =
     'an index node assigns each node exactly its earned trust level, uses it in lookups and renews it in time; a node adopts that level and reports its vouches on request';

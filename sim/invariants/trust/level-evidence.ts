@@ -16,9 +16,9 @@ import { countedSinceUs } from '../fault-model/clock-jumps.ts';
 /** Time for a voucher to announce a change. */
 const SENT_US = 4_000_000;
 
-/** Checks the vouches and uptime from which `levels-due` recomputes an index node's trust levels (R8.1-3). */
+/** Checks the vouches and uptime from which `trust-level-assignment` recomputes an index node's trust levels (R8.1-3). */
 export class LevelEvidenceCheck extends InternalCheck {
-  readonly name = 'levels-earned';
+  readonly name = 'trust-level-evidence';
   readonly holds = onceSettled();
   readonly promise =
     'an index node keeps only the latest vouches that were really sent, tracks each vouched node’s uptime, and notifies the node of each change';

@@ -46,6 +46,11 @@ describe('the fuzz report', function () {
     expect(stdout.split('\n').filter(({ length }) => length > 80)).to.deep.equal([]);
   });
 
+  it('counts a renamed check under both names in --json', () => {
+    const { internalChecks } = JSON.parse(watershed(`${FUZZ} --json`, 'never: []').stdout).campaigns[0];
+    expect(internalChecks).to.include({ 'monotonic-clocks': 2, 'clocks-steady': 2 });
+  });
+
   itLong('is vacuous if no seed evaluates an invariant of expect.always', () => {
     const { status, text } = watershed(`${FUZZ} --verbose`, 'always: [one-outcome, deletion-true]');
     expect(status, text).to.equal(4);
@@ -54,12 +59,12 @@ describe('the fuzz report', function () {
   });
 
   itLong('names a required internal check that --checks guarantees skips', () => {
-    const { stdout } = watershed(`${FUZZ} --checks guarantees --json`, 'always: [cuts-respected]');
+    const { stdout } = watershed(`${FUZZ} --checks guarantees --json`, 'always: [partitions-respected]');
     const [report] = (JSON.parse(stdout) as { campaigns: FuzzReport[] }).campaigns;
     expect(report).to.deep.include({
       verdict: 'pass',
       internalChecks: {},
-      unchecked: [{ key: 'always', name: 'cuts-respected' }],
+      unchecked: [{ key: 'always', name: 'partitions-respected' }],
     });
     expect(report.guarantees['one-outcome']).to.equal(2);
   });

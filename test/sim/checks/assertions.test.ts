@@ -44,6 +44,23 @@ describe('assertions in the core', () => {
   });
 });
 
+describe('a renamed check', () => {
+  it('keeps its earlier name in scenarios, counts and violations', () => {
+    const scenario = tinyScenario();
+    const expectations = { ...scenario.expectations, always: ['clocks-steady' as const] };
+    const simulation = simulate({ ...scenario, expectations });
+    const { checker, world } = simulation;
+    expect(simulation.verdict().verdict).to.equal('pass');
+    const counts = checker.counts();
+    expect(counts['clocks-steady']).to.deep.equal({
+      ...counts['monotonic-clocks'],
+      aliasOf: 'monotonic-clocks',
+    });
+    checker.invariants.find(({ name }) => name === 'monotonic-clocks')!['violate'](world, 'planted');
+    expect(checker.breaches()[0]).to.include({ invariant: 'monotonic-clocks', formerName: 'clocks-steady' });
+  });
+});
+
 describe('an invariant alias', () => {
   const alias = 'former-name' as InvariantName;
   const aliases: Record<string, string> = INVARIANT_ALIASES;

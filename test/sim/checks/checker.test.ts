@@ -34,33 +34,33 @@ const IDLE = [
   'streams-relayed',
   'cancels-obeyed',
   'canary-evidence',
-  'levels-earned',
+  'trust-level-evidence',
   'api-key-limits',
   'remittances-merged',
   'agents-consented',
   'agents-stopped',
   'agent-steps-once',
   'agent-plans-kept',
-  'agents-told-true',
-  'choices-better',
+  'agent-status-reports',
+  'load-balancing',
   'quarantine-holds',
   'directories-compared',
   'suspicions-timed',
-  'lost-sought',
-  'recalled-true',
+  'reconnection-attempts',
+  'lookup-cache-fallback',
   'rates-kept',
   'restarts-remembered',
-  'admissions-told',
-  'services-timed',
-  'leaving-done',
+  'admission-protocol',
+  'service-time-estimates',
+  'graceful-leave',
   'state-handed-over',
   'orders-followed',
   'pods-at-home',
   'pods-in-reach',
   'writes-survive',
-  'writes-seen',
-  'pods-kept',
-  'pods-told',
+  'write-version-vectors',
+  'pod-record-merge',
+  'pod-read-results',
   'pods-fit',
   'pod-limits',
   'pod-slots-shared',
@@ -73,9 +73,9 @@ const IDLE = [
   'refusals-definite',
   'primaries-found',
   'uses-stopped',
-  'owners-advised',
+  'pod-host-failover',
   'pods-served',
-  'pods-guarded',
+  'pod-policy-enforcement',
   'deletions-confirmed',
   'agents-admitted',
   'jobs-run',
@@ -85,7 +85,7 @@ const IDLE = [
   'retention-kept',
   'pods-quarantined',
   'access-consented',
-  'uses-awaited',
+  'revocation-delay',
   'uses-limited',
   'uses-private',
   'sealed-pods',
@@ -97,9 +97,9 @@ const IDLE = [
   'last-copy-kept',
   'revoked-not-served',
   'versions-tried',
-  'models-told',
+  'catalog-gossip',
   'pulls-proceed',
-  'copies-handed',
+  'model-chunk-serving',
   'versions-followed',
   'model-orders-kept',
   'one-decision',
@@ -107,11 +107,11 @@ const IDLE = [
   'majority-rule',
   'seats-appointed',
   'decisions-act',
-  'tellers-true',
-  'tellers-prompt',
+  'validator-safety',
+  'validator-liveness',
   'forks-reported',
   'documents-kept',
-  'decisions-told',
+  'decision-gossip',
   'rules-followed',
   'seats-filled',
   'settlements-true',
@@ -127,13 +127,13 @@ const IDLE = [
   'books-balanced',
   'settlements-whole',
   'crossings-entered',
-  'debts-true',
-  'money-entered',
-  'money-copied',
-  'money-stored',
+  'debt-enforcement',
+  'ledger-validation',
+  'usage-replication',
+  'ledger-persistence',
   'ledger-shown',
   'ledgers-compared',
-  'priorities-true',
+  'priority-assignment',
   'protocol-agreed',
   'demotion-honoured',
   'trust-applied',
@@ -165,7 +165,7 @@ describe('the checker', () => {
   it('reports each invariant’s check count in the summary', () => {
     const { world, checker } = expecting({});
     const { invariants, witnesses } = summarize(world, 'pass', [], 1, checker);
-    expect(listCounts(invariants)).to.deep.equal(Object.entries(checker.counts()));
+    expect(invariants).to.deep.equal(checker.counts());
     for (const [name, { checked, violated }] of listCounts(invariants)) {
       if (!IDLE.includes(name)) expect(checked, name).to.be.greaterThan(0);
       expect(violated, name).to.equal(0);
@@ -196,7 +196,7 @@ describe('the checker', () => {
 
   it('ignores invariants that the scenario suspends', () => {
     const simulation = new Simulation(
-      tinyScenario({ expectations: { ...PLAIN, suspends: ['cuts-respected'] } }),
+      tinyScenario({ expectations: { ...PLAIN, suspends: ['partitions-respected'] } }),
     );
     simulation.world.network.isClear = () => true;
     while (!simulation.isDone) simulation.advance();
@@ -204,10 +204,10 @@ describe('the checker', () => {
   });
 
   it('always: returns vacuous if a listed invariant was never checked', () => {
-    expect(verdictOf({ always: ['one-outcome', 'cuts-respected'] })).to.deep.equal(['pass', []]);
-    expect(verdictOf({ always: ['one-outcome', 'cuts-respected'] }, { faults: [] })).to.deep.equal([
+    expect(verdictOf({ always: ['one-outcome', 'partitions-respected'] })).to.deep.equal(['pass', []]);
+    expect(verdictOf({ always: ['one-outcome', 'partitions-respected'] }, { faults: [] })).to.deep.equal([
       'vacuous',
-      ['the invariant cuts-respected was never checked'],
+      ['the invariant partitions-respected was never checked'],
     ]);
   });
 

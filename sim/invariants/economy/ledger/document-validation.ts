@@ -34,7 +34,7 @@ type Expected = string | null;
 
 /** Checks that nodes accept valid ledger documents and reject invalid ones (R2-3, R2-4, R2-8, R2-10). */
 export class LedgerDocumentValidationCheck extends InternalCheck {
-  readonly name = 'money-entered';
+  readonly name = 'ledger-validation';
   readonly holds = ALWAYS;
   readonly promise =
     'a node accepts exactly the valid ledger documents from operators, and acknowledges each only once it is on disk';

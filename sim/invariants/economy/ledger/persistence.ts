@@ -26,7 +26,7 @@ interface Snapshot {
 
 /** Checks that each node would recover all its billing state if it crashed now (R2-10). */
 export class LedgerPersistenceCheck extends InternalCheck {
-  readonly name = 'money-stored';
+  readonly name = 'ledger-persistence';
   readonly holds = ALWAYS;
   readonly promise =
     'once its writes have completed, a node’s ledger, usage and settlement state matches its disk';

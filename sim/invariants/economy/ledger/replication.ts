@@ -29,7 +29,7 @@ interface Written {
 
 /** Checks that usage records and settlement entries are replicated to a second node (R2-10). */
 export class LedgerReplicationCheck extends InternalCheck {
-  readonly name = 'money-copied';
+  readonly name = 'usage-replication';
   readonly holds = onceSettled();
   readonly promise =
     'a node keeps replicating each usage record and border crossing until another node has it on disk, especially when its own disk rejects the write';

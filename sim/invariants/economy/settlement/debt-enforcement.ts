@@ -17,7 +17,7 @@ const MEMORY = 12;
 
 /** Recomputes the debts between clusters from each bridge's own account data (R2-9). */
 export class DebtEnforcementCheck extends InternalCheck {
-  readonly name = 'debts-true';
+  readonly name = 'debt-enforcement';
   readonly holds = onceSettled();
   readonly promise =
     'a cluster reminds a peer of overdue debts above the tolerance, limits service after the notice period, and limits it for no other debt';

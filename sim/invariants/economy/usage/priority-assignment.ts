@@ -36,7 +36,7 @@ interface Observation {
 
 /** Checks priorities against the gateway's own knowledge (R2-5, R2-8). */
 export class PriorityAssignmentCheck extends InternalCheck {
-  readonly name = 'priorities-true';
+  readonly name = 'priority-assignment';
   readonly holds = ALWAYS;
   readonly promise =
     'subscribers get no more daily lifelines than their tariff allows, as far as the gateway knows; only overdue debts lower a request’s priority';

@@ -15,7 +15,7 @@ import { mayBeVoid } from '../../fault-model/salvages.ts';
 
 /** Checks read results against the disk of the serving host (R6.1-6, R6.2-1). */
 export class ReadResultsCheck extends InternalCheck {
-  readonly name = 'pods-told';
+  readonly name = 'pod-read-results';
   readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =

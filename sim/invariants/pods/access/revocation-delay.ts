@@ -34,7 +34,7 @@ interface Served {
 
 /** Checks that an owner's changes wait until no model may still start on an already fetched pod (R6.2-4). */
 export class RevocationDelayCheck extends InternalCheck {
-  readonly name = 'uses-awaited';
+  readonly name = 'revocation-delay';
   readonly holds = withinModel('policies');
   override readonly subject = 'pods';
   readonly promise =

@@ -14,7 +14,7 @@ import { VERIFIED } from '../../support/constants.ts';
 
 /** Checks where pod data goes against the hosts' true trust levels, and stored documents against their owners' (R8.1-2). */
 export class PolicyEnforcementCheck extends InternalCheck {
-  readonly name = 'pods-guarded';
+  readonly name = 'pod-policy-enforcement';
   readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =

@@ -39,7 +39,7 @@ const MOST_RECENT = 16;
 
 /** Checks each change to a pod record against the previous record and the request behind it (R6.1-6, R6.2-2). */
 export class RecordMergeCheck extends InternalCheck {
-  readonly name = 'pods-kept';
+  readonly name = 'pod-record-merge';
   readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =

@@ -238,7 +238,7 @@ describe('agent invariants', () => {
     expect(run()).to.match(/an agent that is not on its disk/);
   });
 
-  it('agents-told-true detects reports that differ from the disk, and a stop that was never requested', () => {
+  it('agent-status-reports detects reports that differ from the disk, and a stop that was never requested', () => {
     const { world, lineage, asked, sent } = setAgents();
     const key = `agent/${world.identities.idOf(asked.owner)}/0/${asked.n}`;
     const host = world.machines.find(({ disk }) => disk.records.has(key))!;

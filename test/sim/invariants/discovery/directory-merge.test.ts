@@ -7,7 +7,7 @@ import { FRANCE_COMPUTE, FRANCE_FRONT, createStage, type Stage } from '../stage.
 
 const reported = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
-describe('directories-joined', () => {
+describe('directory-merge', () => {
   let stage: Stage;
   before(() => (stage = createStage()));
 

@@ -43,7 +43,7 @@ const LOAD = {
   draining: false,
 };
 
-describe('discovery-true', () => {
+describe('lookup-results', () => {
   /** An index node receives a heartbeat and answers a lookup for `a` one second later. */
   function answer(changes: Partial<Candidate> | null): string[] {
     const { world, lineage } = createStage();
@@ -81,7 +81,7 @@ describe('discovery-true', () => {
   });
 });
 
-describe('discovery-true for bridges', () => {
+describe('lookup-results for bridges', () => {
   it('detects a returned bridge whose trust level is too low', () => {
     const { world, lineage } = createStage();
     const invariant = new LookupResultsCheck(lineage);
@@ -99,7 +99,7 @@ describe('discovery-true for bridges', () => {
   });
 });
 
-describe('discovery-true after an index node starts', () => {
+describe('lookup-results after an index node starts', () => {
   it('detects a lookup answered during warm-up, or before the first load reports', () => {
     const { world, lineage } = createStage();
     const invariant = new LookupResultsCheck(lineage);
@@ -143,7 +143,7 @@ describe('discovery-true after an index node starts', () => {
   });
 });
 
-describe('discovery-true for directory removals', () => {
+describe('lookup-results for directory removals', () => {
   it('detects a removal right after a heartbeat, and accepts one after a timeout', () => {
     const { world, lineage } = createStage();
     const invariant = new LookupResultsCheck(lineage);
@@ -299,7 +299,7 @@ describe('refused-for-cause', () => {
   });
 });
 
-describe('borders-told', () => {
+describe('bridge-sessions', () => {
   it('detects gossip that understates its age or hop count, or exceeds the hop limit', () => {
     const { world, lineage } = createStage();
     const invariant = new BridgeSessionsCheck(lineage);
@@ -322,7 +322,7 @@ describe('borders-told', () => {
   });
 });
 
-describe('borders-told for requests', () => {
+describe('bridge-sessions for requests', () => {
   it('detects a request sent to a remote bridge that has timed out', () => {
     const { world, lineage } = createStage();
     const invariant = new BridgeSessionsCheck(lineage);
@@ -338,7 +338,7 @@ describe('borders-told for requests', () => {
   });
 });
 
-describe('borders-told for peerings', () => {
+describe('bridge-sessions for peerings', () => {
   it('detects more requests in flight than the latest peering allows', () => {
     const { world, lineage } = createStage();
     const invariant = new BridgeSessionsCheck(lineage);
@@ -385,7 +385,7 @@ describe('borders-told for peerings', () => {
   });
 });
 
-describe('levels-earned', () => {
+describe('trust-level-evidence', () => {
   it('detects an index node that relies on a withdrawn vouch', () => {
     const stage = createStage();
     const { lineage } = stage;

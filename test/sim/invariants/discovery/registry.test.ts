@@ -105,7 +105,7 @@ describe('registry invariants', () => {
     expect(invariant.breaches[0].what).to.match(/quarantines france\/compute, which has not equivocated/);
   });
 
-  it('directories-joined detects a node that is not quarantined despite evidence', () => {
+  it('directory-merge detects a node that is not quarantined despite evidence', () => {
     const { world, lineage } = createStage();
     const invariant = new DirectoryMergeCheck(lineage);
     const index = world.machines[FRANCE_FRONT].node.index!;

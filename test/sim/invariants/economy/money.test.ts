@@ -57,7 +57,13 @@ function run(): World {
   };
   const simulation = simulate(load(SCENARIO), { watchers: [{ onSent }] });
   expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
-  for (const name of ['ledger-shown', 'ledgers-compared', 'money-entered', 'money-stored', 'priorities-true'])
+  for (const name of [
+    'ledger-shown',
+    'ledgers-compared',
+    'ledger-validation',
+    'ledger-persistence',
+    'priority-assignment',
+  ])
     expect(simulation.checker.counts()[name]!.checked, name).to.be.above(3);
   return simulation.world;
 }
@@ -73,7 +79,7 @@ function expectToSee(invariant: Invariant, what: RegExp): void {
 describe('ledger invariants', () => {
   const receipt = received.findLast(({ kind }) => kind === RECEIPT)!;
 
-  it('money-entered detects a document that is wrongly accepted, wrongly rejected or not persisted', () => {
+  it('ledger-validation detects a document that is wrongly accepted, wrongly rejected or not persisted', () => {
     const documents = [...ledgerOf(first).documents.values()];
     const tariff = documents.find((one) => one.tariff !== null)!.tariff!;
     const nothing = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
@@ -140,7 +146,7 @@ describe('ledger invariants', () => {
     expectToSee(show(speaker, own), /omits \d+ documents/);
   });
 
-  it('money-stored detects records that are missing from disk or change after a restart', () => {
+  it('ledger-persistence detects records that are missing from disk or change after a restart', () => {
     const judge = (invariant: Invariant = new LedgerPersistenceCheck(new Lineage())): Invariant => {
       for (let i = 0; i < 60; i++) invariant.onTick!({ ...world, nowUs: i * 1e6 } as World);
       return invariant;
@@ -178,7 +184,7 @@ describe('ledger invariants', () => {
     expectToSee(judge({ contextTokens: 1e6 }), /from an account's totals, but/);
   });
 
-  it('money-copied detects a usage record that is on one disk and is not being replicated', () => {
+  it('usage-replication detects a usage record that is on one disk and is not being replicated', () => {
     const by = world.machines[receipt.from]!;
     const other = by === first ? second : first;
     const { id } = receipt.body as UsageRecord;
@@ -208,7 +214,7 @@ describe('ledger invariants', () => {
     by.node.features = features;
   });
 
-  it('priorities-true detects a priority that does not match the user’s account', () => {
+  it('priority-assignment detects a priority that does not match the user’s account', () => {
     const dayOf = ({ wallUs }: UsageRecord): number => Math.floor(wallUs / 5e6);
     const isBeyond = ({ from, to, body }: Envelope): boolean => {
       const day = dayOf(body as UsageRecord);

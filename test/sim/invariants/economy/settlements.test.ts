@@ -170,7 +170,7 @@ describe('settlement invariants', () => {
     expect(tellOf(items[0]!.wallUs).join()).to.match(/reports entries from after the end of the period$/);
   });
 
-  it('debts-true detects arrears or limited service when nothing is owed', () => {
+  it('debt-enforcement detects arrears or limited service when nothing is owed', () => {
     const judge = (): string[] => {
       const invariant = new DebtEnforcementCheck(new Lineage());
       for (let s = 0; s < 32; s++) invariant.onTick({ ...world, nowUs: world.nowUs + s * 1e6 } as World);

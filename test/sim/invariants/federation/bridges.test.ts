@@ -120,7 +120,7 @@ describe('records-authentic', () => {
     expect(passOn(stage, () => ({ region: 'eu/fr' }))[0]).to.match(/lists us-east with the wrong region/);
   });
 
-  it('detects a missing session between bridges of peered clusters, as does borders-told', () => {
+  it('detects a missing session between bridges of peered clusters, as does bridge-sessions', () => {
     const { world, lineage } = createStage();
     const invariant = new ClusterRecordsCheck(lineage);
     const internal = new BridgeSessionsCheck(lineage);

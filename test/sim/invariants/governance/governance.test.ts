@@ -70,7 +70,7 @@ describe('governance invariants', () => {
       expect(look({ effects })).to.include('wrong period of validity for the parameter of decision 1');
     });
 
-    it('decisions-told detects a node that withholds missing documents', () => {
+    it('decision-gossip detects a node that withholds missing documents', () => {
       const { world, held } = decided;
       const { chain, decisions } = held[0]!.archive;
       const invariant = new DecisionGossipCheck(new Lineage());
@@ -168,7 +168,7 @@ describe('governance invariants', () => {
     expect(look({ ...all, count: { ...entry.count!, yes: 4, no: 0, abstained: 0 } })).to.have.length(1);
   });
 
-  it('tellers-true detects unpersisted votes, lock violations and incomplete ballot lists', () => {
+  it('validator-safety detects unpersisted votes, lock violations and incomplete ballot lists', () => {
     const { world, held } = setDecided();
     const [{ archive, signing }] = held as [Governance];
     const { chain } = archive;
@@ -230,7 +230,7 @@ describe('governance invariants', () => {
     expect(sign({ poll: { ...whole, isEarly: true } })).to.equal('dates a list differently from its clock');
   });
 
-  it('tellers-prompt detects a validator that does not vote on a pending count or appointment', () => {
+  it('validator-liveness detects a validator that does not vote on a pending count or appointment', () => {
     const { world, held } = setDecided();
     const [{ archive }] = held as [Governance];
     const [{ entry }] = archive.decisions;

@@ -46,7 +46,7 @@ describe('membership invariants', () => {
     );
   });
 
-  it('incarnation-own detects an incarnation that its node never announced', () => {
+  it('incarnation-numbers detects an incarnation that its node never announced', () => {
     const { world, lineage } = createStage();
     const invariant = new IncarnationsCheck(lineage);
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 7));
@@ -58,7 +58,7 @@ describe('membership invariants', () => {
     );
   });
 
-  it('incarnation-own detects a lower incarnation after a restart, and an unrefuted suspicion', () => {
+  it('incarnation-numbers detects a lower incarnation after a restart, and an unrefuted suspicion', () => {
     const { world, lineage } = createStage();
     const invariant = new IncarnationsCheck(lineage);
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 70_000));

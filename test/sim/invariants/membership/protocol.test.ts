@@ -29,7 +29,7 @@ function noted(note: number, from: number, chosen: number, accusers: number[]) {
   return envelopeOf(NOTED, from, -3, { note, chosen, struck: rejected });
 }
 
-describe('lost-sought', () => {
+describe('reconnection-attempts', () => {
   it('detects a member that requests member lists but never contacts lost members', () => {
     const { world, lineage } = createStage();
     const { node } = world.machines[FRANCE_FRONT];
@@ -54,7 +54,7 @@ describe('lost-sought', () => {
   });
 });
 
-describe('probes-kept', () => {
+describe('member-probing', () => {
   /** Starts a probe from the French front node to its compute node. */
   function probe(invariant: ProbingCheck, world: World, n: number): void {
     world.machines[FRANCE_FRONT].node.membership!.probe.n = n;
@@ -190,7 +190,7 @@ describe('suspicions-timed', () => {
   });
 });
 
-describe('alarms-kept', () => {
+describe('timers-scheduled', () => {
   it('detects overdue work on an idle node', () => {
     const { world, lineage } = createStage();
     const invariant = new TimersCheck(lineage);

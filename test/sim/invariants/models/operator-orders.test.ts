@@ -68,7 +68,7 @@ describe('invariants for operator orders', () => {
     );
   });
 
-  it('admissions-told expects a ticket to be kept only while the applicant keeps its address', () => {
+  it('admission-protocol expects a ticket to be kept only while the applicant keeps its address', () => {
     const violationsAfter = (address: string): number => {
       const { world, lineage } = createStage({});
       const invariant = new AdmissionProtocolCheck(lineage);
@@ -95,7 +95,7 @@ describe('invariants for operator orders', () => {
     expect(['first', 'second'].map(violationsAfter)).to.deep.equal([1, 0]);
   });
 
-  it('admissions-told detects a forgotten ticket and a member expired despite renewal', () => {
+  it('admission-protocol detects a forgotten ticket and a member expired despite renewal', () => {
     const clusters = tinyScenario().clusters.map((cluster) => ({
       ...cluster,
       operators: { count: 1, threshold: 1, termUs: 600_000_000 },
@@ -233,7 +233,7 @@ describe('invariants for operator orders', () => {
     expect(reported(invariant).at(-1)).to.match(/has an expired admission but rejects/);
   });
 
-  it('leaving-done detects a node that leaves early with unfinished requests', () => {
+  it('graceful-leave detects a node that leaves early with unfinished requests', () => {
     const { world, lineage } = createStage();
     const invariant = new GracefulLeaveCheck(lineage);
     const { node } = world.machines[FRANCE_COMPUTE];

@@ -51,14 +51,14 @@ function setScene(invariant: Invariant) {
 }
 
 describe('rollout invariants', () => {
-  it('copies-handed detects a copy denied within the cluster or offered outside it', () => {
+  it('model-chunk-serving detects a copy denied within the cluster or offered outside it', () => {
     const { one, say } = setScene(new ChunkServingCheck(new Lineage()));
     expect(say(kinds.HOLDER, { id: one, isWhole: true })).to.equal('');
     expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.match(/^wrongly denies having version 1 of m/);
     expect(say(kinds.HOLDER, { id: one, isWhole: true }, US_COMPUTE)).to.match(/^wrongly offers/);
   });
 
-  it('copies-handed expects no copy from a node whose attestations are void', () => {
+  it('model-chunk-serving expects no copy from a node whose attestations are void', () => {
     const { world, machine, one, say } = setScene(new ChunkServingCheck(new Lineage()));
     Object.assign(world, { boards: {} });
     machine.node.presence.toldUntilUs = 0;

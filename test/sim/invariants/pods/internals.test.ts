@@ -64,7 +64,7 @@ const reported = ({ breaches }: { breaches: readonly { what: string }[] }): stri
   breaches.map(({ what }) => what).join('\n');
 
 describe('local invariants of pod hosts', () => {
-  it('pods-kept detects the loss of a write, a policy or the last replica', () => {
+  it('pod-record-merge detects the loss of a write, a policy or the last replica', () => {
     const { world, pod, key, copy, policies, recordsOf, store } = setPod();
     const judge = (writes: object[]): string => {
       const invariant = new RecordMergeCheck(new Lineage());
@@ -98,7 +98,7 @@ describe('local invariants of pod hosts', () => {
     expect(judge([rule({ policy: null, deletion }), { key, record: null }])).to.equal('');
   });
 
-  it('pods-kept detects a host that forgets its counters when it drops a pod', () => {
+  it('pod-record-merge detects a host that forgets its counters when it drops a pod', () => {
     const { world, pod, key, copy, last, put, store } = setPod();
     const { epoch } = world.machines[1].node;
     const dot = { host: 1, epoch, n: 3 };
@@ -125,7 +125,7 @@ describe('local invariants of pod hosts', () => {
     expect(part(['writes', 4], ['receipts', 3], ['a', 2])).to.match(/counts writes that it has not numbered/);
   });
 
-  it('pods-kept detects unrequested or altered writes, and reused or skipped write numbers', () => {
+  it('pod-record-merge detects unrequested or altered writes, and reused or skipped write numbers', () => {
     const { world, pod, key, copy, last, put, store } = setPod();
     const judge = (changed: object, before: object[] = []): string => {
       const invariant = new RecordMergeCheck(new Lineage());
@@ -150,7 +150,7 @@ describe('local invariants of pod hosts', () => {
     expect(judge({ dot: { ...earlier.dot, n: 2 } }, [earlier])).not.to.match(/a gap/);
   });
 
-  it('pods-kept detects a write applied after its rejection, unless it was retried', () => {
+  it('pod-record-merge detects a write applied after its rejection, unless it was retried', () => {
     const { world, pod, key, copy, last, put, say, store } = setPod();
     const invariant = new RecordMergeCheck(new Lineage());
     const id = { origin: last.writer, originBoot: last.writerBoot, n: last.n };
@@ -170,7 +170,7 @@ describe('local invariants of pod hosts', () => {
     expect(write()).to.equal(1);
   });
 
-  it('pods-kept detects an overwritten version that is erased under legal hold', () => {
+  it('pod-record-merge detects an overwritten version that is erased under legal hold', () => {
     const { world, pod, key, copy, policies, last, recordsOf, store } = setPod();
     const next = { ...last, dot: { ...last.dot, n: last.dot.n + 1 }, context: [last.dot] };
     const replace = (legalHold: boolean): string => {
@@ -302,7 +302,7 @@ describe('local invariants of pod hosts', () => {
     expect(answer(), 'a lease period has passed since the first request').to.equal(1);
   });
 
-  it('pods-told detects missing or extra versions in a read, and uses or withdrawals hidden from the owner', () => {
+  it('pod-read-results detects missing or extra versions in a read, and uses or withdrawals hidden from the owner', () => {
     const { world, pod, copy, policies, last, put, recordsOf, say } = setPod();
     const read = (changed: object, origin = pod.owner): string => {
       const invariant = new ReadResultsCheck(new Lineage());
@@ -444,7 +444,7 @@ describe('local invariants of pod hosts', () => {
     expect(invariant.violated).to.equal(before);
   });
 
-  it('uses-awaited detects a revocation confirmed while a job may still start with the pod', () => {
+  it('revocation-delay detects a revocation confirmed while a job may still start with the pod', () => {
     const { world, pod, policies, say } = setPod();
     const invariant = new RevocationDelayCheck(new Lineage());
     const give = (use: number, n: number): void => {
@@ -471,7 +471,7 @@ describe('local invariants of pod hosts', () => {
     expect([confirm(0), certify('signed')]).to.deep.equal([3, 3]);
   });
 
-  it('uses-awaited detects a job that starts with expired pod data', () => {
+  it('revocation-delay detects a job that starts with expired pod data', () => {
     const { world, policies, say } = setPod();
     const invariant = new RevocationDelayCheck(new Lineage());
     const front = world.machines[FRONT];

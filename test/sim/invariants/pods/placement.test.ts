@@ -90,7 +90,7 @@ describe('pod invariants in a healthy cluster', () => {
     expect(turnAfter(902, 6_000_000)).to.match(/front takes 6000000 µs for a read/);
   });
 
-  it('pods-guarded detects a replica sent to a host whose trust level is too low', () => {
+  it('pod-policy-enforcement detects a replica sent to a host whose trust level is too low', () => {
     const { world, pod, say } = stage;
     const bring = (attestedTrust: number): string => {
       const invariant = new PolicyEnforcementCheck(new Lineage());
@@ -149,7 +149,7 @@ describe('pod invariants in a healthy cluster', () => {
     );
   });
 
-  it('pods-told detects a gateway that returns altered contents', () => {
+  it('pod-read-results detects a gateway that returns altered contents', () => {
     const { world, pod, say } = stage;
     const [last] = copyOn(world.machines[1], pod.id)!.versions;
     const show = (hash: string): string => {
@@ -175,7 +175,7 @@ describe('pod invariants in a healthy cluster', () => {
     expect(refuse(NO_CAPABLE_NODE, true)).to.equal('');
   });
 
-  it('pods-guarded detects a stored policy or deletion that the owner never signed', () => {
+  it('pod-policy-enforcement detects a stored policy or deletion that the owner never signed', () => {
     const { world, pod, say } = stage;
     const metadata = policiesOn(world.machines[1], pod.id)!;
     const violations = [{}, { deletion: {} }, { policy: { signature: 'forged' } }].map((change) => {

@@ -55,7 +55,7 @@ describe('invariants for jobs that use pods', () => {
     expect([reply(null), reply({})]).to.deep.equal([1, 0]);
   });
 
-  it('uses-awaited detects a withdrawal confirmed while data from another host is still usable', () => {
+  it('revocation-delay detects a withdrawal confirmed while data from another host is still usable', () => {
     const { pod, permission } = flow;
     const invariant = new RevocationDelayCheck(new Lineage());
     invariant.onSent(world, say(kinds.POD_READ, WORKER, HOST, { use: 1, permission }));

@@ -48,7 +48,7 @@ function stageSearch(asked: number, changes: object, conversation: number | null
   return { ...stage, searcher, run };
 }
 
-describe('choices-better', () => {
+describe('load-balancing', () => {
   function errorOf(asked: number, changes = {}, holder?: number): string {
     const { world, lineage, searcher, run } = stageSearch(asked, changes, 7);
     if (holder !== undefined)

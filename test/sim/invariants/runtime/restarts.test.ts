@@ -54,7 +54,7 @@ function hold({ world, unrestricted }: Stage, asked: number, changes: Partial<Se
 }
 
 describe('invariants for cached and persisted state', () => {
-  it('recalled-true detects routing from an expired or missing lookup, and calls to departed nodes', () => {
+  it('lookup-cache-fallback detects routing from an expired or missing lookup, and calls to departed nodes', () => {
     const stage = createStage();
     const { world, lineage, unrestricted } = stage;
     const invariant = new LookupCacheCheck(lineage);
@@ -81,7 +81,7 @@ describe('invariants for cached and persisted state', () => {
     expect(choose()[0]).to.match(/from a result cached 601000000 µs ago/);
   });
 
-  it('recalled-true detects a lookup sent to an index node that has just timed out', () => {
+  it('lookup-cache-fallback detects a lookup sent to an index node that has just timed out', () => {
     for (const [afterUs, isUnreached, violated] of [
       [400_000, false, 0],
       [2_000_000, false, 1],

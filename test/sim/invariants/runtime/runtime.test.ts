@@ -52,7 +52,7 @@ describe('the invariants', () => {
     expect(invariant.breaches[0].what).to.equal('1 envelopes are missing from the counts');
   });
 
-  it('clocks-steady detects a clock that goes backwards or drifts too far, but allows a reset at boot', () => {
+  it('monotonic-clocks detects a clock that goes backwards or drifts too far, but allows a reset at boot', () => {
     const { world, lineage } = createStage();
     const invariant = new MonotonicClocksCheck(lineage);
     const machine = world.machines[FRANCE_FRONT];
@@ -70,7 +70,7 @@ describe('the invariants', () => {
     expect(step(1_000_000, 1_000_000)).to.deep.equal([4, 2]);
   });
 
-  it('cuts-respected detects a message sent during a partition and delivered after it', () => {
+  it('partitions-respected detects a message sent during a partition and delivered after it', () => {
     const { world, lineage } = createStage(tinyScenario());
     const invariant = new PartitionsCheck(lineage);
     const [cut] = world.faults.counts;
@@ -96,14 +96,14 @@ describe('the invariants', () => {
     expect(arrive(500, 450)).to.equal(1);
   });
 
-  it('cuts-respected detects a network that ignores partitions', () => {
+  it('partitions-respected detects a network that ignores partitions', () => {
     const simulation = new Simulation(tinyScenario());
     simulation.world.network.isClear = () => true;
     while (!simulation.isDone) simulation.advance();
     const { verdict, reasons } = simulation.verdict();
     expect(verdict).to.equal('violated');
     expect(reasons[0]).to.match(
-      /^cuts-respected: .* came through “cut france ↔ us-east” \(at \d+ µs, event \d+\)$/,
+      /^partitions-respected: .* came through “cut france ↔ us-east” \(at \d+ µs, event \d+\)$/,
     );
   });
 });

@@ -178,7 +178,7 @@ describe('consent flows between pod owners and requesters', () => {
     expect(contexts[0]).not.to.deep.equal(contexts[1]);
     const { copy } = world.machines[1].disk.records.get(`pod/${id}`)!.pod!;
     expect(copy.versions.length).to.be.above(1);
-    expect(checker.counts()['writes-seen'].checked).to.be.above(5);
+    expect(checker.counts()['write-version-vectors'].checked).to.be.above(5);
   });
 
   it('R6.2-4: after a rejection the pod is not used and dependent agents do not start', () => {

@@ -134,11 +134,11 @@ describe('a topology', () => {
     expect(world.faults.counts.some(({ isOn }) => isOn)).to.equal(false);
   });
 
-  it('violates cuts-respected if messages cross a partition', () => {
+  it('violates partitions-respected if messages cross a partition', () => {
     const simulation = new Simulation(load({ duration: '30s', faults: [{ at: '5s', cutLink: 'Lisbon' }] }));
     simulation.world.network.linkToHarm = () => ({ harms: [] });
     while (!simulation.isDone) simulation.advance();
-    const { breaches } = simulation.checker.invariants.find(({ name }) => name === 'cuts-respected')!;
+    const { breaches } = simulation.checker.invariants.find(({ name }) => name === 'partitions-respected')!;
     expect(breaches[0].what).to.contain('while no path connected their sites');
   });
 
