@@ -14,17 +14,13 @@ const TIMESTAMP_MS = 2_000;
 
 /**
  * Records the source hashes of a new build. Files modified after `beganMs` are recorded as stale. `bundled` lists the
- * folders of the sources that the compiler does not read.
+ * files and folders (ending in a slash) that the compiler does not read.
  */
 export function recordSources(build: URL, beganMs: number, bundled: readonly string[] = []): void {
   const info = readFileSync(new URL('build.tsbuildinfo', build), 'utf8');
   const { fileNames } = JSON.parse(info) as { readonly fileNames: readonly string[] };
   const sources: Record<string, string> = {};
-  const others = bundled.flatMap((folder) =>
-    readdirSync(new URL(folder, build), { recursive: true, encoding: 'utf8' })
-      .filter((name) => /\.(ts|css|html)$/.test(name))
-      .map((name) => folder + name),
-  );
+  const others = bundled.flatMap((path) => (path.endsWith('/') ? listSources(build, path) : path));
   for (const name of [...fileNames, ...others]) {
     // Declaration files make up most of the list. They belong to packages and change only with the lock file.
     if (/\.d\.[cm]?ts$/.test(name)) continue;
@@ -34,6 +30,12 @@ export function recordSources(build: URL, beganMs: number, bundled: readonly str
     sources[name] = isSettled ? hashSource(file) : UNSETTLED;
   }
   writeFileSync(new URL(NOTE, build), JSON.stringify(sources));
+}
+
+function listSources(build: URL, folder: string): string[] {
+  return readdirSync(new URL(folder, build), { recursive: true, encoding: 'utf8' })
+    .filter((name) => /\.(ts|css|html)$/.test(name))
+    .map((name) => folder + name);
 }
 
 /** Returns true if the build exists and none of its sources has changed. */
