@@ -56,13 +56,14 @@ export function addExperimentCommands(program: CliCommand): void {
           'print and test only metrics whose names contain one of these words, e.g. served,pay',
         ),
       )
-      .addOption(checksOption())
+      .addOption(checksOption('guarantees'))
       .addOption(fastOption())
       .option('--redis <url>', REDIS_HELP)
       .option('--out <dir>', 'output folder (default: runs/study-<scenario>-<hash>)')
       .option('--excel', EXCEL_HELP)
       .option('--json', 'print all means, confidence intervals and differences as JSON')
-      .action(async (files: string | string[], options: StudyOptions) => {
+      .action(async (files: string | string[], given: StudyOptions) => {
+        const options: StudyOptions = { ...given, defaultChecks: 'guarantees' };
         const { compareScenarios, sweepScenario } = await import('./study.ts');
         process.exitCode = await (typeof files === 'string'
           ? sweepScenario(files, options)

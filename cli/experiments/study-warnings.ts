@@ -20,9 +20,7 @@ export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] 
     : results.map((runs, i) => ({ which: variants.length === 1 ? '' : ` of ${variants[i].name}`, runs }));
   return [
     ...analysis.caveats,
-    ...(variants[0].scenario.expectations.checks === 'guarantees'
-      ? ['checks   guarantees only; the internal checks were skipped']
-      : []),
+    ...describeChecks(variants),
     ...new Set(variants.flatMap(({ scenario }) => describePieces(reportPieces(scenario)))),
     ...new Set(
       variants.flatMap(({ scenario }) => listOmissions(scenario).map((one) => `Fast mode omitted ${one}.`)),
@@ -49,6 +47,15 @@ export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] 
       ),
     ),
   ];
+}
+
+function describeChecks(variants: readonly Variant[]): string[] {
+  const all = variants.map(({ scenario }) => scenario.expectations);
+  if (all.some(({ keepsNamedChecks }) => keepsNamedChecks))
+    return ['checks   guarantees and expect.always; --checks all adds the internal checks'];
+  return all.some(({ checks }) => checks === 'guarantees')
+    ? ['checks   guarantees only; the internal checks were skipped (see --checks)']
+    : [];
 }
 
 export function formatWidth(width: number | null): string {

@@ -183,10 +183,10 @@ export const EXCEL_HELP = 'write CSV with a byte order mark, semicolons and deci
 export const SEED_HELP = "random seed (default: the scenario's)";
 export const JOBS_HELP = 'number of parallel runs (default: one per core)';
 /** `--checks`, for the commands that run scenarios. */
-export function checksOption(): Option {
+export function checksOption(byDefault = 'all'): Option {
   return new Option(
     '--checks <which>',
-    'invariants to check (default: all); "guarantees" skips the internal checks, which is faster and gives the same metrics',
+    `invariants to check (default: ${byDefault}); "guarantees" skips the internal checks, which is faster and gives the same metrics`,
   ).choices(['all', 'guarantees']);
 }
 

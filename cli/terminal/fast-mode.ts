@@ -1,5 +1,5 @@
 import { listObstacles, withFastMode } from '../../sim/base/fast-mode.ts';
-import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
+import { withChecks, withNamedChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { printError } from './lines.ts';
 import { noteOnce } from './load-scenario.ts';
@@ -7,6 +7,8 @@ import { noteOnce } from './load-scenario.ts';
 export interface ModeOptions {
   readonly checks?: Checks;
   readonly fast?: boolean;
+  /** Applies without `checks`. The default is `all`. */
+  readonly defaultChecks?: Checks;
 }
 
 /**
@@ -15,7 +17,7 @@ export interface ModeOptions {
  */
 export function applyMode(
   scenario: ResolvedScenario,
-  { checks, fast }: ModeOptions,
+  { checks, fast, defaultChecks }: ModeOptions,
 ): ResolvedScenario | null {
   const isFast = fast ?? (scenario.isFast === true && checks === undefined);
   if (isFast && scenario.aggregate !== undefined) {
@@ -29,5 +31,12 @@ export function applyMode(
     noteOnce(
       `--fast only skips checks here. Omitting messages would change the results, because ${scenario.name} has ${obstacles.join('; ')}`,
     );
+  const usesDefault = checks === undefined && !isFast && defaultChecks === 'guarantees';
+  if (usesDefault && !needsAllChecks(scenario)) return withFastMode(withNamedChecks(scenario), false);
   return withFastMode(withChecks(scenario, checks ?? 'all'), isFast);
+}
+
+/** Random faults are a search for bugs, which internal checks help. Aggregate mode has none to skip. */
+function needsAllChecks({ calm, swarm, aggregate }: ResolvedScenario): boolean {
+  return calm !== undefined || swarm !== undefined || aggregate !== undefined;
 }

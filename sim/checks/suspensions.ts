@@ -12,10 +12,18 @@ export type Checks = 'all' | 'guarantees';
  */
 export function withChecks(scenario: ResolvedScenario, checks: Checks): ResolvedScenario {
   const expectations = { ...scenario.expectations };
+  delete expectations.keepsNamedChecks;
   if (checks === 'all') delete expectations.checks;
   else if (checks === 'guarantees') expectations.checks = checks;
   else throw new RangeError(`checks must be 'all' or 'guarantees', not ${JSON.stringify(checks)}`);
   return { ...scenario, expectations };
+}
+
+/** Returns a copy of the scenario that checks the guarantees, and the internal checks that it names in `expect.always`. */
+export function withNamedChecks(scenario: ResolvedScenario): ResolvedScenario {
+  const fewer = withChecks(scenario, 'guarantees');
+  if (scenario.expectations.always === undefined) return fewer;
+  return { ...fewer, expectations: { ...fewer.expectations, keepsNamedChecks: true } };
 }
 
 /** Returns which invariants a run checks. */
@@ -30,5 +38,7 @@ export function isSuspended(scenario: ResolvedScenario, { name, tier }: Invarian
   if (scenario.expectations.suspends?.some(isNamed) === true) return true;
   if (scenario.isFast === true)
     return !FAST_GUARANTEES.includes(name) && scenario.invariants?.some((one) => one.name === name) !== true;
+  const { always, keepsNamedChecks } = scenario.expectations;
+  if (keepsNamedChecks === true && always?.some(isNamed) === true) return false;
   return tier === 'internal' && checksOf(scenario) === 'guarantees';
 }

@@ -65,6 +65,8 @@ export interface ResolvedExpectations {
   readonly suspends?: readonly InvariantName[];
   /** Set by `--checks guarantees`, which skips the internal checks. It does not affect the simulation. */
   readonly checks?: 'guarantees';
+  /** Set with `checks` by `compare` and `sweep`, which still evaluate the internal checks that `always` names. */
+  readonly keepsNamedChecks?: true;
   readonly eventually?: readonly ResolvedGoal[];
   readonly levels?: readonly ResolvedLevel[];
 }

@@ -45,9 +45,30 @@ describe('--checks', function () {
     expect(watershed(`${sweep} --checks guarantees`).stdout).to.contain(SKIPPED);
     expect(column('checks')).to.deep.equal(['guarantees', 'guarantees']);
     const digests = column('digest');
-    expect(JSON.parse(watershed(`${sweep} --json`).stdout).variants[0].checks).to.equal('all');
+    expect(JSON.parse(watershed(`${sweep} --checks all --json`).stdout).variants[0].checks).to.equal('all');
     expect(column('checks')).to.deep.equal(['all', 'all']);
     expect(column('digest')).to.deep.equal(digests);
+  });
+
+  it('defaults to the guarantees in compare and sweep, and to all in run and with random faults', () => {
+    const checksOf = (line: string): string[] =>
+      JSON.parse(watershed(`${line} --seeds 1 --jobs 1 --json`).stdout).variants.map(
+        ({ checks }: { checks: string }) => checks,
+      );
+    writeFileSync(join(folder, 'b.yaml'), `${SCENARIO.replace('1s', '40s')}swarm: {}\n`);
+    expect(checksOf('compare a.yaml b.yaml')).to.deep.equal(['guarantees', 'all']);
+    expect(checksOf('run a.yaml')).to.deep.equal(['all']);
+    expect(watershed('sweep a.yaml --set duration=1s,2s --seeds 1 --jobs 1').stdout).to.contain(SKIPPED);
+  });
+
+  it('keeps an internal check that the scenario names in a sweep, unless it is given', () => {
+    // Without pods, this check is never evaluated, which makes the run vacuous.
+    writeFileSync(join(folder, 'c.yaml'), `${SCENARIO}expect: { always: [pod-record-merge] }\n`);
+    const sweep = 'sweep c.yaml --set duration=1s,2s --seeds 1 --jobs 1';
+    const { stdout } = watershed(sweep);
+    expect(stdout).to.contain('guarantees and expect.always').and.not.contain('Not checked');
+    expect(stdout).to.contain('vacuous');
+    expect(watershed(`${sweep} --checks guarantees`).stdout).not.to.contain('vacuous');
   });
 
   it('is refused for a single run that is split across cores', () => {

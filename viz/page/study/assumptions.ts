@@ -68,7 +68,10 @@ export function assumptionsOf(study: StudyData): HTMLElement[] {
     ['Tests', describeTests(study)],
     omissions.length > 0
       ? ['Fast mode', `Omitted: ${omissions.join('; ')}`]
-      : ['Checks', checks === 'all' ? 'All invariants' : 'Guarantees only; the internal checks were skipped'],
+      : [
+          'Checks',
+          checks === 'all' ? 'All invariants' : 'Guarantees; all or most internal checks were skipped',
+        ],
     ['Verdicts', verdicts.map(([verdict, count]) => `${verdict}: ${counted(count, 'run')}`).join('; ')],
     [
       'Extensions',
