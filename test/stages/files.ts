@@ -46,3 +46,13 @@ export function filesOf(stage: Stage): string[] {
     stage.node === undefined ? findStage(file) === stage : isListed(file, stage),
   );
 }
+
+/** `sim/invariants/all.test.ts` imports these files, so naming them too would run them twice. */
+const IMPORTED = /^sim\/invariants\/(?!all\.test\.ts).*\.test\.ts$/;
+
+/** Returns the paths to give to Mocha, relative to the repository. */
+export function mochaFilesOf(stage: Stage): string[] {
+  return filesOf(stage)
+    .filter((file) => !IMPORTED.test(file))
+    .map((file) => `test/${file}`);
+}

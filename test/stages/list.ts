@@ -4,10 +4,12 @@ export interface Stage {
   readonly name: string;
   /** Glob patterns, relative to `test/`. */
   readonly patterns: readonly string[];
-  /** The tests do not depend on real time. They run in two processes, with a timeout only against hangs. */
+  /** The tests do not depend on real time. They run in two processes, without Mocha's timeouts. */
   readonly isUntimed?: true;
   /** The tests download packages or models. */
   readonly usesNetwork?: true;
+  /** The tests measure real time, so nothing may run beside them. */
+  readonly needsIdleMachine?: true;
   /** CI does not run the stage. */
   readonly isManual?: true;
   /** Repeats files of other stages on this major version of Node. */
@@ -77,7 +79,7 @@ export const STAGES: readonly Stage[] = [
       'sim/{base,devices,engine,record,scenario,tables,world}/**/*.test.ts',
     ],
   },
-  { name: 'timing', patterns: ['real/differential.real.ts'] },
+  { name: 'timing', needsIdleMachine: true, patterns: ['real/differential.real.ts'] },
   {
     name: 'compat',
     patterns: ['real/{*previous*,extended-messages,live-folder,rolling-upgrade,stored-*,usage-sync}.real.ts'],

@@ -1,13 +1,13 @@
 /** `npm run stage -- NAME [MOCHA OPTIONS]` runs one stage of `list.ts` against the existing build. */
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { ROOT } from '../support/repository.ts';
-import { filesOf } from './files.ts';
+import { mochaFilesOf } from './files.ts';
 import { STAGES, type Stage } from './list.ts';
+import { runMocha } from './mocha-process.ts';
 
-/** `sim/invariants/all.test.ts` imports these files, so naming them too would run them twice. */
-const IMPORTED = /^sim\/invariants\/(?!all\.test\.ts).*\.test\.ts$/;
+/** Generous, because a stage at low priority may get no CPU time for many minutes. */
+const HANG_MINUTES = 40;
 
 function refuse(reason: string): never {
   console.error(reason);
@@ -21,32 +21,22 @@ function findNode({ node }: Stage): string {
   return path;
 }
 
-function runStage(stage: Stage, options: readonly string[]): number {
+function runStage(stage: Stage, options: readonly string[]): Promise<boolean> {
   const node = findNode(stage);
   const env = { ...process.env };
   if (stage.node !== undefined) env['PATH'] = dirname(node) + delimiter + env['PATH'];
   // Every process that a test starts would spend time on reading these certificates.
   if (!stage.usesNetwork) delete env['NODE_EXTRA_CA_CERTS'];
 
-  const files = filesOf(stage).filter((file) => !IMPORTED.test(file));
-  const words = [
-    'node_modules/mocha/bin/mocha.js',
-    '--exit',
-    '--forbid-only',
-    // In parallel mode, --fail-zero applies to each file, and would fail one that has only long tests.
-    ...(stage.isUntimed
-      ? ['--parallel', '--jobs', '2', '--require', './test/stages/hang-limit.ts']
-      : ['--fail-zero']),
-    ...options,
-    ...files.map((file) => `test/${file}`),
-  ];
-  const { status, error } = spawnSync(node, words, { cwd: ROOT, env, stdio: 'inherit' });
-  if (error !== undefined) throw error;
-  return status ?? 1;
+  const { isUntimed } = stage;
+  // In parallel mode, --fail-zero applies to each file, and would fail one that a filter leaves without tests.
+  const mode = isUntimed ? ['--parallel', '--jobs', '2'] : ['--fail-zero'];
+  const words = [...mode, ...options, ...mochaFilesOf(stage)];
+  return runMocha({ words, hangMinutes: HANG_MINUTES, isUntimed, node, env });
 }
 
 const [name, ...options] = process.argv.slice(2);
 const stage = STAGES.find((one) => one.name === name);
 if (stage === undefined) refuse(`name one of these stages: ${STAGES.map((one) => one.name).join(', ')}`);
 if (!existsSync(join(ROOT, 'dist'))) refuse('the tests need a build; run npm run build');
-process.exitCode = runStage(stage, options);
+process.exitCode = (await runStage(stage, options)) ? 0 : 1;

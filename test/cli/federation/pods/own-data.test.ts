@@ -135,6 +135,8 @@ describe("a member's own data on the command line", function () {
   });
 
   itLong('is deleted while a host is down, which the result names', async () => {
+    // An earlier test may have deleted this file already.
+    await cli('pod', 'delete', 'Old/letter', ...asAnn);
     await store.stop();
     const first = await deleteAll();
     expect(first.code, first.output).to.equal(75);
