@@ -1,10 +1,11 @@
 /** Checks that the links and source paths in the documentation exist. */
 import { expect } from 'chai';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path/posix';
 import { readSource, ROOT } from '../support/repository.ts';
+import { listTrackedFiles } from '../tidy/tracked-files.ts';
 
-const FOLDERS = ['.', 'docs', 'scenarios', 'bench', 'test/spec'];
+const FOLDERS = ['.', 'scenarios', 'bench', 'test/spec'];
 const SOURCE = /`((?:core|formats|sim|live|viz|cli|test|bench|docs|scenarios)\/[\w./-]+)`/g;
 const SEARCH_TERMS = [
   'timeout',
@@ -21,10 +22,8 @@ const SEARCH_TERMS = [
   'throughput',
 ];
 
-const pages = FOLDERS.flatMap((folder) =>
-  readdirSync(join(ROOT, folder), { recursive: folder === 'docs', encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => join(folder, name)),
+const pages = listTrackedFiles().filter(
+  (path) => path.endsWith('.md') && (path.startsWith('docs/') || FOLDERS.includes(dirname(path))),
 );
 const textOf = (page: string): string => readSource(page).replace(/^(`{3,})[^]*?^\1$/gm, '');
 

@@ -1,82 +1,24 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { VERSION } from '../../core/node/version.ts';
+import { readSource as read, ROOT } from '../support/repository.ts';
 import { findFolderCycle } from './folder-cycles.ts';
+import { GENERATED, isCode, isSource, listTrackedFiles, TOP_LEVEL } from './tracked-files.ts';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const SOURCE_FOLDERS = ['core', 'formats', 'sim', 'live', 'viz', 'cli'];
-const MAX_LINES = 450;
-
-/** The entries that the top level of the repository may have. */
-const TOP_LEVEL = new Set([
-  'core',
-  'formats',
-  'sim',
-  'live',
-  'viz',
-  'scenarios',
-  'test',
-  'package.json',
-  'tsconfig.json',
-  'README.md',
-  'SECURITY.md',
-  'cli',
-  'bench',
-  'deploy',
-  'docs',
-  'ARCHITECTURE.md',
-  'CONTRIBUTING.md',
-  'CHANGELOG.md',
-  'LICENSE',
-  'index.ts',
-  'examples',
-  'package-lock.json',
-  'tsconfig.build.json',
-  'eslint.config.js',
-  'knip.json',
-]);
-/** Generated folders, which .gitignore must list. */
-const MADE = new Set(['node_modules', 'dist', 'runs', 'coverage']);
-
-/** Returns the paths of the files below a folder, relative to the root, without generated folders. */
-function filesBelow(folder: string): string[] {
-  return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
-    const path = `${folder}/${entry.name}`;
-    if (entry.isDirectory()) return MADE.has(entry.name) ? [] : filesBelow(path);
-    return [path];
-  });
-}
-
-const sources = SOURCE_FOLDERS.flatMap(filesBelow);
-const tests = filesBelow('test');
-const isCode = (path: string): boolean => /\.(ts|js|mjs)$/.test(path);
-const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+const tracked = listTrackedFiles();
+const sources = tracked.filter(isSource);
+const tests = tracked.filter((path) => path.startsWith('test/'));
 
 describe('the repository', () => {
   it('has only the listed entries and dot-files at its top level', () => {
-    const found = readdirSync(ROOT).filter((name) => !name.startsWith('.') && !MADE.has(name));
-    expect(found.filter((name) => !TOP_LEVEL.has(name) && !name.endsWith('.tgz'))).to.deep.equal([]);
-    for (const name of [
-      'core',
-      'formats',
-      'sim',
-      'live',
-      'viz',
-      'cli',
-      'scenarios',
-      'test',
-      'package.json',
-      'tsconfig.json',
-    ]) {
-      expect(found, name).to.include(name);
-    }
+    const entries = new Set(tracked.map((path) => path.split('/')[0]));
+    expect([...entries].filter((name) => !name.startsWith('.'))).to.have.members(TOP_LEVEL);
   });
 
   it('lists generated folders in .gitignore', () => {
     const ignored = read('.gitignore').split('\n');
-    for (const name of MADE) expect(ignored).to.include(`${name}/`);
+    for (const name of GENERATED) expect(ignored).to.include(`${name}/`);
   });
 
   it('has the same version in the source, package.json and the lock file', () => {
@@ -104,21 +46,13 @@ describe('the repository', () => {
     expect(forbidden.test('helpers'), 'the pattern matches a generic name').to.equal(true);
   });
 
-  for (const path of sources.filter((path) => path.endsWith('.ts'))) {
-    it(`${path} has at most ${MAX_LINES} lines, and no to-do markers or debugging code`, () => {
-      const lines = read(path).split('\n');
-      expect(lines.filter((line) => line.trim() !== '').length).to.be.at.most(MAX_LINES);
-      const undone = lines.filter((line) => /\b(TODO|FIXME|XXX|HACK)\b/.test(line));
-      expect(undone).to.deep.equal([]);
-      const left = lines.filter((line) => /\b(it|describe)\.only\(|\bdebugger;/.test(line));
-      expect(left).to.deep.equal([]);
-    });
-  }
+  it('has no to-do markers in its sources', () => {
+    const marked = sources.filter((path) => isCode(path) && /\b(TODO|FIXME|XXX|HACK)\b/.test(read(path)));
+    expect(marked).to.deep.equal([]);
+  });
 
   it('has no test marked with .only', () => {
-    const single = tests.filter(
-      (path) => path.endsWith('.test.ts') && /\b(it|describe)\.only\(/.test(strip(read(path))),
-    );
+    const single = tests.filter((path) => isCode(path) && /\b(it|describe)\.only\(/.test(strip(read(path))));
     expect(single).to.deep.equal([]);
   });
 
