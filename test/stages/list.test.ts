@@ -1,10 +1,12 @@
 import { expect } from 'chai';
+import { parse } from 'yaml';
 import { readSource } from '../support/repository.ts';
 import { expandBraces, filesOf, findStage, listTestFiles, matchesPattern } from './files.ts';
 import { STAGES } from './list.ts';
 
 describe('the list of test stages', () => {
   const files = listTestFiles();
+  const names = STAGES.filter(({ isManual }) => !isManual).map(({ name }) => name);
 
   it('assigns every test file to a stage', () => {
     expect(files).to.include('stages/list.test.ts');
@@ -27,8 +29,12 @@ describe('the list of test stages', () => {
 
   it('has the stages that .ci/run runs, apart from the manual ones', () => {
     const lists = readSource('.ci/run').matchAll(/^\w+_stages=\((.*)\)$/gm);
-    const names = STAGES.filter(({ isManual }) => !isManual).map(({ name }) => name);
     expect([...lists].flatMap(([, list]) => list.split(' '))).to.have.members(['lint', ...names]);
+  });
+
+  it('has a job for each of those stages in the hosted workflow', () => {
+    const { jobs } = parse(readSource('.github/workflows/ci.yml'));
+    expect(jobs.stage.strategy.matrix.stage).to.have.members(['lint', ...names]);
   });
 
   it('has every stage described in CONTRIBUTING.md', () => {
