@@ -241,6 +241,9 @@ describe('the member page in daily use @browser', function () {
   });
 
   itLong('holds a conversation of 20 turns, and waits 70 s for a model that then reasons', async () => {
+    // An empty chat has no "New chat" button.
+    model.script = answer('Hello');
+    await converse('Hello');
     await press(phone, 'New chat');
     limitContext(5_000, TOO_LONG[0], MARKDOWN);
     const before = model.requests.length;
