@@ -21,7 +21,7 @@ export class CharterDraft {
   /** The file's other fields. */
   private readonly json: Record<string, unknown>;
 
-  /** `told` is the JSON of a decision log or a draft file. Throws JsonError if it has no charter and none is passed. */
+  /** `json` is the JSON of a decision log or a draft file. Throws JsonError if it has no charter and none is passed. */
   constructor(json: unknown, ids: LiveIds, what: string, charter?: Charter) {
     this.json = fieldsOf(json, what);
     this.log = new DecisionLog(json, ids, what);
@@ -32,7 +32,7 @@ export class CharterDraft {
     this.charter = found;
   }
 
-  /** Creates an unsigned draft. `tellers` lists the validators in operator order. `log` is the parsed form of `told`. */
+  /** Creates an unsigned draft. `tellers` lists the validators in operator order. `log` is the parsed form of `json`. */
   static draft(
     json: Record<string, unknown>,
     { ids, genesis: founding, wallUs }: DecisionLog,

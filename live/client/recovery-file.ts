@@ -46,7 +46,7 @@ export function readRecoveryFile(bytes: Uint8Array, name: string): Recovery {
       if (recovery !== null) return recovery;
     }
   } catch {
-    // `fault` describes the step that failed.
+    // `error` describes the step that failed.
   }
   throw new KeyError(`${name} ${error}`);
 }

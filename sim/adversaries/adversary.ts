@@ -221,7 +221,7 @@ export class Adversary implements AdversaryContext, NetworkFilter {
   send(envelope: Readonly<Omit<AnyEnvelope, 'sizeBytes'>>): void {
     Object.assign(this.speech, envelope);
     this.speech.sizeBytes = sizeOfEnvelope(this.speech);
-    this.world.sendFromVillain(this.machine, this.speech);
+    this.world.sendFromAdversary(this.machine, this.speech);
   }
 
   touch(): void {

@@ -12,7 +12,7 @@ import type { AdversaryContext } from './behaviour.ts';
 
 type Sort = 'tariff' | 'subscription' | 'payment' | 'spending' | 'reversal';
 
-/** Derives a ledger entry from the genuine tariff document `heard`. It is correctly signed but breaks a rule of R2. */
+/** Derives a ledger entry from the genuine tariff document `received`. It is correctly signed but breaks a rule of R2. */
 export function makeInvalidEntry(
   received: LedgerDocument,
   scene: AdversaryContext,

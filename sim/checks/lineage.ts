@@ -33,7 +33,7 @@ interface Content {
   requests: readonly ContentOrigin[];
   /** The nodes whose devices produced this blob. */
   makers: readonly number[];
-  /** A flat list of pairs: a node that received the blob, and the boot (`lives`) in which it last received it. */
+  /** A flat list of pairs: a node that received the blob, and the boot (`startCount`) in which it last received it. */
   readonly holders: number[];
 }
 

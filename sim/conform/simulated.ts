@@ -124,7 +124,7 @@ class Puppet implements Endpoint, NetworkFilter {
     envelope.from = this.peer;
     envelope.to = to;
     envelope.sizeBytes = sizeOfEnvelope(envelope);
-    this.world.sendFromVillain(this.machine, envelope);
+    this.world.sendFromAdversary(this.machine, envelope);
   }
 
   letsIn(envelope: Envelope): boolean {

@@ -1,9 +1,11 @@
-/** Earlier names of members of `World`, for programs written against version 0.1.0. */
+/** Earlier names of members of `World`, for programs written against earlier releases. */
+import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { SimulatedEncryption } from '../base/sealed-contents.ts';
 import type { Adversary } from '../adversaries/adversary.ts';
 import type { ConsentFlows } from '../people/consent/consent-flows.ts';
 import type { Actor } from '../people/population.ts';
+import type { Machine } from './machine.ts';
 
 export abstract class DeprecatedWorldMembers {
   abstract readonly sealedContents: SimulatedEncryption;
@@ -14,6 +16,7 @@ export abstract class DeprecatedWorldMembers {
   abstract readonly owners: Actor;
   abstract readonly podOwners: Actor;
   abstract schedulePlan(actor: Actor, atUs: number, source: Peer, slot: number): void;
+  abstract sendFromAdversary(machine: Machine, envelope: Envelope): void;
 
   /** @deprecated Use `sealedContents`. */
   get vault(): SimulatedEncryption {
@@ -28,6 +31,11 @@ export abstract class DeprecatedWorldMembers {
   /** @deprecated Use `adversaries`. */
   get villains(): readonly Adversary[] {
     return this.adversaries;
+  }
+
+  /** @deprecated Use `sendFromAdversary`. */
+  sendFromVillain(machine: Machine, envelope: Envelope): void {
+    this.sendFromAdversary(machine, envelope);
   }
 
   /** @deprecated Use `schedulePlan(world.operators, …)`. */

@@ -287,7 +287,7 @@ export class World extends EventLoop {
   }
 
   /** Sends an envelope for a Byzantine node. An envelope with a forged sender is counted and dropped. */
-  sendFromVillain(machine: Machine, envelope: Envelope): void {
+  sendFromAdversary(machine: Machine, envelope: Envelope): void {
     if (envelope.from === machine.peer) {
       this.transport.sendFromNode(machine, envelope, this.nowUs);
       return;

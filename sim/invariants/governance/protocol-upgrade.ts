@@ -89,7 +89,7 @@ interface Known {
   readonly ready: Set<string>;
 }
 
-/** Replays the log independently of the core. `fault` describes a wrongly handled entry, or is null. */
+/** Replays the log independently of the core. `error` describes a wrongly handled entry, or is null. */
 function readEntries(
   { settlements }: World,
   { machine, held, scope }: Holding,

@@ -1,10 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { Envelope } from '../../../core/kernel/envelope.ts';
 import { Checker } from '../../../sim/checks/checker.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import { World } from '../../../sim/world/world.ts';
 
-describe('members that World and Checker had in 0.1.0', () => {
+describe('members that World and Checker had in earlier releases', () => {
   const scenario = loadScenario(fileURLToPath(new URL('../../../scenarios/canary.yaml', import.meta.url)));
 
   it('return what their new names return, also after a checkpoint', () => {
@@ -16,9 +17,23 @@ describe('members that World and Checker had in 0.1.0', () => {
       expect(world.machines.find(({ villain: adversary }) => adversary !== null)!.villain).to.equal(
         world.adversaries[0],
       );
+      world.run(10_000);
+      const [machine] = world.machines;
+      expect(machine.platter).to.equal(machine.disk);
+      expect([machine.lives, machine.startCount]).to.deep.equal([1, 1]);
     }
     const checker = new Checker(scenario);
     expect(checker.attendance).to.equal(checker.accuracy);
+  });
+
+  it('sendFromVillain sends as sendFromAdversary does', () => {
+    const world = new World(scenario);
+    const sent: unknown[][] = [];
+    world.sendFromAdversary = (...given) => void sent.push(given);
+    const envelope = new Envelope();
+    world.sendFromVillain(world.machines[0], envelope);
+    expect(sent).to.have.length(1);
+    expect(sent[0]).to.have.ordered.members([world.machines[0], envelope]);
   });
 
   for (const [method, actor] of [
