@@ -100,9 +100,5 @@ async function readGateway(url: string, { identity }: Caller): Promise<VoucherGa
       `${url}: ${gateway.detail ?? `status ${response.status}`}`,
       outcomeOf(gateway.code, 'GET'),
     );
-  if (gateway.legacyMembers.length > 0)
-    throw new CallFailed(
-      `invitations need release 0.3.0 on every node; upgrade ${gateway.legacyMembers.join(', ')}, or use watershed ledger subscribe`,
-    );
   return gateway;
 }

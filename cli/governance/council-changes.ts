@@ -153,12 +153,10 @@ function readImplementation(text: string, { ids, archive }: DecisionLog, identit
   });
 }
 
-/** Warns about RFCs that this release does not implement, and about nodes that would ignore a council. */
+/** Warns about RFCs that this release does not implement. */
 export function findCouncilWarnings(changes: readonly Change[]): string[] {
-  return changes.flatMap(({ what, name, value, subject }) => {
+  return changes.flatMap(({ what, name, value }) => {
     if (value !== 1) return [];
-    if (CHANGES[what] === 'join' && subject === null && keyOfJoinTarget(name) === 'council')
-      return ["Nodes before release 0.3.0 ignore the council's decisions, so upgrade them first."];
     if (!['protocol', 'ready'].includes(CHANGES[what]!) || isCapability(name)) return [];
     return [
       `warning: this release implements ${Object.keys(CAPABILITIES).join(', ')}, but not ${name}; a cluster counts as ready only once its council validator implements it`,

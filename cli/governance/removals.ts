@@ -89,16 +89,12 @@ async function describeNodeStates(
 }
 
 async function checkRepeatedRemoval({ url, identity, log }: TrustContext): Promise<void> {
-  const { ignoringRepeatedRemovals: outdated = [log.node], nodes } = await readTrustReport(url, identity);
+  const { ignoringRepeatedRemovals: outdated = [log.node] } = await readTrustReport(url, identity);
   const alternative =
     'complete any other vote after the first removal has lapsed, and then propose this again';
   if (outdated.length > 0)
     throw new CallFailed(
       `releases up to 0.4.0 ignore a repeated removal; upgrade ${outdated.join(', ')}, or ${alternative}`,
-    );
-  if (nodes.some(({ types }) => types.includes('bridge')))
-    warn(
-      `partner clusters on releases up to 0.4.0 cannot verify a repeated removal. If you have one, ${alternative}.`,
     );
 }
 

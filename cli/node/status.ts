@@ -41,7 +41,6 @@ export async function status(folder: string, isJson: boolean): Promise<number> {
 }
 
 function describeBilling({ gap, isReplicated }: NonNullable<NodeStatus['billing']>): string {
-  if (gap?.cause === 'old-release') return 'bills are marked as unconfirmed until all gateways are upgraded';
   const copies = isReplicated
     ? 'other gateways have its usage records'
     : 'some usage records may exist only here';
@@ -74,11 +73,6 @@ function print(found: NodeStatus): void {
     console.log(`  ${escapeControls(cells.join('  '))}`.trimEnd());
     console.log(`    ${fingerprintOf(member.id)}  ${member.roles.join(', ')}`.trimEnd());
   }
-  if (found.olderHosts.length > 0)
-    printLine(
-      `\nThese hosts still count majorities the old way: ${escapeControls(found.olderHosts.join(', '))}. ` +
-        'Upgrade them before you add, replace or restore a host, because that could undo a revocation or a policy.',
-    );
   if (found.models.length + found.upstreams.length > 0) console.log('\nModels:');
   for (const model of found.models)
     printLine(
@@ -131,7 +125,7 @@ function printRemedy(remedy: string): void {
 }
 
 function printPods(pods: NonNullable<NodeStatus['pods']>): void {
-  const { held, bytes, short, damaged, keyless, behind, unknown, scrubbed, damageFound } = pods;
+  const { held, bytes, short, damaged, keyless, behind, scrubbed, damageFound } = pods;
   const [missing, faulty, locked, late] = [short, damaged, keyless, behind].map(formatNumber);
   const pass = scrubbed === 0 ? 'not begun' : `${Math.floor(100 * (scrubbed ?? 0))} % of the latest pass`;
   console.log(`\nPods:\n  ${counted(held, 'replica')} (${formatBytes(bytes)}), ${missing} under-replicated`);
@@ -143,8 +137,4 @@ function printPods(pods: NonNullable<NodeStatus['pods']>): void {
   console.log(`  Scrubbing: ${scrubbed === null ? 'off' : pass}`);
   if (damageFound > 0)
     console.log(`  Damaged chunks and keys found since the start: ${formatNumber(damageFound)}`);
-  if (unknown > 0)
-    printLine(
-      `  The node has no replica of ${counted(unknown, 'pod')}. Hosts of earlier releases do not report whether such a pod has any content.`,
-    );
 }

@@ -83,9 +83,8 @@ export async function checkAuditChanges(context: TrustContext, changes: readonly
   const own = changes.filter(({ what }) => CHANGES[what] === 'auditor' || CHANGES[what] === 'audits');
   if (own.length === 0) return;
   const view = await readTrust(context);
-  const legacy = view.auditing?.legacyMembers ?? [context.url];
-  if (legacy.length > 0)
-    throw new CallFailed(`audits need release 0.3.0 on every node; upgrade ${legacy.join(', ')}`);
+  if (view.auditing === undefined)
+    throw new CallFailed(`audits need release 0.3.0 or later; upgrade ${context.url}`);
   const namesOf = (isAffected: (node: NodeTrust) => boolean): string =>
     view.nodes.flatMap((node) => (isAffected(node) ? node.name : [])).join(', ');
   const left = view.auditors.filter(

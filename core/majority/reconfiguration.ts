@@ -20,8 +20,7 @@
  *   of the new set. Otherwise its confirmation carried the proposal, so the writer also waited for a majority of the new set.
  * - A host with an outdated set cannot use it. Each of its majorities includes a disk that stored the next proposal.
  *
- * The argument starts when a set is founded, and an operator's reset starts it again. It does not cover hosts of
- * releases up to 0.4.0, which store no set. Their replies count as if they had stored every proposal.
+ * The argument starts when a set is founded, and an operator's reset starts it again.
  */
 import type { Holding } from '../base/holding.ts';
 import { mark } from '../kernel/marks.ts';
@@ -43,15 +42,7 @@ import {
   proposeHost,
   withDisks,
 } from './host-set.ts';
-import {
-  adoptSet,
-  diskOf,
-  hasSentAll,
-  isSetStored,
-  OLDER_DISK,
-  UNKNOWN_DISK,
-  type Majority,
-} from './state.ts';
+import { adoptSet, diskOf, isSetStored, OLDER_DISK, UNKNOWN_DISK, type Majority } from './state.ts';
 import { SECOND_US } from '../kernel/time.ts';
 import { hasDeparted } from '../membership/members.ts';
 
@@ -126,16 +117,14 @@ export function reconfigure(
   const { set, checksum } = majority.current;
   if (!set.disks.some(isChanging) || !set.disks.some(isStaying) || !isSetStored(majority)) return;
 
-  const agreeing = [...majority.heard].filter(([host, report]) =>
-    report.isOlder ? hasSentAll(majority, host) : report.checksum === checksum,
-  );
+  const agreeing = [...majority.heard].filter(([, report]) => report.checksum === checksum);
   if (majority.caughtUp !== checksum) {
     const read = agreeing.map(([host]) => host);
     if (!formsMajority(node, majority, [node.self, ...read]) || !isDataStored()) return;
     majority.caughtUp = checksum;
     majority.hasNews = true;
   }
-  const caughtUp = agreeing.filter(([, report]) => report.isOlder || report.isCaughtUp).map(([host]) => host);
+  const caughtUp = agreeing.filter(([, report]) => report.isCaughtUp).map(([host]) => host);
   if (mark('hosts-changed', formsMajority(node, majority, [node.self, ...caughtUp])))
     adoptSet(node, majority, commitChanges(set));
 }
@@ -144,16 +133,10 @@ function propose(step: Step, majority: Majority, reached: readonly Peer[]): void
   const { node, now } = step;
   const { pure, self } = node;
   let set = majority.current.set!;
-  // A host of an older release cannot propose its own departure, so it is assumed to agree after it has gone.
-  const agreeing = hostsIn(set).filter(
-    (host) => isGoneHost(node, majority, host) && majority.heard.get(host)?.isOlder,
-  );
   // A proposal is always safe, but one that cannot be committed only makes majorities harder to reach.
-  if (formsMajority(node, majority, [...reached, ...agreeing])) {
+  if (formsMajority(node, majority, reached)) {
     for (const host of hostsIn(set))
       if (isGoneHost(node, majority, host)) set = proposeHost(pure, set, host, null);
-    for (const host of reached)
-      if (majority.heard.get(host)?.isOlder === true) set = proposeHost(pure, set, host, OLDER_DISK);
     // While a host is down, two departures that are each possible may be impossible together.
     const knowsLeavers =
       hostsIn(set).every((host) => reached.includes(host)) ||
@@ -201,7 +184,7 @@ function isNeeded(node: Node, majority: Majority, reached: readonly Peer[]): boo
   if (!hosts.includes(node.self)) {
     // Until another host has stored the commit, the others may still count this one.
     const others = staying.flatMap((host) => majority.heard.get(host) ?? []);
-    return others.length > 0 && !others.some((report) => report.isOlder || report.checksum === checksum);
+    return others.length > 0 && !others.some((report) => report.checksum === checksum);
   }
   if (canRetire(node, majority, reached)) return true;
   // Hosts that are down can retire this one later, unless they are too few without it.

@@ -17,8 +17,6 @@ import { bitOfType } from '../membership/member.ts';
 /** The latest report of another host. */
 const receivedReportShape = record({
   disk: integer,
-  /** True if the host runs release 0.4.0 or earlier, which counts over its own list. */
-  isOlder: flag,
   /** The set that the host had stored when it last sent all its data. Null until it has done so. */
   checksum: optional(setChecksum),
   isCaughtUp: flag,
@@ -52,6 +50,7 @@ export const majorityShape = record({
 });
 export type Majority = Of<typeof majorityShape>;
 
+/** The disk that a host keeps when it is upgraded from release 0.4.0 or earlier. */
 export const OLDER_DISK = 0;
 /** Stands for the disk of a host that was absent at the founding. No host reports it, so it never counts. */
 export const UNKNOWN_DISK = Number.MAX_SAFE_INTEGER;
@@ -111,36 +110,33 @@ export function reportOf({ disk, stored, caughtUp }: Majority, known = ''): Host
 }
 
 /** Returns true if a report names another disk than the last one. The host's earlier leases and confirmations are then void. */
-export function isOtherDisk({ heard: received }: Majority, from: Peer, report: HostReport | null): boolean {
-  return received.has(from) && received.get(from)!.disk !== (report?.disk ?? OLDER_DISK);
+export function isOtherDisk({ heard: received }: Majority, from: Peer, report: HostReport): boolean {
+  return received.has(from) && received.get(from)!.disk !== report.disk;
 }
 
 /**
- * Merges another host's report, which is null if the host runs an older release. Call it before counting the lease or
- * confirmation that came with it. If it returns false, the merged set is too large, and the message must be ignored.
+ * Merges another host's report. Call it before counting the lease or confirmation that came with it. If it returns
+ * false, the merged set is too large, and the message must be ignored.
  */
-export function mergeReport(node: Node, majority: Majority, from: Peer, report: HostReport | null): boolean {
+export function mergeReport(node: Node, majority: Majority, from: Peer, report: HostReport): boolean {
   const own = majority.current.set;
-  const reportedSet = report?.set ?? null;
+  const { disk, set: reportedSet } = report;
   if (reportedSet !== null && reportedSet.disks.some(({ host }) => host < 0)) return false;
   if (
     reportedSet !== null &&
     !adoptSet(node, majority, own === null ? reportedSet : mergeSets(node.pure, own, reportedSet))
   )
     return false;
-  const disk = report?.disk ?? OLDER_DISK;
-  const isOlder = report === null;
-  const before = majority.heard.get(from);
-  if (before?.disk !== disk || before.isOlder !== isOlder)
-    majority.heard.set(from, { disk, isOlder, checksum: null, isCaughtUp: false });
+  if (majority.heard.get(from)?.disk !== disk)
+    majority.heard.set(from, { disk, checksum: null, isCaughtUp: false });
   return true;
 }
 
 /** Records that the host whose report was just merged has also sent all its data. */
-export function noteAllData({ heard: received }: Majority, from: Peer, report: HostReport | null): void {
+export function noteAllData({ heard: received }: Majority, from: Peer, report: HostReport): void {
   const host = received.get(from)!;
-  host.checksum = report?.checksum ?? '';
-  host.isCaughtUp = report?.isCaughtUp ?? false;
+  host.checksum = report.checksum;
+  host.isCaughtUp = report.isCaughtUp;
 }
 
 export function hasSentAll({ heard: received }: Majority, host: Peer): boolean {

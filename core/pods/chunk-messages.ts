@@ -1,4 +1,4 @@
-/** The messages with which pod hosts move, compare and verify chunks. Releases up to 0.3.0 know none of them. */
+/** The messages with which pod hosts move, compare and verify chunks. */
 import { CHECK_US, type Message } from '../base/message.ts';
 import * as kinds from '../schema/kinds.ts';
 import { CONTROL, DEVICES, REPLICATION, REQUESTS } from '../schema/message-classes.ts';

@@ -335,7 +335,7 @@ function onMetadataStored(
   const { pod, circle: knownHosts, majority = null } = envelope.body;
   const entry = pods.entries.get(pod);
   if (entry === undefined) return;
-  if (!acceptReport(step.node, pods, envelope.from, majority)) return;
+  if (majority === null || !acceptReport(step.node, pods, envelope.from, majority)) return;
   addKnownHosts(step.node, pods, knownHosts);
   onConfirmation(step, pods, entry, envelope);
 }

@@ -24,7 +24,7 @@ export type HostSet = Of<typeof hostSetShape>;
 
 export const setChecksum = text(32);
 
-/** Accompanies every lease and every confirmation. Releases up to 0.4.0 neither send nor receive it. */
+/** Accompanies every lease and every confirmation. A host ignores one that lacks it. */
 export const hostReportShape = record({
   disk: integer,
   /** Identifies the set on the sender's disk; '' if there is none. */

@@ -136,7 +136,7 @@ export const leaseBody = record({
   region: name,
   /** True if the sender's clock has jumped, and it wants to compare clocks. */
   wantsClock: trailingField(flag),
-  /** The removed hosts that a sender of release 0.4.0 or earlier wants to stop counting towards majorities. */
+  /** Unused since release 0.5.0. It keeps the later fields in place. */
   removed: trailingField(list(peer, MAX_KNOWN_HOSTS)),
   /** Sent by pod hosts, which get a report in the reply. */
   majority: trailingField(hostQueryShape),
@@ -147,7 +147,7 @@ export type ClockReading = Readonly<Of<typeof clockReadingShape>>;
 /** An operator's command to a pod host. The reply has the same fields, and says which parts had an effect. */
 export const podOverrideBody = record({ release: flag, confirmClock: flag });
 export type PodOverride = Readonly<Of<typeof podOverrideBody>>;
-/** A reply has at most `FEW_METADATA` entries with a consent log, and that many in all for a host of an earlier release. */
+/** A reply has at most `FEW_METADATA` entries with a consent log. */
 export const MAX_METADATA_PER_REPLY = 64;
 export const FEW_METADATA = 8;
 export const leasedBody = record({
@@ -167,11 +167,11 @@ export const leasedBody = record({
   isQuarantined: trailingField(flag),
   /** Present if the request set `wantsClock`. */
   clock: trailingField(clockReadingShape),
-  /** The hosts in the request's `removed` list that this host also knows to be removed. */
+  /** Unused since release 0.5.0. It keeps the later fields in place. */
   removed: trailingField(list(peer, MAX_KNOWN_HOSTS)),
   /** For a readmitted host, the time of the latest removal after which it has quarantined its replicas. */
   removedWallUs: trailingField(integer),
-  /** The latest position in the host's inventory of replicas. Releases up to 0.3.0 neither send nor receive it. */
+  /** The latest position in the host's inventory of replicas. */
   inventorySeq: trailingField(integer),
   majority: trailingField(hostReportShape),
   /** After a salvage, the time up to which consents and API keys are void. */
@@ -265,7 +265,7 @@ const podWrittenFields = record({
   primary: peer,
   /** True if the file's details were stored. Hosts of an earlier release cannot store them. */
   hasDetails: trailingField(flag),
-  /** True if a later write has already replaced this one. Releases up to 0.4.0 neither send nor receive it. */
+  /** True if a later write has already replaced this one. */
   isSuperseded: trailingField(flag),
 });
 export const podWrittenBody: Shape<PodWritten> = podWrittenFields;

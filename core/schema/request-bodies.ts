@@ -81,7 +81,7 @@ export const MAX_OTHER_CALLS = 127;
 export const workingBody = record({
   by: peer,
   ahead: integer,
-  /** The receiver's further open requests at the sender. Users, and nodes up to release 0.3.0, get a message for each. */
+  /** The receiver's further open requests at the sender. Users and conformance testers get a message for each. */
   others: trailingField(list(openCallShape, MAX_OTHER_CALLS)),
 });
 /**

@@ -8,8 +8,6 @@ export type ContentMark = number | string | null;
 
 export interface OutgoingFrame {
   readonly bytes: Uint8Array;
-  /** Replaces `bytes` for a node of release 0.2.0. A queued frame's receiver has not named its release yet. */
-  readonly legacyBytes?: Uint8Array | null;
   readonly contents: FrameContent[];
 }
 
@@ -24,9 +22,8 @@ export function joinContents(contents: readonly FrameContent[]): [marks: Content
 const MAX_TEXT_FRAME_BYTES = 64 * 1024;
 
 /** Returns the arguments of a frame between nodes. A small frame is one text message. */
-export function bareFrame(frame: OutgoingFrame, isLegacy = false): unknown[] {
-  const bytes = (isLegacy ? frame.legacyBytes : null) ?? frame.bytes;
-  const [marks, run] = joinContents(frame.contents);
+export function bareFrame({ bytes, contents }: OutgoingFrame): unknown[] {
+  const [marks, run] = joinContents(contents);
   if (bytes.length + run.length > MAX_TEXT_FRAME_BYTES) return [bytes, marks, run];
   return [toBase64(bytes), marks, toBase64(run)];
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { checkExpiries, type Expiry } from './expiry.ts';
 import { checkHandovers } from './handover-checks.ts';
+import { adviseUpgrade } from '../net/greeting.ts';
 import { labelOf } from './node-report.ts';
 import { explainOutages } from './outages.ts';
 import { checkReachability, listDown, listOutages, type Probes } from './reachability.ts';
@@ -126,7 +127,7 @@ function* checkMembership(facts: Facts): Generator<Problem> {
 }
 
 function describeIsolation(facts: Facts, message: string): Problem {
-  if (facts.members.some(({ probe }) => probe?.failure === null))
+  if (facts.members.some(({ probe, incompatibility }) => probe?.failure === null && !incompatibility))
     return error(
       'membership',
       message,
@@ -292,8 +293,8 @@ const GAP_REMEDIES = {
 function* checkBilling(facts: Facts): Generator<Problem> {
   const gap = facts.report?.billing?.gap;
   const absent = gap?.cause === 'unreachable' ? listDown(facts, ['gateway']) : [];
-  // Gateways of earlier releases are expected during a rolling upgrade, and a departure is a problem of its own.
-  if (gap && gap.cause !== 'old-release' && gap.cause !== 'left')
+  // A departure is a problem of its own.
+  if (gap?.cause === 'catching-up' || gap?.cause === 'unreachable')
     yield dueTo(
       absent,
       warning('billing', `Bills may be incomplete: ${gap.message}. Refunds wait.`, GAP_REMEDIES[gap.cause]),
@@ -349,9 +350,5 @@ function* checkUpkeep({ folder, report, members, isKeyExposed }: Facts): Generat
     );
   for (const member of members)
     if (member.incompatibility !== null)
-      yield error(
-        'release',
-        `${labelOf(member)}: ${member.incompatibility}`,
-        'Upgrade the node with the older release.',
-      );
+      yield error('release', `${labelOf(member)}: ${member.incompatibility}`, adviseUpgrade(member.release));
 }

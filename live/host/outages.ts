@@ -1,4 +1,5 @@
 /** Gives the effects of unreachable nodes one cause and one next step. It performs no I/O. */
+import { adviseUpgrade } from '../net/greeting.ts';
 import { idsOf, listNames, NEXT_STEP, shellWord, type Problem, type RecoveryStep } from '../ops/problem.ts';
 import { labelOf, type MemberReport, type NodeReport } from './node-report.ts';
 
@@ -24,6 +25,12 @@ export function explainOutages(
     const members = group.map(({ member }) => member);
     const own = effects.filter((effect) => isEffectOf(group, effect));
     const names = listNames(members.map((member) => ({ name: labelOf(member) })));
+    if (members.every(({ incompatibility }) => incompatibility)) {
+      const cause = `This node cannot talk to the release on ${names}.`;
+      const remedy = adviseUpgrade(members[0]!.release);
+      for (const effect of own) explained.set(effect, { ...effect, cause, remedy });
+      continue;
+    }
     const cause = `${names} ${members.length === 1 ? 'is' : 'are'} down or unreachable.`;
     const remedy = [
       ...new Set(group.map((outage) => outage.remedy)),

@@ -62,12 +62,14 @@ function* checkMember(member: ProbedMember, report: NodeReport | null): Generato
       `${name} is outside the cluster, because its admission has expired.`,
       `The operators run: ${RENEW_COMMAND}`,
     );
-  else if (absent.length > 0)
+  else if (absent.length > 0 && !member.incompatibility)
     yield dueTo(absent, warning('reachability', `${name} is declared dead.`, adviseReturn(member)));
 }
 
-function isDown({ state, probe, hasExpired, isRefusing }: ProbedMember, report: NodeReport | null): boolean {
+function isDown(member: ProbedMember, report: NodeReport | null): boolean {
+  const { state, probe, hasExpired, isRefusing, incompatibility } = member;
   if (isRefusing || (hasExpired && !probe?.failure)) return false;
+  if (incompatibility && state !== 'left') return true;
   if (state !== 'unknown') return state === 'dead';
   // A node that has been alone since its start never declares the others dead.
   if (probe === null) return report?.readiness?.phase === 'isolated';

@@ -24,8 +24,6 @@ import { summariseRecords } from '../ops/service-report.ts';
 
 const CHECK_MS = 1_000;
 const MAX_ASKED = 8;
-/** Releases before 0.5.0 do not summarise their records, so anti-entropy with them gets this many checks to finish. */
-const OLD_RELEASE_CHECKS = 60;
 
 /** Throws unless the folder's cluster has another node that could have the lost records. */
 export function checkRecoverable(folder: string, loss: Loss): void {
@@ -60,7 +58,6 @@ export class Recovery {
   private readonly onFailed: (error: Error) => void;
   private timer: NodeJS.Timeout | undefined;
   private isClosed = false;
-  private oldReleaseChecks = 0;
 
   constructor(live: LiveNode, log: Logger, onFailed: (error: Error) => void) {
     this.live = live;
@@ -119,16 +116,10 @@ export class Recovery {
     const healthy = reports.flatMap((report) =>
       report?.records?.isRecovering === false ? report.records : [],
     );
-    if (healthy.length > 0)
-      return (
-        healthy.some(({ ledgerSum }) => ledgerSum === own.ledgerSum) &&
-        healthy.every(({ decisions }) => decisions <= own.decisions)
-      );
-    const isOld = ({ id }: RosterEntry, i: number): boolean =>
-      reports[i]
-        ? reports[i].records === undefined
-        : /^0\.[23]\./.test(live.transport.greetings.get(id)?.release ?? '');
-    return asked.some(isOld) && ++this.oldReleaseChecks >= OLD_RELEASE_CHECKS;
+    return (
+      healthy.some(({ ledgerSum }) => ledgerSum === own.ledgerSum) &&
+      healthy.every(({ decisions }) => decisions <= own.decisions)
+    );
   }
 }
 

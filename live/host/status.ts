@@ -57,7 +57,7 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly routes: Diagnosis['routes'];
   /** The accounts that use the node. Null unless it runs as a member, with release 0.5.0 or later. */
   readonly capacity: CapacityReport | null;
-  /** The pod hosts and key hosts that still count majorities as releases up to 0.4.0 do. */
+  /** The pod hosts and key hosts that are refused because they run release 0.4.0 or earlier. */
   readonly olderHosts: readonly string[];
   readonly expiries: readonly Expiry[];
   readonly disk: Facts['disk'];

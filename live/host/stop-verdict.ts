@@ -74,10 +74,7 @@ function* billingReasons({ billing, members }: NodeReport): Generator<StopReason
   if (billing.gap?.cause === 'catching-up')
     yield { message: 'The node is still catching up on billing records.', remedy: null };
   if (billing.isReplicated) return;
-  // Gateways of earlier releases never confirm them.
-  const mayBeConfirmed =
-    billing.gap?.cause !== 'old-release' &&
-    members.some(({ roles, state }) => roles.includes('gateway') && state === 'alive');
+  const mayBeConfirmed = members.some(({ roles, state }) => roles.includes('gateway') && state === 'alive');
   yield {
     message:
       'Other gateways have not confirmed all usage records of this node, so bills may lack them while it is stopped.',

@@ -20,7 +20,7 @@ import { isContentOf, MAX_CHUNK_BYTES, MAX_PROMPT_BYTES, type Contents } from '.
 
 /** Limits the memory of downloads from all peers. */
 const MAX_DOWNLOADS = 32;
-/** The limit for a blob in a frame from a publisher, or to release 0.4.0 or earlier. */
+/** The limit for a blob in a frame from a publisher, or to or from a conformance tester. */
 export const MAX_INLINE_BYTES = 1024 * 1024;
 
 /** Returns true for a large chunk of a model, which publishers upload separately and nodes write straight to disk. */
@@ -37,12 +37,9 @@ export function inlineBytesOf(refs: readonly Ref[]): number {
   return totalBytesOf(refs) <= FRAME_BLOB_BYTES ? Infinity : FRAME_BLOB_BYTES / refs.length;
 }
 
-/** The same for releases up to 0.4.0. They download only chunks of models and, from 0.4.0, prompts. */
-export function earlierInlineBytes(kind: number, downloadsPrompts: boolean, isMember: boolean): number {
-  if (!carriesPrompt(kind)) return kind === CHUNK || kind === MODEL_STOCK ? MAX_INLINE_BYTES : Infinity;
-  if (!downloadsPrompts) return MAX_CHUNK_BYTES;
-  // Text stays in the frame between clusters, because a firewall may let only one of two bridges connect.
-  return isMember ? MAX_INLINE_BYTES : 3 * MAX_INLINE_BYTES;
+/** The same to and from a conformance tester, which downloads only chunks of models. */
+export function testerInlineBytes(kind: number): number {
+  return kind === CHUNK || kind === MODEL_STOCK ? MAX_INLINE_BYTES : Infinity;
 }
 
 export class ContentTransfer {

@@ -12,11 +12,10 @@ import { isGrant } from './content-grants.ts';
 import {
   carriesPrompt,
   ContentTransfer,
-  earlierInlineBytes,
+  testerInlineBytes,
   inlineBytesOf,
   refsOf,
 } from './content-transfer.ts';
-import { knowsChunks, knowsProgress, type PeerGreeting } from './greeting.ts';
 import { carriesPodData } from './pod-data.ts';
 import { PodTransfer } from './pod-transfer.ts';
 import type { TransportOptions } from './transport-options.ts';
@@ -26,7 +25,6 @@ const TUNNEL_URL = 'https://outbound.invalid';
 
 /** The transport's connections, by peer id. */
 interface Connections {
-  readonly greetings: ReadonlyMap<string, PeerGreeting>;
   send(envelope: Envelope, bytes: Uint8Array): void;
   /** Tells a peer that the blobs with these tokens are arriving. */
   reportReceiving(id: string, tokens: readonly string[]): void;
@@ -56,25 +54,20 @@ export class FrameBlobs {
     const refs = refsOf(envelope);
     if (refs.length === 0) return emitFrame([]);
     const { address, contents, tls } = this.options;
-    const greeting = this.connections.greetings.get(to);
-    const isMember = tls.standingOf(to) === 'member';
-    // A conformance tester has no disk, and serves no downloads.
-    const areNodes = contents.podStore !== null && (isMember || tls.standingOf(to) === 'bridge');
-    const isCurrent = areNodes && knowsProgress(greeting);
+    const standing = tls.standingOf(to);
+    // A conformance tester has no disk, and serves no downloads of pods.
+    const areNodes = contents.podStore !== null && (standing === 'member' || standing === 'bridge');
     const report = reportTransfer(envelope, false);
     const emit = (blobs: FrameContent[]): string | null => {
       this.carrier.grants.watch(blobs.find(isGrant), report);
       return emitFrame(blobs);
     };
     if (carriesPodData(envelope)) {
-      const canDownload =
-        isCurrent || (areNodes && isMember && address !== NO_ADDRESS && knowsChunks(greeting));
       const unsentBytes = (): number => this.connections.unsentBytesTo(to);
-      return this.pods.send(envelope, { id: to, canDownload, unsentBytes, emit });
+      return this.pods.send(envelope, { id: to, canDownload: areNodes, unsentBytes, emit });
     }
-    const earlierBytes =
-      address === NO_ADDRESS ? Infinity : earlierInlineBytes(envelope.kind, knowsChunks(greeting), isMember);
-    const packed = this.carrier.pack(refs, isCurrent ? inlineBytesOf(refs) : earlierBytes);
+    const testerBytes = address === NO_ADDRESS ? Infinity : testerInlineBytes(envelope.kind);
+    const packed = this.carrier.pack(refs, areNodes ? inlineBytesOf(refs) : testerBytes);
     return typeof packed === 'string' ? packed : emit(packed);
   }
 
@@ -116,8 +109,7 @@ export class FrameBlobs {
     const { addressOf, identity, tls } = this.options;
     const isOutboundOnly = (): boolean => addressOf(id) === NO_ADDRESS;
     // A firewall may let only one of two bridges connect.
-    const acceptsTunnels = (): boolean =>
-      tls.standingOf(id) === 'bridge' && knowsProgress(this.connections.greetings.get(id));
+    const acceptsTunnels = (): boolean => tls.standingOf(id) === 'bridge';
     if (address === undefined && !isOutboundOnly() && !acceptsTunnels()) return undefined;
     const openStream = (): Duplex | null | undefined => {
       if (isOutboundOnly()) return this.connections.tunnelTo(id);
@@ -126,7 +118,7 @@ export class FrameBlobs {
     return { id, address: address ?? TUNNEL_URL, identity, openStream };
   }
 
-  /** Sends a request's keep-alive, which callers of every release understand. The core does not know the request yet. */
+  /** Sends a request's keep-alive. The core does not know the request yet. */
   private keepCallerWaiting(request: Envelope): void {
     const { from, to } = request;
     const working = createEnvelope({ ...request, from: to, to: from }, WORKING, { by: to, ahead: 0 });

@@ -2,7 +2,6 @@
 import { WIRE_VERSION } from '../../core/node/codec.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { NETWORK_KINDS } from '../../core/node/protocol.ts';
-import { POD_CHUNK, POD_WORKING, RESET_MAJORITY } from '../../core/schema/kinds.ts';
 import { isExtendedKind } from '../../core/schema/message-types.ts';
 
 export interface Greeting {
@@ -29,7 +28,13 @@ export const OWN_GREETING: Greeting = {
   kinds: NETWORK_KINDS.map(({ kind }) => kind).filter(isExtendedKind),
   fields: [UPGRADED_FIELD],
 };
+/** Sent with the refusal of an outdated node, which reports an incompatibility only if it shares no wire version. */
+export const GREETING_TO_OUTDATED: Greeting = { ...OWN_GREETING, wire: [WIRE_VERSION + 1, WIRE_VERSION + 1] };
 const RELEASE = /^[\w.+-]{1,40}$/;
+
+/** The oldest release whose nodes this one talks to, and the releases before it. */
+const PREVIOUS_RELEASE = '0.5.0';
+const OUTDATED_RELEASE = /^0\.[1-4]\./;
 
 /** Parses a peer's greeting, and compares it with this node's. */
 export function readGreeting(sent: unknown): PeerGreeting {
@@ -56,19 +61,21 @@ export function readGreeting(sent: unknown): PeerGreeting {
   return { ...theirs, fault: error };
 }
 
-/** Returns true if a peer pulls and downloads the chunks of pods, which releases up to 0.3.0 cannot. */
-export function knowsChunks(greeting: Greeting | undefined): boolean {
-  return greeting?.kinds.includes(POD_CHUNK) === true;
+export function isOutdated(release: string | null): boolean {
+  return OUTDATED_RELEASE.test(release ?? '0.1.0');
 }
 
-/** Returns true if a peer counts majorities over an agreed set of hosts, which releases up to 0.4.0 do not. */
-export function knowsHostSets(greeting: Greeting | undefined): boolean {
-  return greeting?.kinds.includes(RESET_MAJORITY) === true;
+/** Returns an outdated node's greeting with the reason for its refusal. */
+export function refuseOutdated(greeting: PeerGreeting): PeerGreeting {
+  const fault = `release ${greeting.release ?? '0.1.0'} is refused, because this node talks only to ${PREVIOUS_RELEASE} and later`;
+  return { ...greeting, fault };
 }
 
-/** Returns true if a peer downloads any blob, also through a tunnel, and acknowledges bytes. Releases up to 0.4.0 do not. */
-export function knowsProgress(greeting: Greeting | undefined): boolean {
-  return greeting?.kinds.includes(POD_WORKING) === true;
+/** Returns the remedy for a peer of this release whose greeting has a fault. */
+export function adviseUpgrade(release: string | null): string {
+  return isOutdated(release)
+    ? `Upgrade through ${PREVIOUS_RELEASE}, or stop all nodes and upgrade them together.`
+    : 'Upgrade the node with the older release.';
 }
 
 function describe({ release, wire: [oldest, newest] }: Greeting): string {

@@ -50,7 +50,7 @@ export class Instances {
       this.seen.set(id, { conflict: { id, accepted, refused }, atMs: performance.now() });
   }
 
-  /** Returns the address that a node's connected process gives as its own. Release 0.2.0 gives none. */
+  /** Returns the address that a node's connected process gives as its own. */
   addressOf(id: string): string | undefined {
     return this.connected.get(id)?.address;
   }

@@ -8,7 +8,7 @@ import { MAX_CARRIED_BYTES } from '../../core/pods/access/contents.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
 import { emitParcel, type Parcel } from './downgrade.ts';
-import { knowsProgress, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
+import { isOutdated, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import type { Instance } from './instances.ts';
 import { LinkWatch } from './link-watch.ts';
 import { PeerAgent, withHttps } from './peer-tls.ts';
@@ -30,7 +30,7 @@ const GREETING_TIMEOUT_MS = 15_000;
 /** An outbound-only node sends at least this often, because only a sender notices a dropped connection. */
 const KEEP_ALIVE_MS = 1_500;
 const CHALLENGE_BYTES = 32;
-/** Release 0.2.0 expects a nonce from both ends of a link. TLS prevents replay, so its value is never used. */
+/** Marks a link, as opposed to a one-off dial. TLS prevents replay, so its value is never used. */
 export const LINK_NONCE = Buffer.alloc(32);
 /** Maximum number of DNS records to try for one name. */
 const MAX_RECORDS = 8;
@@ -41,8 +41,8 @@ interface QueuedParcel {
 }
 
 export interface LinkEvents {
-  /** Called with the peer's release and wire versions, whether or not they are compatible. */
-  onGreeted(greeting: PeerGreeting): void;
+  /** Called with the peer's release and wire versions, compatible or not. Returns false to refuse the peer. */
+  onGreeted(greeting: PeerGreeting): boolean;
   /** Called when the peer reports another process with this node's key. */
   onConflict(conflict: unknown): void;
   /** Called for a frame from the peer, which uses this connection if it has no address for us. */
@@ -205,15 +205,16 @@ export class Link {
 
   /** The agent has already compared the peer's key. */
   private greet(greeting: PeerGreeting, agent: PeerAgent): void {
-    this.events.onGreeted(greeting);
-    if (greeting.fault !== null) return this.openNext();
+    if (!this.events.onGreeted(greeting)) return this.openNext();
     clearTimeout(this.timer);
     this.failures = 0;
     this.isSpeaking = true;
     this.greeting = greeting;
     const connection = agent.latestSocket!;
     const probe = (): Promise<boolean> => agent.probe(withHttps(urlOf(this.address)));
-    if (knowsProgress(greeting)) this.watch = new LinkWatch(connection, probe, () => connection.destroy());
+    // An outdated conformance tester acknowledges no bytes.
+    if (!isOutdated(greeting.release))
+      this.watch = new LinkWatch(connection, probe, () => connection.destroy());
     this.events.onMet(this.address);
     this.flushQueue();
   }

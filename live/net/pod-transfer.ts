@@ -1,6 +1,6 @@
 /**
  * Transfers pod data. Between members, a frame carries a token for each large blob, and the receiver downloads the blob on
- * another connection once it has room, so probes never wait behind it. Clients and nodes of earlier releases cannot
+ * another connection once it has room, so probes never wait behind it. Clients and conformance testers cannot
  * download, so their frames carry the bytes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -33,6 +33,14 @@ function standingOf(node: Node, peer: Peer | null): PeerClass {
   return node.bridge !== null && sessionWith(node.bridge.sessions, peer) !== null ? 'bridge' : 'stranger';
 }
 
+/** Returns true for a member, a contact through which this node joins, or a peered bridge, even before it has replied. */
+export function isKnownNode(node: Node, peer: Peer | null): boolean {
+  if (peer === null) return false;
+  if (standingOf(node, peer) === 'member') return true;
+  const sessions = node.bridge?.sessions.sessions ?? [];
+  return [node.config.seeds, node.known, sessions].some((list) => list.some((one) => one.peer === peer));
+}
+
 /** Returns the ids of the other members, alive or not. */
 function memberIdsOf({ membership }: Node, ids: Ids): string[] {
   const found: string[] = [];

@@ -15,6 +15,8 @@ export interface TransportOptions {
   readonly address: string;
   /** Classifies the keys that connections prove. */
   readonly tls: KnownPeers;
+  /** Returns true for the key of a known node, which is refused if its release is outdated. A tester refuses none. */
+  readonly isNode?: (id: string) => boolean;
   /** Returns a cluster member's address from the membership table, or ''. */
   readonly addressOf: (id: string) => string;
   /** Delivers a verified envelope whose blobs are stored. Returns null, or the reason for rejecting it. */

@@ -7,9 +7,11 @@ import type { IncomingMessage, Server as HttpServer } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { Server, type Socket } from 'socket.io';
+import { splitKeepAlive } from '../../core/base/keep-alives.ts';
 import { decodeEnvelope, Encoder, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
+import { WORKING } from '../../core/schema/kinds.ts';
 import type { ContentError } from './content-errors.ts';
 import type { ContentTransfer } from './content-transfer.ts';
 import { FrameBlobs } from './frame-blobs.ts';
@@ -17,8 +19,15 @@ import { readBareFrame } from '../base/frames.ts';
 import { findSiteError, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, unsentBytesOf, urlOf } from './link.ts';
-import { downgrade, emitParcel, omitNewFields, omitUpgraded, unbatch, type Parcel } from './downgrade.ts';
-import { knowsProgress, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
+import { emitParcel, omitUpgraded, type Parcel } from './downgrade.ts';
+import {
+  refuseOutdated,
+  GREETING_TO_OUTDATED,
+  isOutdated,
+  OWN_GREETING,
+  readGreeting,
+  type PeerGreeting,
+} from './greeting.ts';
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
 import { peerIdOf } from './peer-tls.ts';
@@ -166,9 +175,11 @@ export class Transport {
   /** Sends an envelope, or drops it and counts why. */
   send(envelope: Envelope, bytes: Uint8Array): void {
     const to = this.options.ids.idOf(envelope.to);
-    const singles = unbatch(envelope, this.greetings.get(to));
-    if (singles !== null)
-      return singles.forEach((one) => this.send(one, new Encoder(this.options.ids).envelope(one)));
+    // A conformance tester of release 0.3.0 cannot decode a batch of keep-alives.
+    if (envelope.kind === WORKING && envelope.body.others && this.standingOf(to) === 'tester')
+      return splitKeepAlive(envelope).forEach((one) =>
+        this.send(one, new Encoder(this.options.ids).envelope(one)),
+      );
     if (isWelcome(envelope)) this.welcomedMs.set(to, performance.now());
     const reason = this.trySend(envelope, bytes, to);
     this.countOf(to).sent++;
@@ -194,11 +205,18 @@ export class Transport {
   private checkGreeting({ handshake, request }: Socket): Error | undefined {
     const id = peerIdOf(request.socket);
     if (id === null) return new Error('this port accepts only nodes');
-    const greeting = readGreeting(handshake.auth['greeting']);
-    if (this.standingOf(id) !== 'stranger') this.greetings.set(id, greeting);
+    const sent = readGreeting(handshake.auth['greeting']);
+    const greeting = this.judge(id, sent);
+    if (this.standingOf(id) !== 'stranger' || this.options.isNode?.(id)) this.greetings.set(id, greeting);
     if (greeting.fault === null) return undefined;
     this.count('incompatible wire version');
-    return Object.assign(new Error(greeting.fault), { data: OWN_GREETING });
+    const data = sent.fault === null ? GREETING_TO_OUTDATED : OWN_GREETING;
+    return Object.assign(new Error(greeting.fault), { data });
+  }
+
+  /** Returns the greeting of a connection, with a fault if the peer is an outdated node. */
+  private judge(id: string, greeting: PeerGreeting): PeerGreeting {
+    return isOutdated(greeting.release) && this.options.isNode?.(id) ? refuseOutdated(greeting) : greeting;
   }
 
   private async checkInstance(socket: Socket): Promise<Error | undefined> {
@@ -215,9 +233,13 @@ export class Transport {
     const back = { socket, greeting: readGreeting(greeting), acceptsReplies: Boolean(nonce) };
     const from = peerIdOf(socket.request.socket)!;
     this.instances.accept(from, socket);
-    socket.on('bare', (...frame: unknown[]) => this.receiveBare(from, frame, back));
+    socket.on('bare', (...frame: unknown[]) => {
+      // An outdated node may have connected as a stranger.
+      if (this.judge(from, back.greeting).fault === null) this.receiveBare(from, frame, back);
+      else socket.disconnect(true);
+    });
     socket.on('receiving', (tokens: unknown) => this.blobs.onReceiving(tokens));
-    if (back.acceptsReplies && knowsProgress(back.greeting))
+    if (back.acceptsReplies)
       acknowledgeBytes(socket.request.socket, () => isStalled(socket.conn) || socket.emit('heard'));
     // Remember the connection now, because an outbound-only member must be reachable even if it sends nothing.
     if (back.acceptsReplies && this.announcedBy(from) === null) this.rememberInbound(from, back);
@@ -244,13 +266,10 @@ export class Transport {
 
   private trySend(envelope: Envelope, bytes: Uint8Array, to: string): string | null | Promise<string | null> {
     if (bytes.length > MAX_ENVELOPE_BYTES) return 'too large';
-    const { ids } = this.options;
     const head = {
       kind: envelope.kind,
       bytes,
-      legacyBytes: downgrade(envelope, ids),
-      bytesWithoutNewFields: omitNewFields(envelope, ids),
-      bytesWithoutUpgraded: omitUpgraded(envelope, ids),
+      bytesWithoutUpgraded: omitUpgraded(envelope, this.options.ids),
     };
     return this.blobs.send(envelope, to, (contents) => this.emit(to, { ...head, contents }));
   }
@@ -293,7 +312,11 @@ export class Transport {
     if (link === undefined) {
       link = new Link(id, this.identity, this.instances.own, () => this.addressesOf(id), {
         onConflict: (conflict) => this.instances.note(this.identity.id, conflict),
-        onGreeted: (greeting) => this.greetings.set(id, greeting),
+        onGreeted: (sent) => {
+          const greeting = this.judge(id, sent);
+          this.greetings.set(id, greeting);
+          return greeting.fault === null;
+        },
         onStream: (stream) =>
           this.standingOf(id) === (this.options.address === NO_ADDRESS ? 'member' : 'bridge') &&
           this.options.http.emit('connection', stream),

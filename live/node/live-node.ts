@@ -40,7 +40,7 @@ import { OpenPrompts } from './open-prompts.ts';
 import { PodBlobs } from './pod-blobs.ts';
 import { DiskSpace, keepReserve } from '../devices/reserve.ts';
 import { createPeerServer } from '../net/peer-tls.ts';
-import { knownPeersOf } from '../net/standing.ts';
+import { isKnownNode, knownPeersOf } from '../net/standing.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { Transport } from '../net/transport.ts';
 import { readUpstreams, type UpstreamConfig } from '../upstream/config.ts';
@@ -265,6 +265,7 @@ export class LiveNode {
       contents: this.contents,
       address: nodeConfig.address,
       tls: knownPeersOf(this.driver.node, this.ids),
+      isNode: (id) => isKnownNode(this.driver.node, this.ids.find(id)),
       addressOf: (id) => addressOf(this.driver.node, this.ids.peerOf(id)),
       deliver: (envelope, bytes) => {
         this.prompts.track(envelope);

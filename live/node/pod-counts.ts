@@ -13,13 +13,7 @@ import {
 } from '../../core/pods/base/placement.ts';
 import { DELETING } from '../../core/pods/base/request-state.ts';
 import { isDamaged } from '../../core/pods/base/staging.ts';
-import {
-  bytesOf,
-  knowsChunks,
-  replicaRuleOf,
-  type PodEntry,
-  type PodHost,
-} from '../../core/pods/base/state.ts';
+import { bytesOf, replicaRuleOf, type PodEntry, type PodHost } from '../../core/pods/base/state.ts';
 import { awaitedHosts } from '../../core/pods/metadata/absence.ts';
 import { isDeletedOrExpired } from '../../core/pods/metadata/metadata.ts';
 import { isRemovedHost } from '../../core/pods/metadata/removals.ts';
@@ -52,7 +46,7 @@ export interface ReplicaCounts extends PodCounts {
   readonly unrepairable: number;
   /** Pods of which this host still needs a replica, or a newer one. */
   readonly behind: number;
-  /** Pods that this host should hold if they have any content, which a holder of release 0.3.0 or earlier does not report. */
+  /** Always 0. It counted the pods that hosts of release 0.3.0 or earlier did not report. */
   readonly unknown: number;
   /** Replicas that another live holder has not confirmed yet. */
   readonly unconfirmed: number;
@@ -186,8 +180,6 @@ function countReplica({ node, pods, now, places, live, counts }: Survey, entry: 
     // A pod that has all its replicas elsewhere is not this host's concern until it is offered.
     if (isPulled || (sources.length > 0 && sources.length < podCopies && isHolder(node.self)))
       counts.behind++;
-    else if (peers.some(({ peer }) => !knowsChunks(pods.peerHosts, peer)) && isHolder(node.self))
-      counts.unknown++;
     return;
   }
 
@@ -200,10 +192,8 @@ function countReplica({ node, pods, now, places, live, counts }: Survey, entry: 
   const hasKeysAt = (peer: Peer): boolean => live.has(peer) && hasKeys(others.get(peer)?.keys);
   if (!isIntact) counts.damaged++;
   if (isKeyless) counts.keyless++;
-  // A host of an earlier release has no inventory, so only its acknowledgement shows that it has the pod.
-  const hasSource =
-    sources.length > 0 || peers.some(({ peer }) => !knowsChunks(pods.peerHosts, peer) && hasReplica(peer));
-  if ((!isIntact && !hasSource) || (isKeyless && ![...others.keys()].some(hasKeysAt))) counts.unrepairable++;
+  if ((!isIntact && sources.length === 0) || (isKeyless && ![...others.keys()].some(hasKeysAt)))
+    counts.unrepairable++;
   if (eligible.filter(({ peer }) => (peer === node.self ? isIntact : hasReplica(peer))).length < podCopies)
     counts.short++;
 

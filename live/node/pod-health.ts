@@ -37,17 +37,12 @@ export function podHealthOf(node: Node, names: ReadonlyMap<string, string>, now:
     return !hasTold || (inventorySeq ?? 0) > (inventorySeen === 0 ? 0 : inventorySeen + MAX_INVENTORY_PAGE);
   };
   const absent = isMajority(node, pods, live) ? [] : hosts.filter((peer) => !live.includes(peer));
-  // Hosts of earlier releases offer every pod once in `podRepairAfterUs`, so after two periods the rest is probably empty.
-  const isEarly = now.monoUs < pods.readyUs + 2 * node.config.parameters.podRepairAfterUs;
   return {
     ...counts,
     handovers: describeHandovers(node, names, now)!,
     usage: podUsageOf(node, pods, names),
     scrubbed: scrubbedShareOf(node, pods),
-    isComparing:
-      !pods.areKeysListed ||
-      (isEarly && counts.unknown > 0) ||
-      hosts.some((peer) => isAlive(node, peer) && isUnread(peer)),
+    isComparing: !pods.areKeysListed || hosts.some((peer) => isAlive(node, peer) && isUnread(peer)),
     isQuarantined: pods.isQuarantined,
     awaited: absent.map((peer) => node.pure.idOf(peer)).map((id) => names.get(id) ?? id.slice(0, 12)),
   };

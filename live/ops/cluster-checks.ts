@@ -7,6 +7,7 @@ import {
   advisePromotion,
   adviseStart,
   explainPeering,
+  explainRefusedBridges,
   isUp,
   withRole,
   type ClusterView,
@@ -101,7 +102,10 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
 
 /** The list of deadlines reports expired peerings. */
 export function* checkPeerings(view: ClusterView): Generator<Problem> {
-  for (const peering of view.peerings.filter(({ state }) => state === 'down')) {
+  for (const peering of view.peerings) {
+    const refused = explainRefusedBridges(view, peering.name);
+    for (const [cause, remedy] of refused) yield error('release', `The ${cause}`, remedy);
+    if (peering.state !== 'down' || refused.length > 0) continue;
     const [cause, remedy, absent = []] = explainPeering(view, peering);
     yield dueTo(absent, warning('peering', `The peering with ${peering.name} is down: ${cause}.`, remedy));
   }

@@ -1,6 +1,6 @@
 /** Joins the signed admissions and peerings with the live members' service reports. The checks read only this view. */
 import { relationsOf } from '../../core/board/relations.ts';
-import type { Card } from '../../core/board/shapes.ts';
+import { fingerprintOf, type Card } from '../../core/board/shapes.ts';
 import type { Now } from '../../core/kernel/time.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { sideOf } from '../../core/peering/peering.ts';
@@ -9,6 +9,7 @@ import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { RENEW_COMMAND } from '../cluster/deadlines.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { rosterOf, type RosterEntry } from '../node/roster.ts';
+import { adviseUpgrade } from '../net/greeting.ts';
 import { findMissingPaths } from './missing-paths.ts';
 import { parseReply, PeerCalls } from './peer-calls.ts';
 import { idsOf, listNames, shellWord } from './problem.ts';
@@ -22,7 +23,7 @@ export interface MemberView extends RosterEntry {
   /** The local and upstream models on the node's signed card. */
   readonly pinned: readonly string[];
   readonly grantedLevel: number;
-  /** Null if the node is down, runs an earlier release, was not asked or did not reply. */
+  /** Null if the node is down, was not asked or did not reply. */
   readonly report: ServiceReport | null;
 }
 
@@ -131,6 +132,17 @@ export function advisePromotion({ name, report, grantedLevel }: MemberView, need
   return `If the operators trust that node, run: watershed trust attest ${shellWord(name)} --level ${level}`;
 }
 
+/** Returns the cause and the remedy for each bridge of a peered cluster that is refused because of its release. */
+export function explainRefusedBridges(view: ClusterView, name: string): [cause: string, remedy: string][] {
+  const refused = new Map<string, [string, string]>();
+  for (const { id, cluster, incompatible } of view.members.flatMap(({ report }) => report?.sessions ?? [])) {
+    if (cluster !== name || incompatible === undefined) continue;
+    const cause = `bridge ${fingerprintOf(id)} of ${name}: ${incompatible.fault}`;
+    refused.set(id, [cause, adviseUpgrade(incompatible.release)]);
+  }
+  return [...refused.values()];
+}
+
 /** Returns the cause and the remedy for a peering that carries no requests. */
 export function explainPeering(
   view: ClusterView,
@@ -150,6 +162,8 @@ export function explainPeering(
       bridges.length > 0 ? adviseStart(bridges) : 'Admit a node with the role `bridge`.',
       idsOf(bridges),
     ];
+  const [refused] = explainRefusedBridges(view, name);
+  if (refused !== undefined) return refused;
   return [
     `no bridge of ${name} answers`,
     `Check the firewalls, and ask its operators to run \`watershed node status\`. If it is permanently gone, run: watershed cluster peer ${shellWord(name)} --end`,

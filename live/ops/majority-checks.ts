@@ -1,6 +1,6 @@
 /** Checks that the pod hosts and the key hosts each have a majority, and names the way back to one (R6.1-11). */
 import type { Peer } from '../../core/kernel/peers.ts';
-import { formsMajority, isGoneHost, type Shortfall } from '../../core/majority/counting.ts';
+import { formsMajority, type Shortfall } from '../../core/majority/counting.ts';
 import { hostsIn } from '../../core/majority/host-set.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import { majoritiesOf, type Majorities } from '../../core/node/majorities.ts';
@@ -17,7 +17,6 @@ import {
   type Problem,
   type RecoveryStep,
 } from './problem.ts';
-import { apiKeysIn } from '../../core/economy/api-keys/key-status.ts';
 
 export const NO_POD_MAJORITY =
   'The pod hosts have no majority, so sharing, policy changes, deletions and most repairs wait.';
@@ -131,17 +130,6 @@ function* checkMargin(
         adviseStart(absent),
       ),
     );
-}
-
-/** Names the hosts that run release 0.4.0 or earlier, and so count majorities over their own lists. */
-export function listOlderHosts({ node }: ClusterView, names: Names): string[] {
-  const older = [node.pods, apiKeysIn(node)]
-    .flatMap((state) => state?.majority ?? [])
-    .flatMap((majority) =>
-      [...majority.heard].filter(([host, { isOlder }]) => isOlder && !isGoneHost(node, majority, host)),
-    )
-    .map(([host]) => nameOf(node, names, host));
-  return [...new Set(older)].sort();
 }
 
 function nameOf({ pure }: ClusterView['node'], names: Names, host: Peer): string {

@@ -23,7 +23,7 @@ export function listUnreached(live: LiveNode): Unreached {
 /**
  * Returns each pair once. A node that has just returned has been silent for long too, so one end's report counts only
  * if the other end confirms it, or sent no report although it is alive.
- * @param reportOf returns undefined for a member that did not reply, or runs release 0.4.0 or earlier
+ * @param reportOf returns undefined for a member that did not reply
  */
 export function findMissingPaths<Member extends Pick<RosterEntry, 'id' | 'state'>>(
   members: readonly Member[],

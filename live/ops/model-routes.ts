@@ -101,7 +101,7 @@ export function describeRoute({ state, via, obstacles, isOverridable }: ListedRo
   if (state === 'routed') return `routed to ${listNames(via.map((name) => ({ name })))}`;
   if (state === 'blocked')
     return `blocked${isOverridable ? ' by default' : ''}, because ${obstacles[0]!.cause}`;
-  return 'not checked, because a node did not reply or runs an earlier release';
+  return 'not checked, because a node did not reply';
 }
 
 export function* checkRoutes(view: ClusterView, routes: readonly ModelRoute[]): Generator<Problem> {

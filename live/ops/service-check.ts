@@ -1,6 +1,7 @@
 /** The part of the diagnosis that asks whether the cluster serves its members. It runs only on demand. */
 import { resolve } from 'node:path';
 import type { Express } from 'express';
+import { HOST_TYPES } from '../../core/economy/api-keys/state.ts';
 import { subscriptionOf } from '../../core/economy/ledger/accounts.ts';
 import { isTrialJob } from '../../core/inference/trial-jobs.ts';
 import { isStarted } from '../../core/membership/members.ts';
@@ -16,6 +17,7 @@ import { because, explain } from '../../core/wording/reason.ts';
 import { sendError } from '../http/base/http-replies.ts';
 import type { RequestOutcome } from '../http/inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { listOutdatedMembers } from '../node/outdated-members.ts';
 import { CapacityLog, type CapacityReport } from './capacity-log.ts';
 import { checkCouncil, checkPeerings, checkPodHosts } from './cluster-checks.ts';
 import { SERVICE_PATH, viewCluster, type ClusterView } from './cluster-view.ts';
@@ -29,7 +31,7 @@ import { findRemovalSteps, type RemovalSteps } from './removal-steps.ts';
 import { MEMBER_TRUST, reportService, type ServiceSettings } from './service-report.ts';
 import { labelOf } from './governance-report.ts';
 import { checkLog, type LogView } from './validator-checks.ts';
-import { checkMajorities, listOlderHosts } from './majority-checks.ts';
+import { checkMajorities } from './majority-checks.ts';
 
 /** Limits the work that other nodes and clients can cause. */
 const REUSE_MS = 1_000;
@@ -110,7 +112,7 @@ export class ServiceCheck {
       routes,
       problems,
       capacity,
-      olderHosts: listOlderHosts(view, live.names),
+      olderHosts: listOutdatedMembers(live, HOST_TYPES).sort(),
       removal: findRemovalSteps(view, log, folder),
     };
   }

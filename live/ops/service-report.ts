@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { logHealthOf } from '../../core/governance/log-health.ts';
 import { loadOf } from '../../core/inference/load.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
 import type { Now } from '../../core/kernel/time.ts';
 import { isSessionLive } from '../../core/peering/sessions.ts';
 import { isAlive } from '../../core/pods/base/placement.ts';
@@ -53,6 +54,8 @@ export const serviceReportSchema = z.object({
       region: textSchema,
       isLive: z.boolean(),
       isTrusted: z.boolean(),
+      /** Set if the other bridge's release cannot work with this one's. */
+      incompatible: z.object({ release: textSchema.nullable(), fault: textSchema }).optional(),
       models: names,
     }),
   ),
@@ -119,6 +122,7 @@ export function reportService(live: LiveNode, settings: ServiceSettings): Servic
       region: session.region,
       isLive: isSessionLive(node, session, now),
       isTrusted: mayForward(node, session, { minTrust: MEMBER_TRUST }),
+      incompatible: findIncompatibility(live, session.peer),
       models: [...session.models],
     })),
     pods: node.pods && reportPods(live, node.pods, now),
@@ -136,6 +140,14 @@ export function summariseRecords(live: LiveNode): NonNullable<ServiceReport['rec
     decisions: logs.reduce((sum, { chain }) => sum + 1 + chain.height, 0),
     isRecovering: live.isRecovering,
   };
+}
+
+function findIncompatibility(
+  { ids, transport }: LiveNode,
+  peer: Peer,
+): { release: string | null; fault: string } | undefined {
+  const greeting = transport.greetings.get(ids.idOf(peer));
+  return greeting?.fault ? { release: greeting.release, fault: greeting.fault } : undefined;
 }
 
 function reportPods(live: LiveNode, pods: PodHost, now: Now): ServiceReport['pods'] {

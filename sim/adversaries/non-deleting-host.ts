@@ -1,5 +1,6 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
+import type { HostReport } from '../../core/schema/host-sets.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
@@ -16,8 +17,11 @@ export class NonDeletingHost implements MaliciousBehaviour {
   readonly tickUs = 0;
   /** Pods that this host keeps although they were deleted. */
   private readonly kept = new Set<string>();
+  /** The host's latest report of its set of hosts, without which a confirmation is ignored. */
+  private report: HostReport | null = null;
 
   onOutgoing({ kind, body }: Envelope, scene: AdversaryContext): boolean {
+    if (kind === kinds.LEASED) this.report = body.majority ?? this.report;
     // Never send a kept replica to another host.
     if (kind === kinds.POD_OFFER || kind === kinds.POD_CHUNK) return !this.kept.has(body.pod);
     if (kind === kinds.POD_COPY) return !this.kept.has(podOf(scene, body.policy));
@@ -36,7 +40,7 @@ export class NonDeletingHost implements MaliciousBehaviour {
           seq,
           circle: [],
           inUseUs: 0,
-          majority: null,
+          majority: this.report,
         };
         answer(scene, envelope, kinds.POD_METADATA_STORED, confirmed);
         return false;

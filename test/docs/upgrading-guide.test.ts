@@ -35,7 +35,8 @@ const BILLED = /5 tokens .* you have no receipt/;
 const WAIT_MS = 300_000;
 
 for (const previous of [RELEASE_0_5, RELEASE_0_4, RELEASE_0_3, RELEASE_0_2])
-  for (const isSole of [true, false])
+  // Only the previous release runs beside this one.
+  for (const isSole of previous === RELEASE_0_5 ? [true, false] : [true])
     describeLong(
       `going back to ${previous.version} on ${isSole ? 'a sole host' : 'two hosts in turn'}`,
       function () {
@@ -135,7 +136,7 @@ for (const previous of [RELEASE_0_5, RELEASE_0_4, RELEASE_0_3, RELEASE_0_2])
           await decide(5);
         });
 
-        it(`keeps earlier encrypted pods, and ${isSole ? 'loses later changes' : 'the later changes that it can store'}`, async () => {
+        it(`keeps earlier encrypted pods, and ${isSole ? 'loses later changes' : 'the later changes'}`, async () => {
           for (const node of nodes) {
             await node.daemon!.stop();
             const refusal = await previous.run(`node start ${node.name}`, pilot);
@@ -155,7 +156,7 @@ for (const previous of [RELEASE_0_5, RELEASE_0_4, RELEASE_0_3, RELEASE_0_2])
             await expectOutput('account', isSole ? /balance -?\d\./ : PAID, node);
             await expectOutput('bill', isSole ? /bill matches/ : BILLED, node);
           }
-          await expectPod(LARGE, isSole || isOld ? null : 'river'.repeat(1_000_000));
+          await expectPod(LARGE, isSole ? null : 'river'.repeat(1_000_000));
         });
 
         it('writes, deletes and votes again', async () => {

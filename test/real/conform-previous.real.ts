@@ -1,51 +1,33 @@
 import { expect } from 'chai';
-import { join } from 'node:path';
-import { freePort } from '../support/free-port.ts';
-import { approve, cli, Host, Hosts, must } from '../live/hosts.ts';
-import { RELEASE_0_2, type Daemon } from '../compat/release.ts';
+import { Pilot, type PilotNode } from '../compat/pilot.ts';
+import { CURRENT, RELEASE_0_3, RELEASE_0_4, RELEASE_0_5, type Release } from '../compat/release.ts';
 
-describe('conform in a cluster with a 0.2.0 node', function () {
+const OPTIONS = '--region eu/fr --roles gateway,index,pod-host --pod-storage 100MB';
+
+describe('conform across releases', function () {
   this.timeout(300_000);
-  let hosts: Hosts;
-  let daemon: Daemon | undefined;
+  let pilot: Pilot;
+  beforeEach(() => (pilot = new Pilot()));
+  afterEach(() => pilot.close());
 
-  async function conform(name: string) {
-    const invite = ['cluster', 'invite', join(hosts.root, 'paris'), '--tester', name];
-    const { out: line } = await must(...invite, '--key', hosts.key('france-1'));
-    return cli('conform', line, '--key', hosts.key('tester'));
+  async function expectPass(tester: Release, node: PilotNode): Promise<void> {
+    const invite = `cluster invite ${node.name} --tester ${node.name} --key operator`;
+    const { out: invitation } = await node.release.must(invite, pilot);
+    const { output } = await tester.must(`conform "${invitation.trim()}" --key tester`, pilot);
+    expect(output).to.contain('✓ deletes a pod');
   }
 
-  before(async () => {
-    hosts = new Hosts();
-    const shell = { cwd: hosts.root };
-    const paris = await hosts.init('paris', 'gateway,index,pod-host');
-    const cluster = await hosts.form('france', [paris]);
-    const ports = `--address 127.0.0.1:${await freePort()} --metrics 127.0.0.1:${await freePort()}`;
-    await RELEASE_0_2.must(
-      `node init old --name old --region eu/fr --roles index,compute,pod-host ${ports}`,
-      shell,
-    );
-    await RELEASE_0_2.must(`node join old ${(await must('cluster', 'invite', paris.folder)).out}`, shell);
-    const old = Object.assign(new Host(), { name: 'old', folder: join(hosts.root, 'old') });
-    await approve(cluster, old.fingerprint, '--trust', 'verified');
-    daemon = RELEASE_0_2.start('node start old', shell);
-    await old.until(true);
-  });
-
-  after(async () => {
-    await daemon?.stop('SIGKILL');
-    await hosts.close();
-  });
-
-  it('is refused by the 0.2.0 node, and names the release that it needs', async () => {
-    const { code, output } = await conform('old');
-    expect(code, output).to.equal(64);
-    expect(output).to.contain('NOT_ADMITTED').and.contain('release 0.3.0 or later');
-  });
-
-  it('passes on the upgraded node', async () => {
-    const { code, output } = await conform('paris');
-    expect(code, output).to.equal(0);
-    expect(output).to.contain('2 members').and.contain('✓ deletes a pod');
-  });
+  for (const [tester, tested] of [
+    [RELEASE_0_3, CURRENT],
+    [RELEASE_0_4, CURRENT],
+    [RELEASE_0_5, CURRENT],
+    [CURRENT, RELEASE_0_4],
+  ]) {
+    const nameOf = (release: Release): string => (release === CURRENT ? 'this release' : release.version);
+    it(`an invited tester of ${nameOf(tester)} passes a node of ${nameOf(tested)}`, async () => {
+      const node = await pilot.init(tested, 'paris', OPTIONS);
+      await pilot.found(node, 'europe');
+      await expectPass(tester, node);
+    });
+  }
 });

@@ -6,13 +6,13 @@ import { trustCertificates } from '../../live/base/http-client.ts';
 import { readIdentity } from '../../live/base/identity.ts';
 import { GatewayCalls, type GatewayRefused } from '../../live/client/gateway-calls.ts';
 import { Pilot, type PilotNode } from '../compat/pilot.ts';
-import { CURRENT, Release, RELEASE_0_3 } from '../compat/release.ts';
+import { CURRENT, Release, RELEASE_0_5 } from '../compat/release.ts';
 import { extendCheckout } from '../docs/extended-checkout.ts';
 import { eventually } from '../live/hosts.ts';
 
 const MODEL = 'watershed/hashed-ngrams-v1';
 
-describe("the extension guide's request and reply, in a cluster with a 0.3.0 node", function () {
+describe("the extension guide's request and reply, in a cluster with a 0.5.0 node", function () {
   this.timeout(600_000);
   let copy: string;
   let pilot: Pilot;
@@ -36,7 +36,7 @@ describe("the extension guide's request and reply, in a cluster with a 0.3.0 nod
     );
     back = await pilot.init(extended, 'back', '--region eu/fr --roles index');
     old = await pilot.init(
-      RELEASE_0_3,
+      RELEASE_0_5,
       'old',
       `--region eu/fr --roles gateway,compute --model ${MODEL}=built-in`,
     );
@@ -74,7 +74,7 @@ describe("the extension guide's request and reply, in a cluster with a 0.3.0 nod
     });
   });
 
-  it('are withheld from the 0.3.0 node, which keeps serving', async () => {
+  it('are withheld from the 0.5.0 node, which keeps serving', async () => {
     await eventually('a withheld request', async () => {
       expect(await readClock(old).catch(({ code }: GatewayRefused) => code)).to.equal('UNKNOWN_OUTCOME');
       expect(await call(front, '/metrics')).to.match(/reason="unsupported by peer".* [1-9]/);

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { Pilot } from '../compat/pilot.ts';
-import { CURRENT, RELEASE_0_4 } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_4, RELEASE_0_5 } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
 
-describe('measures in a cluster with a 0.4.0 node', function () {
+describe('the measures of this client in a cluster of 0.5.0 and 0.4.0', function () {
   this.timeout(600_000);
   let pilot: Pilot;
   before(() => (pilot = new Pilot()));
@@ -11,7 +11,7 @@ describe('measures in a cluster with a 0.4.0 node', function () {
 
   it('refunds and erasures are refused, and a lock names the node, which enforces it after its upgrade', async () => {
     const roles = '--region eu/fr --roles gateway,index,pod-host';
-    const paris = await pilot.init(CURRENT, 'paris', roles);
+    const paris = await pilot.init(RELEASE_0_5, 'paris', roles);
     const lyon = await pilot.init(RELEASE_0_4, 'lyon', roles);
     await pilot.found(paris, 'europe');
     await pilot.openAccount(CURRENT, paris);

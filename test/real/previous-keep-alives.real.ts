@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Pilot } from '../compat/pilot.ts';
-import { CURRENT, RELEASE_0_3 } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_5 } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
 import { answer, ScriptedServer } from '../live/upstream/scripted-server.ts';
 
@@ -21,7 +21,7 @@ describe('a compute node with several jobs that outlast the keep-alive timeout',
     await upstream.stop();
   });
 
-  for (const [name, release] of Object.entries({ 'this release': CURRENT, '0.3.0': RELEASE_0_3 }))
+  for (const [name, release] of Object.entries({ 'this release': CURRENT, '0.5.0': RELEASE_0_5 }))
     it(`keeps them all alive at a gateway of ${name}`, async () => {
       const front = await pilot.init(
         release,

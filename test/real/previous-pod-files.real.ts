@@ -67,6 +67,7 @@ describe('files in pods across releases', function () {
     expect((await must('pod write page page.txt')).output).to.include('name, type and date were not stored');
     const { out, output } = await must('pod read page');
     expect([out, output.includes('may lack the latest write')]).to.deep.equal([TEXT, true]);
+    expect((await must('cluster sign --folder paris')).output).to.include('extends no promotion');
     await must('pod export page');
     await RELEASE_0_3.must('pod show page.pod.zip', pilot.at(node));
     const refused = await CURRENT.run('pod write page photo.jpg', pilot.at(node));

@@ -1,4 +1,4 @@
-/** Runs the real clients and nodes of release 0.2.0 against this checkout's. */
+/** Runs the real clients of release 0.2.0, and the nodes of 0.5.0, against this checkout's nodes. */
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -9,6 +9,7 @@ import {
   CURRENT,
   RELEASE_0_2,
   RELEASE_0_1,
+  RELEASE_0_5,
   ROOT,
   type Daemon,
   type Release,
@@ -29,8 +30,6 @@ interface Session {
   readonly url: string;
   /** The region of the node that is to compute the requests. */
   readonly region: string;
-  /** Reaches a current gateway. A gateway of 0.2.0 that also computes misses agents when it lists them. */
-  readonly atCurrent: Shell;
 }
 
 async function expectRefusal(call: Promise<unknown>, code: string, reason: RegExp): Promise<void> {
@@ -48,20 +47,15 @@ async function expectRefusal(call: Promise<unknown>, code: string, reason: RegEx
 
 let sessionCount = 0;
 
-function itServesUsers(
-  release: Release,
-  gateway: Release,
-  nodeCount: number,
-  open: () => Promise<Session>,
-): void {
+function itServesUsers(release: Release, nodeCount: number, open: () => Promise<Session>): void {
   const n = ++sessionCount;
-  let shell: Shell, atCurrent: Shell, client: Client, url: string, region: string;
+  let shell: Shell, client: Client, url: string, region: string;
   const must = (line: string) => release.must(line, shell);
   const ask = (model: string, text = 'Where?') =>
     client.ask({ model, text, regions: [region], maxTokens: 4 });
 
   before(async () => {
-    ({ shell, atCurrent, client, url, region } = await open());
+    ({ shell, client, url, region } = await open());
     writeFileSync(join(shell.cwd, 'page.txt'), 'By the river.\n');
     for (const model of [EMBED, 'test/chat']) await eventually(model, () => ask(model));
   });
@@ -69,13 +63,8 @@ function itServesUsers(
   it('streams answers, and lists members and clusters', async () => {
     let text = '';
     const question = { model: 'test/chat', text: 'Hello', regions: [region], maxTokens: 8 };
-    const stream = async () => {
-      const answer = await client.ask(question, (piece) => (text += piece));
-      expect(text).not.to.equal('');
-      return answer;
-    };
-    // A gateway of 0.2.0 sends no piece if the answer overtakes them all.
-    const reply = await (gateway === RELEASE_0_2 ? eventually('a streamed answer', stream) : stream());
+    const reply = await client.ask(question, (piece) => (text += piece));
+    expect(text).not.to.equal('');
     expect(reply).to.nested.include({ region, 'answer.text': text });
     expect((await must(`ask Where? --model ${EMBED} --region ${region}`)).out).to.match(/\[-?\d/);
     expect(await client.members()).to.have.length(nodeCount);
@@ -117,7 +106,7 @@ function itServesUsers(
       writeFileSync(join(shell.cwd, 'order.json'), JSON.stringify({ ...order, ...consent }));
       const [agent] = (await must('pod agent order.json')).out.split(' ');
       await eventually(ending, async () =>
-        expect((await release.must(`pod agents ${agent}`, atCurrent)).out).to.contain(ending),
+        expect((await must(`pod agents ${agent}`)).out).to.contain(ending),
       );
     }
     await must(`pod delete ${pod}`);
@@ -174,13 +163,13 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     expect((await proposer.must('decisions', shell)).output).to.contain(`passed Retries-${retries}`);
   }
 
-  describe('in a cluster with a current node', () => {
+  describe('as a client of a cluster with nodes of 0.5.0 and this release', () => {
     let paris: PilotNode, berlin: PilotNode;
 
     before(async () => {
       createPilot();
       const options = `${ALL_ROLES} ${MODELS}`;
-      paris = await pilot.init(RELEASE_0_2, 'paris', `--region eu/fr ${options}`);
+      paris = await pilot.init(RELEASE_0_5, 'paris', `--region eu/fr ${options}`);
       berlin = await pilot.init(CURRENT, 'berlin', `--region eu/de ${options}`);
       await pilot.found(paris, 'europe');
       await pilot.admit(berlin, paris);
@@ -189,44 +178,23 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     after(() => pilot.close());
 
     for (const [client, gateway, host, define] of [
-      [RELEASE_0_2, CURRENT, RELEASE_0_2, describe],
-      [RELEASE_0_2, RELEASE_0_2, CURRENT, describeLong],
-      [CURRENT, RELEASE_0_2, CURRENT, describe],
+      [RELEASE_0_2, CURRENT, RELEASE_0_5, describe],
+      [RELEASE_0_2, RELEASE_0_5, CURRENT, describeLong],
+      [CURRENT, RELEASE_0_5, CURRENT, describe],
     ] as const)
       define(`client ${client.version}, gateway ${gateway.version}, host ${host.version}`, () =>
-        itServesUsers(client, gateway, 2, async () => {
-          const node = gateway === RELEASE_0_2 ? paris : berlin;
+        itServesUsers(client, 2, async () => {
+          const node = gateway === RELEASE_0_5 ? paris : berlin;
           trustCertificates(pilot.certificateOf(node), node.url);
-          const region = host === RELEASE_0_2 ? 'eu/fr' : 'eu/de';
+          const region = host === RELEASE_0_5 ? 'eu/fr' : 'eu/de';
           return {
             shell: pilot.at(node),
-            atCurrent: pilot.at(berlin),
             client: await pilot.connect(client, node),
             url: node.url,
             region,
           };
         }),
       );
-
-    it('computes /responses, and refuses new fields instead of ignoring them', async () => {
-      trustCertificates(pilot.certificateOf(berlin), berlin.url);
-      const key = (
-        await CURRENT.must('key create fields --region eu/fr --rate 1000', pilot.at(berlin))
-      ).out.trim();
-      const respond = (fields: object) =>
-        clientFetch(`${berlin.url}/openai/v1/responses`, {
-          method: 'POST',
-          headers: { Authorization: `Bearer ${key}`, 'Content-Type': 'application/json' },
-          body: JSON.stringify({ model: 'test/chat', input: 'Hello', max_output_tokens: 4, ...fields }),
-        });
-      await eventually('an answer', async () => (await respond({ user: 'ann' })).ok);
-      const image = {
-        role: 'user',
-        content: [{ type: 'input_image', image_url: 'data:image/png;base64,AAAA' }],
-      };
-      for (const fields of [{ top_k: 1 }, { top_logprobs: 1 }, { input: [image] }])
-        expect(await (await respond(fields)).text()).to.contain('The compute node runs version 0.2.0');
-    });
 
     it("explains why it refuses a stranger's commands", async () => {
       await RELEASE_0_2.must('cluster key stranger', pilot);
@@ -255,10 +223,10 @@ describe(`release ${RELEASE_0_2.version}`, function () {
       }
     });
 
-    it('joins a current cluster, and peers with it', async () => {
+    it('peers with a current cluster, which a node of 0.5.0 has joined', async () => {
       const gpu = await pilot.init(CURRENT, 'gpu', '--region eu/nl --roles gateway,index,bridge');
       const spare = await pilot.init(
-        RELEASE_0_2,
+        RELEASE_0_5,
         'spare',
         '--region eu/nl --roles compute --model lab/chat=./tiny-chat',
       );
@@ -281,7 +249,7 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     });
 
     it('adopts a charter, and applies decisions on both nodes', async () => {
-      // The previous release signs a charter with the majority rule, and its node counts the votes.
+      // The old client signs a charter with the majority rule.
       await CURRENT.must('charter charter.json --validator berlin', pilot.at(berlin));
       await RELEASE_0_2.must('charter charter.json --sign', pilot.at(berlin));
       await passVote(RELEASE_0_2, CURRENT, pilot.at(berlin), 4);
@@ -311,12 +279,12 @@ describe(`release ${RELEASE_0_2.version}`, function () {
       await pilot.close();
     });
 
-    itServesUsers(RELEASE_0_2, CURRENT, 2, async () => {
+    itServesUsers(RELEASE_0_2, 2, async () => {
       const url = /paris.*(http:\S+)/.exec(live.log)![1];
       const client = await (
         await RELEASE_0_2.library()
       ).connect({ gateway: url, key: join(pilot.cwd, 'user') });
-      return { shell, atCurrent: shell, client, url, region: 'eu/de' };
+      return { shell, client, url, region: 'eu/de' };
     });
 
     it('tells a client of 0.1.0 that its default budget omits pods, and runs its agent with a larger one', async () => {
@@ -364,10 +332,10 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     });
     after(() => pilot.close());
 
-    itServesUsers(RELEASE_0_2, CURRENT, 1, async () => {
+    itServesUsers(RELEASE_0_2, 1, async () => {
       const shell = pilot.at(node);
       const client = await pilot.connect(RELEASE_0_2, node);
-      return { shell, atCurrent: shell, client, url: node.url, region: 'eu/fr' };
+      return { shell, client, url: node.url, region: 'eu/fr' };
     });
   });
 });

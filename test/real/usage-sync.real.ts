@@ -8,11 +8,11 @@ import { HOUR_US } from '../../core/kernel/time.ts';
 import { hashBytes, LiveIds, readIdentity, signHash } from '../../live/base/identity.ts';
 import { RecordLog } from '../../live/devices/record-log.ts';
 import { Pilot, type PilotNode } from '../compat/pilot.ts';
-import { CURRENT, RELEASE_0_2 } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_2, RELEASE_0_5 } from '../compat/release.ts';
 import { ANN, useOf, writeOf } from '../core/economy/fixtures.ts';
 import { eventually } from '../live/hosts.ts';
 
-describe(`a gateway that shares an account with one of ${RELEASE_0_2.version}`, function () {
+describe(`a gateway that shares an account with one of ${RELEASE_0_5.version}`, function () {
   this.timeout(400_000);
   const nowUs = Date.now() * 1_000;
   let pilot: Pilot;
@@ -42,6 +42,7 @@ describe(`a gateway that shares an account with one of ${RELEASE_0_2.version}`, 
   after(() => pilot.close());
 
   it('R2-10: sends the old usage records that the other lacks, and receives those that it lacks', async () => {
+    // Release 0.2.0 keeps usage records in its log, where the test can add them.
     const paris = await pilot.init(RELEASE_0_2, 'paris', '--region eu/fr --roles gateway,index');
     const lyon = await pilot.init(RELEASE_0_2, 'lyon', '--region eu/fr --roles gateway,index');
     await pilot.found(paris, 'europe');
@@ -51,12 +52,13 @@ describe(`a gateway that shares an account with one of ${RELEASE_0_2.version}`, 
     addUsage(paris, 1, 300);
     addUsage(lyon, 200, 450);
     paris.release = CURRENT;
+    lyon.release = RELEASE_0_5;
     await Promise.all([pilot.start(paris), pilot.start(lyon)]);
     // The first round of anti-entropy starts after a minute.
     await sleep(65_000);
     // Each gateway is read by the other release's client.
     for (const [client, gateway] of [
-      [RELEASE_0_2, paris],
+      [RELEASE_0_5, paris],
       [CURRENT, lyon],
     ] as const)
       await eventually(

@@ -93,19 +93,6 @@ describe('§6.1 Verification of replicas', () => {
     expect(holdersOf(rig, ann.podId())).to.have.length(2);
   });
 
-  it('R6.1-9: a leaving host waits for a holder of an earlier release, and says why', () => {
-    const { rig, ann } = stage(['eu/fr', 'eu/fr'], {}, { podMoveUs: MINUTE_US });
-    rig.drops = (envelope) => {
-      if (envelope.kind === kinds.LEASED) envelope.body = { ...envelope.body, inventorySeq: null };
-      return false;
-    };
-    rig.advance(5 * SECOND_US);
-    leave(rig, 'host-2');
-    rig.advance(3 * MINUTE_US);
-    expect(holdersOf(rig, ann.podId())).to.have.length(2);
-    expect(remainingOn(rig, 'host-2')).to.deep.equal(['unverifiable-pods']);
-  });
-
   it('R6.1-9: a verification that takes longer than a repair pass still ends the handover', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr', 'eu/fr'], {}, NO_SCRUB);
     const held: Parameters<Rig['deliver']>[0][] = [];

@@ -94,7 +94,7 @@ function advanceMajority(step: KeysStep, keys: ApiKeys): void {
 }
 
 /** Merges the report in a pull or a page. Returns false if the message must be ignored. */
-function acceptReport({ node }: KeysStep, keys: ApiKeys, from: Peer, report: HostReport | null): boolean {
+function acceptReport({ node }: KeysStep, keys: ApiKeys, from: Peer, report: HostReport): boolean {
   if (isOtherDisk(keys.majority, from, report)) {
     const link = linkTo(keys, from);
     link.acknowledged = 0;
@@ -118,7 +118,7 @@ export function onPull(step: KeysStep, asked: Pull, envelope: Envelope): void {
   const keys = keysOf(step);
   updateHosts(step, keys);
   if (!otherHostsOf(node, keys).includes(envelope.from)) return;
-  if (!acceptReport(step, keys, envelope.from, asked.majority ?? null)) return;
+  if (!asked.majority || !acceptReport(step, keys, envelope.from, asked.majority)) return;
   const isThisBoot = asked.boot === node.bootCount;
   linkTo(keys, envelope.from).acknowledged = isThisBoot ? Math.min(asked.stored, keys.position) : 0;
   const after = isThisBoot ? asked.received : 0;
@@ -145,7 +145,7 @@ export function onPage(step: KeysStep, page: Page, { from, origin, originBoot }:
   const isOwnPull = origin === node.self && originBoot === node.bootCount && page.askedUs <= now.monoUs;
   if (keys === null || link === undefined || !isOwnPull) return;
   if (page.after > (page.boot === link.boot ? link.received : 0)) return;
-  if (!acceptReport(step, keys, from, page.majority ?? null)) return;
+  if (!page.majority || !acceptReport(step, keys, from, page.majority)) return;
   if (!node.hooks.learnVoiding(step, page.voidedWallUs)) return;
   // Stop at a forged key, because the rest of such a page cannot be trusted to be complete.
   if (!page.keys.every((key) => acceptKey(step, keys, key))) return;
@@ -157,7 +157,7 @@ export function onPage(step: KeysStep, page: Page, { from, origin, originBoot }:
   link.complete = Math.max(link.complete, page.through);
   if (page.askedUs >= (link.synced?.askedUs ?? 0))
     link.synced = { askedUs: page.askedUs, horizonWallUs: page.horizonWallUs };
-  noteAllData(keys.majority, from, page.majority ?? null);
+  noteAllData(keys.majority, from, page.majority);
   advanceMajority(step, keys);
 }
 

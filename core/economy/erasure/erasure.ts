@@ -150,9 +150,6 @@ function pollHosts(step: ErasureStep, pods: PodHost, target: Target): PodError |
   const own = findObjection(node, now, target);
   if (own !== null) return podError(NO_ELIGIBLE_NODE, own);
   const others = pods.circle.filter((host) => host !== node.self && !isGoneHost(node, pods.majority, host));
-  // An earlier release rejects the tombstone, and with it every lease.
-  if (others.some((host) => pods.majority.heard.get(host)?.isOlder))
-    return podError(NO_ELIGIBLE_NODE, because('erasure-needs-upgrade'));
   const { votes } = currentPoll(step, target);
   const agreed = others.filter((host) => {
     const vote = votes.get(host);

@@ -22,7 +22,7 @@ function carriedOf(versions: readonly Version[]): Version[] {
     .filter((one, i) => (bytes += sizeOf(one)) <= MAX_CARRIED_BYTES || i === 0);
 }
 
-export function fitsInMessage(versions: readonly Version[]): boolean {
+function fitsInMessage(versions: readonly Version[]): boolean {
   return carriedOf(versions).length === versions.length;
 }
 

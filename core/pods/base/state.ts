@@ -180,7 +180,7 @@ const peerHostShape = record({
   askedN: integer,
   /** True while the host reports that it is in quarantine, and null otherwise. */
   isQuarantined: optional(flag),
-  /** The host's latest inventory position, or null if it runs release 0.3.0 or earlier. `inventorySeen` has been received. */
+  /** The host's latest inventory position, or null until it has replied. `inventorySeen` has been received. */
   inventorySeq: optional(integer),
   inventorySeen: integer,
   /** Replies to requests before this sequence number may come from the host's previous boot. */
@@ -375,11 +375,6 @@ export function isCorrupt({ corruption }: PodEntry): boolean {
 export function releaseReplica(entry: PodEntry): void {
   entry.wanted = null;
   if (entry.corruption === CORRUPT_KEPT) entry.corruption = CORRUPT_RELEASED;
-}
-
-/** Returns true if a host is known to pull, list and verify chunks, which releases up to 0.3.0 cannot. */
-export function knowsChunks(peerHosts: PeerHosts, host: Peer): boolean {
-  return (peerHosts.get(host)?.inventorySeq ?? null) !== null;
 }
 
 /** Adds a change of a pod's replica or keys to this host's inventory. */

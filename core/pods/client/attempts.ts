@@ -3,7 +3,7 @@ import { NOBODY } from '../../kernel/peers.ts';
 import { expectBody, type BodyFor, type Kind, type Payload } from '../../kernel/payload.ts';
 import * as kinds from '../../schema/kinds.ts';
 import type { Step } from '../node.ts';
-import { NO_ELIGIBLE_NODE, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
+import { NO_ELIGIBLE_NODE } from '../../schema/outcomes.ts';
 import { candidatesFor, explainNoHost } from './candidates.ts';
 import {
   AT_HOST,
@@ -14,7 +14,6 @@ import {
   pendingPayload,
 } from './state.ts';
 import { podError, type PodError } from '../base/errors.ts';
-import { bodyForHost, canServe, needsUpgrade } from './earlier-hosts.ts';
 import { requestDecrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
 import { because, codeOf, type Reason } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
@@ -35,17 +34,7 @@ const REPLY_MARGIN_US = 300_000;
 export function askNext(step: Step, client: PodClient, request: PendingRequest): void {
   const { node, now } = step;
   const payload = pendingPayload(client, request);
-  const places = candidatesFor(node, client.peerHosts, now, request.pod, payload, request.tries === 0).filter(
-    ({ peer }) => canServe(node, peer, payload),
-  );
-  if (needsUpgrade(node, places, payload)) {
-    const refused = {
-      ...podError(request.isDoubtful ? UNKNOWN_OUTCOME : NO_ELIGIBLE_NODE, because('chunks-need-upgrade')),
-      retryAfterUs: 0,
-      struck: [],
-    };
-    return finish(step, client, request, kinds.REFUSED, refused);
-  }
+  const places = candidatesFor(node, client.peerHosts, now, request.pod, payload, request.tries === 0);
   const next = places.find(({ peer }) => !request.tried.includes(peer));
   // Discard a result that could not be decrypted.
   if (request.stage === DECRYPTING) client.found.byKey.delete(request.key);
@@ -133,16 +122,7 @@ export function sendToHost<K extends kinds.PodRequestKind | typeof kinds.POD_KEY
     'a request waits for a host beyond the timeout',
   );
   const { asked, origin, originBoot, n, tries } = request;
-  out.send(
-    kind,
-    node.self,
-    asked,
-    origin,
-    originBoot,
-    n,
-    tries,
-    bodyForHost(node, asked, kind, { ...body, timeLeftUs }),
-  );
+  out.send(kind, node.self, asked, origin, originBoot, n, tries, { ...body, timeLeftUs });
 }
 
 export function recordError(request: PendingRequest, { code, detail, retryAfterUs = 0 }: PodError): void {

@@ -16,7 +16,7 @@ import {
   type PlacementHost,
 } from '../base/placement.ts';
 import { BULK_BYTES, isRemote, nearestFirst } from '../base/distance.ts';
-import { bytesOf, knowsChunks, type PeerHosts } from '../base/state.ts';
+import { bytesOf, type PeerHosts } from '../base/state.ts';
 import type { PodRead } from '../../schema/pod-records.ts';
 import { because } from '../../wording/reason.ts';
 
@@ -33,7 +33,7 @@ export function candidatesFor(
   if (node.pods !== null && node.podClient !== null) places.push(ownPlace(node, now));
   const ranked = rankHosts(node, pod, places);
   if (kind === POD_READ && isFirstTry && ranked.length > 1 && mayReadNearby(node, body)) {
-    const nearest = nearestHolder(node, peerHosts, pod, ranked);
+    const nearest = nearestHolder(node, pod, ranked);
     return [nearest, ...ranked.filter((place) => place !== nearest)];
   }
   if (kind !== POD_WRITE) return ranked;
@@ -52,20 +52,13 @@ function mayReadNearby({ config }: Node, { options, timeLeftUs }: PodRead): bool
 }
 
 /** Returns this node if it holds a large replica, and otherwise the nearest of the hosts that probably hold one. */
-function nearestHolder(
-  node: Node,
-  peerHosts: PeerHosts,
-  pod: string,
-  ranked: readonly PlacementHost[],
-): PlacementHost {
+function nearestHolder(node: Node, pod: string, ranked: readonly PlacementHost[]): PlacementHost {
   const [primary] = ranked;
   const own = ranked.find(({ peer }) => peer === node.self);
   const ownBytes = bytesOf(node.pods?.entries.get(pod)?.copy ?? null);
   if (own !== undefined && ownBytes > 0) return ownBytes > BULK_BYTES ? own : primary;
   if (!isRemote(node, primary.peer)) return primary;
-  const others = ranked
-    .slice(1, node.config.parameters.podCopies)
-    .filter(({ peer }) => knowsChunks(peerHosts, peer));
+  const others = ranked.slice(1, node.config.parameters.podCopies).filter(({ peer }) => peer !== node.self);
   return nearestFirst(node, [primary, ...others])[0];
 }
 

@@ -22,7 +22,6 @@ import {
   type PodClient,
   pendingPayload,
 } from './state.ts';
-import { markedReply } from './earlier-hosts.ts';
 import { requestEncrypt } from './encryption.ts';
 import { isStray, mergeReadReplies } from '../replication/strays.ts';
 import { because, codeOf } from '../../wording/reason.ts';
@@ -49,11 +48,10 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
     if (request.kind !== kinds.POD_READ) return true;
     const read = expectBody(pendingPayload(client, request), kinds.POD_READ);
     const earlier = client.found.byKey.get(request.key);
-    const found = markedReply(step.node, from, read, body);
     request.opened = [];
-    const merged = earlier === undefined ? found : mergeReadReplies(step.node, read, earlier, found);
+    const merged = earlier === undefined ? body : mergeReadReplies(step.node, read, earlier, body);
     client.found.byKey.set(request.key, merged);
-    const wantsMore = isStray(found) || (merged.strayWrites?.length ?? 0) > 0;
+    const wantsMore = isStray(body) || (merged.strayWrites?.length ?? 0) > 0;
     if (origin !== read.owner || !wantsMore) decryptNext(step, client, request);
     else if (request.asked === from || request.asked === NOBODY) askNext(step, client, request);
     return true;

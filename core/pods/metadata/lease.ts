@@ -25,7 +25,6 @@ import {
 } from '../../schema/pod-records.ts';
 import {
   createReplicaPeer,
-  knowsChunks,
   hurryRepair,
   type PeerHost,
   type PeerHosts,
@@ -194,7 +193,7 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
 /** Replies to a lease request with this host's status and the metadata that changed since the last request. */
 export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEASE>): void {
   const { node, now } = step;
-  const { boot, seen, wantsLaws: wantsMetadataList, removed, majority } = envelope.body;
+  const { boot, seen, wantsLaws: wantsMetadataList, majority } = envelope.body;
   // A confirmation lists the known hosts, and must include every host that may hold a lease.
   if (wantsMetadataList) addKnownHosts(node, pods, [envelope.from]);
   const from = boot === node.bootCount ? seen : 0;
@@ -202,7 +201,7 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
     wantsMetadataList && isPeerHost(node, envelope.from)
       ? metadataAfter(pods, from, MAX_METADATA_PER_REPLY + 1)
       : [];
-  const page = firstPageOf(news, knowsChunks(pods.peerHosts, envelope.from));
+  const page = firstPageOf(news);
   const isAll = page.length === news.length;
 
   const wantsClock = envelope.body.wantsClock === true;
@@ -222,7 +221,7 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
     isLeaving: isDeparting(node),
     isQuarantined: pods.isQuarantined ? true : null,
     clock: wantsClock ? { wallUs: now.wallUs, isUnconfirmed: hasUnconfirmedClock(pods) } : null,
-    removed: removed?.filter((peer) => isRemovedHost(node, peer)) ?? null,
+    removed: null,
     removedWallUs: pods.removals?.ownWallUs || null,
     inventorySeq: pods.inventorySeq,
     majority: wantsMetadataList ? reportOf(pods.majority, majority?.known) : null,
@@ -243,12 +242,12 @@ export function metadataAfter({ entries, index }: PodHost, seen: number, most: n
 }
 
 /** Limits a page by its consent logs and erasure orders, which can be large. */
-function firstPageOf(news: readonly PodEntry[], takesMany: boolean): PodEntry[] {
+function firstPageOf(news: readonly PodEntry[]): PodEntry[] {
   const isLarge = ({ book: consentLog, deletion }: PodEntry['law']): boolean =>
     !isEmptyLog(consentLog) || deletion?.signature.startsWith(ORDERED) === true;
   let logs = 0;
   return news
-    .slice(0, takesMany ? MAX_METADATA_PER_REPLY : FEW_METADATA)
+    .slice(0, MAX_METADATA_PER_REPLY)
     .filter(({ law: metadata }) => (logs += Number(isLarge(metadata))) <= FEW_METADATA);
 }
 
@@ -303,13 +302,13 @@ function dropConfirmations({ entries, works }: PodHost, peer: Peer): void {
 }
 
 /** Merges the report in a lease reply or a confirmation. Returns false if the message must be ignored. */
-export function acceptReport(node: Node, pods: PodHost, from: Peer, report: HostReport | null): boolean {
+export function acceptReport(node: Node, pods: PodHost, from: Peer, report: HostReport): boolean {
   if (isOtherDisk(pods.majority, from, report)) {
     dropConfirmations(pods, from);
     peerHostOf(pods.peerHosts, from).grantedUs = -1;
   }
   if (!mergeReport(node, pods.majority, from, report)) return false;
-  if (report?.set) addKnownHosts(node, pods, hostsIn(report.set));
+  if (report.set) addKnownHosts(node, pods, hostsIn(report.set));
   return true;
 }
 
@@ -323,7 +322,7 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
   }
   const { boot, seen, isComplete, laws: metadataList, clock, majority = null } = envelope.body;
   learnReleases(node, pods, envelope.from, envelope.body.upgraded ?? null);
-  if (!acceptReport(node, pods, envelope.from, majority)) return;
+  if (majority === null || !acceptReport(node, pods, envelope.from, majority)) return;
   if (!node.hooks.learnVoiding(step, envelope.body.voidedWallUs)) return;
   if (clock !== null) onPeerClock(step, pods, envelope.from, clock);
   if (peerHost.boot !== boot) {

@@ -24,7 +24,7 @@ import { podError, GONE, refuse, type PodError } from '../base/errors.ts';
 import { eligibleHosts, hostsSharingLimits, isAlive } from '../base/placement.ts';
 import { addUse } from '../base/receipts.ts';
 import { POLLING, READING, type Operation } from '../base/request-state.ts';
-import { knowsChunks, placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
+import { placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { isRemovedHost } from '../metadata/removals.ts';
 import type { Node, Step } from '../node.ts';
 import { pushEntry } from '../replication/replication.ts';
@@ -89,7 +89,8 @@ function possibleHolders(node: Node, { circle: knownHosts }: PodHost): Peer[] {
 }
 
 function canReport(node: Node, pods: PodHost, host: Peer): boolean {
-  return isAlive(node, host) && knowsChunks(pods.peerHosts, host);
+  const hasReplied = (pods.peerHosts.get(host)?.inventorySeq ?? null) !== null;
+  return hasReplied && isAlive(node, host);
 }
 
 function versionsOf(pods: PodHost, entry: PodEntry | undefined, pod: string, key: number): PodVersions {

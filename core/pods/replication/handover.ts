@@ -4,28 +4,15 @@ import { noteHandoverProgress } from '../../membership/affiliation.ts';
 import { NOTE_POD_ASTRAY } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { noteDecision } from '../../base/send.ts';
-import { holdersFor, type PlacementHost } from '../base/placement.ts';
+import { holdersFor } from '../base/placement.ts';
 import { isDamaged } from '../base/staging.ts';
-import {
-  entriesInOrder,
-  hurryRepair,
-  knowsChunks,
-  type PodEntry,
-  type PodHost,
-  isCorrupt,
-} from '../base/state.ts';
+import { entriesInOrder, hurryRepair, type PodEntry, type PodHost, isCorrupt } from '../base/state.ts';
 import { because } from '../../wording/reason.ts';
 import { majorityHolding } from '../../majority/reconfiguration.ts';
 import { reachedHosts } from '../metadata/majority.ts';
 import { findObstacles, listHeirs, type Obstacles } from './heirs.ts';
 
-const CAUSES = [
-  'unmoved-pods',
-  'unverifiable-pods',
-  'damaged-pods',
-  'pods-await-host',
-  'pods-await-room',
-] as const;
+const CAUSES = ['unmoved-pods', 'damaged-pods', 'pods-await-host', 'pods-await-room'] as const;
 type Cause = (typeof CAUSES)[number];
 
 /** Restarts repair when this host starts or cancels its departure, so that its pods move to other hosts (R5.1-3). */
@@ -92,20 +79,10 @@ export function podHoldings(node: Node, now: Now): Holding[] {
   const held = entries.filter(isHeld);
   const causes = new Map<Cause, number>();
   const heirs = listHeirs(node, pods, now);
-  let needsOperator = true;
-  const hasEarlierHost = [...pods.peerHosts.keys()].some((peer) => !knowsChunks(pods.peerHosts, peer));
+  const needsOperator = held.every((entry) => holdersFor(node, pods, entry, now).length === 0);
   for (const entry of held) {
-    // This runs twice a second during a departure, so skip the placement when it cannot change the result.
-    const holders: PlacementHost[] =
-      needsOperator || hasEarlierHost ? holdersFor(node, pods, entry, now) : [];
-    const isUnverifiable = holders.some(
-      ({ peer }) => peer !== node.self && !knowsChunks(pods.peerHosts, peer),
-    );
-    const cause = isUnverifiable
-      ? 'unverifiable-pods'
-      : causeOf(entry, findObstacles(node, heirs, entry, now));
+    const cause = causeOf(entry, findObstacles(node, heirs, entry, now));
     causes.set(cause, (causes.get(cause) ?? 0) + 1);
-    if (holders.length > 0 && !isUnverifiable) needsOperator = false;
   }
   const claims: Claim[] = [[`pods ${pure.idOf(node.self)} ${node.bootCount}`, pods.lawSeq]];
   const merged = [...pods.peerHosts].map(([peer, { boot, seen }]): Claim => [

@@ -29,7 +29,7 @@ import {
 import { because, type Reason } from '../../wording/reason.ts';
 import { isFullyEncrypted, mayExport } from '../access/exports.ts';
 import { assertStorable } from '../base/assertions.ts';
-import { fingerprintOf, withoutDetails } from '../base/checksums.ts';
+import { fingerprintOf } from '../base/checksums.ts';
 import { mergeBaseOf } from '../base/counters.ts';
 import { exceedsReplicaShare } from '../base/fair-share.ts';
 import { mergeReplicas } from '../base/merge.ts';
@@ -40,7 +40,6 @@ import {
   ACK_REPLICA,
   bytesOf,
   hasLegalHold,
-  knowsChunks,
   placementRuleOf,
   type PodEntry,
   type PodHost,
@@ -81,14 +80,10 @@ export function onPodOffer(step: Step, pods: PodHost, envelope: Envelope<typeof 
   // An ineligible host never acknowledges. Otherwise two departing hosts could rely on each other and both erase.
   const mayStay = rule !== null && mayHold(rule, ownPlace(node, now));
   const copy = entry.wanted === null || isDamaged(entry) ? null : entry.copy;
-  const isCurrent = knowsChunks(pods.peerHosts, envelope.from);
-  const isSame =
-    copy !== null &&
-    (entry.print === print || (!isCurrent && fingerprintOf(node, withoutDetails(copy)) === print));
-  if (mayStay && isSame && entry.wanted === copy)
+  if (mayStay && copy !== null && entry.print === print && entry.wanted === copy)
     return confirm(step, pods, entry, offered, wantsVerified === true);
   if (!mayKeep(node, pods, entry, now, false)) return answerOffer(step, offered, NOT_KEPT);
-  if (isCurrent && pods.pulls.get(pod)?.silences === 0 && isPulling(node, pods, now))
+  if (pods.pulls.get(pod)?.silences === 0 && isPulling(node, pods, now))
     return answerOffer(step, offered, PULLING);
   const hasContents =
     copy !== null && (entry.contents === contents || knowsAll(node, copy, entry.law, writes));
@@ -112,12 +107,7 @@ function knowsAll(
 
 /** Acknowledges a replica that is already on disk. If the sender may erase its own, this one is verified first. */
 function confirm(step: Step, pods: PodHost, entry: PodEntry, offered: Offered, wantsVerified: boolean): void {
-  const sender = offered.source.to;
-  // A host of an earlier release does not ask for verification.
-  const isSurplus =
-    !knowsChunks(pods.peerHosts, sender) &&
-    holdersFor(step.node, pods, entry, step.now).every(({ peer }) => peer !== sender);
-  if (!wantsVerified && !isSurplus) answerOffer(step, offered, KEPT);
+  if (!wantsVerified) answerOffer(step, offered, KEPT);
   // The sender's replica did not repair the damage, and a failed verification would request it again at once.
   else if (isDamaged(entry)) answerOffer(step, offered, NOT_KEPT);
   else verifyFor(step, pods, offered);
@@ -227,11 +217,10 @@ function sendNewerBack(
   copy: PodCopy,
 ): void {
   const { node, now } = step;
-  const own = knowsChunks(pods.peerHosts, to) ? entry.copy! : withoutDetails(entry.copy!);
-  if (copy.versions.length === 0 || fingerprintOf(node, copy) === fingerprintOf(node, own)) return;
+  if (copy.versions.length === 0 || fingerprintOf(node, copy) === fingerprintOf(node, entry.copy)) return;
   const known = { ...entry, copy: copy as PodEntry['copy'] };
   const place = holdersFor(node, pods, known, now).find(({ peer }) => peer === to);
-  if (mayExport(node, pods, entry, now, place, 0)) sendReplica(step, pods, entry, to, 0);
+  if (mayExport(node, pods, entry, now, place, 0)) sendReplica(step, entry, to, 0);
 }
 
 /** Returns why this host may not keep a received replica, or null. */

@@ -105,7 +105,7 @@ function forgetFormerHolders(
   if (entry.law.deletion !== null) entry.others.clear();
   if (replicaRuleOf(entry) === null) return;
   for (const peer of [...entry.others.keys()])
-    if (!holders.some((holder) => holder.peer === peer) && !mayHaveEncryptedReplica(node, pods, entry, peer))
+    if (!holders.some((holder) => holder.peer === peer) && !mayHaveEncryptedReplica(node, entry, peer))
       entry.others.delete(peer);
 }
 

@@ -8,10 +8,8 @@ import type { Node, Step } from '../node.ts';
 import { countRefusal, REFUSAL_LATE } from '../../base/refusals.ts';
 import { reply, send } from '../../base/send.ts';
 import { awaitsEncryption, mayExport, mayOffer, waitingUntil } from '../access/exports.ts';
-import { fitsInMessage } from '../access/contents.ts';
 import { pushKeys } from '../access/keys.ts';
 import { learnMetadata } from '../metadata/metadata.ts';
-import { contentsFingerprintOf, fingerprintOf, withoutDetails } from '../base/checksums.ts';
 import {
   eligibleHosts,
   placesOfPeerHosts,
@@ -38,14 +36,7 @@ import {
 import { countOffers, isBusy } from '../base/pacing.ts';
 import { READING } from '../base/request-state.ts';
 import { isDamaged } from '../base/staging.ts';
-import {
-  bytesOf,
-  replicaRuleOf,
-  createReplicaPeer,
-  knowsChunks,
-  type PodEntry,
-  type PodHost,
-} from '../base/state.ts';
+import { bytesOf, replicaRuleOf, createReplicaPeer, type PodEntry, type PodHost } from '../base/state.ts';
 import { CHUNK_BYTES, chunksOf, isChunked } from '../../schema/pod-version.ts';
 import { nearestFirst } from '../base/distance.ts';
 import { noteMovedBytes } from './handover.ts';
@@ -104,9 +95,9 @@ export function pushEntry(
 }
 
 /** Returns true if this host stores no keys, and another has reported one for the pod. */
-export function mayHaveEncryptedReplica(node: Node, pods: PodHost, entry: PodEntry, peer: Peer): boolean {
+export function mayHaveEncryptedReplica(node: Node, entry: PodEntry, peer: Peer): boolean {
   if (node.config.manifest.podStorage!.encryption) return false;
-  return (entry.others.get(peer)?.keys.length ?? 0) > 0 && knowsChunks(pods.peerHosts, peer);
+  return (entry.others.get(peer)?.keys.length ?? 0) > 0;
 }
 
 /**
@@ -122,8 +113,7 @@ function withKeyHolders(
   if (node.config.manifest.podStorage!.encryption || holders.every(({ peer }) => peer !== node.self))
     return holders;
   const further = placesOfPeerHosts(node, pods.peerHosts, now).filter(
-    ({ peer }) =>
-      mayHaveEncryptedReplica(node, pods, entry, peer) && holders.every((one) => one.peer !== peer),
+    ({ peer }) => mayHaveEncryptedReplica(node, entry, peer) && holders.every((one) => one.peer !== peer),
   );
   return [...holders, ...further];
 }
@@ -141,10 +131,10 @@ function pushReplica(
   const other = entry.others.get(peer);
   if (other?.print === entry.print) Object.assign(other, { revision: entry.revision, idleUs: 0 });
   const isConfirmed = other !== undefined && other.revision >= entry.revision;
-  // An inventory reports a lost or dropped replica. A host without one must be asked periodically. So must a host
-  // with further, encrypted versions, which it sends only in reply.
-  const mayHaveMore = other?.print !== entry.print && mayHaveEncryptedReplica(node, pods, entry, peer);
-  if (isConfirmed && (byWallUs > 0 || (knowsChunks(pods.peerHosts, peer) && !mayHaveMore))) return;
+  // An inventory reports a lost or dropped replica. A host with further, encrypted versions must be asked
+  // periodically, because it sends them only in reply.
+  const mayHaveMore = other?.print !== entry.print && mayHaveEncryptedReplica(node, entry, peer);
+  if (isConfirmed && (byWallUs > 0 || !mayHaveMore)) return;
   const isResting = isConfirmed || (!isUrgent && isIdle(node, entry, now, peer));
   const restUs = isResting ? node.config.parameters.podRepairAfterUs : RESEND_US;
   if (other !== undefined && now.monoUs - other.toldUs < restUs) return;
@@ -152,37 +142,32 @@ function pushReplica(
   const known = other ?? createReplicaPeer();
   const idleUs = isConfirmed || awaitsEncryption(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
   entry.others.set(peer, { ...known, toldUs: now.monoUs, idleUs });
-  if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(step, pods, entry, peer, byWallUs);
+  if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(step, entry, peer, byWallUs);
   else sendOffer(step, pods, entry, peer);
 }
 
 /** Returns the flag with which this host asks another to verify its replica; see surplus.ts. */
-function wantsVerified({ now }: Step, pods: PodHost, entry: PodEntry, peer: Peer): true | null {
-  return now.monoUs < entry.verifyUntilUs && knowsChunks(pods.peerHosts, peer) ? true : null;
+function wantsVerified({ now }: Step, entry: PodEntry): true | null {
+  return now.monoUs < entry.verifyUntilUs ? true : null;
 }
 
 export function sendOffer(step: Step, pods: PodHost, entry: PodEntry, peer: Peer): void {
-  const { pod, revision } = entry;
-  const copy = knowsChunks(pods.peerHosts, peer) ? entry.copy! : withoutDetails(entry.copy!);
+  const { pod, revision, print, contents, copy } = entry;
   const body: PodOffer = {
     pod,
     revision,
-    print: copy === entry.copy ? entry.print : fingerprintOf(step.node, copy),
-    contents: copy === entry.copy ? entry.contents : contentsFingerprintOf(step.node, copy),
-    writes: awaitsEncryption(entry) ? copy.versions.map(({ dot }) => dot) : null,
-    wantsVerified: wantsVerified(step, pods, entry, peer),
+    print,
+    contents,
+    writes: awaitsEncryption(entry) ? copy!.versions.map(({ dot }) => dot) : null,
+    wantsVerified: wantsVerified(step, entry),
   };
   send(step, POD_OFFER, peer, body);
   countOffers(pods, peer, 1);
 }
 
-/**
- * Sends a replica's records, and lists its versions unless `includesVersions` is false. A host of an earlier release
- * cannot pull chunks, so it gets the bytes at once, or nothing if they do not fit in one message.
- */
+/** Sends a replica's records, and lists its versions unless `includesVersions` is false. */
 export function sendReplica(
   step: Step,
-  pods: PodHost,
   entry: PodEntry,
   peer: Peer,
   byWallUs: number,
@@ -196,14 +181,11 @@ export function sendReplica(
     revision: entry.revision,
     byWallUs,
     listing: null,
-    wantsVerified: wantsVerified(step, pods, entry, peer),
+    wantsVerified: wantsVerified(step, entry),
   };
   const isSmall = byWallUs > 0 && bytesOf(entry.copy) <= SMALL_BYTES && !versions.some(isChunked);
   if (!includesVersions) send(step, POD_COPY, peer, body);
-  else if (!knowsChunks(pods.peerHosts, peer)) {
-    if (fitsInMessage(versions) && !isDamaged(entry))
-      send(step, POD_COPY, peer, { ...body, copy: withoutDetails(entry.copy!) });
-  } else if (isSmall && !isDamaged(entry)) send(step, POD_COPY, peer, { ...body, copy: entry.copy! });
+  else if (isSmall && !isDamaged(entry)) send(step, POD_COPY, peer, { ...body, copy: entry.copy! });
   else
     send(step, POD_COPY, peer, {
       ...body,
@@ -274,6 +256,6 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope<typeof P
   const includesVersions = keeping === WANTED || revision !== entry.revision;
   const mayGo = includesVersions ? mayExport : mayOffer;
   if (isWanted && entry.copy !== null && mayGo(node, pods, entry, now, place, byWallUs))
-    sendReplica(step, pods, entry, from, byWallUs, includesVersions);
+    sendReplica(step, entry, from, byWallUs, includesVersions);
   return null;
 }

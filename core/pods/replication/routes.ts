@@ -7,7 +7,7 @@ import { SECOND_US, type Now } from '../../kernel/time.ts';
 import type { Version } from '../../schema/pod-version.ts';
 import { BULK_BYTES, isRemote, nearestFirst } from '../base/distance.ts';
 import { holdersFor, isAlive, type PlacementHost } from '../base/placement.ts';
-import { bytesOf, knowsChunks, type PodEntry, type PodHost } from '../base/state.ts';
+import { bytesOf, type PodEntry, type PodHost } from '../base/state.ts';
 import type { Node } from '../node.ts';
 
 /** A receiver reports progress about once a second while an owner waits. After this silence, the next host is offered the replica. */
@@ -49,7 +49,7 @@ export function nearestSupplier(
   // A leaving host measures its handover by the bytes that it sends.
   if (!isRemote(node, source) || pods.peerHosts.get(source)?.isLeaving === true) return source;
   const holders = holdersFor(node, pods, entry, now).filter(
-    ({ peer }) => knowsChunks(pods.peerHosts, peer) && isAlive(node, peer),
+    ({ peer }) => peer !== node.self && isAlive(node, peer),
   );
   // Among equally near hosts the primary comes last, because it has sent the bytes once already.
   const hosts = [{ peer: source }, ...holders].sort(

@@ -10,7 +10,6 @@ import { keysOf } from '../access/keys.ts';
 import { holdersFor, isAlive, mayHaveKey, mayHold, ownPlace, type PlacementHost } from '../base/placement.ts';
 import {
   bytesOf,
-  knowsChunks,
   replicaRuleOf,
   type PodEntry,
   type PodHost,
@@ -41,7 +40,7 @@ export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void
     return;
   if (hasOnlyKeys(entry)) return dropReplica(step, pods, entry);
   const holders = holdersFor(node, pods, entry, now).filter(({ peer }) =>
-    hasConfirmed(pods, entry, peer, 'revision'),
+    hasConfirmed(entry, peer, 'revision'),
   );
   // With many pods, a round expires before the next pass, so the other holders would read their replicas in vain.
   if (holders.some(({ peer }) => isBusy(pods, peer))) return;
@@ -53,10 +52,10 @@ export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void
   }
   for (const place of holders) {
     const { peer } = place;
-    if (hasConfirmed(pods, entry, peer, 'verified') || !mayOffer(node, pods, entry, now, place, 0)) continue;
+    if (hasConfirmed(entry, peer, 'verified') || !mayOffer(node, pods, entry, now, place, 0)) continue;
     if (!entry.others.has(peer)) entry.others.set(peer, createReplicaPeer());
     // A replica without versions changes nothing at a holder that has one, and any other holder declines it.
-    if (isCorrupt(entry)) sendReplica(step, pods, entry, peer, 0, false);
+    if (isCorrupt(entry)) sendReplica(step, entry, peer, 0, false);
     else sendOffer(step, pods, entry, peer);
   }
 }
@@ -71,8 +70,7 @@ function hasOnlyKeys(entry: PodEntry): boolean {
   return entry.copy === null && !isCorrupt(entry);
 }
 
-function hasConfirmed(pods: PodHost, entry: PodEntry, peer: Peer, evidence: Evidence): boolean {
-  if (!knowsChunks(pods.peerHosts, peer)) return false;
+function hasConfirmed(entry: PodEntry, peer: Peer, evidence: Evidence): boolean {
   return (
     (evidence === 'revision' && isCorrupt(entry)) || entry.others.get(peer)?.[evidence] === entry.revision
   );
@@ -110,7 +108,7 @@ export function mayDropReplica(
   const needed = entry.copy === null ? entry.keys : keysOf(entry.copy);
   const hasKeys = ({ peer }: PlacementHost): boolean =>
     needed.every((key) => entry.others.get(peer)?.keys.includes(key) === true);
-  const hasReplica = ({ peer }: PlacementHost): boolean => hasConfirmed(pods, entry, peer, evidence);
+  const hasReplica = ({ peer }: PlacementHost): boolean => hasConfirmed(entry, peer, evidence);
   const haveIt = holders.filter(
     (place) => hasOnlyKeys(entry) || (hasReplica(place) && (hasKeys(place) || !mayHaveKey(place))),
   );

@@ -26,7 +26,6 @@ import { mayHold, ownPlace } from '../base/placement.ts';
 import { addDamage, isDamaged, removeDamage } from '../base/staging.ts';
 import {
   entriesInOrder,
-  knowsChunks,
   MAX_VERIFICATIONS,
   noteReplicaChanged,
   placementRuleOf,
@@ -55,8 +54,7 @@ export function verifyFor(step: Step, pods: PodHost, offered: Offered): void {
   const { verifications } = pods;
   const open = verifications.find((one) => one.pod === pod && !one.isRecheck);
   const isFull = verifications.length >= MAX_VERIFICATIONS;
-  if ((open !== undefined || isFull) && knowsChunks(pods.peerHosts, source.to))
-    answerOffer(step, offered, VERIFYING);
+  if (open !== undefined || isFull) answerOffer(step, offered, VERIFYING);
   if (open === undefined && isFull) return;
   const verification = open ?? createVerification(pod);
   verification.waiting = [
@@ -119,10 +117,9 @@ function answerWaiting(step: Step, pods: PodHost, { pod, waiting }: Verification
   const keeping = !mayStay ? NOT_KEPT : mark('damage-stops-handover', isDamaged(entry)) ? WANTED : KEPT;
   // The waiting hosts will erase their replicas in favour of this one, so this host can no longer rely on theirs.
   if (keeping === KEPT) forgetVerifications(step.node, entry);
-  for (const { source, revision } of waiting) {
-    const isVerified = keeping === KEPT && knowsChunks(pods.peerHosts, source.to) ? true : null;
+  const isVerified = keeping === KEPT ? true : null;
+  for (const { source, revision } of waiting)
     answerOffer(step, { source, pod, revision }, keeping, isVerified);
-  }
 }
 
 /** Handles the disk's verdict on a chunk. An unrequested one may concern several pods. */

@@ -6,13 +6,12 @@ import { rulingShape } from '../../../core/rulings/ruling.ts';
 import { attestationShape } from '../../../core/schema/manifest.ts';
 import { isAttestor, isAuditor, isPublisher } from '../../../core/trust/authority.ts';
 import { toJson } from '../../base/json-shape.ts';
-import { listLegacyMembers } from '../../node/legacy-members.ts';
+import { listOutdatedMembers } from '../../node/outdated-members.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import type { Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
 import { isInForce } from '../../../core/trust/standing.ts';
 import { rosterOf } from '../../node/roster.ts';
-import { knowsHostSets } from '../../net/greeting.ts';
 
 export interface NodeTrustReport {
   readonly id: string;
@@ -50,7 +49,7 @@ export interface TrustReport {
     readonly requiredSinceWallUs: number | null;
     readonly auditUs: number;
     readonly auditPledgePpm: number;
-    /** The members that cannot read decisions about audits. */
+    /** Always empty. Clients up to release 0.5.0 require it. */
     readonly legacyMembers: readonly string[];
   };
 }
@@ -87,13 +86,13 @@ function describeTrust(live: LiveNode): TrustReport {
     attestors: idsOf(attestors.filter((key) => isAttestor(config, key))),
     publishers: idsOf(publishers.filter((key) => isPublisher(config, key))),
     nodes: [...peers].map((peer) => describeNode(live, peer, members.get(peer) ?? [])),
-    ignoringRepeatedRemovals: listLegacyMembers(live, (greeting) => !knowsHostSets(greeting)),
+    ignoringRepeatedRemovals: listOutdatedMembers(live),
     auditing: {
       auditors: idsOf([...(decided?.auditors?.keys() ?? [])].filter((key) => isAuditor(config, key))),
       requiredSinceWallUs: decided?.auditsSinceWallUs ?? null,
       auditUs: config.parameters.auditUs,
       auditPledgePpm: config.parameters.auditPledgePpm,
-      legacyMembers: listLegacyMembers(live),
+      legacyMembers: [],
     },
   };
 }

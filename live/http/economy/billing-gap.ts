@@ -1,6 +1,5 @@
 /** Explains why a gateway's bills may be incomplete (R2-12). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CATCH_UP } from '../../../core/economy/usage/catch-up.ts';
 import { billingStatusOf } from '../../../core/economy/usage/completeness.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { hasLeft } from '../../../core/membership/affiliation.ts';
@@ -13,7 +12,7 @@ const POLL_MS = 50;
 
 export interface DescribedGap {
   /** Only `catching-up` ends without an operator's help. */
-  readonly cause: 'catching-up' | 'unreachable' | 'old-release' | 'left';
+  readonly cause: 'catching-up' | 'unreachable' | 'left';
   readonly message: string;
 }
 
@@ -31,15 +30,7 @@ export function describeGap(live: LiveNode): DescribedGap | null {
       cause: 'unreachable',
       message: `${own} cannot reach ${namesOf(unreachable)}, which may have more billing records`,
     };
-  const old = unconfirmed.filter(
-    (peer) => live.transport.greetings.get(live.ids.idOf(peer))?.kinds.includes(CATCH_UP) === false,
-  );
-  if (old.length > 0 && old.length === unconfirmed.length)
-    return {
-      cause: 'old-release',
-      message: `${own} cannot compare its billing records with the earlier release on ${namesOf(old)}`,
-    };
-  const others = namesOf(unconfirmed.filter((peer) => !old.includes(peer))) || 'the other members';
+  const others = namesOf(unconfirmed) || 'the other members';
   return { cause: 'catching-up', message: `${own} is still catching up with ${others}` };
 }
 

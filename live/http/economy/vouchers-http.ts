@@ -18,7 +18,6 @@ import { NOT_READY, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { because, codeOf, type Reason } from '../../../core/wording/reason.ts';
 import { LiveIds } from '../../base/identity.ts';
 import { fromJson, toJson } from '../../base/json-shape.ts';
-import { listLegacyMembers } from '../../node/legacy-members.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { sendRequestError } from '../access/authenticator.ts';
 import type { GatewayUser } from '../inference/gateway-user.ts';
@@ -46,7 +45,7 @@ export interface VoucherGateway {
   readonly wallMs: number;
   /** The user port's URL, or its gateway invitation if its certificate is self-signed. Null for a relayed request. */
   readonly address: string | null;
-  /** The members that cannot store accounts from vouchers. */
+  /** Always empty. Clients up to release 0.5.0 require it. */
   readonly legacyMembers: readonly string[];
   /** Missing in release 0.3.0, which stores a withdrawal but still redeems the voucher. */
   readonly honoursWithdrawals?: true;
@@ -70,7 +69,7 @@ export function routeVouchers(
       epoch: live.driver.node.epoch,
       wallMs: Date.now(),
       address: userPortOf(request)?.invitation ?? null,
-      legacyMembers: listLegacyMembers(live),
+      legacyMembers: [],
       honoursWithdrawals: true,
     } satisfies VoucherGateway);
   });

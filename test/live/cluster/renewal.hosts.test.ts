@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { DAY_MS } from '../../../live/client/expiry.ts';
 import { statusOf } from '../../../live/host/status.ts';
-import { RELEASE_0_2, RELEASE_0_3, type Release } from '../../compat/release.ts';
+import { RELEASE_0_5 } from '../../compat/release.ts';
 import { admit, approve, eventually, Host, Hosts, must, peer, type Cluster } from '../hosts.ts';
 
 const wordsOf = (line: string): string[] =>
@@ -67,17 +67,17 @@ describe('deadlines and renewals on shifted clocks', function () {
     );
   }
 
-  /** Admits a node whose folder an earlier release creates. */
-  async function admitReleased(name: string, release: Release): Promise<Host> {
-    const host = Object.assign(await hosts.init(name, 'compute'), { program: release.program });
+  /** Admits a node of the previous release. */
+  async function admitReleased(name: string): Promise<Host> {
+    const host = Object.assign(await hosts.init(name, 'compute'), { program: RELEASE_0_5.program });
     const shell = { cwd: hosts.root };
     const { peers, metrics } = host.ports;
     rmSync(host.folder, { recursive: true });
-    await release.must(
+    await RELEASE_0_5.must(
       `node init ${name} --name ${name} --roles compute --region eu/fr --address 127.0.0.1:${peers} --metrics 127.0.0.1:${metrics}`,
       shell,
     );
-    await release.must(`node join ${name} ${(await must('cluster', 'invite', paris.folder)).out}`, shell);
+    await RELEASE_0_5.must(`node join ${name} ${(await must('cluster', 'invite', paris.folder)).out}`, shell);
     await approve(france, host.fingerprint, '--trust', 'peer');
     await host.start().until(true);
     return host;
@@ -89,8 +89,8 @@ describe('deadlines and renewals on shifted clocks', function () {
     france = await hosts.form('france', [paris], { operators: 3, threshold: 2, set: ['risePeer=1s'] });
     spain = await hosts.form('spain', [madrid]);
     [ann, bo, cy] = france.keys as [string, string, string];
-    gpu = await admitReleased('gpu', RELEASE_0_3);
-    old = await admitReleased('old', RELEASE_0_2);
+    gpu = await admitReleased('gpu');
+    old = await admitReleased('old');
     await peer(france, spain, '--export', 'all');
     await expectLevels({ gpu: 'peer', old: 'peer' });
   });
@@ -108,7 +108,7 @@ describe('deadlines and renewals on shifted clocks', function () {
     await expectProblems([]);
   });
 
-  it('restores lapsed promotions of 0.2.0 and 0.3.0 nodes offline, and renews a peering in both clusters', async () => {
+  it('restores lapsed promotions of 0.5.0 nodes offline, and renews a peering in both clusters', async () => {
     await goToDay(190);
     await expectLevels({ gpu: 'peer', old: 'peer' });
     await expectProblems([
@@ -128,7 +128,6 @@ describe('deadlines and renewals on shifted clocks', function () {
     );
     await approve(spain, 'renewal');
     for (const host of [paris, madrid]) await expectProblems([], host);
-    expect((await must('cluster', 'sign', '--folder', gpu.folder)).output).to.contain('extends no promotion');
   });
 
   it('keeps a demotion that is made between two signatures', async () => {

@@ -213,7 +213,7 @@ describe('dialling', function () {
     closed.push(() => server.close());
     const ignore = () => false;
     const events = {
-      onGreeted: ignore,
+      onGreeted: () => true,
       onConflict: ignore,
       onFrame: ignore,
       onStream: ignore,

@@ -31,6 +31,7 @@ import { openLegacySocket, signed, type LegacySocket } from '../support/legacy-c
 import { freePort } from '../../support/free-port.ts';
 import { io } from 'socket.io-client';
 import { bareFrame } from '../../../live/base/frames.ts';
+import { OWN_GREETING } from '../../../live/net/greeting.ts';
 import { PeerAgent } from '../../../live/net/peer-tls.ts';
 import { configIn } from '../support/local-nodes.ts';
 import { explain } from '../../../core/wording/reason.ts';
@@ -100,7 +101,12 @@ describe('a live cluster among misbehaving peers', function () {
   /** Connects to a node's peer port with the stolen key, and returns a function that sends an envelope. */
   function linkTo(node: RunningNode): (bytes: Uint8Array) => void {
     const agent = new PeerAgent(stolen, null) as never;
-    const socket = io(configOf(node).address, { transports: ['websocket'], forceNew: true, agent });
+    const socket = io(configOf(node).address, {
+      transports: ['websocket'],
+      forceNew: true,
+      agent,
+      auth: { greeting: OWN_GREETING },
+    });
     voices.push({ socket });
     return (bytes) => void socket.emit('bare', ...bareFrame({ bytes, contents: [] }));
   }

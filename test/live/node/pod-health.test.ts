@@ -195,40 +195,19 @@ describe('the status of a pod host', () => {
     expect(pods).to.include({ damaged: 1, keyless: 1, unrepairable: 2 });
     expect(problems.join()).to.match(/error: No live host .* 2 pods.*lacks the keys of 1 pod/);
   });
-
-  it('does not call an empty host current while hosts of an earlier release have offered it nothing', () => {
-    let isWithheld = false;
-    const { rig } = start(3, (rig) => {
-      rig.drops = (envelope) => {
-        if (envelope.kind === kinds.LEASED) envelope.body = { ...envelope.body, inventorySeq: null };
-        return isWithheld && envelope.kind === kinds.POD_OFFER;
-      };
-    });
-    expectAllSafe(rig);
-    isWithheld = true;
-    rig.station('host-3').disk.clear();
-    rig.station('host-3').keyring.keys.clear();
-    rig.boot('host-3');
-    rig.pump();
-    rig.advance(20 * SECOND_US);
-    expect(statusAt(rig, 'host-3').pods).to.include({ held: 0, unknown: 3, isComparing: true });
-    isWithheld = false;
-    rig.advance(20 * SECOND_US);
-    expectAllSafe(rig);
-  });
 });
 
 describe('the status of a gateway whose usage records no other has confirmed', () => {
-  function reasonsOf(gap: string | null, ...others: string[]) {
+  function reasonsOf(...others: string[]) {
     const members = others.map((state) => ({ roles: ['gateway'], state }));
-    const billing = { gap: gap && { cause: gap }, isReplicated: false };
+    const billing = { gap: null, isReplicated: false };
     return stopVerdictOf({ pods: null, members, billing } as unknown as NodeReport)!.reasons;
   }
 
   it('forbids a stop, and asks the owner to wait only if that can help', () => {
-    const waits = [reasonsOf(null, 'alive'), reasonsOf(null), reasonsOf('old-release', 'alive')].map(
-      (reasons) => reasons.map(({ remedy }) => remedy !== null),
+    const waits = [reasonsOf('alive'), reasonsOf()].map((reasons) =>
+      reasons.map(({ remedy }) => remedy !== null),
     );
-    expect(waits).to.deep.equal([[true], [false], [false]]);
+    expect(waits).to.deep.equal([[true], [false]]);
   });
 });
