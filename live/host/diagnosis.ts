@@ -350,5 +350,8 @@ function* checkUpkeep({ folder, report, members, isKeyExposed }: Facts): Generat
     );
   for (const member of members)
     if (member.incompatibility !== null)
-      yield error('release', `${labelOf(member)}: ${member.incompatibility}`, adviseUpgrade(member.release));
+      yield dueTo(
+        [member.id],
+        error('release', `${labelOf(member)}: ${member.incompatibility}`, adviseUpgrade(member.release)),
+      );
 }

@@ -40,7 +40,9 @@ export function explainOutages(
         ? `${NEXT_STEP} repeat the status in a few seconds, when this node has checked its majorities.`
         : `${NEXT_STEP} continue only if ${members.length === 1 ? 'the node is' : 'all these nodes are'} permanently lost. ${adviseRemoval(members, report)}`,
     ].join(' ');
-    for (const effect of own) explained.set(effect, { ...effect, cause, remedy });
+    // A refused release keeps its own remedy if other nodes are really down.
+    for (const effect of own)
+      if (effect.area !== 'release') explained.set(effect, { ...effect, cause, remedy });
   }
   return problems.map((problem) => explained.get(problem) ?? problem);
 }

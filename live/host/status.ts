@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import { VERSION } from '../../core/node/version.ts';
 import { KeyError, readIdentity, type Identity } from '../base/identity.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { AdminError, callAdmin, NodeNotRunning } from '../folder/admin-socket.ts';
@@ -16,6 +17,7 @@ import {
   type NodeReport,
   type UpstreamReport,
 } from './node-report.ts';
+import { isOutdated } from '../net/greeting.ts';
 import type { CapacityReport } from '../ops/capacity-log.ts';
 import type { GovernanceReport } from '../ops/governance-report.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
@@ -204,11 +206,18 @@ function probeMembers(identity: Identity, report: NodeReport | null): Promise<Pr
     .sort((left, right) => +(left.state === 'alive') - +(right.state === 'alive'))
     .slice(0, MAX_PROBES);
   const isJoined = ['isolated', 'recovering', 'ready'].includes(report?.readiness?.phase ?? '');
+  // A node that is down reports no release.
+  const release = report?.release ?? VERSION;
   return Promise.all(
     members.map(async (member) => {
       const { id, address, state, hasExpired } = member;
       const probe = chosen.includes(member) ? await probeIfPossible(identity, id, address) : null;
       const isSilent = probe?.failure === null && state !== 'alive' && !hasExpired;
+      // Such a member may also refuse the key of an outdated node, which must not look like a removal.
+      if (isSilent && isOutdated(release) && !isOutdated(member.release ?? VERSION)) {
+        const incompatibility = `it runs, but probably refuses release ${release}, which this node runs`;
+        return { ...member, probe, incompatibility: member.incompatibility ?? incompatibility };
+      }
       const isRefusing = isSilent && isJoined && (await probeRefusal(identity, id, address));
       return { ...member, probe, isRefusing };
     }),

@@ -60,13 +60,15 @@ export async function viewCluster(live: LiveNode, own: ServiceReport): Promise<C
       report: member.peer === node.self ? own : asked.has(member) ? await fetchReport(live, member) : null,
     })),
   );
+  // No network change would connect a member that is refused for its release.
+  const compatible = members.filter(({ id }) => !live.transport.greetings.get(id)?.fault);
   return {
     node,
     now: live.driver.readClocks(),
     members,
     applicants: live.board?.applications ?? [],
     peerings: viewPeerings(live, members),
-    missingPaths: findMissingPaths(members, ({ report }) => report?.unreached),
+    missingPaths: findMissingPaths(compatible, ({ report }) => report?.unreached),
   };
 }
 

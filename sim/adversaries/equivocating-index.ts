@@ -37,12 +37,14 @@ export class EquivocatingIndex implements MaliciousBehaviour {
   onTick(): void {}
 }
 
+/** Removes a fixed share of the candidates and bridges from a lookup result, and a different one for each caller. */
 function omit(found: Found, asker: number, scene: AdversaryContext): Found {
   const isKept = (peer: number): boolean => !scene.isInShare(asker, scene.keyOf(peer));
   const candidates = found.candidates.filter(({ peer }) => isKept(peer));
   const bridges = found.bridges.filter(isKept);
-  const isWhole = candidates.length === found.candidates.length && bridges.length === found.bridges.length;
-  return isWhole ? found : { candidates, bridges, isModelKnown: candidates.length > 0 };
+  const isUnchanged =
+    candidates.length === found.candidates.length && bridges.length === found.bridges.length;
+  return isUnchanged ? found : { candidates, bridges, isModelKnown: candidates.length > 0 };
 }
 
 /** Alternates between altering the manifest, which breaks its signature, and removing its attestations. */

@@ -330,8 +330,9 @@ export class Checker implements Watcher {
           : `${witness} never occurred, but the scenario requires it`,
       );
     for (const { name, checked } of always === undefined ? [] : this.invariants) {
-      if (always!.some((one) => resolveAlias(one) === name) && checked === 0)
-        reasons.push(`the invariant ${name} was never checked`);
+      const written = always!.find((one) => resolveAlias(one) === name);
+      if (written !== undefined && checked === 0)
+        reasons.push(`the invariant ${name}${written === name ? '' : ` (${written})`} was never checked`);
     }
     for (const { fault, label, fired, affected, mustFire } of world.faults.counts) {
       const waits = fault.after !== undefined;

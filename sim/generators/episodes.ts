@@ -168,7 +168,7 @@ export function addGovernance(
   return Object.keys(deciding).length === 0 ? {} : { deciding, ...reviewed };
 }
 
-/** Leaves the clusters that vote only the proposals that other features need. */
+/** Empties the agenda of each cluster that votes, except for the proposals that other features need. */
 function withoutProposals({ clusters, durationUs }: ResolvedScenario): Pick<Storm, 'deciding'> {
   const entries = clusters.flatMap(({ name, governance }) =>
     governance === undefined

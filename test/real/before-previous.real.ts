@@ -1,5 +1,6 @@
 /** Nodes before the previous release are refused. Both ways out that `node status` names must work. */
 import { expect } from 'chai';
+import { groupByCause } from '../../formats/problem-groups.ts';
 import type { NodeStatus } from '../../live/host/status.ts';
 import { IN_THE_EU, Pilot, type PilotNode } from '../compat/pilot.ts';
 import {
@@ -25,7 +26,7 @@ describe('nodes of releases before 0.5.0', function () {
     await pilot.close();
   });
 
-  async function statusOf({ name, release }: PilotNode): Promise<NodeStatus> {
+  async function statusOf({ name, release }: Pick<PilotNode, 'name' | 'release'>): Promise<NodeStatus> {
     return JSON.parse((await release.run(`node status ${name} --json`, pilot)).out);
   }
 
@@ -102,10 +103,16 @@ describe('nodes of releases before 0.5.0', function () {
       'Upgrade the node with the older release.',
     );
     await eventually('the effects of the refusal', async () => {
-      const { state, problems } = await statusOf(paris);
-      expect(state).to.equal('isolated');
-      const errors = problems.filter(({ severity }) => severity === 'error');
-      expect(errors.map(({ remedy }) => remedy)).to.deep.equal([WAYS_OUT, WAYS_OUT, WAYS_OUT]);
+      const { problems } = await statusOf(paris);
+      const causes = groupByCause(problems.filter(({ severity }) => severity === 'error'));
+      expect(causes.map(({ remedy }) => remedy)).to.deep.equal([WAYS_OUT]);
+      expect(causes[0].effects).to.have.length.above(1);
+    });
+    await eventually('the new status of the old node', async () => {
+      const { problems, members } = await statusOf({ name: lyon.name, release: CURRENT });
+      expect(members.map(({ state }) => state)).to.deep.equal(['dead']);
+      expect(problems.map(({ area }) => area)).to.include('release');
+      expect(JSON.stringify(problems)).not.to.include('removed');
     });
 
     await upgrade(RELEASE_0_5, lyon);
@@ -124,6 +131,11 @@ describe('nodes of releases before 0.5.0', function () {
     await eventually('the older hosts', async () => {
       expect((await statusOf(paris)).olderHosts).to.deep.equal(['europe/old']);
     });
+    // The member that runs 0.5.0 reaches both, so after a while the path between them counts as missing.
+    await eventually('the missing path', async () => {
+      expect(JSON.stringify((await statusOf(lyon)).problems)).to.include('cannot reach each other');
+    });
+    expect(JSON.stringify((await statusOf(paris)).problems)).not.to.include('cannot reach each other');
   });
 
   it('are refused in a peering, until they are upgraded', async () => {

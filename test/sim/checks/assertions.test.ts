@@ -70,7 +70,9 @@ describe('an invariant alias', () => {
     aliases[alias] = 'pods-at-home';
     const scenario = tinyScenario();
     const simulation = simulate({ ...scenario, expectations: { ...scenario.expectations, always: [alias] } });
-    expect(simulation.verdict().reasons).to.deep.equal(['the invariant pods-at-home was never checked']);
+    expect(simulation.verdict().reasons).to.deep.equal([
+      'the invariant pods-at-home (former-name) was never checked',
+    ]);
   });
 
   it('in expect.suspends turns off an internal check, but not a guarantee', () => {
