@@ -23,6 +23,15 @@ describe('a Mocha process under the watchdog', () => {
     expect(log).to.match(/^2 deferred.*\n1 passed, 0 failed, 0 skipped\n$/m);
   });
 
+  it('fails and names the test if the process ends early, even with exit code 0', async () => {
+    const output = openSync(join(folder, 'log'), 'a');
+    const words = ['--long=also', 'test/stages/fixtures/early-exit.ts'];
+    const isOk = await runMocha({ words, hangMinutes: 40, output });
+    closeSync(output);
+    expect(isOk).to.equal(false);
+    expect(readFileSync(join(folder, 'log'), 'utf8')).to.include('ended during: exits with code 0');
+  });
+
   it('is hung as soon as one worker is overdue, even if another makes progress', () => {
     writeFileSync(join(folder, '1'), 'first');
     writeFileSync(join(folder, '2'), 'second');

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../support/repository.ts';
@@ -30,10 +30,13 @@ export async function runMocha(run: MochaRun): Promise<boolean> {
     stdio: output === undefined ? 'inherit' : ['ignore', output, output],
   });
   const hung = await watch(mocha, folder, hangMinutes * 60_000);
+  const unfinished = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
   rmSync(folder, { recursive: true, force: true });
-  if (hung !== undefined) {
-    const report = `\nhung for ${hangMinutes} minutes, and was killed: ${hung}\n0 passed, 1 failed, 0 skipped\n`;
-    writeSync(output ?? process.stdout.fd, report);
-  }
-  return mocha.exitCode === 0;
+  if (hung === undefined && unfinished.length === 0) return mocha.exitCode === 0;
+  const cause =
+    hung === undefined
+      ? `Mocha ended during: ${unfinished.join('; ')}`
+      : `hung for ${hangMinutes} minutes, and was killed: ${hung}`;
+  writeSync(output ?? process.stdout.fd, `\n${cause}\n0 passed, 1 failed, 0 skipped\n`);
+  return false;
 }

@@ -1,8 +1,10 @@
 /** Runs inside each Mocha process, and keeps the name of its current test or hook in a file for `watchdog.ts`. */
-import { rmSync, writeFileSync } from 'node:fs';
+import fs from 'node:fs';
 import { join, relative } from 'node:path';
 import Mocha from 'mocha';
 
+// Some tests replace these functions, which would also change named imports.
+const { rmSync, writeFileSync } = fs;
 const path = join(process.env['TEST_PROGRESS_FOLDER']!, String(process.pid));
 
 const { run } = Mocha.Runnable.prototype;
@@ -12,7 +14,9 @@ Mocha.Runnable.prototype.run = function (this: Mocha.Runnable, done) {
   run.call(this, done);
 };
 
-export const mochaHooks = {
-  // A parallel worker that has no more files is idle, not hung.
-  afterAll: (): void => rmSync(path),
+// A parallel worker that has no more files is idle, not hung. A file that remains shows a run that ended early.
+const { run: runAll } = Mocha.Runner.prototype;
+Mocha.Runner.prototype.run = function (this: Mocha.Runner, ...given) {
+  this.once('end', () => rmSync(path, { force: true }));
+  return runAll.apply(this, given);
 };
