@@ -352,6 +352,10 @@ function* checkUpkeep({ folder, report, members, isKeyExposed }: Facts): Generat
     if (member.incompatibility !== null)
       yield dueTo(
         [member.id],
-        error('release', `${labelOf(member)}: ${member.incompatibility}`, adviseUpgrade(member.release)),
+        error(
+          'release',
+          `${labelOf(member)}: ${member.incompatibility}`,
+          adviseUpgrade(member.release, report!.release),
+        ),
       );
 }

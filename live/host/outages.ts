@@ -26,8 +26,8 @@ export function explainOutages(
     const own = effects.filter((effect) => isEffectOf(group, effect));
     const names = listNames(members.map((member) => ({ name: labelOf(member) })));
     if (members.every(({ incompatibility }) => incompatibility)) {
-      const cause = `This node cannot talk to the release on ${names}.`;
-      const remedy = adviseUpgrade(members[0]!.release);
+      const cause = `This node cannot talk to the release on ${names}, which may still serve other users. Through this node:`;
+      const remedy = adviseUpgrade(members[0]!.release, report.release);
       for (const effect of own) explained.set(effect, { ...effect, cause, remedy });
       continue;
     }

@@ -206,7 +206,6 @@ function probeMembers(identity: Identity, report: NodeReport | null): Promise<Pr
     .sort((left, right) => +(left.state === 'alive') - +(right.state === 'alive'))
     .slice(0, MAX_PROBES);
   const isJoined = ['isolated', 'recovering', 'ready'].includes(report?.readiness?.phase ?? '');
-  // A node that is down reports no release.
   const release = report?.release ?? VERSION;
   return Promise.all(
     members.map(async (member) => {

@@ -71,11 +71,11 @@ export function refuseOutdated(greeting: PeerGreeting): PeerGreeting {
   return { ...greeting, fault };
 }
 
-/** Returns the remedy for a peer of this release whose greeting has a fault. */
-export function adviseUpgrade(release: string | null): string {
-  return isOutdated(release)
+/** Returns the remedy for nodes of these releases that cannot talk to each other. */
+export function adviseUpgrade(...releases: (string | null)[]): string {
+  return releases.some(isOutdated)
     ? `Upgrade through ${PREVIOUS_RELEASE}, or stop all nodes and upgrade them together.`
-    : 'Upgrade the node with the older release.';
+    : 'Upgrade the node that runs the older release.';
 }
 
 function describe({ release, wire: [oldest, newest] }: Greeting): string {

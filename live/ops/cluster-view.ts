@@ -140,7 +140,7 @@ export function explainRefusedBridges(view: ClusterView, name: string): [cause: 
   for (const { id, cluster, incompatible } of view.members.flatMap(({ report }) => report?.sessions ?? [])) {
     if (cluster !== name || incompatible === undefined) continue;
     const cause = `bridge ${fingerprintOf(id)} of ${name}: ${incompatible.fault}`;
-    refused.set(id, [cause, adviseUpgrade(incompatible.release)]);
+    refused.set(id, [cause, `Ask the operators of ${name} to act. ${adviseUpgrade(incompatible.release)}`]);
   }
   return [...refused.values()];
 }

@@ -103,7 +103,8 @@ describe('nodes of releases before 0.5.0', function () {
       'Upgrade the node with the older release.',
     );
     await eventually('the effects of the refusal', async () => {
-      const { problems } = await statusOf(paris);
+      const { problems, olderHosts } = await statusOf(paris);
+      expect(olderHosts).to.deep.equal(['europe/lyon']);
       const causes = groupByCause(problems.filter(({ severity }) => severity === 'error'));
       expect(causes.map(({ remedy }) => remedy)).to.deep.equal([WAYS_OUT]);
       expect(causes[0].effects).to.have.length.above(1);
@@ -111,7 +112,7 @@ describe('nodes of releases before 0.5.0', function () {
     await eventually('the new status of the old node', async () => {
       const { problems, members } = await statusOf({ name: lyon.name, release: CURRENT });
       expect(members.map(({ state }) => state)).to.deep.equal(['dead']);
-      expect(problems.map(({ area }) => area)).to.include('release');
+      expect(problems.find(({ area }) => area === 'release')?.remedy).to.equal(WAYS_OUT);
       expect(JSON.stringify(problems)).not.to.include('removed');
     });
 
@@ -153,7 +154,11 @@ describe('nodes of releases before 0.5.0', function () {
     const sign = `cluster sign --approve ${/Signed (\S+)\./.exec(output)![1]}`;
     await eventually('the signature', () => RELEASE_0_4.must(sign, pilot.at(old)));
     for (const node of [paris, lyon])
-      await expectRefusal(node, /^The bridge \S+ of lab: release 0\.4\.0 is refused/, WAYS_OUT);
+      await expectRefusal(
+        node,
+        /^The bridge \S+ of lab: release 0\.4\.0 is refused/,
+        `Ask the operators of lab to act. ${WAYS_OUT}`,
+      );
 
     await upgrade(CURRENT, old);
     await expectNoProblem(paris);
