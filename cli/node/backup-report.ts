@@ -39,7 +39,7 @@ export function reportAssessment(assessment: Assessment, occasion: Occasion): Ve
   if (total > 0) say(`${formatNumber(whole.length)} of ${counted(total, 'pod')} ${verb}.`);
   if (deleted.length > 0)
     say(
-      `Not restored, because their owners deleted them or the operators erased them: ${counted(deleted.length, 'pod')}.`,
+      `Not restored, because the operators erased them or their owners deleted them: ${counted(deleted.length, 'pod')}.`,
     );
 
   const place = isSalvage ? 'in the backup' : "on the node's disk";
