@@ -6,7 +6,7 @@ import { readSource, ROOT } from '../support/repository.ts';
 
 /** The parts of the checkout that the examples need. */
 const FOLDERS = ['cli', 'core', 'examples', 'formats', 'scenarios', 'sim', 'live', 'viz', 'test'];
-const FILES = ['index.ts', 'package.json', 'tsconfig.json', 'tsconfig.build.json'];
+const FILES = ['index.ts', 'package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
 
 /** Copies the checkout, and applies the code of docs/internals/extending.md, or of one of its sections. */
 export function extendCheckout(heading?: string): { copy: string; written: string[] } {
