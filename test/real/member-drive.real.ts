@@ -194,7 +194,8 @@ describe("the member page's file list @browser", function () {
     await eventually('a complete deletion', async () => {
       await press(page, 'Check again');
       await page.getByLabel('Dismiss').waitFor();
-      return page.getByText('has confirmed the deletion').isVisible();
+      // The certificate may have arrived in an earlier check, while the list was still incomplete.
+      return page.getByText(/has confirmed the deletion|The deletion is complete\./).isVisible();
     });
   });
 
