@@ -197,7 +197,7 @@ describe('runs on many machines', function () {
       (error: Error) => error,
     );
     expect(inspect(error))
-      .to.match(/QueueFault: Redis at 127\.0\.0\.1:\d+: WRONGPASS/)
+      .to.match(/QueueError: Redis at 127\.0\.0\.1:\d+: WRONGPASS/)
       .and.not.match(/barley/);
   });
 });
