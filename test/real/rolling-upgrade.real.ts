@@ -237,9 +237,13 @@ describe(`a three-node pilot of ${RELEASE_0_5.version} under load`, function () 
         expect(micros).to.equal((tokens - freeTokens) * 1_000);
       expect(lines.some(({ micros }) => micros > 0)).to.equal(true);
     }
+    // The current client follows a gateway's referral, so only the previous one shows which gateways keep the account.
     const keepers: PilotNode[] = [];
-    for (const node of nodes)
-      if ((await CURRENT.run('receipts', pilot.at(node))).code === 0) keepers.push(node);
+    for (const node of nodes) {
+      const { code, output } = await previous.run('receipts --fetch', pilot.at(node));
+      if (code === 0) keepers.push(node);
+      else expect(output).to.contain('ELSEWHERE');
+    }
     expect(keepers).to.have.length.of.at.least(2);
     // Gateways run anti-entropy on accounts once a minute.
     for (const node of keepers)
