@@ -3,6 +3,7 @@ import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 import { isWarmUp, isWithinObjective, timePerToken } from '../base/token-timings.ts';
+import { viewOperations, type OperationView } from './operation-view.ts';
 
 /** An inference request, as its user saw it. Times are in seconds. */
 export interface RequestView {
@@ -65,8 +66,10 @@ export interface RunView {
   /** The simulated time, in seconds. */
   readonly time: number;
   readonly nodes: readonly NodeView[];
-  /** All requests so far, in the order in which they were sent. */
+  /** All inference requests so far, in the order in which they were sent. */
   readonly requests: readonly RequestView[];
+  /** Everything that people have done so far, in the order in which it began. It includes the inference requests. */
+  readonly operations: readonly OperationView[];
 }
 
 /** Builds the views of one run. It caches those of ended requests, because an invariant may read them every second. */
@@ -75,6 +78,7 @@ export class RunViews {
 
   run(world: World): RunView {
     const requests = lazily(() => world.users.requests.map((request) => this.request(world, request)));
+    const operations = lazily(() => viewOperations(world));
     const nodes = lazily(() => viewNodes(world));
     return {
       time: world.nowUs / 1e6,
@@ -83,6 +87,9 @@ export class RunViews {
       },
       get requests() {
         return requests();
+      },
+      get operations() {
+        return operations();
       },
     };
   }

@@ -3,6 +3,7 @@ import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
 import { Envelope, setPayload } from '../../core/kernel/envelope.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import { ExchangeLog } from './base/exchange-log.ts';
 
 export interface PendingMessage {
   readonly n: number;
@@ -13,6 +14,8 @@ export interface PendingMessage {
 
 /** Sends a person's messages to their default gateway, or to a later one after failover. */
 export class Client {
+  /** Null in a run with `keepsRequests: false`, unless an extension may read it. */
+  exchanges: ExchangeLog | null = new ExchangeLog();
   private readonly world: World;
   private readonly gateways: readonly (readonly Machine[])[];
   private readonly envelope = new Envelope();
@@ -49,9 +52,10 @@ export class Client {
     boot = 0,
   ): void {
     const gateway = this.gatewayOf(person, cluster, message.gateway);
-    this.sendTo(gateway, person, kind, message.n, body, message.attempt++, boot);
+    this.send(gateway, person, kind, message.n, body, message.attempt++, boot);
   }
 
+  /** Sends a message once, to the given node. */
   sendTo<K extends Kind>(
     to: Machine,
     person: Peer,
@@ -60,6 +64,19 @@ export class Client {
     body: BodyFor<K>,
     attempt = 0,
     boot = 0,
+  ): void {
+    this.send(to, person, kind, n, body, attempt, boot);
+    this.exchanges?.onSent(this.envelope, this.world.nowUs);
+  }
+
+  private send<K extends Kind>(
+    to: Machine,
+    person: Peer,
+    kind: K,
+    n: number,
+    body: BodyFor<K>,
+    attempt: number,
+    boot: number,
   ): void {
     const { envelope, world } = this;
     envelope.from = envelope.origin = person;

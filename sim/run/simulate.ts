@@ -87,6 +87,7 @@ export class Simulation {
     this.isReleasing =
       options.keepsRequests === false && options.isChecking !== true && !needsHistory(settled);
     if (this.isReleasing && !needsRequestList(settled)) this.world.users.log.all = null;
+    if (options.keepsRequests === false && !needsRequestList(settled)) this.world.client.exchanges = null;
     this.world.mostEvents = options.mostEvents ?? Infinity;
     this.world.start();
     if (this.world.nowUs < 0) this.world.run(0);

@@ -91,6 +91,7 @@ function arrive(world: World, slot: number): void {
     return;
   }
   world.noteHandled(envelope, slot);
+  world.client.exchanges?.onReceived(envelope, world.nowUs);
   world.billReaders.hear(envelope);
   world.finalAudit.hear(envelope);
   world.people(envelope.to).receive(envelope);

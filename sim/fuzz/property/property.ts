@@ -8,6 +8,7 @@ import { shrinkWhile } from '../shrinking/shrink-schedule.ts';
 import { startTimeLimit } from '../time-limit.ts';
 import { applyStorm, withScripted, type Storm } from './apply-schedule.ts';
 import { arbitraries, hasSameDuration } from './arbitraries.ts';
+import { describeExercised, ExerciseCounter, type Exercised } from './exercised.ts';
 import { decodeReplay, describeSchedule, encodeReplay } from './report.ts';
 import { saveCounterexample, type Counterexample } from './save-counterexample.ts';
 import { runTrial, type Failure, type Outcome, type Property } from './trial.ts';
@@ -37,6 +38,8 @@ export interface CheckOptions {
   readonly replay?: string;
   /** A .yaml or .json file to which the smallest failing scenario is written after each improvement, for `watershed run`. Default: none. */
   readonly out?: string;
+  /** Receives the totals of a test that passes. Default: they are printed to standard error. */
+  readonly report?: (exercised: Exercised) => void;
 }
 
 const OPTIONS: readonly string[] = [
@@ -51,6 +54,7 @@ const OPTIONS: readonly string[] = [
   'failOn',
   'replay',
   'out',
+  'report',
 ];
 
 interface Found {
@@ -66,6 +70,7 @@ type Trial = (schedule: Storm) => Outcome;
  * Runs a scenario under many seeds and fault schedules, and checks a property after each run. If the property fails,
  * searches for the smallest fault schedule under which it fails in the same way. A violation of an extension's invariant
  * also counts as a failure, and so does an event in `expect.neverUnderFaults`. The other expectations are not checked.
+ * After a pass, it reports the operations and faults of the runs, and warns if there were none.
  * @throws Error with the seed, the cause, the faults that ran and a token for the option `replay`
  */
 export function checkProperty(
@@ -77,13 +82,14 @@ export function checkProperty(
   checkOptions(scenario, options);
   const replay = options.replay === undefined ? null : decodeReplay(options.replay, scenario);
   const failOn = options.failOn ?? replay?.failOn;
-  const trial: Trial = (schedule) => runTrial(applyStorm(scenario, schedule), property, failOn);
+  const counter = new ExerciseCounter(scenario, failOn !== undefined);
+  const trial: Trial = (schedule) => runTrial(applyStorm(scenario, schedule), property, failOn, counter);
   const isOverdue = startTimeLimit(options.minutes);
   const first =
     replay === null
       ? search(schedulesFor(scenario, options), trial, options, isOverdue)
       : repeat(replay.storm, trial);
-  if (first === null) return;
+  if (first === null) return reportPass(counter.total(), options);
 
   const save = ({ storm, failure }: Found, shouldStop = (): boolean => true): string[] => {
     if (options.out === undefined) return [];
@@ -114,6 +120,14 @@ export function checkProperty(
     ...save(found, isOverdue),
   ];
   throw new Error(lines.join('\n'), { cause: failure.cause });
+}
+
+function reportPass(exercised: Exercised, { report }: CheckOptions): void {
+  for (const warning of exercised.warnings)
+    process.emitWarning(`checkProperty may have checked nothing in ${exercised.scenario}: ${warning}`);
+  // A return value would break tests such as `it('…', () => checkProperty(…))`, which some runners require to return nothing.
+  if (typeof report === 'function') report(exercised);
+  else process.stderr.write(`${describeExercised(exercised)}\n`);
 }
 
 function reasonOf({ cause }: Failure): string {

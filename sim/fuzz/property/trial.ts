@@ -6,6 +6,7 @@ import { RunViews, type RunView } from '../../extensions/run-view.ts';
 import { simulate, type Simulation } from '../../run/simulate.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { failureOfError, normalizeReason } from '../fuzz.ts';
+import type { ExerciseCounter } from './exercised.ts';
 
 /** Returns false or throws if a finished run is wrong. It may call `fc.pre` to skip the run. */
 export type Property = (simulation: Simulation, run: RunView) => boolean | void;
@@ -20,7 +21,13 @@ export interface Failure {
 
 export type Outcome = Failure | 'passed' | 'skipped';
 
-export function runTrial(scenario: ResolvedScenario, property: Property, failOn?: Checks): Outcome {
+/** `counter` counts the run if it passes. */
+export function runTrial(
+  scenario: ResolvedScenario,
+  property: Property,
+  failOn?: Checks,
+  counter?: ExerciseCounter,
+): Outcome {
   let simulation: Simulation;
   try {
     simulation = simulate(
@@ -30,11 +37,13 @@ export function runTrial(scenario: ResolvedScenario, property: Property, failOn?
   } catch (cause) {
     return { signature: failureOfError(cause as Error), cause, isOfProperty: false };
   }
-  return (
+  const view = new RunViews().run(simulation.world);
+  const outcome =
     findScenarioFailure(simulation) ??
     (failOn === undefined ? null : findBuiltInFailure(simulation)) ??
-    evaluateProperty(property, simulation)
-  );
+    evaluateProperty(property, simulation, counter?.watch(view) ?? view);
+  if (outcome === 'passed') counter?.add(simulation, view);
+  return outcome;
 }
 
 /** Only `failOn` would report the final audit's result, and its requests could surprise a property. */
@@ -67,10 +76,10 @@ function failureFor(reason: string): Failure {
   return { signature: normalizeReason(reason), cause: new Error(reason), isOfProperty: false };
 }
 
-function evaluateProperty(property: Property, simulation: Simulation): Outcome {
+function evaluateProperty(property: Property, simulation: Simulation, view: RunView): Outcome {
   let holds: unknown;
   try {
-    holds = property(simulation, new RunViews().run(simulation.world));
+    holds = property(simulation, view);
   } catch (cause) {
     if (fc.PreconditionFailure.isFailure(cause)) return 'skipped';
     return { signature: signatureOf(cause), cause, isOfProperty: true };

@@ -64,8 +64,8 @@ const VETOES = 4;
 export class ConsentFlows implements Actor {
   readonly all: ConsentFlow[] = [];
   open = 0;
+  readonly requests: ConsentRequests;
   private readonly world: World;
-  private readonly requests: ConsentRequests;
   private readonly bySignature = new Map<string, ConsentFlow>();
 
   constructor(world: World) {

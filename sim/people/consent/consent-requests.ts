@@ -5,7 +5,7 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import { EMPTY_CONSENT_LOG, type ConsentLog } from '../../../core/schema/consent-documents.ts';
 import { POD_CONSENT, POD_CONSENTED, REFUSED } from '../../../core/schema/kinds.ts';
 import type { Dot } from '../../../core/schema/pod-version.ts';
-import { NOT_READY, OK } from '../../../core/schema/outcomes.ts';
+import { NOT_READY, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import type { ConsentFlow } from './consent-flow.ts';
@@ -36,16 +36,19 @@ export interface PendingRequest {
   readonly person: Peer;
   readonly n: number;
   readonly body: BodyFor<typeof POD_CONSENT>;
+  readonly askedUs: number;
   readonly dueUs: number;
   gateway: number;
   attempt: number;
   endedUs: number;
+  /** −1 while the request is open. */
+  code: number;
 }
 
 /** Sends consent messages to gateways, with retries and a timeout. */
 export class ConsentRequests {
+  readonly all: PendingRequest[] = [];
   private readonly world: World;
-  private readonly all: PendingRequest[] = [];
   private readonly ofPerson = new Map<Peer, PendingRequest[]>();
 
   constructor(world: World) {
@@ -78,11 +81,13 @@ export class ConsentRequests {
       act,
       person,
       n: own.length + 1,
+      askedUs: nowUs,
       dueUs: nowUs + TIMEOUT_US,
       body: { owner, number, told: { ...EMPTY_CONSENT_LOG, ...consentLog }, taken, ...time },
       gateway: 0,
       attempt: 0,
       endedUs: 0,
+      code: -1,
     };
     this.all.push(request);
     own.push(request);
@@ -134,6 +139,7 @@ export class ConsentRequests {
 
   private end(request: PendingRequest, code: number): void {
     request.endedUs = this.world.nowUs;
+    request.code = code < 0 ? UNKNOWN_OUTCOME : code;
     const mark = new Digest().word(this.world.keyOf(request.person)).integer(request.n).word(code);
     mark.integer(this.world.nowUs);
     this.world.users.digest.add(mark.high, mark.low);

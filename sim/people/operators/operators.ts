@@ -3,6 +3,7 @@ import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { Envelope, createEnvelope } from '../../../core/kernel/envelope.ts';
 import { APPROVE, JOIN, JOINED, LEAVE, PENDING } from '../../../core/schema/kinds.ts';
+import { DOCUMENTS } from '../../../core/documents/documents.ts';
 import type { Certificate, Genesis } from '../../../core/schema/admission-documents.ts';
 import { presentSinceWallUs, termAt } from '../../../core/trust/genesis.ts';
 import { certify, operatorNames } from '../../base/configure.ts';
@@ -243,6 +244,8 @@ export class Operators implements Population {
     const envelope = createEnvelope(header, kind, body);
     envelope.sizeBytes = measureEnvelope(envelope);
     world.noteSent(envelope);
+    // A node's process supplies its stored documents without the operator.
+    if (kind !== DOCUMENTS) world.client.exchanges?.onSent(envelope, world.nowUs);
     world.transport.accept(envelope, world.nowUs, from, world.nextCount(from));
   }
 
