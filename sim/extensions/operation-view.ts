@@ -1,6 +1,6 @@
 /** Lists everything that the simulated people did in a run. */
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import { explain } from '../../core/wording/reason.ts';
+import { explain, type Reason } from '../../core/wording/reason.ts';
 import { namePodRequest, nameRequest } from '../base/names.ts';
 import type { ConsentAction } from '../people/consent/consent-requests.ts';
 import type { PodAction } from '../people/pods/owned-pod.ts';
@@ -86,7 +86,7 @@ function viewTracked(
   person: number,
   { kind, id, subject }: Subject,
   { askedUs, endedUs, code }: Tracked,
-  reason = '',
+  reason: Reason = '',
 ): OperationView {
   return {
     kind,

@@ -7,6 +7,7 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import { PENDING, REFUSED } from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
+import type { Reason } from '../../../core/wording/reason.ts';
 
 export interface Exchange {
   /** The message's name, such as `leave` or `uses-query`, or the kind of a submitted document, such as `payment`. */
@@ -22,7 +23,7 @@ interface ExchangeReply {
   readonly atUs: number;
   readonly outcome: string;
   /** The encoded reason for a refusal or rejection, or ''. */
-  readonly reason: string;
+  readonly reason: Reason;
 }
 
 export class ExchangeLog {
@@ -70,7 +71,7 @@ function nameOfDocument(document: object): string {
 function readReply({ kind, body }: Envelope, place: number): Omit<ExchangeReply, 'atUs'> {
   if (kind === REFUSED) return { outcome: ERROR_CODES[body.code], reason: body.detail };
   if (kind === PENDING) return { outcome: 'pending', reason: '' };
-  const { fault, faults } = body as { fault?: string; faults?: readonly string[] };
+  const { fault, faults } = body as { fault?: Reason; faults?: readonly Reason[] };
   const reason = faults?.[place] ?? fault ?? '';
   return { outcome: reason === '' ? 'OK' : 'REJECTED', reason };
 }
