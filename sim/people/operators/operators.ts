@@ -48,9 +48,9 @@ export class Operators implements Population {
   /** Pending admission tickets, by node index. */
   private readonly tickets = new Map<number, Pending>();
   private readonly signed = new Map<string, Set<Peer>>();
-  /** Indexes of the nodes last ordered to leave (`dismissed`), and of those ordered to rejoin (`called`). */
+  /** Indexes of the nodes last ordered to leave (`dismissed`), and when nodes were last ordered to rejoin (`called`). */
   private readonly dismissed = new Set<number>();
-  private readonly called = new Set<number>();
+  private readonly called = new Map<number, number>();
 
   constructor(world: World) {
     this.world = world;
@@ -93,6 +93,11 @@ export class Operators implements Population {
   /** Returns true if the node was a member from the start and has never been told to rejoin. */
   isFounder({ spec, index }: Machine): boolean {
     return spec.joinsUs === undefined && !this.called.has(index);
+  }
+
+  /** Returns when the node was last told to join, or 0 for a founder. */
+  memberSinceUs({ spec, index }: Machine): number {
+    return this.called.get(index) ?? spec.joinsUs ?? 0;
   }
 
   /** Returns true if a member would accept the subject's claim to be verified. */
@@ -220,7 +225,7 @@ export class Operators implements Population {
 
   /** Orders a node to join, with a certificate if it is admitted, and returns the reply key. With a board, it joins by itself. */
   join(machine: Machine, listener: Listener | null = null): string {
-    if (this.dismissed.delete(machine.index)) this.called.add(machine.index);
+    if (this.dismissed.delete(machine.index)) this.called.set(machine.index, this.world.nowUs);
     if (this.world.boards !== null) {
       this.world.boards.replicas[machine.index].wantedUs ??= this.world.nowUs;
       return '';

@@ -168,8 +168,12 @@ export class PolicyLeaseCheck extends InternalCheck {
   private checkRelearned(world: World, machine: Machine, what: string): void {
     const { diskLosses, index, spec, cluster } = machine;
     if (diskLosses === 0 || wasRolledBack(machine) || this.taughtAfter.get(index) === diskLosses) return;
-    const isAlone = podHostsOf(world, cluster).length === 1;
-    if (isAlone || !hasLostData(machine, world.nowUs - OLD_REQUESTS_US)) return;
+    if (!hasLostData(machine, world.nowUs - OLD_REQUESTS_US)) return;
+    // A host can learn only from one that has been a member ever since the loss. Otherwise it may find itself alone.
+    const { operators } = world;
+    const isSource = (host: Machine): boolean =>
+      host !== machine && operators.isWanted(host) && hasLostData(machine, operators.memberSinceUs(host));
+    if (!podHostsOf(world, cluster).some(isSource)) return;
     this.checked++;
     this.violateAlways(world, `${spec.name} ${what} after a disk loss, before it has relearned the policies`);
   }

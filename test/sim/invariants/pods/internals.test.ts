@@ -393,6 +393,18 @@ describe('local invariants of pod hosts', () => {
     expect(invariant.violated).to.equal(1);
   });
 
+  it('leases-held accepts a grant after a disk loss if every other host has left since', () => {
+    const { world, say } = setPod();
+    const invariant = new PolicyLeaseCheck(new Lineage());
+    const [, wiped, ...others] = world.machines;
+    wiped.loseDisk(world.nowUs, 'wipe');
+    for (const host of others) world.operators.leave(host);
+    world.nowUs += 1_000_000;
+    world.operators.join(others[0]);
+    invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, laws: [] }));
+    expect(reported(invariant)).to.equal('');
+  });
+
   it('leases-held accepts half of the hosts as a quorum only if it includes the first-ranked host', () => {
     const { world, policies, say } = setPod();
     const { circle: knownHosts } = world.machines[1].node.pods!;
