@@ -8,7 +8,13 @@ import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts
 import { acknowledgeReceipts } from '../../../core/pods/base/receipts.ts';
 import type { PodFound } from '../../../core/schema/pod-records.ts';
 import type { Version } from '../../../core/schema/pod-version.ts';
-import { CONSENT_REQUIRED, OK, type ErrorCode } from '../../../core/schema/outcomes.ts';
+import {
+  CONSENT_REQUIRED,
+  OK,
+  OVERLOADED,
+  UNKNOWN_OUTCOME,
+  type ErrorCode,
+} from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { ConsentFlow } from '../consent/consent-flow.ts';
 import { CONSENT_FLOW_BOOT } from '../consent/consent-requests.ts';
@@ -44,6 +50,7 @@ import { sendForgedChange } from './intruders.ts';
 
 /** The delay before following up on an unfinished operation. */
 const FOLLOW_UP_US = 5_000_000;
+const MAX_JITTER_US = 1_000_000;
 const NEXT_STEP_US = 100_000;
 /** An owner acknowledges the access receipts once this many have accumulated. */
 const MANY_USES = 64;
@@ -328,7 +335,7 @@ export class PodOwners implements Population {
     this.open++;
     startCalls(this.world, request);
     if (!isConsented) sendForgedChange(this.world, request);
-    this.scheduleLook(request, RETRY_US);
+    this.scheduleLook(request, RETRY_US + this.jitterUs(request));
     if (
       act === 'read' &&
       !isProbe &&
@@ -337,6 +344,17 @@ export class PodOwners implements Population {
       hasConcurrentWrite(group, personKey, request.n)
     )
       this.ask(pod, 'write', pod.owner, true);
+  }
+
+  /**
+   * Spreads the repetitions of a deletion that met a full table. With a fixed period, the same requests would displace
+   * each other in every round, which people who repeat a command never achieve.
+   */
+  private jitterUs({ act, pod, person, n }: PodRequest): number {
+    if (act !== 'delete') return 0;
+    const last = pod.requests.findLast((one) => one.act === 'delete' && one.endedUs > 0);
+    if (last?.code !== OVERLOADED && last?.code !== UNKNOWN_OUTCOME) return 0;
+    return (drawKeyed(this.groups[pod.group].root, this.world.keyOf(person), n) >>> 0) % MAX_JITTER_US;
   }
 
   /** Retries or times out an open request, or continues an unfinished deletion or policy change. */
