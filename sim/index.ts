@@ -76,4 +76,5 @@ export type {
   RunRecords,
   VoteRecord,
 } from './aggregate/records.ts';
+export type { EqualRevenueRecord } from './aggregate/equal-revenue.ts';
 export type { CodedReason } from '../core/wording/reason.ts';

@@ -48,6 +48,7 @@ export function printAggregate(
     printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
   if (warnings.length > 0) printLine('');
   const warmUp = countWarmUpMonths(scenario);
+  printFoundPrices(result);
   if (warmUp > 0) printLine(`Metrics, quintiles and groups omit a warm-up of ${counted(warmUp, 'month')}.\n`);
   if (scenario.workloads.length > 0 && result.months.length > 0) {
     printPeriods(result);
@@ -138,6 +139,16 @@ function printClusters({ months, currency }: AggregateResult, count: number): vo
     ['cluster', 'status', 'subscribers', 'net levy paid', 'cash', 'owed to peers'],
     ...rows,
   ]);
+}
+
+function printFoundPrices({ equalRevenue = [] }: AggregateResult): void {
+  if (equalRevenue.length === 0) return;
+  printLine('Equal revenue');
+  for (const { cluster, month, text } of equalRevenue.slice(0, MOST_ROWS))
+    for (const line of wrap(`${cluster}, month ${month}: ${text}`, COLUMNS - 2)) printLine(`  ${line}`);
+  if (equalRevenue.length > MOST_ROWS)
+    printLine(`  and ${formatNumber(equalRevenue.length - MOST_ROWS)} more, in summary.json`);
+  printLine();
 }
 
 function printEvents({ events }: AggregateResult): void {

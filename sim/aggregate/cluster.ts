@@ -3,13 +3,14 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import { expectBoolean } from '../extensions/guard.ts';
 import { ALL_PEERS, TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-aggregate.ts';
 import { defaultEconomy } from '../scenario/economy/resolve-economy.ts';
-import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
+import type { ResolvedEconomy, ResolvedTariff } from '../scenario/economy/resolved-economy.ts';
 import { NO_EFFECT } from '../scenario/governance/idle-decisions.ts';
 import type { ResolvedCluster, ResolvedNode } from '../scenario/resolved.ts';
 import { clamp, sumOf } from '../base/arithmetic.ts';
 import { countWarmUpMonths } from './calendar.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { Effects } from './effects.ts';
+import { EqualRevenue } from './equal-revenue.ts';
 import { isMemberAt } from './fleet.ts';
 import { Hardware } from './hardware.ts';
 import type { PeerAccount } from './peer-account.ts';
@@ -52,6 +53,7 @@ export class Cluster {
   readonly groups: readonly UserGroup[];
   readonly subscribers: Subscribers;
   readonly tariffs: TariffSchedule;
+  readonly equalRevenue: EqualRevenue;
   readonly treasury: Treasury;
   readonly effects = new Effects();
   readonly peers: PeerAccount[] = [];
@@ -65,6 +67,8 @@ export class Cluster {
   work = new Work();
   private readonly context: RunContext;
   private readonly hardware: Hardware;
+  /** The later tariffs that need no decision and are not adopted yet. */
+  private readonly unvoted: ResolvedTariff[];
   private totals = new MonthTotals();
   /** Charges minus payments and rebates since the start, which the subscribers' balances must mirror. */
   private receivableMicros = 0;
@@ -80,6 +84,8 @@ export class Cluster {
       .map((one) => new UserGroup(one, models));
     this.subscribers = new Subscribers(context, name, this.economy, this.groups);
     this.tariffs = new TariffSchedule(this.economy, context.settings.monthUs, governance?.memberAssembly);
+    this.unvoted = governance === undefined ? this.economy.tariffs.slice(1) : [];
+    this.equalRevenue = new EqualRevenue(context, this);
     this.treasury = new Treasury(this.economy.spending);
     this.treasury.cashMicros = this.economy.cashMicros ?? 0;
     this.hardware = new Hardware(context, this);
@@ -129,6 +135,19 @@ export class Cluster {
     else if (month >= context.settings.months)
       context.warn(`${this.name}, ${tariff.name}`, `${NO_EFFECT}the ${note}, after the run`);
     return note;
+  }
+
+  /**
+   * Adopts the later tariffs of a cluster without governance. A tariff with `equalRevenue` waits until the month before
+   * its start, whose demand sets its price, and the tariffs after it wait too.
+   */
+  adoptWithoutVote(): void {
+    const { month, settings, scenario } = this.context;
+    while (this.unvoted.length > 0) {
+      const { name, fromUs, equalRevenue } = this.unvoted[0];
+      if (equalRevenue !== undefined && Math.round(fromUs / settings.monthUs) > month + 1) return;
+      this.adoptTariff(this.equalRevenue.price(this.unvoted.shift()!), fromUs, scenario.parameters, name);
+    }
   }
 
   beginMonth(): void {

@@ -43,7 +43,7 @@ const FIELDS = {
     asks streaming cancelWithinUs position group thinkUs`,
   'users.asks': 'model weight minTrust allowedRegions',
   economy: `currency tariffs prepaidTokens people spending name fromUs announcedUs fixedMicros lifelineRequests blocks
-    renewalPpm jobsPpm levyPpm cashMicros`,
+    renewalPpm jobsPpm levyPpm cashMicros equalRevenue`,
   'economy.people': 'incomeMicros inequalityPpm spendsPpm worthMicros neverPpm closesPpm',
   'economy.spending': 'atUs everyUs untilUs purpose micros sharePpm microsPerThousand payee',
   governance: `name scope council members fromUs tiresPpm tellers people rule delegateLimit hasSafeguards tracks

@@ -13,6 +13,7 @@ import { listCalendarWarnings } from './calendar.ts';
 import { Cluster } from './cluster.ts';
 import { MICROS, RunContext } from './context.ts';
 import { listIgnoredInput } from './coverage.ts';
+import type { EqualRevenueRecord } from './equal-revenue.ts';
 import { Outages } from './fleet.ts';
 import { Hook } from './hook.ts';
 import { measureAggregate } from './measurements.ts';
@@ -40,6 +41,8 @@ export interface AggregateResult extends RunRecords {
   readonly warnings: readonly string[];
   /** The clusters' turning points, by month. */
   readonly events: readonly ClusterEvent[];
+  /** The prices found for tariffs with `equalRevenue`. Absent if there are none. */
+  readonly equalRevenue?: readonly EqualRevenueRecord[];
   readonly simulatedUs: number;
   readonly currency: string;
   readonly measurements: readonly Measurement[];
@@ -101,15 +104,6 @@ export class AggregateSimulation {
     this.outages = new Outages(scenario.faults);
     this.bodies = createBodies(context, this.clusters);
     this.invariants = context.settings.invariants.map((use) => new Hook(context, 'aggregateInvariants', use));
-    this.clusters.forEach((cluster, i) => {
-      if (scenario.clusters[i].governance === undefined) this.adoptWithoutVote(cluster);
-    });
-  }
-
-  /** In a cluster without governance, later tariffs need no decision. */
-  private adoptWithoutVote(cluster: Cluster): void {
-    for (const tariff of cluster.economy.tariffs.slice(1))
-      cluster.adoptTariff(tariff, tariff.fromUs, this.context.scenario.parameters, tariff.name);
   }
 
   /** The number of completed months. */
@@ -130,6 +124,7 @@ export class AggregateSimulation {
       this.month === 0
         ? clusters.map(({ economy }) => ({ cash: (economy.cashMicros ?? 0) / MICROS }))
         : this.months.slice(-clusters.length);
+    for (const cluster of clusters) cluster.adoptWithoutVote();
     const decided = this.bodies.flatMap((body) => body.decideMonth());
     for (const cluster of clusters) cluster.beginMonth();
     this.last = { periods: serveMonth(context, clusters, this.outages), decided };
@@ -199,6 +194,7 @@ export class AggregateSimulation {
     };
     const digest = new Digest().text(JSON.stringify(records));
     for (const { subscribers } of clusters) subscribers.addTo(digest);
+    const equalRevenue = clusters.flatMap((cluster) => cluster.equalRevenue.records);
     const isComplete = this.month === settings.months && !this.hasOverflowed;
     const unfinished = this.hasOverflowed
       ? `in month ${this.month}, an amount exceeded 9 billion ${settings.currency}, the limit of exact arithmetic; use a larger currency unit`
@@ -217,6 +213,7 @@ export class AggregateSimulation {
         ...listAssemblyWarnings(scenario),
         ...listCalendarWarnings(scenario),
         ...context.warnings.values(),
+        ...clusters.flatMap((cluster) => cluster.equalRevenue.listUnpriced()),
         ...records.votes
           .filter(({ outcome }) => outcome === 'not counted')
           .map(({ body, proposal, note }) => `${body}, ${proposal}: ${note}`),
@@ -227,9 +224,13 @@ export class AggregateSimulation {
         ),
       ],
       events: clusters.flatMap(({ months }) => listEvents(months)).sort((a, b) => a.month - b.month),
+      ...(equalRevenue.length === 0 ? {} : { equalRevenue }),
       simulatedUs: Math.min(context.nowUs, scenario.durationUs),
       currency: settings.currency,
-      measurements: measureAggregate(context, records, this.decided),
+      measurements: [
+        ...measureAggregate(context, records, this.decided),
+        ...clusters.flatMap((one) => one.equalRevenue.measure(clusters.length > 1 ? `${one.name}: ` : '')),
+      ],
       ...records,
     };
   }

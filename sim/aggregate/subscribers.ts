@@ -277,16 +277,20 @@ export class Subscribers {
     return { charged, surplus: value - charged };
   }
 
-  /** Calls `visit` with each subscriber's forecast bill and the value of their answers, in the order of `listMembers`. */
-  forecastEach(tariff: TariffTerms, visit: (billMicros: number, value: number) => void): void {
+  /**
+   * Calls `visit` with each subscriber's forecast bill and the value of their answers, in the order of `listMembers`.
+   * `paidMicros` is the part of the bill that they would pay.
+   */
+  forecastEach(
+    tariff: TariffTerms,
+    visit: (billMicros: number, value: number, paidMicros: number) => void,
+  ): void {
     for (const span of this.activeSpans)
       this.planSpan(span, tariff, (i, _, plan) => {
         if (this.status[i] !== SUBSCRIBED) return;
         const tokens = Math.round(plan.others * span.group.tokens);
-        visit(
-          billTotal(tariff, this.economy.prepaidTokens, tokens).micros,
-          plan.lifelineValue + plan.othersValue,
-        );
+        const { micros } = billTotal(tariff, this.economy.prepaidTokens, tokens);
+        visit(micros, plan.lifelineValue + plan.othersValue, this.paymentOf(i, micros));
       });
   }
 
@@ -368,11 +372,15 @@ export class Subscribers {
     if (!isSubscribed && this.status[i] === SUBSCRIBED) totals.returned++;
   }
 
-  /** Charges a bill. As at the message level, a person pays what they owe up to their monthly budget. */
-  private collect(i: number, chargedMicros: number, totals: MonthTotals): void {
+  /** As at the message level, a person pays what they owe up to their monthly budget. */
+  private paymentOf(i: number, owedMicros: number): number {
     const budgetMicros = Math.floor((this.incomeMicros[i] * this.economy.people.spendsPpm) / MICROS);
-    const owedMicros = Math.max(0, chargedMicros - this.balanceMicros[i]);
-    const paidMicros = this.neverPays[i] === 1 ? 0 : Math.min(owedMicros, budgetMicros);
+    return this.neverPays[i] === 1 ? 0 : Math.min(owedMicros, budgetMicros);
+  }
+
+  /** Charges a bill, and collects the person's payment. */
+  private collect(i: number, chargedMicros: number, totals: MonthTotals): void {
+    const paidMicros = this.paymentOf(i, Math.max(0, chargedMicros - this.balanceMicros[i]));
     this.balanceMicros[i] = closingBalance(this.balanceMicros[i], paidMicros, chargedMicros);
     totals.chargedMicros += chargedMicros;
     totals.paidMicros += paidMicros;

@@ -290,9 +290,9 @@ export class VotingBody {
   private tariffOf({ changes, name }: Submission): (NamedTariff & { readonly fromUs: number }) | null {
     const change = changes.find(({ what }) => what === 'tariff');
     if (change === undefined || this.cluster === null) return null;
-    const { economy, tariffs } = this.cluster;
+    const { economy, tariffs, equalRevenue } = this.cluster;
     if (change.name === '') return { ...scalePrices(tariffs.latest, change.value!, name), fromUs: 0 };
-    return economy.tariffs.find((one) => one.name === change.name)!;
+    return equalRevenue.price(economy.tariffs.find((one) => one.name === change.name)!);
   }
 
   private forecast(submission: Submission): Forecast {

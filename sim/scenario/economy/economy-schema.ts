@@ -14,6 +14,7 @@ import {
 } from '../../../formats/fields.ts';
 import { moneyField } from '../../../formats/money.ts';
 import { operatorsField } from '../base/domain-fields.ts';
+import { equalRevenueField } from './equal-revenue.ts';
 
 const MOST_TOKENS = 1_000_000_000;
 
@@ -52,8 +53,9 @@ const tariffSchema = mapField('A later tariff. Omitted fields keep their previou
     'Time at which operators sign and announce the tariff. Default: as late as the tariffNotice parameter allows.',
   ).optional(),
   ...tariffFields,
+  equalRevenue: equalRevenueField.optional(),
 });
-export type WrittenTariff = Omit<z.output<typeof tariffSchema>, 'from' | 'announced'>;
+export type WrittenTariff = Omit<z.output<typeof tariffSchema>, 'from' | 'announced' | 'equalRevenue'>;
 
 const peopleSchema = mapField('The incomes and payment behaviour of users.', {
   accounts: probabilityField('Share of users who have an account. Default 100%.').optional(),

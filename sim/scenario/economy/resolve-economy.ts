@@ -1,6 +1,7 @@
 import { HOUR_US, MINUTE_US, NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { Economy, WrittenSpending, WrittenTariff } from './economy-schema.ts';
+import { checkInheritedPrice, resolveMovingPrice } from './equal-revenue.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { Money } from '../../../formats/money.ts';
 import type {
@@ -177,7 +178,16 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Tariff
     checkTariff(last, written, place, ground);
     if (tariffs.some((other) => other.name === name))
       ground.problems.addOfKey(place, `${name} is defined twice`, 'each name once');
-    tariffs.push(last);
+    const tariff = { ...last };
+    if (written.equalRevenue !== undefined)
+      tariff.equalRevenue = resolveMovingPrice(
+        written.equalRevenue,
+        last,
+        place.at('equalRevenue'),
+        ground.problems,
+      );
+    checkInheritedPrice(tariffs.at(-1)!, tariff, written, place, ground.problems);
+    tariffs.push(tariff);
   }
   return tariffs;
 }

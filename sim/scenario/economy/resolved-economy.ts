@@ -27,7 +27,12 @@ export interface ResolvedTariff extends Pick<
   readonly storageMicros?: number;
   /** The time at which operators sign and publish the tariff. */
   readonly announcedUs: number;
+  /** The price that an aggregate run sets so that the tariff yields the revenue of the one in force. */
+  readonly equalRevenue?: MovingPrice;
 }
+
+/** The fixed charge, all block prices in proportion, or the price of the block with this index. */
+export type MovingPrice = 'fixed' | 'blocks' | number;
 
 export interface ResolvedPayers {
   /** Share of users who have an account. */
