@@ -94,7 +94,7 @@ function arrive(world: World, slot: number): void {
   world.client.exchanges?.onReceived(envelope, world.nowUs);
   world.billReaders.hear(envelope);
   world.finalAudit.hear(envelope);
-  world.people(envelope.to).receive(envelope);
+  world.roleOf(envelope.to, envelope).receive(envelope);
   world.transport.pool.release(slot);
 }
 

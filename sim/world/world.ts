@@ -263,6 +263,11 @@ export class World extends EventLoop {
     return populations[i];
   }
 
+  /** Returns the population that handles a person's message or its reply. A person with several roles is in several. */
+  roleOf(person: Peer, envelope: Envelope): Population {
+    return this.operators.isOfSuccessor(envelope) ? this.operators : this.people(person);
+  }
+
   /** Publishes an event to the watcher and to the faults that wait for it. */
   announce(event: WorldEvent, subject: string): void {
     // Events during the warm-up do not trigger faults.

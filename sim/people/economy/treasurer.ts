@@ -106,10 +106,10 @@ export class Treasurer {
     return config.genesis.operators.map((one) => identities.peerOf(pure.idOf(one)));
   }
 
-  /** The acting operator: the first founder who is still an operator, if any. */
+  /** The acting operator: the first founder who is still in office, or else the first successor. */
   get speaker(): Peer {
     const { founders, operators } = this;
-    return founders.find((one) => operators.includes(one)) ?? founders[0];
+    return founders.find((one) => operators.includes(one)) ?? operators[0];
   }
 
   start(): void {

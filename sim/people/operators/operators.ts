@@ -11,7 +11,7 @@ import { attestedTrust, VERIFIED } from '../../../core/trust/attestation.ts';
 import { hadNodeFault } from '../../invariants/fault-model/history.ts';
 import type { Machine } from '../../world/machine.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
-import type { Population } from '../population.ts';
+import { NUMBER_OFFSETS, type Population } from '../population.ts';
 import type { World } from '../../world/world.ts';
 import { measureEnvelope } from '../../base/body-sizes.ts';
 
@@ -133,6 +133,11 @@ export class Operators implements Population {
 
   holds(peer: Peer): boolean {
     return this.clusters.has(peer);
+  }
+
+  /** Returns true if a message belongs to an order from an operator whom a vote has admitted. Its key is also a voter's. */
+  isOfSuccessor({ origin, n }: Envelope): boolean {
+    return n > NUMBER_OFFSETS.successor && this.counts.has(origin);
   }
 
   clusterOf(operator: Peer): number {
@@ -366,7 +371,7 @@ export class Operators implements Population {
   }
 
   private nextNumber(operator: Peer): number {
-    const n = (this.counts.get(operator) ?? 0) + 1;
+    const n = (this.counts.get(operator) ?? (this.holds(operator) ? 0 : NUMBER_OFFSETS.successor)) + 1;
     this.counts.set(operator, n);
     return n;
   }

@@ -104,6 +104,17 @@ describe('simulated treasurers', () => {
     expect(whysOf(`${cheap}, fixed: 40EUR, people: { inequality: 0% }`)).to.deep.equal(['no money']);
   });
 
+  it('continue to bill under a successor once every founder has been removed', () => {
+    const proposals = '[{ at: 10s, admit: france/node-2 }, { at: 25s, remove: 1 }]';
+    const more = `parameters: { billingMonth: 30s, billingDay: 10s }
+governance: { ballot: 8s, proposals: ${proposals} }`;
+    const simulation = simulate(load(scenario('', more).replace('count: 3, threshold: 2', 'count: 1')));
+    const { identities, machines } = simulation.world;
+    const [{ operator }] = recordsOf(machines[0]!.node).payments.at(-1)!.signatures;
+    expect(simulation.verdict().reasons).to.deep.equal([]);
+    expect(identities.names[operator]).to.equal('operator 2 of france');
+  });
+
   it('put a later tariff to a vote if the cluster has governance', () => {
     const months = 'parameters: { billingMonth: 30s, billingDay: 10s }';
     const later = 'fixed: 9EUR, tariffs: { fair: { from: 40s, fixed: 1EUR } }';
