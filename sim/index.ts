@@ -74,6 +74,7 @@ export type {
   MonthRecord,
   QuintileRecord,
   RunRecords,
+  RankedBallotRecord,
   VoteRecord,
 } from './aggregate/records.ts';
 export type { EqualRevenueRecord } from './aggregate/equal-revenue.ts';

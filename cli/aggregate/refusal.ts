@@ -10,9 +10,13 @@ export function refusesAggregate(command: string, scenario: ResolvedScenario | n
   return true;
 }
 
+export function isAggregateRun(folder: string): boolean {
+  return existsSync(join(folder, 'months.csv')) && existsSync(join(folder, 'scenario.json'));
+}
+
 /** Like `refusesAggregate`, for a run folder. */
 export function refusesAggregateRun(command: string, folder: string): boolean {
-  if (!existsSync(join(folder, 'months.csv')) || !existsSync(join(folder, 'scenario.json'))) return false;
+  if (!isAggregateRun(folder)) return false;
   explain(command, `${folder} is an aggregate run, whose results are in months.csv`, folder);
   return true;
 }

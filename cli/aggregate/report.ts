@@ -5,7 +5,9 @@ import { hasUnequalUse } from '../../sim/aggregate/measurements.ts';
 import { sumsOver, type Outcomes, type VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { withDecisionsBeforeWelfare } from '../../sim/study/decision-metrics.ts';
 import { labelOf } from '../../sim/study/metric.ts';
+import { describeSeats } from '../../viz/decisions/election-text.ts';
 import {
   ASSEMBLY_HEADER,
   explainAssemblyTables,
@@ -64,7 +66,8 @@ export function printAggregate(
   printLine(`digest   ${result.digest}`);
   printLine(`time     ${(wallMs / 1_000).toFixed(1)} s`);
   const assembly = result.assembly === undefined ? '' : ', assembly.csv';
-  printLine(`results  ${path}/ (months.csv, votes.csv, quintiles.csv, cohorts.csv${assembly})`);
+  const ballots = result.ballots === undefined ? '' : ', ballots.csv';
+  printLine(`results  ${path}/ (months.csv, votes.csv, quintiles.csv, cohorts.csv${assembly}${ballots})`);
 }
 
 /** Keeps one of the warnings that differ only in their figures and in the body or proposal that they concern. */
@@ -195,7 +198,9 @@ function printPeople({ quintiles, cohorts, currency }: AggregateResult, scenario
 function printMetrics({ measurements }: AggregateResult): void {
   const whole: string[][] = [];
   const partial: string[][] = [];
-  for (const { metric, value } of measurements.filter((one) => !one.metric.isDetail)) {
+  const values = new Map(measurements.map(({ metric, value }) => [metric, value]));
+  for (const metric of withDecisionsBeforeWelfare([...values.keys()].filter(({ isDetail }) => !isDetail))) {
+    const value = values.get(metric) ?? null;
     const label = isSurplus(metric) ? `${labelOf(metric)} ${SURPLUS_BASIS}` : labelOf(metric);
     const row = [label, value === null ? '-' : figure(value)];
     const share = measurements.find((one) => one.metric.name === metric.coverage);
@@ -222,12 +227,11 @@ function printAssemblies({ assembly = [], months, currency }: AggregateResult): 
 function printVotes(votes: readonly VoteRecord[]): void {
   if (votes.length === 0) return;
   const shown = votes.slice(0, MOST_ROWS);
-  const rows = shown.map(({ month, body, proposal, outcome, yes, no }) => [
+  const rows = shown.map(({ month, body, proposal, outcome, yes, no, candidates }) => [
     `${body}: ${proposal}`,
     String(month),
-    figure(yes),
-    figure(no),
-    outcome,
+    ...(candidates === undefined ? [figure(yes), figure(no)] : ['-', '-']),
+    candidates !== undefined && outcome === 'passed' ? 'election' : outcome,
   ]);
   const [header, ...lines] = alignColumns(
     [['proposal', 'month', 'yes', 'no', 'outcome'], ...rows],
@@ -236,7 +240,10 @@ function printVotes(votes: readonly VoteRecord[]): void {
   printLine(`Votes\n  ${header}`);
   lines.forEach((line, i) => {
     console.log(`  ${line}`);
-    if (shown[i].note !== '') console.log(`    ${clip(shown[i].note, COLUMNS - 4)}`);
+    const { note, elected = [], recalled = [] } = shown[i];
+    if (elected.length + recalled.length > 0)
+      for (const part of wrap(describeSeats(shown[i]), COLUMNS - 4)) console.log(`    ${part}`);
+    else if (note !== '') console.log(`    ${clip(note, COLUMNS - 4)}`);
   });
   if (votes.length > shown.length)
     printLine(`  and ${formatNumber(votes.length - shown.length)} more, in votes.csv`);

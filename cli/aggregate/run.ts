@@ -32,7 +32,10 @@ export async function runAggregate(
     printError('stopped; the results so far are saved');
   const result = simulation.result();
   const wallMs = Math.round(performance.now() - startMs);
-  const summary = { ...omitFields(result, 'months', 'votes', 'quintiles', 'cohorts', 'assembly'), wallMs };
+  const summary = {
+    ...omitFields(result, 'months', 'votes', 'quintiles', 'cohorts', 'assembly', 'ballots'),
+    wallMs,
+  };
   let place: RunDestination | null = null;
   try {
     place = new RunDestination(wanted, options.out !== undefined);

@@ -58,10 +58,10 @@ export function addAnalysisCommands(program: CliCommand): void {
   program
     .add('why', 'Explain an outcome in a run')
     .argument('<run>', 'run folder')
-    .argument('<subject>', 'pod, model, node, request or agent')
+    .argument('<subject>', 'pod, model, node, request, agent or proposal')
     .argument(
       '<name>',
-      'its name in the run, e.g. france/pod-3, lifeos/sense-maker-v1, france/compute-1, r108, p12 or a5',
+      'its name in the run, e.g. france/pod-3, lifeos/sense-maker-v1, france/compute-1, r108, p12, a5 or the title of a proposal',
     )
     .option('--at <time>', 'explain the state at this time, e.g. 90s (default: the end)')
     .option('--setting <name>', "explain the value of a node's parameter, e.g. retries")

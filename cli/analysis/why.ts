@@ -1,8 +1,14 @@
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { parseDuration } from '../../formats/units.ts';
 import { ViewError } from '../../viz/data/view.ts';
-import { explain, SUBJECTS, type Reasons, type Subject } from '../../viz/why/why.ts';
-import { refusesAggregateRun } from '../aggregate/refusal.ts';
+import {
+  explain,
+  explainAggregateProposal,
+  SUBJECTS,
+  type Reasons,
+  type Subject,
+} from '../../viz/why/why.ts';
+import { isAggregateRun, refusesAggregateRun } from '../aggregate/refusal.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { printJson } from '../terminal/json.ts';
@@ -10,18 +16,21 @@ import { printJson } from '../terminal/json.ts';
 /** Maximum number of names to suggest when no name resembles the user's input. */
 const MOST_LISTED = 12;
 
-/** `watershed why`: explains the state of a pod, model, node, request or agent in a run. Returns the exit code. */
+/** `watershed why`: explains the state of a pod, model, node, request, agent or proposal in a run. Returns the exit code. */
 export async function whyRun(
   run: string,
   subject: string,
   name: string,
   options: { readonly at?: string; readonly setting?: string; readonly json?: boolean },
 ): Promise<number> {
-  if (refusesAggregateRun('why', run)) return USAGE;
+  if (subject !== 'proposal' && refusesAggregateRun('why', run)) return USAGE;
+  const isAggregate = isAggregateRun(run);
+  if (isAggregate && options.at !== undefined)
+    return refuse(`--at ${options.at}: an aggregate run records only the final count of a proposal`);
   if (!(SUBJECTS as readonly string[]).includes(subject)) {
     const near = nearestSpelling(subject, SUBJECTS);
     return refuse(
-      `${subject}: expected pod, model, node, request or agent${near === null ? '' : `; did you mean ${near}?`}`,
+      `${subject}: expected pod, model, node, request, agent or proposal${near === null ? '' : `; did you mean ${near}?`}`,
     );
   }
   const atUs = options.at === undefined ? null : parseDuration(options.at);
@@ -32,13 +41,15 @@ export async function whyRun(
     return refuse(`--setting ${setting}: only nodes have settings, e.g. \`why RUN node france/gateway-1\``);
   let reasons: Reasons;
   try {
-    reasons = await explain({
-      run,
-      subject: subject as Subject,
-      name,
-      atUs,
-      ...(setting === undefined ? {} : { setting }),
-    });
+    reasons = isAggregate
+      ? await explainAggregateProposal(run, name)
+      : await explain({
+          run,
+          subject: subject as Subject,
+          name,
+          atUs,
+          ...(setting === undefined ? {} : { setting }),
+        });
   } catch (error) {
     if (!(error instanceof ViewError)) throw error;
     return refuse(error.message);

@@ -1,5 +1,6 @@
 /** Prints the results of a study in 80 columns. */
 import type { Analysis } from '../../sim/study/analysis.ts';
+import { isDecision, isWelfare, withDecisionsBeforeWelfare } from '../../sim/study/decision-metrics.ts';
 import { companionOf, labelOf, type Metric } from '../../sim/study/metric.ts';
 import { reportStudy, type StudyOutcome, type StudyReport } from '../../sim/study/report.ts';
 import { isLargeDesign, type Variant } from '../../sim/study/variant.ts';
@@ -19,8 +20,8 @@ type Report = readonly [tables: readonly Rows[], legend: readonly string[]];
 /** `words` are those of `--metrics`, which `analysis` has already applied. */
 export function printStudy(study: StudyOutcome, analysis: Analysis, words: readonly string[] = []): void {
   const { variants, seeds } = study;
-  const { selected } = analysis;
-  const metrics = analysis.metrics.filter(({ isDetail }) => !isDetail);
+  const selected = withDecisionsBeforeWelfare(analysis.selected);
+  const metrics = withDecisionsBeforeWelfare(analysis.metrics.filter(({ isDetail }) => !isDetail));
   if (words.length > 0 && selected.length === 0)
     printLine(`no metric matches ${words.join(', ')}; the metrics are: ${metrics.map(labelOf).join('; ')}`);
   const report = reportStudy(study, analysis);
@@ -30,7 +31,7 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
     selected.length > 0
       ? selected
       : variants.length > 2 && !isSummary
-        ? defaultMetrics(metrics, main)
+        ? defaultMetrics(analysis, metrics, main)
         : metrics;
   const shown = [
     ...new Set([...chosen, ...chosen.flatMap((one) => companionOf(analysis.metrics, one) ?? [])]),
@@ -51,6 +52,8 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
     printLine();
   }
   const notes = isSummary ? [] : explainNotation(tables.flat(2), analysis, shown);
+  if (shown.some(({ name }) => name.endsWith('adopted first, %')))
+    notes.unshift('“adopted first” means that the current tariff stays');
   if (shown.some(isSurplus)) notes.unshift(`consumer surplus is ${SURPLUS_BASIS}`);
   for (const line of [...legend, ...notes, ...shifts.legend, ...listWarnings(study, analysis)])
     printLine(line);
@@ -159,15 +162,26 @@ const FIRST = [
   'half answered within, s',
   '95 % answered within, s',
 ];
+const MAX_DECISION_METRICS = 3;
 
-function defaultMetrics(metrics: readonly Metric[], main?: Metric): readonly Metric[] {
+function defaultMetrics(
+  { variants }: Analysis,
+  metrics: readonly Metric[],
+  main?: Metric,
+): readonly Metric[] {
+  const differs = ({ name }: Metric): boolean =>
+    variants.some(({ differences }) => (differences[name]?.mean ?? 0) !== 0);
+  const decisions = metrics.filter((one) => isDecision(one) && differs(one)).slice(0, MAX_DECISION_METRICS);
+  // Operators' welfare is a consequence of the decisions, so it follows them.
+  const welfare =
+    decisions.length === 0 ? [] : metrics.filter((one) => isWelfare(one) && differs(one)).slice(0, 1);
+  const first = metrics.slice(0, 3).filter((one) => decisions.length === 0 || !isDecision(one));
   // Only aggregate runs have a surplus. They list their main metrics first.
   const usual = metrics.some(isSurplus)
     ? []
     : metrics.filter(({ name }) => FIRST.includes(name) || name.endsWith('within objective, %'));
-  return [
-    ...new Set([...(main === undefined ? [] : [main]), ...(usual.length > 0 ? usual : metrics.slice(0, 3))]),
-  ];
+  const others = usual.length > 0 ? usual : first;
+  return [...new Set([...(main === undefined ? [] : [main]), ...decisions, ...others, ...welfare])];
 }
 
 /** Puts as many metrics side by side as fit, and the rest in further tables. */

@@ -3,6 +3,7 @@ import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import { describeExpectations, listUnchecked } from '../../sim/run/expectations.ts';
 import type { Analysis } from '../../sim/study/analysis.ts';
+import { countChangedDecisions } from '../../sim/study/decision-hashes.ts';
 import type { Precision } from '../../sim/study/precision.ts';
 import type { StudyOutcome } from '../../sim/study/report.ts';
 import { columnOf, type CompactResult } from '../../sim/study/results.ts';
@@ -70,11 +71,12 @@ export function describePrecision({ metric, width, seeds, widest, isReached }: P
   return `Target width not reached at the cap of ${counted(seeds, 'seed')}: ${cause}. Raise --max-seeds to continue; stored runs are reused.`;
 }
 
-/** Warns if variants have identical outcomes. Message counts are noisy, so they only need to agree within error. */
+/** Warns if variants have identical decisions and metrics. Message counts are noisy, so they only need to agree within error. */
 function describeEqualOutcomes({ variants, results }: StudyOutcome, analysis: Analysis): string[] {
   const twins = variants.filter((_, i) => {
     const { base, differences } = analysis.variants[i];
     if (base === i || !results[i].some(Boolean) || results[base][0] === results[i][0]) return false;
+    if (countChangedDecisions(results[base], results[i]) !== undefined) return false;
     return analysis.metrics.every((metric) =>
       metric.name.startsWith('messages')
         ? Math.abs(differences[metric.name]?.mean ?? 0) <= (differences[metric.name]?.margin ?? Infinity)
@@ -82,10 +84,14 @@ function describeEqualOutcomes({ variants, results }: StudyOutcome, analysis: An
     );
   });
   if (twins.length === 0) return [];
-  return [
-    `${twins[0].name}${twins.length > 1 ? `, and ${twins.length - 1} more` : ''}: no outcome differs under any seed. ` +
-      'The setting may be unused here, or overridden by a cluster or a voting track.',
-  ];
+  const names = `${twins[0].name}${twins.length > 1 ? `, and ${twins.length - 1} more` : ''}`;
+  const varied = Object.keys(variants[0].settings).filter((path) =>
+    variants.some(({ settings }) => settings[path] !== variants[0].settings[path]),
+  );
+  // The only varied setting is in use if another of its values has an effect.
+  const isUsed = varied.length === 1 && twins.length < new Set(findOriginals(variants)).size - 1;
+  const hint = isUsed ? '' : ' The setting may be unused here, or overridden by a cluster or a voting track.';
+  return [`${names}: no outcome differs under any seed.${hint}`];
 }
 
 /** Warns if the run ends mid-month. Users pay early in a month and operators spend late, so that skews money metrics. */

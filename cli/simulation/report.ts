@@ -1,3 +1,5 @@
+import type { DecisionReport } from '../../sim/checks/decisions.ts';
+import { describeSeats } from '../../viz/decisions/election-text.ts';
 import { describePieces } from '../../sim/base/stream-pieces.ts';
 import type { ResolvedExpectations } from '../../sim/scenario/expect/resolved-expectations.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
@@ -165,13 +167,21 @@ function printPods({ pods }: Summary, say: Say): void {
 function printDecisions({ decisions, proposals = [] }: Summary, say: Say): void {
   if (decisions === undefined) return;
   say(`Decisions${pad(formatNumber(decisions.length), 11)}`);
-  const rows = decisions.map(({ cluster, proposal, outcome, yes, no, electorate }) => [
-    clip(`${cluster}: ${proposal}`, 40),
-    outcome,
-    `${yes} yes, ${no} no, of ${electorate}`,
-  ]);
-  for (const line of alignColumns(rows.slice(0, MOST_DECISIONS), 78)) say(`  ${line}`);
-  if (rows.length > MOST_DECISIONS) say(`  and ${rows.length - MOST_DECISIONS} more, in summary.json`);
+  // Set-up votes of many clusters must not push an election out of the list.
+  const chosen = decisions
+    .toSorted((a, b) => Number(b.elected !== undefined) - Number(a.elected !== undefined))
+    .slice(0, MOST_DECISIONS);
+  const shown = decisions.filter((one) => chosen.includes(one));
+  const rows = shown.map((one) => [clip(`${one.cluster}: ${one.proposal}`, 40), ...describeCount(one)]);
+  // The columns hold words, so they are padded here, before `alignColumns` would align them to the right.
+  const widthOf = (column: number): number => Math.max(...rows.map((cells) => cells[column].length));
+  const padded = rows.map((cells) => cells.map((cell, column) => cell.padEnd(widthOf(column))));
+  alignColumns(padded, 78).forEach((line, i) => {
+    say(`  ${line}`.trimEnd());
+    if (shown[i].elected !== undefined)
+      for (const part of wrap(describeSeats(shown[i]), 74)) say(`    ${part}`);
+  });
+  if (decisions.length > shown.length) say(`  and ${decisions.length - shown.length} more, in summary.json`);
   const uncounted = proposals.filter(({ reason }) => reason !== null);
   for (const { cluster, proposal, reason } of uncounted.slice(0, MOST_DECISIONS))
     wrap(`${cluster}: ${proposal} was not counted: ${reason}`, 76).forEach((line, i) =>
@@ -183,6 +193,14 @@ function printDecisions({ decisions, proposals = [] }: Summary, say: Say): void 
 }
 
 const MOST_DECISIONS = 12;
+
+function describeCount({ outcome, yes, no, abstained, electorate, candidates }: DecisionReport): string[] {
+  if (candidates !== undefined)
+    return [outcome === 'passed' ? 'election' : outcome, `${counted(yes, 'ranked vote')}, of ${electorate}`];
+  // Declarations and the council's copies of regional results pass without ballots.
+  if (outcome === 'passed' && yes + no + abstained === 0) return ['recorded', 'needs no vote'];
+  return [outcome, `${yes} yes, ${no} no, of ${electorate}`];
+}
 
 function printAgents({ agents }: Summary, say: Say): void {
   if (agents === undefined) return;

@@ -21,7 +21,7 @@ export function measureAssemblies(
   return [
     ...[...tariffs].map((name) =>
       proportion(`adopted ${name}, %`, inForce.filter((one) => one === name).length, clusters.length, {
-        meaning: `Assemblies whose cluster has the tariff ${name} in the last month`,
+        meaning: `Assemblies whose cluster ${name === 'first' ? 'still has its current tariff' : `has the tariff ${name}`} in the last month`,
         per: 'assemblies',
       }),
     ),

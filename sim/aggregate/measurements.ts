@@ -1,7 +1,7 @@
 import { keyOfName } from '../engine/seeds.ts';
 import { expectMetric, metricValueOf } from '../extensions/measure.ts';
 import { count, fromExtension, mean, proportion, type Measurement } from '../record/measurement.ts';
-import { measureVotes } from '../record/vote-measurements.ts';
+import { measureSeats, measureVotes } from '../record/vote-measurements.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { sumOf } from '../base/arithmetic.ts';
 import { hasOperatorVotes } from './assembly-input.ts';
@@ -28,6 +28,7 @@ export function measureAggregate(
     months: all.months.filter(isMeasured),
     votes: all.votes.filter(isMeasured),
     ...(all.assembly === undefined ? {} : { assembly: all.assembly.filter(isMeasured) }),
+    ...(all.ballots === undefined ? {} : { ballots: all.ballots.filter(isMeasured) }),
   };
   const decided = allDecided.filter(({ record }) => isMeasured(record));
   const hasPeople = workloads.length > 0;
@@ -52,6 +53,7 @@ export function measureAggregate(
         ...(hasWelfare ? measureRepresentation(decided, name) : []),
       ].map((one) => detailOf(name, one)),
     ),
+    ...measureSeats(records.votes),
   ];
 }
 
@@ -239,7 +241,7 @@ function measureRepresentation(decided: readonly DecidedProposal[], cluster: str
 
 function measureExtensions(
   context: RunContext,
-  { months, votes, quintiles, cohorts, assembly }: RunRecords,
+  { months, votes, quintiles, cohorts, assembly, ballots }: RunRecords,
 ): Measurement[] {
   const lastMonth = { scenario: context.scenario, nowUs: context.nowUs, month: context.month - 1 };
   return context.settings.metrics.map((use) => {
@@ -249,6 +251,7 @@ function measureExtensions(
       quintiles: quintiles.map((one) => ({ ...one })),
       cohorts: cohorts.map((one) => ({ ...one })),
       ...(assembly === undefined ? {} : { assembly: [...assembly] }),
+      ...(ballots === undefined ? {} : { ballots: [...ballots] }),
     };
     const hook = new Hook(lastMonth, 'aggregateMetrics', use);
     const check = expectMetric(hook.definition);

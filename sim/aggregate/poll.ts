@@ -7,6 +7,7 @@ import { hasQuorum } from '../../core/governance/voting/tally.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import type { Opinions } from '../people/governance/opinions.ts';
 import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
+import { candidatesOf } from '../scenario/governance/slates.ts';
 import { sumOf, WEIGHT_UNITS } from '../base/arithmetic.ts';
 import type { PollView, Tally } from './definitions.ts';
 import type { Hook, Subject } from './hook.ts';
@@ -70,12 +71,20 @@ export function countByRule(
 /** The private opinions of some operators on a yes/no proposal. */
 export type Interest = Readonly<Record<'operators' | 'wantedBy' | 'utility', number>>;
 
+interface Ranking {
+  readonly operator: number;
+  readonly votes: number;
+  readonly ranking: readonly number[];
+}
+
 export class Poll {
   readonly setup: PollSetup;
   /** The operators who stand for election. Empty for a yes/no proposal. */
   readonly candidates: readonly number[];
   /** After the count, the delegated votes that exceeded the limit. */
   discarded = 0;
+  /** After the count of an election, its valid ballots. Voters and candidates are operator numbers. */
+  rankings: readonly Ranking[] = [];
   private readonly views = new Map<number, ResolvedProposal>();
   private readonly utilities = new Map<number, number>();
   /** Filled together with `utilities`. */
@@ -83,9 +92,7 @@ export class Poll {
 
   constructor(setup: PollSetup) {
     this.setup = setup;
-    this.candidates = setup.proposal.changes.flatMap(({ what, operator }) =>
-      what === 'stand' ? operator! : [],
-    );
+    this.candidates = candidatesOf(setup.proposal);
   }
 
   private seenBy(operator: number): ResolvedProposal {
@@ -209,12 +216,17 @@ export class Poll {
 
   /** Counts an election. As in the protocol, a candidate agrees to stand by casting a ballot. */
   countElection(): PollResult & Pick<ElectionBallots, 'weightedBallots' | 'stands'> {
-    const { opinions, track } = this.setup;
+    const { opinions, proposal, track } = this.setup;
     const { units, weightedBallots: cast, turnout, electorate } = this.weigh();
     const stands = this.candidates.map((candidate) => cast.some(({ choice }) => choice[0] === candidate));
     const weightedBallots = cast.map(({ choice, votes }) => ({
-      choice: opinions.prefer(choice[0], this.candidates),
+      choice: opinions.prefer(choice[0], proposal),
       votes,
+    }));
+    this.rankings = weightedBallots.map(({ choice, votes }, i) => ({
+      operator: cast[i].choice[0],
+      votes: votes / units,
+      ranking: choice.map((place) => this.candidates[place]),
     }));
     const { outcome, yes, no } = countElection(electorate, track, { weightedBallots, stands });
     return {

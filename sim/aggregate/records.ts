@@ -83,7 +83,7 @@ export interface VoteRecord {
   readonly proposal: string;
   readonly track: string;
   readonly outcome: 'passed' | 'rejected' | 'no quorum' | 'not counted';
-  /** Votes, in the units of the voting rule. */
+  /** Votes, in the units of the voting rule. In an election, `yes` counts the votes that rank a candidate. */
   readonly yes: number;
   readonly no: number;
   /** The total weight of the operators who voted or were represented, and of all eligible operators. */
@@ -97,6 +97,28 @@ export interface VoteRecord {
   readonly utility: number | null;
   /** The effect of the decision, or the reason why it has none. */
   readonly note: string;
+  /** The candidates of an election. Absent for a yes/no proposal. */
+  readonly candidates?: readonly string[];
+  /** The operators who won a council seat, in order of election. Present if an election or a recall passed. */
+  readonly elected?: readonly string[];
+  /** The operators who lost a council seat. Present if a recall passed. */
+  readonly recalled?: readonly string[];
+  /** The method that chose the winners: `single transferable vote`, `plurality` or `lot`. */
+  readonly method?: string;
+}
+
+/** One operator's valid ballot in an election. */
+export interface RankedBallotRecord {
+  /** The month in which voting closes. */
+  readonly month: number;
+  readonly body: string;
+  readonly proposal: string;
+  /** For example `operator 2 of france`. */
+  readonly operator: string;
+  /** The operator's weight, plus the votes delegated to it. */
+  readonly votes: number;
+  /** The candidates, best first. */
+  readonly ranking: readonly string[];
 }
 
 /** The totals of a fixed set of people, over the whole run. */
@@ -168,6 +190,8 @@ export interface RunRecords {
   readonly cohorts: readonly CohortRecord[];
   /** Present if a cluster has a members' assembly. */
   readonly assembly?: readonly AssemblyRecord[];
+  /** Present if the scenario has an election. */
+  readonly ballots?: readonly RankedBallotRecord[];
 }
 
 /** Returns a function that sums a numeric field over the records. */

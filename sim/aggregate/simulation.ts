@@ -24,6 +24,7 @@ import { listEvents } from './events.ts';
 import { PeerAccount } from './peer-account.ts';
 import { VotingBody, type DecidedProposal } from './voting-body.ts';
 import { withFreshExtensions } from '../extensions/registry.ts';
+import { hasElection } from '../scenario/governance/slates.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 import { listEstimateWarnings } from '../scenario/models/profile-warnings.ts';
 
@@ -191,6 +192,7 @@ export class AggregateSimulation {
       ...(hasMemberAssembly(scenario)
         ? { assembly: this.decided.flatMap(({ members = [] }) => members) }
         : {}),
+      ...(hasElection(scenario) ? { ballots: this.decided.flatMap(({ ballots = [] }) => ballots) } : {}),
     };
     const digest = new Digest().text(JSON.stringify(records));
     for (const { subscribers } of clusters) subscribers.addTo(digest);

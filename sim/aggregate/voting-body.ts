@@ -12,19 +12,20 @@ import type {
   ResolvedGovernance,
 } from '../scenario/governance/resolved-governance.ts';
 import { NO_EFFECT } from '../scenario/governance/idle-decisions.ts';
+import { candidatesOf } from '../scenario/governance/slates.ts';
 import { ALL_PEERS } from '../scenario/aggregate/resolved-aggregate.ts';
 import { isForMembers } from '../scenario/aggregate/resolved-assembly.ts';
 import { Agenda, warnOfPriceCut, type Submission } from './agenda.ts';
 import type { Cluster } from './cluster.ts';
 import type { RunContext } from './context.ts';
-import { CouncilSeats } from './council-seats.ts';
+import { CouncilSeats, describeSeatChanges, type SeatChanges } from './council-seats.ts';
 import { Effects } from './effects.ts';
 import { Conditions, Outages } from './fleet.ts';
 import { forecastTariff, NO_CHANGE, type Forecast } from './forecast.ts';
 import { Hook, type Subject } from './hook.ts';
 import { Meeting } from './meeting.ts';
 import { Poll, type Interest, type PollResult } from './poll.ts';
-import type { AssemblyRecord, VoteRecord } from './records.ts';
+import type { AssemblyRecord, RankedBallotRecord, VoteRecord } from './records.ts';
 import { experienceOf, netLevyOf } from '../extensions/built-in-aggregate.ts';
 import { scalePrices, type NamedTariff } from './tariff-schedule.ts';
 
@@ -60,7 +61,11 @@ export interface DecidedProposal {
   readonly interests: ReadonlyMap<string, Interest>;
   /** Set if a members' assembly voted instead of the operators. */
   readonly members?: readonly AssemblyRecord[];
+  /** Empty or absent unless an election was counted. */
+  readonly ballots?: readonly RankedBallotRecord[];
 }
+
+type Enactment = Pick<VoteRecord, 'note'> & SeatChanges;
 
 /** The operators of a cluster, a region or the council. Their opinions are the same samples as at the message level. */
 export class VotingBody {
@@ -162,7 +167,8 @@ export class VotingBody {
       const count = meeting.vote({ proposal: submission.name, track, tariff }, agenda, this.rule);
       const { result = NOT_COUNTED, members = [] } = count ?? {};
       warnOfPriceCut(this.context, this.name, submission);
-      const effect = result.outcome === 'passed' ? this.enact(vote, closesUs + track.timelockUs, tariff) : '';
+      const effect =
+        result.outcome === 'passed' ? this.enact(vote, closesUs + track.timelockUs, tariff).note : '';
       const record = this.recordOf(vote, result, count === null ? 'the assembly has no members' : effect);
       return { record, proposal: submission, track, tariff, interests: new Map(), members };
     });
@@ -183,8 +189,22 @@ export class VotingBody {
       const tariff = this.tariffOf(vote.submission);
       const record = this.decide(vote, poll, agenda);
       const interests = record.utility === null ? new Map<string, Interest>() : poll.interestsByCluster();
-      return { record, proposal: vote.submission, track: vote.track, tariff, interests };
+      const ballots = this.listBallots(record, poll);
+      return { record, proposal: vote.submission, track: vote.track, tariff, interests, ballots };
     });
+  }
+
+  private listBallots({ month, body, proposal }: VoteRecord, { rankings }: Poll): RankedBallotRecord[] {
+    return rankings.map(({ operator, votes, ranking }) =>
+      Object.freeze({
+        month,
+        body,
+        proposal,
+        operator: this.nameOf(operator),
+        votes,
+        ranking: ranking.map((one) => this.nameOf(one)),
+      }),
+    );
   }
 
   private present(operators: readonly number[]): number[] {
@@ -198,6 +218,7 @@ export class VotingBody {
 
   private recordOf({ submission, closesUs }: OpenVote, result: PollResult, note: string): VoteRecord {
     const month = this.context.monthAt(closesUs) + 1;
+    const candidates = candidatesOf(submission).map((operator) => this.nameOf(operator));
     return Object.freeze({
       month,
       body: this.name,
@@ -205,6 +226,7 @@ export class VotingBody {
       track: submission.track,
       ...result,
       note,
+      ...(candidates.length > 0 && { candidates }),
     });
   }
 
@@ -312,7 +334,9 @@ export class VotingBody {
     this.warnOfCount(vote, poll);
     this.warnOfSeats(poll);
     warnOfPriceCut(this.context, this.name, submission);
-    return this.recordOf(vote, result, result.outcome === 'passed' ? this.enact(vote, fromUs) : '');
+    if (result.outcome !== 'passed') return this.recordOf(vote, result, '');
+    const { note, ...seats } = this.enact(vote, fromUs);
+    return this.recordOf(vote, { ...result, ...seats }, note);
   }
 
   /** Weights and cluster mandates apply per seat, so they mislead if clusters hold different numbers of seats. */
@@ -369,9 +393,9 @@ export class VotingBody {
         keyOfName(vote.submission.name),
       ),
     };
-    const winners = this.seats.fill(returns, fromUs, lifetimeOf(vote.track));
-    if (winners.length === 0) this.warnOfNoEffect(vote.submission, 'the election filled no seat');
-    return this.recordOf(vote, result, describeWinners(winners));
+    const seats = this.seats.fill(returns, fromUs, lifetimeOf(vote.track));
+    if (seats.elected?.length === 0) this.warnOfNoEffect(vote.submission, 'the election filled no seat');
+    return this.recordOf(vote, { ...result, ...seats }, describeSeatChanges(seats));
   }
 
   private warnOfNoEffect({ plannedAs }: Submission, cause: string): string {
@@ -394,9 +418,14 @@ export class VotingBody {
     return isUnknown ? `there is no track ${first}` : null;
   }
 
-  /** Applies a passed proposal, and returns a note on its effect. */
-  private enact({ submission, track }: OpenVote, fromUs: number, tariff = this.tariffOf(submission)): string {
+  /** Applies a passed proposal, and returns its effect. */
+  private enact(
+    { submission, track }: OpenVote,
+    fromUs: number,
+    tariff = this.tariffOf(submission),
+  ): Enactment {
     const notes: string[] = [];
+    let seats: SeatChanges = {};
     for (const change of submission.changes) {
       const cause = this.explainIdle(change, fromUs);
       if (cause !== null) notes.push(this.warnOfNoEffect(submission, cause));
@@ -407,8 +436,9 @@ export class VotingBody {
         fromUs: startUs,
         untilUs: fromUs + lifetimeOf(track),
       });
-      if (change.what === 'recall')
-        notes.push(describeWinners(this.seats.recall(Number(change.name.split('.')[1]), fromUs)));
+      if (change.what !== 'recall') continue;
+      seats = this.seats.recall(Number(change.name.split('.')[1]), fromUs);
+      notes.push(describeSeatChanges(seats));
     }
     if (tariff !== null) {
       const council = this.bodies.find(({ name, cluster }) => name === 'council' && cluster === null);
@@ -417,7 +447,7 @@ export class VotingBody {
       const startUs = Math.max(tariff.fromUs, fromUs + parameters.tariffNoticeUs);
       notes.push(this.cluster!.adoptTariff(tariff, startUs, parameters, submission.plannedAs));
     }
-    return notes.join('; ');
+    return { note: notes.join('; '), ...seats };
   }
 }
 
@@ -427,8 +457,4 @@ function isExit({ changes }: Submission): boolean {
 
 function lifetimeOf({ lastsUs }: Track): number {
   return lastsUs === NEVER_US ? Infinity : lastsUs;
-}
-
-function describeWinners(winners: readonly string[]): string {
-  return winners.length === 0 ? 'no seat was filled' : `elected ${winners.join(', ')}`;
 }

@@ -1,8 +1,9 @@
 import type { Archive } from '../../core/governance/log/archive.ts';
 import { beginChain, extendChain, type Chain } from '../../core/governance/log/chain.ts';
-import { OUTCOMES, type Entry } from '../../core/governance/documents/documents.ts';
+import { OUTCOMES, type Decision, type Entry } from '../../core/governance/documents/documents.ts';
 import { isElection } from '../../core/governance/councils/elections.ts';
 import { isDeclaration } from '../../core/governance/councils/rfcs.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { decisionsOf } from '../invariants/governance/decision-logs.ts';
 import { Opinions } from '../people/governance/opinions.ts';
@@ -11,6 +12,7 @@ import { isSetupProposal } from '../scenario/governance/resolve-scope.ts';
 import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
 import { DECISION_WITNESSES } from '../scenario/expect/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
+import { readSeatChanges } from './seat-changes.ts';
 
 /** Returns the longest copy of a decision log on any node, or null if no node has the charter. */
 export function archiveOf({ machines }: World, scope: Scope): Archive | null {
@@ -47,7 +49,7 @@ export interface DecisionReport {
   readonly closedUs: number;
   /** `passed`, `rejected`, `no quorum`, or `extended` (another count follows). */
   readonly outcome: string;
-  /** Votes in favour, including delegated votes. */
+  /** Votes in favour, including delegated votes. In an election, the votes that rank a candidate. */
   readonly yes: number;
   /** Votes against, including delegated votes. */
   readonly no: number;
@@ -59,6 +61,14 @@ export interface DecisionReport {
   readonly wantedBy: number | null;
   /** Whether the scenario plans it and operators vote on it. False for spam, for declarations, and for proposals that set up or seat a council. */
   readonly isPlannedVote: boolean;
+  /** The candidates of an election. Absent for a yes/no proposal. */
+  readonly candidates?: readonly string[];
+  /** The operators who won a council seat, in order of election. Present if an election or a recall passed. */
+  readonly elected?: readonly string[];
+  /** The operators who lost a council seat. Present if a recall passed. */
+  readonly recalled?: readonly string[];
+  /** The method that chose the winners: `single transferable vote`, `plurality` or `lot`. */
+  readonly method?: string;
 }
 
 /** Returns all vote counts in log order: first for clusters, then for regions and the council. */
@@ -70,19 +80,20 @@ export function reportDecisions(world: World): DecisionReport[] {
     return archive.decisions.flatMap((decision) => {
       const before = chain;
       chain = extendChain(world.identities, before, decision);
-      return describeEntry(world, scope, before, decision.entry) ?? [];
+      return describeEntry(world, scope, before, decision) ?? [];
     });
   });
 }
 
-function describeEntry(world: World, scope: Scope, before: Chain, entry: Entry): DecisionReport | null {
-  const { proposal, count, wallUs, height } = entry;
+function describeEntry(world: World, scope: Scope, before: Chain, decision: Decision): DecisionReport | null {
+  const { proposal, count, wallUs, height } = decision.entry;
   if (proposal === null || count === null) return null;
   const { outcome, yes, no, abstained, electorate } = count;
   const planned = plannedProposals(scope).find(({ name }) => name === proposal.title);
   const isPlannedVote = planned !== undefined && !isDeclaration(before, proposal);
   // A release is reviewed by a sample of the electorate.
   const isYesOrNo = isPlannedVote && !isElection(proposal) && electorate === before.electorate.length;
+  const nameOf = (operator: Peer): string => world.identities.names[operator];
   return {
     cluster: scope.name,
     height,
@@ -97,6 +108,8 @@ function describeEntry(world: World, scope: Scope, before: Chain, entry: Entry):
     electorate,
     wantedBy: isYesOrNo ? countSupporters(world, scope, before, planned) : null,
     isPlannedVote,
+    ...(isElection(proposal) && { candidates: proposal.changes.map(({ subject }) => nameOf(subject!)) }),
+    ...readSeatChanges(world.identities, before, decision, nameOf),
   };
 }
 

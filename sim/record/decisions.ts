@@ -18,6 +18,8 @@ export interface ProposalHistory {
   readonly track: string;
   /** The proposed changes. */
   readonly changes: readonly ChangeRecord[];
+  /** The candidates of an election. Absent for a yes/no proposal, and in runs up to release 0.5.0. */
+  readonly candidates?: readonly string[];
   /** The proposal's timestamp, or the time at which a validator first had it if that is earlier. */
   readonly proposedUs: number;
   /** When voting opens. */
@@ -79,8 +81,10 @@ export interface BallotRecord {
   readonly atUs: number;
   /** The voting operator. Conflicting ballots from one operator are not counted. */
   readonly operator: string;
-  /** The vote. */
-  readonly choice: 'yes' | 'no' | 'abstains' | 'delegates';
+  /** The vote. A ballot in an election `ranks` the candidates. */
+  readonly choice: 'yes' | 'no' | 'abstains' | 'delegates' | 'ranks';
+  /** The ranked candidates, best first. Absent for other choices. */
+  readonly ranking?: readonly string[];
   /** The delegate, or null if there is none. */
   readonly to: string | null;
 }
@@ -99,7 +103,7 @@ interface CommentRecord {
 export interface TallyRecord {
   /** Time of the count. */
   readonly atUs: number;
-  /** Votes in favour. */
+  /** Votes in favour. In an election, the votes that rank a candidate. */
   readonly yes: number;
   /** Votes against. */
   readonly no: number;
@@ -109,7 +113,7 @@ export interface TallyRecord {
   readonly electorate: number;
   /** Number of votes needed for a quorum. */
   readonly votesNeeded: number;
-  /** Number of yes votes needed at this turnout. */
+  /** Number of yes votes needed at this turnout. An election needs one ranked vote. */
   readonly yesNeeded: number;
 }
 
@@ -133,6 +137,12 @@ export interface EntryRecord extends TallyRecord {
   readonly settledUs: number | null;
   /** True if the entry is in the final log. */
   readonly stands: boolean;
+  /** The operators who won a council seat, in order of election. Present if an election or a recall passed. */
+  readonly elected?: readonly string[];
+  /** The operators who lost a council seat. Present if a recall passed. */
+  readonly recalled?: readonly string[];
+  /** The method that chose the winners: `single transferable vote`, `plurality` or `lot`. */
+  readonly method?: string;
 }
 
 /** The rules in force in a cluster, valid until that cluster's next record. */

@@ -49,6 +49,7 @@ export const RUN_FILES = [
   'quintiles.csv',
   'cohorts.csv',
   'assembly.csv',
+  'ballots.csv',
   'summary.json',
 ] as const;
 

@@ -1,4 +1,5 @@
 import type { Node } from '../../core/feature/node.ts';
+import { isElection } from '../../core/governance/councils/elections.ts';
 import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 import type { Archive } from '../../core/governance/log/archive.ts';
 import {
@@ -11,12 +12,10 @@ import {
 } from '../../core/governance/log/chain.ts';
 import {
   EXTENDED,
-  NO,
   OUTCOMES,
-  YES,
   type Ballot,
   type Comment,
-  type Count,
+  type Decision,
   type Delegation,
   type Entry,
   type GovernanceDocument,
@@ -24,8 +23,8 @@ import {
 } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { rulesAt } from '../../core/governance/rules/rules.ts';
-import { countBallots, findVotesNeeded } from '../../core/governance/voting/tally.ts';
-import type { Track } from '../../core/governance/documents/tracks.ts';
+import { readSeatChanges } from '../checks/seat-changes.ts';
+import { countSoFar, describeChoice, describeCount } from './ballot-records.ts';
 import type {
   Decisions,
   ProposalHistory,
@@ -174,7 +173,7 @@ export class ProposalHistories {
     for (const decision of decisions.slice(height)) {
       // For entries older than the first poll, use the entry's own timestamp.
       const receivedUs = this.chain === null ? this.naming.timeOf(decision.entry.wallUs) : atUs;
-      this.takeEntry(Math.min(atUs, receivedUs), at, decision.entry);
+      this.takeEntry(Math.min(atUs, receivedUs), at, decision);
       at = extendChain(pure, at, decision);
     }
   }
@@ -188,7 +187,7 @@ export class ProposalHistories {
     for (const [name, { ballot, delegation, poll, decision, comment }] of fresh) {
       if (decision !== null) {
         // An entry that follows a contested entry was already recorded as part of a log.
-        if (decision.entry.before === chain.head) this.takeEntry(atUs, chain, decision.entry);
+        if (decision.entry.before === chain.head) this.takeEntry(atUs, chain, decision);
         continue;
       }
       this.seen.add(name);
@@ -226,6 +225,9 @@ export class ProposalHistories {
               ? { ...record, name: this.decided.get(record.name)?.proposal ?? '' }
               : record,
           ),
+        ...(isElection(proposal) && {
+          candidates: changes.map(({ subject }) => naming.operatorOf(subject!)),
+        }),
         // Prefer the proposal's own timestamp, because polling sees it late.
         proposedUs: Math.max(0, Math.min(atUs, naming.timeOf(proposal.wallUs))),
         opensUs: 0,
@@ -258,9 +260,8 @@ export class ProposalHistories {
     const one = this.known.get(ballot.proposal);
     if (one === undefined) return;
     one.ballots.push(ballot);
-    const [first] = ballot.choice;
-    const choice = first === YES ? 'yes' : first === NO ? 'no' : 'abstains';
-    one.history.said.push({ atUs, operator: this.naming.operatorOf(ballot.operator), choice, to: null });
+    const choice = describeChoice(ballot, one.history.candidates);
+    one.history.said.push({ atUs, operator: this.naming.operatorOf(ballot.operator), ...choice, to: null });
   }
 
   private takeComment(atUs: number, { proposal, operator, wallUs, text }: Comment): void {
@@ -271,7 +272,8 @@ export class ProposalHistories {
     history.comments = [...(history.comments ?? []), comment].sort((left, right) => left.atUs - right.atUs);
   }
 
-  private takeEntry(atUs: number, before: Chain, entry: Entry): void {
+  private takeEntry(atUs: number, before: Chain, decision: Decision): void {
+    const { entry } = decision;
     const { pure } = this.naming;
     const name = nameOf(pure, 'entry', entry);
     if (this.seen.has(name)) return;
@@ -283,7 +285,12 @@ export class ProposalHistories {
     const record =
       count === null || track === undefined
         ? null
-        : { ...tally(atUs, track, count), height, outcome: OUTCOMES[count.outcome] };
+        : {
+            ...describeCount(atUs, proposal!, track, count),
+            height,
+            outcome: OUTCOMES[count.outcome],
+            ...readSeatChanges(pure, before, decision, (operator) => this.naming.operatorOf(operator)),
+          };
     const one: TrackedEntry = { name, entry, record, contestedUs: null, settledUs: null };
     if (this.entries.some((other) => other.entry.before === entry.before))
       // A fork invalidates both entries and everything after them.
@@ -338,10 +345,11 @@ export class ProposalHistories {
         ? chain.electorate.map(({ operator }) => operator)
         : votersOn(this.naming.pure, chain, one.proposal);
     const delegations = this.delegations.map(({ delegation }) => delegation);
-    const count = countBallots(track, electorate, one.ballots, delegations);
+    const count = countSoFar(one.proposal, track, electorate, one.ballots, delegations);
     const last = one.history.tallies.at(-1);
     const hasVotes = count.yes + count.no + count.abstained > 0;
-    const record = tally(last === undefined && !hasVotes ? one.history.proposedUs : atUs, track, count);
+    const sinceUs = last === undefined && !hasVotes ? one.history.proposedUs : atUs;
+    const record = describeCount(sinceUs, one.proposal, track, count);
     if (last === undefined || JSON.stringify({ ...record, atUs: last.atUs }) !== JSON.stringify(last))
       one.history.tallies.push(record);
   }
@@ -350,10 +358,4 @@ export class ProposalHistories {
 /** Returns true if the entry is part of an unresolved fork. */
 function isContested({ contestedUs, settledUs }: TrackedEntry): boolean {
   return contestedUs !== null && settledUs === null;
-}
-
-function tally(atUs: number, track: Track, count: Count): TallyRecord {
-  const { yes, no, abstained, electorate } = count;
-  const [votesNeeded, yesNeeded] = findVotesNeeded(track, count);
-  return { atUs, yes, no, abstained, electorate, votesNeeded, yesNeeded };
 }

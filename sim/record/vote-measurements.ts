@@ -4,6 +4,28 @@ import { count, proportion, type Measurement } from './measurement.ts';
 
 type Vote = Pick<DecisionReport, 'outcome' | 'wantedBy' | 'electorate'>;
 
+/**
+ * Counts the council seats that each cluster and each candidate won, in elections and after recalls. Operators have
+ * names of the form `operator 2 of france`.
+ */
+export function measureSeats(
+  votes: readonly Pick<DecisionReport, 'candidates' | 'elected'>[],
+): Measurement[] {
+  const candidates = [...new Set(votes.flatMap((one) => one.candidates ?? []))];
+  const winners = votes.flatMap(({ elected = [] }) => elected);
+  const clusterOf = (operator: string): string => operator.replace(/^.*? of /, '');
+  const seats = (holder: string, subject: string, all: readonly string[]): Measurement =>
+    count(`${holder}: seats won`, all.filter((one) => one === holder).length, {
+      meaning: `Council seats that ${subject} won in elections, or as the successor after a recall`,
+    });
+  return [
+    ...[...new Set(candidates.map(clusterOf))].map((cluster) =>
+      seats(cluster, `an operator of ${cluster}`, winners.map(clusterOf)),
+    ),
+    ...candidates.map((candidate) => seats(candidate, candidate, winners)),
+  ];
+}
+
 /** Returns the share of votes whose result contradicted the operators' private majority, with the number of such votes. */
 export function measureVotes(
   votes: readonly Vote[],

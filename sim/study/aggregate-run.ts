@@ -3,6 +3,7 @@ import type {
   CohortRecord,
   MonthRecord,
   QuintileRecord,
+  RankedBallotRecord,
   VoteRecord,
 } from '../aggregate/records.ts';
 import type { AggregateResult } from '../aggregate/simulation.ts';
@@ -10,6 +11,7 @@ import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { nameRun } from '../tables/record.ts';
 import type { Cell } from '../../formats/csv-writer.ts';
+import { hashDecisions } from './decision-hashes.ts';
 import { customTable, runsTable, type ColumnInfo, type RunTable } from './run-table.ts';
 import type { StoredRun } from './stored-run.ts';
 
@@ -69,7 +71,10 @@ const VOTES: Columns<VoteRecord> = {
   proposal: ['text', 'Proposal name, numbered from its second submission'],
   track: ['text', 'Voting track'],
   outcome: ['text', 'passed, rejected, no quorum or not counted'],
-  yes: ['number', 'Votes in favour, in the units of the voting rule'],
+  yes: [
+    'number',
+    'Votes in favour, in the units of the voting rule; in an election, votes that rank a candidate',
+  ],
   no: ['number', 'Votes against, in the units of the voting rule'],
   turnout: ['number', 'Total weight of the operators who voted or were represented'],
   electorate: ['number', 'Total weight of the eligible operators'],
@@ -84,6 +89,23 @@ const VOTES: Columns<VoteRecord> = {
     NOT_YES_OR_NO,
   ],
   note: ['text', 'The effect of the decision, or the reason why it has none', 'nothing to note'],
+  candidates: ['text', 'Candidates, joined with +', 'not an election'],
+  elected: [
+    'text',
+    'Operators who won a council seat, in order of election, joined with +',
+    'no seat was filled',
+  ],
+  recalled: ['text', 'Operators who lost a council seat, joined with +', 'no seat holder was recalled'],
+  method: ['text', 'single transferable vote, plurality or lot', 'no winners were counted'],
+};
+
+const BALLOTS: Columns<RankedBallotRecord> = {
+  month: VOTES.month,
+  body: ['text', 'The electing region'],
+  proposal: VOTES.proposal,
+  operator: ['text', 'The voting operator'],
+  votes: ['number', "The operator's weight, plus the votes delegated to it"],
+  ranking: ['text', 'Candidates, best first, joined with +'],
 };
 
 const QUINTILES: Columns<QuintileRecord> = {
@@ -130,6 +152,10 @@ const ASSEMBLY: Columns<AssemblyRecord> = {
   indirect: ['integer', 'Members whose vote a proxy or a representative cast'],
 };
 
+function cellOf(value: unknown): Cell {
+  return Array.isArray(value) ? value.join('+') || null : ((value ?? null) as Cell);
+}
+
 function tableOf<Row>(name: string, run: string, columns: Columns<Row>, rows: readonly Row[]): RunTable {
   const fields = Object.keys(columns) as (keyof Row & string)[];
   const described = fields.map((field) => {
@@ -139,7 +165,7 @@ function tableOf<Row>(name: string, run: string, columns: Columns<Row>, rows: re
       ...(type === 'money' ? { type: 'number' as const, unit: 'units of the currency' } : { type }),
       meaning,
       empty,
-      of: (row: Row) => row[field] as Cell,
+      of: (row: Row) => cellOf(row[field]),
     };
   });
   return customTable(name, run, described, rows);
@@ -178,5 +204,16 @@ export function storedAggregateRun(scenario: ResolvedScenario, result: Aggregate
     tableOf('cohorts', run, COHORTS, result.cohorts),
   ];
   if (result.assembly !== undefined) tables.push(tableOf('assembly', run, ASSEMBLY, result.assembly));
-  return { run, seed, digest, verdict, reason: reasons[0] ?? '', measurements, tables };
+  if (result.ballots !== undefined) tables.push(tableOf('ballots', run, BALLOTS, result.ballots));
+  const decided = hashDecisions(result.votes);
+  return {
+    run,
+    seed,
+    digest,
+    verdict,
+    reason: reasons[0] ?? '',
+    measurements,
+    ...(decided && { decided }),
+    tables,
+  };
 }

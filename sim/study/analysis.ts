@@ -118,11 +118,13 @@ export function analyse(
 }
 
 const FEW_SEEDS = 5;
+const MAX_NAMED = 3;
 
 function describeFewSeeds(seeds: number, scant: readonly Metric[], wanted: number): string[] {
   if (seeds < FEW_SEEDS) return [`too few seeds for reliable intervals; use at least ${FEW_SEEDS}`];
   if (scant.length === 0) return [];
-  const names = scant.map((metric) => `“${labelOf(metric)}”`).join(', ');
+  const named = scant.slice(0, MAX_NAMED).map((metric) => `“${labelOf(metric)}”`);
+  const names = named.join(', ') + (scant.length > MAX_NAMED ? ` and ${scant.length - MAX_NAMED} more` : '');
   return [
     `too few seeds for ${names}: only a few runs show the event or a difference; use about ${wanted} seeds`,
   ];

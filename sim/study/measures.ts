@@ -5,7 +5,7 @@ import type { QuintileReport, MoneyReport } from '../checks/money.ts';
 import type { ProposalOutcome } from '../checks/proposals.ts';
 import type { Summary } from '../record/summary.ts';
 import { measureDemand, measureGroup, measureServing } from '../record/serving-measurements.ts';
-import { measureVotes } from '../record/vote-measurements.ts';
+import { measureSeats, measureVotes } from '../record/vote-measurements.ts';
 import {
   count,
   fromExtension,
@@ -51,6 +51,7 @@ export function measureRun(summary: Summary): Measurement[] {
     count('messages that did not arrive', total(dropped), { meaning: 'Messages that were dropped' }),
     ...custom,
     ...measureClusters(summary),
+    ...measureSeats(decisions ?? []),
   ];
 }
 

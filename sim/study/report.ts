@@ -2,6 +2,7 @@
 import { VERSION } from '../../core/node/version.ts';
 import { checksOf, type Checks } from '../checks/suspensions.ts';
 import type { Analysis, VariantAnalysis } from './analysis.ts';
+import { countChangedDecisions, type ChangedDecisions } from './decision-hashes.ts';
 import type { Metric } from './metric.ts';
 import type { RunResult } from './stored-run.ts';
 import type { Precision } from './precision.ts';
@@ -32,6 +33,8 @@ export interface VariantReport extends RunLabel {
   /** The name of the baseline. It is absent, as is `differences`, if the variant has no baseline. */
   readonly base?: string;
   readonly differences?: VariantAnalysis['differences'];
+  /** Present if some seed gives other decisions or winners than in the baseline. Absent in older studies. */
+  readonly changedDecisions?: ChangedDecisions;
 }
 
 export interface StudyReport {
@@ -104,6 +107,7 @@ export function reportResults(
     ...(analysis.traces && { traces: analysis.traces }),
     variants: variants.map(({ name, settings, designRow, checks, fast, demandGroup }, i) => {
       const { base, measures, differences } = analysis.variants[i];
+      const changedDecisions = countChangedDecisions(results[base], results[i]);
       return {
         name,
         settings,
@@ -117,6 +121,7 @@ export function reportResults(
         warnings: countWarnings(results[i]),
         measures,
         ...(base === i ? {} : { base: variants[base].name, differences }),
+        ...(changedDecisions && { changedDecisions }),
       };
     }),
   };

@@ -23,12 +23,13 @@ export function compactResultOf({
   reason,
   warnings = [],
   measurements,
+  decided,
 }: RunResult): CompactResult {
   const numbers: number[] = [];
   for (const { value, numerator, denominator } of measurements)
     numbers.push(value ?? NaN, numerator ?? NaN, denominator ?? NaN);
   const metrics = measurements.map(({ metric }) => metric);
-  return { run, seed, digest, verdict, reason, warnings, metrics, numbers };
+  return { run, seed, digest, verdict, reason, warnings, metrics, numbers, ...(decided && { decided }) };
 }
 
 const positions = new WeakMap<readonly Metric[], ReadonlyMap<string, number>>();

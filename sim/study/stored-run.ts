@@ -4,6 +4,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { TABLES } from '../tables/all.ts';
 import { RunRecord, type RecordListener } from '../tables/record.ts';
 import { storedAggregateRun } from './aggregate-run.ts';
+import { hashDecisions, type DecisionHashes } from './decision-hashes.ts';
 import { measureRun } from './measures.ts';
 import type { Measurement } from './metric.ts';
 import { RowSpool } from './row-spool.ts';
@@ -19,6 +20,8 @@ export interface RunResult {
   /** The scenario's notes and the run's warnings. */
   readonly warnings?: readonly string[];
   readonly measurements: readonly Measurement[];
+  /** Absent if the run had no votes. */
+  readonly decided?: DecisionHashes;
 }
 
 /** One run as a study stores it on disk. It is plain data. */
@@ -55,6 +58,11 @@ export function executeRun(
 export function storedRunOf(record: RunRecord, spool = new RowSpool()): StoredRun {
   const { summary, run } = record;
   const { scenario } = record.world;
+  const decided = hashDecisions(
+    (summary.decisions ?? [])
+      .filter(({ isPlannedVote, outcome }) => isPlannedVote && outcome !== 'extended')
+      .map((one) => ({ ...one, body: one.cluster })),
+  );
   return {
     run,
     seed: scenario.seed,
@@ -63,6 +71,7 @@ export function storedRunOf(record: RunRecord, spool = new RowSpool()): StoredRu
     reason: summary.reasons[0] ?? '',
     warnings: [...(scenario.notes ?? []), ...(summary.warnings ?? [])],
     measurements: measureRun(summary),
+    ...(decided && { decided }),
     tables: TABLES.map(({ name, rows }) => spool.finish(name, rows(record))),
   };
 }

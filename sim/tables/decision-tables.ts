@@ -44,7 +44,11 @@ export const DECISIONS: Table<Decided> = {
       'passed, rejected, no quorum, or extended (another count follows)',
       ({ outcome }) => outcome,
     ),
-    count('yes', 'Votes in favour, including delegated votes', ({ yes }) => yes),
+    count(
+      'yes',
+      'Votes in favour, including delegated votes; in an election, votes that rank a candidate',
+      ({ yes }) => yes,
+    ),
     count('no', 'Votes against, including delegated votes', ({ no }) => no),
     count('abstained', 'Abstentions', ({ abstained }) => abstained),
     count('electorate', 'Number of eligible operators', ({ electorate }) => electorate),
@@ -84,6 +88,18 @@ export const DECISIONS: Table<Decided> = {
       'Number of yes votes needed at this turnout',
       ({ entry }) => entry?.yesNeeded ?? null,
       NOT_RECORDED,
+    ),
+    text(
+      'elected',
+      'Operators who won a council seat, in order of election, joined with +',
+      ({ elected }) => elected?.join('+') || null,
+      'no seat was filled',
+    ),
+    text(
+      'recalled',
+      'Operators who lost a council seat, joined with +',
+      ({ recalled }) => recalled?.join('+') || null,
+      'no seat holder was recalled',
     ),
   ],
 };

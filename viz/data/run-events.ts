@@ -4,6 +4,7 @@ import type { NamedViolation } from '../../sim/checks/checker.ts';
 import type { DebtReport } from '../../sim/people/economy/creditors.ts';
 import { formatMoney } from '../words/money.ts';
 import type { FailureGroup } from './failures.ts';
+import { describeOutcome } from '../decisions/decision-text.ts';
 import { Histories } from './histories.ts';
 import { labelOfCluster } from '../words/sentences.ts';
 import { describeViolation } from '../words/violations.ts';
@@ -57,14 +58,20 @@ export function findEvents(
 
 /** Returns an event for each decision and for each conflict in a decision log. */
 export function findDecisions({ proposals }: Decisions, header: FrameHeader): RunEvent[] {
-  return proposals.flatMap(({ id, cluster, title, entries }) => {
+  return proposals.flatMap((proposal) => {
+    const { id, cluster, title, entries } = proposal;
     const label = labelOfCluster(header, cluster);
     const subject = { kind: 'proposal' as const, name: id };
-    return entries.flatMap(({ atUs, outcome, contestedUs }): RunEvent[] => [
-      { atUs, kind: 'decision', text: `${label}, “${title}”: ${outcome}`, subject },
-      ...(contestedUs === null
+    return entries.flatMap((entry): RunEvent[] => [
+      {
+        atUs: entry.atUs,
+        kind: 'decision',
+        text: `${label}, “${title}”: ${describeOutcome(proposal, entry)}`,
+        subject,
+      },
+      ...(entry.contestedUs === null
         ? []
-        : [{ atUs: contestedUs, kind: 'contested' as const, text: `${label}, “${title}”`, subject }]),
+        : [{ atUs: entry.contestedUs, kind: 'contested' as const, text: `${label}, “${title}”`, subject }]),
     ]);
   });
 }

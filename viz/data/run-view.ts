@@ -8,6 +8,7 @@ import type { LatencyBucket, LatencyQuery } from './latencies.ts';
 import { findDebtRefusals, groupFailures } from './failures.ts';
 import { findDebts, findDecisions, findEvents, type RunEvent } from './run-events.ts';
 import { parseLine, readBytes, readLines } from './line-file.ts';
+import { upgradeElections } from './released-elections.ts';
 import { pathOf, type RunFiles } from './run-files.ts';
 import { TraceFile } from './trace-file.ts';
 import {
@@ -147,10 +148,10 @@ export class RunView implements View {
   }
 
   private async readDecisions(): Promise<Decisions> {
-    return {
+    return upgradeElections({
       proposals: await this.readIfThere<ProposalHistory>('proposals.jsonl'),
       rules: await this.readIfThere<RulesSnapshot>('rules.jsonl'),
-    };
+    });
   }
 
   private async readIfThere<T>(name: string): Promise<readonly T[]> {

@@ -152,8 +152,8 @@ export function effectsChart(study: StudyData, metric: number): Chart | null {
     name: 'effects',
     title: `${name}: difference from the baseline`,
     subtitle:
-      `Baseline: ${baseline}. Runs are paired by seed. The p-values have Holm's correction for ` +
-      `${counted(comparisons.count, 'test')}; the intervals have none.${note}${caveatsOf(study, rows)}`,
+      `Baseline: ${baseline}. Runs are paired by seed. The p-values are adjusted for ` +
+      `${counted(comparisons.count, 'test')}; the intervals are not.${note}${caveatsOf(study, rows)}`,
     draw: (width) => drawRows(study, rows, width, { axis, legend, dot: 'one pair of runs', hasZero: true }),
     columns: [...COLUMNS, 'baseline', 'p', 'p_adjusted', 'is_significant'],
     rows: rows.flatMap((row) => {

@@ -1,6 +1,6 @@
 /** A council's decisions apply in the clusters that follow it, unless a cluster overrides them (R8.2-4). */
 import type { Decisions, RulesSnapshot, SettingRecord } from '../../sim/record/decisions.ts';
-import { findRules } from './proposal-status.ts';
+import { findRules } from '../decisions/proposal-status.ts';
 
 /** The kinds of council decision that affect clusters. Other kinds concern only the council. */
 const ACTING = ['parameter', 'limit', 'export', 'peering', 'model', 'release', 'protocol'];

@@ -52,7 +52,10 @@ const TEXT_COLUMNS = new Set([
   'outcome',
   'note',
   'status',
+  'operator',
 ]);
+/** Lists of names. Records omit these fields, and `method`, if their cells are empty. */
+const LIST_COLUMNS = new Set(['candidates', 'elected', 'recalled', 'ranking']);
 const fields = new Map<string, string>();
 
 /** Converts a row of an aggregate run's table to the record that it was written from. */
@@ -64,7 +67,9 @@ export function recordOf(row: CsvRow): unknown {
         column,
         column.replace(/_(.)/g, (_, one: string) => one.toUpperCase()),
       );
-    record[fields.get(column)!] = TEXT_COLUMNS.has(column) ? textIn(cell) : numberIn(cell);
+    if (LIST_COLUMNS.has(column) || column === 'method') {
+      if (cell) record[column] = column === 'method' ? cell : cell.split('+');
+    } else record[fields.get(column)!] = TEXT_COLUMNS.has(column) ? textIn(cell) : numberIn(cell);
   }
   return record;
 }

@@ -1,6 +1,6 @@
 /** Finds a study's main result, and states it in a sentence. */
 import { greatest, least } from 'd3-array';
-import type { Difference } from '../../sim/study/analysis.ts';
+import { isAdoption, isDecision, isWelfare } from '../../sim/study/decision-metrics.ts';
 import { companionOf, labelOf, type Metric } from '../../sim/study/metric.ts';
 import type { StudyReport, VariantReport } from '../../sim/study/report.ts';
 import { ALPHA, type Estimate } from '../../sim/study/statistics.ts';
@@ -9,17 +9,15 @@ import { findBaselines } from '../../sim/study/variant.ts';
 import { formatNumber, formatSigned } from '../figures/chart.ts';
 import { describeShift, leadWithShift } from '../figures/shifts.ts';
 import { NOTABLE_CHANGE, type Headline } from '../figures/study-data.ts';
-
-type NameOf = (variant: number) => string;
-
-interface Change {
-  readonly metric: Metric;
-  readonly variant: number;
-  readonly base: number;
-  readonly difference: Difference;
-  /** The difference as a fraction of the larger mean, or of 100 % for a percentage. */
-  readonly size: number;
-}
+import {
+  chooseDecision,
+  describeChangedDecisions,
+  explainSubject,
+  findRelated,
+  variesGovernance,
+  type Change,
+  type NameOf,
+} from './decision-effects.ts';
 
 /** The metrics of aggregate mode that count exits and insolvencies, in total or for one cluster. */
 const DEPARTURES = /^clusters (that left|insolvent)$|: (left|insolvent), %$/;
@@ -39,13 +37,11 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
   if (candidates.length === 0) return { metric: 0, text: 'The runs had nothing to measure.' };
   const changes = listChanges(study, candidates);
   const departures = changes.filter(isClearDeparture);
-  const change =
-    greatest(departures, countClusters) ??
-    chooseChange(
-      changes.filter((one) => isPreferred(one.metric, [variants[one.base], variants[one.variant]])),
-    ) ??
-    chooseChange(changes);
-  const others = departures.filter((one) => one !== change && one.variant === change?.variant);
+  const change = greatest(departures, countClusters) ?? chooseMain(study, changes);
+  const others = [
+    ...departures.filter((one) => one !== change && one.variant === change?.variant),
+    ...(change === undefined ? [] : findRelated(changes, change)),
+  ];
   const differs = ({ name }: Metric): boolean =>
     new Set(variants.flatMap(({ measures }) => measures[name]?.mean ?? [])).size > 1;
   const varies = ({ name }: Metric): boolean => variants[0].measures[name]?.isAlike === false;
@@ -55,14 +51,37 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
     candidates.find(differs) ??
     candidates.find(varies) ??
     candidates[0];
+  const effect =
+    change === undefined
+      ? describeMeans(study, metric, nameOf)
+      : describeChange(study, change, [...others, ...findLeavers(study, change)], nameOf);
+  // Winners can differ under every seed while no mean does, for example in a lottery.
+  const decisions =
+    describeChangedDecisions(study, 'winners', nameOf) ||
+    (change === undefined ? describeChangedDecisions(study, 'outcomes', nameOf) : '');
+  const isEffectFirst = change?.difference.isSignificant === true || departures.length > 0;
+  const sentences = isEffectFirst ? [effect, decisions] : [decisions, effect];
   return {
     metric: metrics.findIndex((one) => one === metric),
-    text:
-      (study.traces === 'fixed' ? 'On this one trace: ' : '') +
-      (change === undefined
-        ? describeMeans(study, metric, nameOf)
-        : describeChange(study, change, [...others, ...findLeavers(study, change)], nameOf)),
+    text: (study.traces === 'fixed' ? 'On this one trace: ' : '') + sentences.join(' ').trim(),
   };
+}
+
+/**
+ * Another tariff explains all other changes, so it comes first. Other decisions come before the welfare that they
+ * cause, and before any metric if the study varies the governance.
+ */
+function chooseMain(study: StudyReport, changes: readonly Change[]): Change | undefined {
+  const adoption = chooseDecision(changes.filter(({ metric }) => isAdoption(metric)));
+  if (adoption !== undefined) return adoption;
+  const { variants } = study;
+  const preferred = changes.filter((one) =>
+    isPreferred(one.metric, [variants[one.base], variants[one.variant]]),
+  );
+  const main = chooseChange(preferred) ?? chooseChange(changes);
+  if (main === undefined) return undefined;
+  if (!variesGovernance(study) && !isWelfare(main.metric) && !isDecision(main.metric)) return main;
+  return chooseDecision(preferred) ?? chooseDecision(changes) ?? main;
 }
 
 /** An objective is the user's own criterion. Counts and the places of answers often only restate the input. */
@@ -198,7 +217,7 @@ function describeChange(
   const size = `${formatSigned(difference.mean)} ${metric.unit === '%' ? 'points' : metric.unit}`.trim();
   const also = others.slice(0, MAX_OTHER_DEPARTURES).map(({ metric: other }) => {
     const [from, to] = [base, variant].map((i) => withUnit(variants[i].measures[other.name]!.mean, other));
-    return ` ${subjectOf(other)} goes from ${from} to ${to}.`;
+    return ` ${openWith(other)} goes from ${from} to ${to}.`;
   });
   const opposite = greatest(
     listChanges(study, [metric]).filter(
@@ -213,8 +232,8 @@ function describeChange(
   const isWarned = [base, variant].some((i) => (variants[i].warnings ?? []).length > 0);
   const shift = findVariantShift(metric, [variants[base], variants[variant]]);
   return [
-    shift === undefined ? '' : `As ${describeShift(shift)}, `,
-    `${subjectOf(metric)} ${difference.mean > 0 ? 'rises' : 'falls'} from ${before} to ${after} `,
+    shift === undefined ? openWith(metric) : `As ${describeShift(shift)}, ${subjectOf(metric)}`,
+    ` ${difference.mean > 0 ? 'rises' : 'falls'} from ${before} to ${after} `,
     `(${size}; ${describeInterval(difference)})${describeCoverage(study, metric, [base, variant])}.`,
     traces === 'fixed' ? ' Other requests may give another result.' : describeDoubt(change),
     describeOnset(study, change, nameOf),
@@ -242,13 +261,17 @@ function describeMeans(study: StudyReport, metric: Metric, nameOf: NameOf): stri
   if (low.mean < high.mean)
     return leadWithShift(
       shift,
-      `${subjectOf(metric)} ranges from ${from} to ${to}${describeCoverage(study, metric, [low.i, high.i])}.`,
+      `${shift === undefined ? openWith(metric) : subjectOf(metric)} ranges from ${from} to ${to}${describeCoverage(study, metric, [low.i, high.i])}.`,
     );
   const opening = means.length > 1 ? 'No tested mean differs between the variants. ' : '';
   return leadWithShift(
     shift,
-    `${opening}${subjectOf(metric)} averages ${withUnit(low.mean, metric)} (${describeInterval(low)})${describeCoverage(study, metric, [low.i])}.`,
+    `${opening}${shift === undefined ? openWith(metric) : subjectOf(metric)} averages ${withUnit(low.mean, metric)} (${describeInterval(low)})${describeCoverage(study, metric, [low.i])}.`,
   );
+}
+
+function openWith(metric: Metric): string {
+  return explainSubject(metric) ?? subjectOf(metric);
 }
 
 function subjectOf(metric: Metric): string {

@@ -9,11 +9,12 @@ import { explainAgent } from './agent.ts';
 import { Rejections, explainNode } from './node.ts';
 import { explainPod } from './pod.ts';
 import { summarisePodRequest, explainPodRequest } from './pod-request.ts';
+import { explainProposal } from './proposal.ts';
 import { explainRequest } from './request.ts';
 import { explainSetting, describeSettings } from './setting.ts';
 import { at } from './format.ts';
 
-export const SUBJECTS = ['pod', 'model', 'node', 'request', 'agent'] as const;
+export const SUBJECTS = ['pod', 'model', 'node', 'request', 'agent', 'proposal'] as const;
 export type Subject = (typeof SUBJECTS)[number];
 
 export interface Question {
@@ -31,7 +32,7 @@ export type Reasons = Explanation | { readonly names: readonly string[] };
 const MOST_ASKED = 12;
 
 /**
- * Explains the state of a pod, model, node, request or agent in a recorded run.
+ * Explains the state of a pod, model, node, request, agent or proposal in a recorded run.
  * @throws ViewError if the run lacks the necessary records
  */
 export async function explainIn(view: RunView, { subject, name, atUs, setting }: Question): Promise<Reasons> {
@@ -50,6 +51,14 @@ export async function explainIn(view: RunView, { subject, name, atUs, setting }:
     return { names: [...view.heads, ...ofPods].map(({ id }) => id) };
   }
   const wantedUs = Math.min(atUs ?? endUs, endUs);
+  if (subject === 'proposal') {
+    const decisions = await view.decisions();
+    // Several bodies can each have a proposal with this title.
+    const own = decisions.proposals.filter(({ id, title }) => title === name || id === name);
+    if (own.length === 0) return { names: [...new Set(decisions.proposals.map(({ title }) => title))] };
+    const title = `proposal ${name}, as of ${at(wantedUs)} in ${header.name}, seed ${header.seed}`;
+    return { lines: [title, ...own.flatMap((one) => explainProposal(decisions, one, wantedUs))] };
+  }
   const recordedUs = await view.factsUntilUs();
   if (recordedUs === 0) throw new ViewError('facts.jsonl has no complete record; run the scenario again');
   // Stop at the last recorded fact, because a truncated file says nothing about later times.

@@ -1,10 +1,6 @@
 import { formatClock } from '../words/clock.ts';
 
-/** Joins names as `a`, `a and b` or `a, b and c`. */
-export function listOf(names: readonly string[]): string {
-  if (names.length < 2) return names.join('');
-  return `${names.slice(0, -1).join(', ')} and ${names[names.length - 1]}`;
-}
+export { listOf } from '../words/lists.ts';
 
 export function at(timeUs: number): string {
   return formatClock(timeUs, true);

@@ -1,5 +1,6 @@
 import type { TariffReport } from '../../sim/checks/money.ts';
 import { formatCount, formatSpan } from './clock.ts';
+import { listOf } from './lists.ts';
 
 /** Formats 1_234_500_000 millionths as `1,234.50`. */
 export function formatMoney(micros: number): string {
@@ -25,7 +26,28 @@ export function describeMonthLength(months: readonly { readonly fromUs: number }
   return `a month lasts ${seconds >= 60 && seconds < 600 ? `${seconds} s` : formatSpan(spanUs)} here`;
 }
 
-export function describePrices(tariff: Omit<TariffReport, 'cluster' | 'fromUs'>, currency: string): string {
+type Prices = Omit<TariffReport, 'cluster' | 'fromUs'>;
+
+/** Lists a tariff's prices briefly. Those that it shares with `other` are left out, unless it shares all. */
+export function summarisePrices(tariff: Prices, other: Prices | null, currency: string): string {
+  const partsOf = ({ fixedMicros, lifelineRequests, blocks, storageMicros }: Prices): string[] => {
+    const rates = blocks.map(({ microsPerThousand }) => formatPrice(microsPerThousand));
+    return [
+      `a monthly fee of ${formatPrice(fixedMicros)} ${currency}`,
+      `${formatCount(lifelineRequests)} free ${lifelineRequests === 1 ? 'answer' : 'answers'} a day`,
+      `${rates.join(' then ') || '0.00'} ${currency} per thousand tokens`,
+      storageMicros === null
+        ? 'free storage'
+        : `${formatPrice(storageMicros)} ${currency} per thousand MiB-hours`,
+    ];
+  };
+  const parts = partsOf(tariff);
+  const shared = other === null ? ['free storage'] : partsOf(other);
+  const own = parts.filter((part) => !shared.includes(part));
+  return listOf(own.length > 0 ? own : parts);
+}
+
+export function describePrices(tariff: Prices, currency: string): string {
   const { fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
   const priced = blocks.map(({ upToTokens, microsPerThousand }, i) => {
     const where =

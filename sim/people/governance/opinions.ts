@@ -3,6 +3,7 @@ import { expectBoolean, expectOneOf, guard, type RunPosition } from '../../exten
 import { KeyedRandom, randomRoot } from '../../extensions/random.ts';
 import { findDefinition, type Found } from '../../extensions/registry.ts';
 import type { Vote, VoterContext, VoterView } from '../../extensions/voter-behaviour.ts';
+import { candidatesOf, sideOf } from '../../scenario/governance/slates.ts';
 import type {
   Behaviour,
   ResolvedGovernance,
@@ -150,16 +151,29 @@ export class Opinions {
     };
   }
 
-  /** Ranks the candidates' indexes by distance from the controller's ideal point. A candidate ranks itself first. */
-  prefer(number: number, candidates: readonly number[]): number[] {
+  /**
+   * Returns an operator's ranking of an election's candidates, as indexes. The criteria are, in order: the operator
+   * itself, the slate in `for`, the candidates with its own controller, and distance from that controller's ideal point.
+   */
+  prefer(number: number, election: ResolvedProposal): number[] {
+    const candidates = candidatesOf(election);
     const places = candidates.map((_, place) => place);
     if (this.hasHabit(number, 'rubber-stamping')) return places;
-    const [x, y] = this.wishOf(this.controllerOf(number));
-    const distances = candidates.map((candidate) => {
+    const controller = this.controllerOf(number);
+    const [x, y] = this.wishOf(controller);
+    const side = sideOf(controller, election);
+    const criteria = candidates.map((candidate) => {
       const [toX, toY] = this.wishOf(candidate);
-      return candidate === number ? -1 : (toX - x) * (toX - x) + (toY - y) * (toY - y);
+      return [
+        candidate === number ? 0 : 1,
+        sideOf(candidate, election) > 0 ? -side : 0,
+        this.controllerOf(candidate) === controller ? 0 : 1,
+        (toX - x) * (toX - x) + (toY - y) * (toY - y),
+      ];
     });
-    return places.sort((one, other) => distances[one] - distances[other]);
+    return places.sort(
+      (one, other) => criteria[one].map((value, i) => value - criteria[other][i]).find(Boolean) ?? 0,
+    );
   }
 
   /** Returns true if an operator votes. `others` is the number of recent ballots, or null in an extended vote. */

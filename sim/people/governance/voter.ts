@@ -9,6 +9,7 @@ import { SECOND_US } from '../../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { drawKeyed, keyOfName } from '../../engine/seeds.ts';
 import type { ResolvedProposal } from '../../scenario/governance/resolved-governance.ts';
+import { candidatesOf } from '../../scenario/governance/slates.ts';
 import { DecisionReader } from './decision-reader.ts';
 import {
   signAppointment,
@@ -206,9 +207,8 @@ export class Voter {
 
   /** Returns the operator's choice and its opposite. */
   private choicesOn(meant: ResolvedProposal): [choice: number[], contrary: number[]] {
-    const candidates = meant.changes.flatMap(({ what, operator }) => (what === 'stand' ? operator! : []));
-    if (candidates.length > 0) {
-      const order = this.opinions.prefer(this.number, candidates);
+    if (candidatesOf(meant).length > 0) {
+      const order = this.opinions.prefer(this.number, meant);
       return [order, order.toReversed()];
     }
     const vote = this.opinions.voteOf(this.number, meant);

@@ -73,7 +73,7 @@ const peopleSchema = mapField('The behaviour of a group of operators.', {
     [
       'honest (default): vote by their own preference. absent: never vote.',
       'delegating: let another operator vote for them. rubber-stamping: always vote yes.',
-      'colluding: vote like the first of the group. bribed: vote like the briber.',
+      'colluding: vote like the first of the group, and prefer its candidates. bribed: vote like the briber.',
       'late: vote at the last moment. spamming: submit useless proposals.',
       'captured: a thief also votes with their keys, the opposite way. sybils: are controlled by one operator.',
     ].join(' '),
@@ -234,8 +234,12 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
         "The proposal's point in opinion space. The status quo is [0, 0], and operators' ideal points are about 1 away from it. Default [0, 0].",
     })
     .optional(),
-  for: electorsField('Operators who support the proposal regardless of its appeal.').optional(),
-  against: electorsField('Operators who oppose the proposal regardless of its appeal.').optional(),
+  for: electorsField(
+    'Operators who support the proposal regardless of its appeal. In an election, they rank the candidates among them first.',
+  ).optional(),
+  against: electorsField(
+    'Operators who oppose the proposal regardless of its appeal. In an election, they rank the candidates in "for" last.',
+  ).optional(),
   ...aggregateProposalFields,
 });
 export type WrittenProposal = z.output<typeof proposalSchema>;

@@ -5,6 +5,7 @@ import { ALL_PEERS } from '../aggregate/resolved-aggregate.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { isSetupProposal } from './resolve-scope.ts';
 import type { ResolvedChange } from './resolved-governance.ts';
+import { listIdleElectionKeys } from './slates.ts';
 
 type Scope = 'cluster' | 'region' | 'council';
 
@@ -46,7 +47,8 @@ export function listIdleDecisions(scenario: ResolvedScenario): string[] {
   return bodies.flatMap(({ name: body, scope, tracks, proposals }) =>
     proposals
       .filter((one) => !isSetupProposal(one))
-      .flatMap(({ name, changes, atUs, track }) => {
+      .flatMap((proposal) => {
+        const { name, changes, atUs, track } = proposal;
         const causes = changes.flatMap(
           (one) => explainIdle(one, scope.split(' ')[0] as Scope, scenario) ?? [],
         );
@@ -56,7 +58,8 @@ export function listIdleDecisions(scenario: ResolvedScenario): string[] {
         const waits = changes.every(({ what }) => !['release', 'implementation', 'objection'].includes(what));
         if (waits && closesUs < durationUs && closesUs + timelockUs >= durationUs)
           causes.push('its timelock outlasts the run');
-        return [...new Set(causes)].map((cause) => `${body}, ${name}: ${NO_EFFECT}${cause}`);
+        const idle = [...new Set(causes)].map((cause) => NO_EFFECT + cause);
+        return [...idle, ...listIdleElectionKeys(proposal)].map((text) => `${body}, ${name}: ${text}`);
       }),
   );
 }

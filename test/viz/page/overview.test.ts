@@ -73,11 +73,37 @@ describe('the opening screen of a run @browser', function () {
 
   it('explains a vote that late ballots extended', async () => {
     const text = await open('late-swing', { durationUs: 120_000_000 });
-    expect(text).to.include('with 4 of 7 operators in favour and 3 against');
+    expect(text)
+      .to.match(/^The operators of France adopted “try-more-often” \(retries: 4 instead of 2\)/)
+      .and.include('4 of 7 in favour (operators 1, 2, 3 and 4) and 3 against (operators 5, 6 and 7).');
     expect(text).to.include('operator 5, operator 6 and operator 7 voted no, which turned 3–0 into 3–3');
     expect(text).to.include('operator 4 voted yes, which made it 4–3');
     await expectView('decisions');
     await expectAccessible(page);
+  });
+
+  it('names the winners of an election, and shows its ballots as rankings', async () => {
+    const text = await open('seat-recalled', { durationUs: 115_000_000 });
+    const [election, recall] = summaries.get('seat-recalled')!.decisions!.filter(({ elected }) => elected);
+    const [first, second, third] = election.elected!;
+    expect(text)
+      .to.include(`elected ${first}, ${second} and ${third}, but not ${recall.elected![0]}`)
+      .and.include(`recalled ${first}, whose seat went to ${recall.elected![0]}`)
+      .and.not.include('confirmed');
+    const votes = page.locator(`${at('operators')} td:last-child`);
+    await votes.first().waitFor();
+    expect((await votes.allTextContents()).map((vote) => vote.split(',')[0])).to.deep.equal(
+      [1, 2, 3, 4].map((number) => `ranks operators ${number}`),
+    );
+    expect(await page.innerText('.ballots figcaption'))
+      .to.include('ranked')
+      .and.not.include('yes');
+  });
+
+  it('names a tariff by its prices and by those that it replaces, and says when it starts', async () => {
+    expect(await open('dear-tariff', { durationUs: 190_000_000 }))
+      .to.include('a monthly fee of 3.00 EUR, instead of a monthly fee of 60.00 EUR')
+      .and.include('The tariff started at 3:00');
   });
 
   it('explains a decision that a partition delayed, and draws the partition inside the cluster', async () => {

@@ -6,10 +6,10 @@ import type {
   SettingRecord,
   TallyRecord,
 } from '../../../sim/record/decisions.ts';
-import { findStatus } from '../../../viz/page/proposal-status.ts';
-import { describeChange, explainStatus, describeVoters } from '../../../viz/page/decision-text.ts';
+import { findStatus } from '../../../viz/decisions/proposal-status.ts';
+import { describeChange, explainStatus, describeVoters } from '../../../viz/decisions/decision-text.ts';
 import { findCouncilSettings } from '../../../viz/page/guidance.ts';
-import { describeConditions } from '../../../viz/page/protocol-changes.ts';
+import { describeConditions } from '../../../viz/decisions/protocol-changes.ts';
 
 const SECOND_US = 1_000_000;
 

@@ -165,7 +165,7 @@ describe('watershed why', function () {
     // Long messages are wrapped onto indented lines.
     expect(output.join('\n').replaceAll('\n  ', ' ').split('\n')).to.deep.equal([
       `${pods} has no node france/hots-1; did you mean france/host-1?`,
-      'pud: expected pod, model, node, request or agent; did you mean pod?',
+      'pud: expected pod, model, node, request, agent or proposal; did you mean pod?',
       `${pods} has no model nothing-like-it; it has a, b`,
       '--at 9: expected a time with a unit, e.g. 90s or 5min',
     ]);

@@ -1,10 +1,15 @@
 import type { Decisions, ProposalHistory } from '../../../sim/record/decisions.ts';
 import { formatClock } from '../../words/clock.ts';
-import { findDecidingEntry, findStatus, isVotedOn } from '../proposal-status.ts';
-import { statusHeading, describeChange, explainStatus, describeVoters } from '../decision-text.ts';
+import { findDecidingEntry, findStatus, isVotedOn } from '../../decisions/proposal-status.ts';
+import {
+  statusHeading,
+  describeChanges,
+  explainStatus,
+  describeVoters,
+} from '../../decisions/decision-text.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
-import { describeConditions } from '../protocol-changes.ts';
+import { describeConditions } from '../../decisions/protocol-changes.ts';
 import { explainUnusualVote } from '../overview/decisions.ts';
 import { plainText } from '../sentence.ts';
 import { paragraphOf } from './members.ts';
@@ -19,13 +24,13 @@ export async function drawProposal(store: Store, id: string): Promise<HTMLElemen
   const decisions = await store.loadDecisions();
   const proposal = decisions.proposals.find((one) => one.id === id);
   if (proposal === undefined) return [paragraphOf(`There is no proposal ${id} here.`)];
-  const { cluster, author, track, changes, proposedUs } = proposal;
+  const { cluster, author, track, proposedUs } = proposal;
   const { positionUs, header } = store;
   const comments = (proposal.comments ?? []).filter(({ atUs }) => atUs <= positionUs);
   return [
     paragraphOf(`${labelOfCluster(header, cluster)}, as of ${formatClock(positionUs, true)}`, 'as-of'),
     paragraphOf(`${author} proposed it at ${formatClock(proposedUs)}, on the ${track} track:`),
-    ...changes.map((change) => paragraphOf(describeChange(change, decisions), 'under')),
+    ...describeChanges(proposal, decisions).map((line) => paragraphOf(line, 'under')),
     ...(isVotedOn(proposal)
       ? drawVote(store, decisions, proposal)
       : [describeRecorded(proposal, positionUs)]),
@@ -45,7 +50,7 @@ function drawVote(store: Store, decisions: Decisions, proposal: ProposalHistory)
   ];
   const voters = atUs < proposal.proposedUs ? [] : describeVoters(decisions, proposal, atUs);
   return [
-    element('h3', '', statusHeading(findStatus(proposal, atUs))),
+    element('h3', '', statusHeading(proposal, findStatus(proposal, atUs))),
     ...stands.map((line) => paragraphOf(line)),
     ...(course.length === 0 ? [] : [element('h3', '', 'Why it took longer')]),
     ...course.map((sentence) => paragraphOf(plainText(sentence))),

@@ -1,60 +1,95 @@
+import type { TariffReport } from '../../../sim/checks/money.ts';
 import type { ProposalHistory } from '../../../sim/record/decisions.ts';
 import { formatSpan } from '../../words/clock.ts';
-import { describeChange, STATUS_LABELS } from '../decision-text.ts';
+import { describePrices } from '../../words/money.ts';
+import { describeFirstPreferences } from '../../decisions/decision-text.ts';
+import { describeMethod } from '../../decisions/election-text.ts';
 import { overlaps, separates } from '../partitions.ts';
-import { findDecidingEntry, findRules, findStatus, isVotedOn, votingDeadline } from '../proposal-status.ts';
-import { describeConditions } from '../protocol-changes.ts';
+import {
+  findDecidingEntry,
+  findRules,
+  findStatus,
+  isVotedOn,
+  votingDeadline,
+} from '../../decisions/proposal-status.ts';
+import { describeConditions } from '../../decisions/protocol-changes.ts';
+import { openingOf, stateDecision } from './decision-sentence.ts';
 import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
 import { amountOf, listOf, say, timeLink, type Phrase, type Topic } from '../sentence.ts';
 
 /** Counting normally takes a few seconds. A longer wait needs an explanation. */
 const LATE_US = 15_000_000;
+const WEIGHT = 66;
 
 type Context = Pick<Evidence, 'header' | 'faults' | 'frames' | 'decisions'>;
 
-/** Describes the proposal with the most unusual history. */
+/** Returns the proposals that were put to a vote, the most notable first. */
+function rankProposals({ decisions, endUs }: Evidence): ProposalHistory[] {
+  return decisions.proposals
+    .filter((one) => isVotedOn(one) && one.proposedUs <= endUs)
+    .sort((left, right) => interestOf(right, endUs) - interestOf(left, endUs));
+}
+
+/** Describes the proposal with the most unusual history, or else the most far-reaching one that passed. */
 export function decisionsTopic(evidence: Evidence): Topic | null {
-  const { decisions, endUs } = evidence;
-  const voted = decisions.proposals.filter((one) => isVotedOn(one) && one.proposedUs <= endUs);
-  const [proposal] = voted.toSorted((left, right) => interestOf(right, endUs) - interestOf(left, endUs));
+  const { endUs } = evidence;
+  const [proposal] = rankProposals(evidence);
   if (proposal === undefined) return null;
-  const entry = findDecidingEntry(proposal, endUs);
-  const atUs = entry?.atUs ?? endUs;
-  const opening = { view: 'decisions', atUs, options: { cluster: proposal.cluster } };
-  const title = { text: proposal.title, ...opening, subject: { kind: 'proposal', name: proposal.id } };
-  const changes = listOf(
-    proposal.changes.map((change) => describeChange(change, decisions).split(/: An account/)[0]),
-    2,
-  );
-  const named = say`${voted.length === 1 ? 'The proposal' : `One of ${voted.length} proposals,`} “${title}” (${changes})${voted.length === 1 ? '' : ','}`;
-  const status = findStatus(proposal, endUs);
-  const result = { passed: 'passed', rejected: 'was rejected', 'no quorum': 'missed its quorum' }[
-    status as string
-  ];
-  const what =
-    entry === null || result === undefined
-      ? say`${named} had the status “${STATUS_LABELS[status]}” when the run ended.`
-      : say`${named} ${result} at ${timeLink(atUs)}, with ${entry.yes} of ${amountOf(entry.electorate, 'operator')} in favour and ${entry.no} against.`;
   const course = explainUnusualVote(evidence, proposal, endUs);
-  const why =
-    course.length > 0 ? course : [...explainCount(proposal, endUs), ...explainEffect(evidence, proposal)];
   return {
-    weight: 66 + interestOf(proposal, endUs),
+    weight: WEIGHT + interestOf(proposal, endUs),
     guarantees: ['one-decision', 'ballots-counted', 'decisions-act'],
-    what,
-    why,
-    opening,
+    what: say`${stateDecision(evidence, proposal)}.`,
+    why: course.length > 0 ? course : explainUsualVote(evidence, proposal),
+    opening: openingOf(proposal, endUs),
   };
+}
+
+/** Describes the second proposal, and counts the others. */
+export function otherDecisionsTopic(evidence: Evidence): Topic | null {
+  const [, ...others] = rankProposals(evidence).filter((one, i) => i === 0 || !isPreparation(one));
+  if (others.length === 0) return null;
+  const { endUs } = evidence;
+  const [second, ...rest] = others;
+  const passed = rest.filter((one) => findStatus(one, endUs) === 'passed').length;
+  const more =
+    rest.length === 0 ? [] : say`; ${passed} of ${amountOf(rest.length, 'further proposal')} passed`;
+  return {
+    weight: WEIGHT - 1,
+    what: say`${stateDecision(evidence, second)}${more}.`,
+    why: [],
+    opening: openingOf(second, endUs),
+  };
+}
+
+/** Joining a region or a council, and listing the clusters whose readiness counts, only prepare the votes that follow. */
+function isPreparation({ changes }: ProposalHistory): boolean {
+  return changes.every(
+    ({ what, value, operator }) => ['join', 'cluster'].includes(what) && value === 1 && operator === null,
+  );
 }
 
 function interestOf(proposal: ProposalHistory, endUs: number): number {
   if (proposal.entries.some(({ contestedUs }) => contestedUs !== null)) return 10;
   if (waitOf(proposal, endUs) > LATE_US) return 9;
   if (proposal.extendedUs !== null) return 8;
-  if (findStatus(proposal, endUs) !== 'passed') return 2;
-  // Joining a region or a council only prepares the votes that follow.
-  return proposal.changes.every(({ what }) => what === 'join') ? -1 : 0;
+  const hasPassed = findStatus(proposal, endUs) === 'passed';
+  if (isPreparation(proposal)) return hasPassed ? -1 : 0;
+  if (!hasPassed) return 0;
+  // The decision of a region or a council concerns several clusters.
+  return /^(region |council( |$))/.test(proposal.cluster) ? 2 : 1;
+}
+
+function explainUsualVote(evidence: Evidence, proposal: ProposalHistory): Phrase[] {
+  const { decisions, endUs } = evidence;
+  const entry = findDecidingEntry(proposal, endUs);
+  if (proposal.candidates === undefined && entry?.recalled === undefined)
+    return [...explainCount(proposal, endUs), ...explainEffect(evidence, proposal)];
+  const counting = entry?.elected?.length
+    ? [...describeMethod(entry), ...describeFirstPreferences(decisions, proposal, endUs)]
+    : [];
+  return [...(counting.length > 1 ? [] : explainCount(proposal, endUs)), ...counting.map((text) => [text])];
 }
 
 /** Returns the time from the close of voting to the decision, or to `atUs` if there is none yet. */
@@ -156,14 +191,14 @@ function explainCount(proposal: ProposalHistory, atUs: number): Phrase[] {
   if (entry === null) return [];
   const { yes, no, abstained, votesNeeded, yesNeeded } = entry;
   const cast = yes + no + abstained;
-  return cast < votesNeeded
-    ? [say`Only ${amountOf(cast, 'operator')} voted, and the quorum is ${votesNeeded}.`]
-    : [
-        say`It needed a quorum of ${amountOf(votesNeeded, 'vote')} and, with ${cast} cast, ${amountOf(yesNeeded, 'yes vote')}.`,
-      ];
+  if (cast < votesNeeded)
+    return [say`Only ${amountOf(cast, 'operator')} voted, and the quorum is ${votesNeeded}.`];
+  const quorum = say`It needed a quorum of ${amountOf(votesNeeded, 'vote')}`;
+  if (proposal.candidates !== undefined) return [say`${quorum}, and a candidate who voted.`];
+  return [say`${quorum} and, with ${cast} cast, ${amountOf(yesNeeded, 'yes vote')}.`];
 }
 
-function explainEffect({ decisions, endUs }: Evidence, proposal: ProposalHistory): Phrase[] {
+function explainEffect({ decisions, summary, endUs }: Evidence, proposal: ProposalHistory): Phrase[] {
   const setting = decisions.rules
     .flatMap(({ settings }) => settings)
     .findLast((one) => one.proposal === proposal.id);
@@ -171,10 +206,30 @@ function explainEffect({ decisions, endUs }: Evidence, proposal: ProposalHistory
     return describeConditions(decisions, proposal, endUs)
       .slice(0, 1)
       .map((text) => [text]);
-  const { fromUs, untilUs } = setting;
+  const { what, fromUs, untilUs } = setting;
+  if (what === 'tariff') return explainTariffStart(summary?.tariffs ?? [], proposal, fromUs);
   const end =
     untilUs === null
       ? []
       : say`, and was limited until ${timeLink(untilUs)} unless the operators confirmed it`;
   return [say`The change took effect at ${timeLink(fromUs)}${end}.`];
+}
+
+/** An adopted tariff waits for its notice period and a new billing month. `tariffs` holds those that have started. */
+function explainTariffStart(
+  tariffs: readonly TariffReport[],
+  { cluster, changes }: ProposalHistory,
+  adoptedUs: number,
+): Phrase[] {
+  const prices = changes.find(({ what }) => what === 'tariff')?.prices;
+  const own = tariffs.filter((one) => one.cluster === cluster);
+  if (prices === undefined || own.length === 0) return [];
+  const started = own.find(
+    (one) => one.fromUs >= adoptedUs && describePrices(one, '') === describePrices(prices, ''),
+  );
+  return [
+    started === undefined
+      ? say`The tariff had not started when the run ended.`
+      : say`The tariff started at ${timeLink(started.fromUs)}, with a new billing month.`,
+  ];
 }

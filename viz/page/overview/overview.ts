@@ -1,7 +1,7 @@
 /** Derives the overview with which a run opens: what happened, why, and which guarantees were tested. */
 import { findDebtRefusals } from '../../data/failures.ts';
 import { agentsTopic, membershipTopic, modelsTopic, trustTopic } from './changes.ts';
-import { decisionsTopic } from './decisions.ts';
+import { decisionsTopic, otherDecisionsTopic } from './decisions.ts';
 import type { Evidence } from './evidence.ts';
 import { byzantineTopic, faultsTopic } from './faults.ts';
 import { debtTopic, moneyTopic } from './money.ts';
@@ -23,6 +23,7 @@ export interface Overview {
 const TOPICS: readonly ((evidence: Evidence) => Topic | null)[] = [
   verdictTopic,
   decisionsTopic,
+  otherDecisionsTopic,
   debtTopic,
   moneyTopic,
   podsTopic,

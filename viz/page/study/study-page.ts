@@ -11,7 +11,9 @@ import { assumptionsOf } from './assumptions.ts';
 import { showCharts } from './chart-card.ts';
 import { follow, listOf, pickerOf, sectionOf, tableOf } from './parts.ts';
 import { RunPanel } from './run-panel.ts';
-import { metricTable, overviewTable } from './study-tables.ts';
+import { metricTable, overviewTables } from './study-tables.ts';
+
+const MAX_OPEN_WARNINGS = 4;
 
 /** `viewer` is null in a report file. */
 export function showStudy(root: HTMLElement, study: StudyData, viewer: Viewer | null): void {
@@ -21,7 +23,7 @@ export function showStudy(root: HTMLElement, study: StudyData, viewer: Viewer | 
   root.append(headerOf(study, viewer));
   const pick = study.metrics.length === 0 ? null : showMetric(root, study, origin, panel, viewer !== null);
   if (study.months.length > 0) showMonths(root, study, origin);
-  if (pick !== null) root.append(sectionOf('metrics', 'All metrics', overviewTable(study, pick)));
+  if (pick !== null) root.append(sectionOf('metrics', 'All metrics', ...overviewTables(study, pick)));
   if (study.failures.length > 0) root.append(failuresOf(study, panel));
   root.append(...assumptionsOf(study), panel.root);
 }
@@ -36,9 +38,9 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
       : `${counted(failed, 'run')} did not pass.`,
     comparisons.count === 0
       ? ''
-      : `Significant differences after Holm's correction: ${formatNumber(study.significantCount)} of ${formatNumber(comparisons.count)}.`,
+      : `Of ${counted(comparisons.count, 'difference')} tested, ${formatNumber(study.significantCount)} ${study.significantCount === 1 ? 'is' : 'are'} too large to be explained by chance.`,
   ];
-  const warnings = [
+  const limits = [
     ...(done < total
       ? [
           `The study stopped after ${formatNumber(done)} of ${counted(total, 'run')}. Repeat its command to resume.`,
@@ -49,8 +51,6 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
           `This page has only the first ${counted(variants.length, 'variant')}. The study's CSV tables have all ${formatNumber(variantCount)}.`,
         ]
       : []),
-    ...study.warnings.map((warning) => `Warning: ${warning}`),
-    ...study.notes,
     ...(viewer === null || viewer.obstacle === null ? [] : [viewer.obstacle]),
   ];
   const abouts = scenarios
@@ -60,11 +60,33 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
     'header',
     '',
     element('h1', '', `Study: ${nameOf(study)}`),
+    leadOf(study.headline.text),
     ...abouts,
-    element('p', 'lead', element('strong', '', study.headline.text)),
     element('p', 'muted', summary.join(' ')),
-    ...(warnings.length === 0 ? [] : [listOf(warnings, 'notes')]),
+    ...(limits.length === 0 ? [] : [listOf(limits, 'notes')]),
+    ...warningsOf(study),
   );
+}
+
+/** Only the first sentence is bold, because the others qualify it. */
+function leadOf(text: string): HTMLElement {
+  const [first] = /^.*?\.(?= [A-Z“]|$)/s.exec(text) ?? [text];
+  return element('p', 'lead', element('strong', '', first), text.slice(first.length));
+}
+
+/** The list starts open only if it leaves room for the results. */
+function warningsOf({ warnings, notes }: StudyData): HTMLElement[] {
+  const items = [...warnings.map((warning) => `Warning: ${warning}`), ...notes];
+  if (items.length === 0) return [];
+  const counts = [
+    ...(warnings.length === 0 ? [] : [counted(warnings.length, 'warning')]),
+    ...(notes.length === 0 ? [] : [counted(notes.length, 'note')]),
+  ];
+  const summary = element('summary', '', `${counts.join(' and ')} about these results`);
+  const details = element('details', 'notes', summary, listOf(items));
+  details.open = items.length <= MAX_OPEN_WARNINGS && matchMedia('(min-width: 601px)').matches;
+  addEventListener('beforeprint', () => (details.open = true));
+  return [details];
 }
 
 /** Appends the section with the metric picker. Returns a function that picks a metric. */

@@ -1,3 +1,4 @@
+import { withDecisionsBeforeWelfare } from '../../../sim/study/decision-metrics.ts';
 import { findShift } from '../../../sim/study/denominators.ts';
 import { companionOf, labelOf } from '../../../sim/study/metric.ts';
 import { formatNumber, formatSigned } from '../../figures/chart.ts';
@@ -10,6 +11,16 @@ import { quantileOfSorted } from '../../../core/kernel/quantile.ts';
 
 /** The table of all metrics has a column for each variant, up to this number. */
 const MAX_COLUMNS = 40;
+/** The number of such columns that fit a desktop screen. Further variants continue in another table. */
+const COLUMNS_PER_TABLE = 7;
+
+/** Lets a line break between a figure and its interval, but not inside either. */
+function wrappable(text: string, tag: 'span' | 'strong' = 'span'): HTMLElement {
+  const at = text.indexOf(' [');
+  const parts =
+    at < 0 ? [text] : [element('span', '', text.slice(0, at)), ' ', element('span', '', text.slice(at + 1))];
+  return element(tag, 'wrappable', ...parts);
+}
 
 function effectCells(effect: Effect | null): string[] {
   if (effect === null) return ['', '', '', ''];
@@ -44,11 +55,15 @@ export function metricTable(
     ...(!hasEffects ? [] : base === null ? ['baseline', '', '', ''] : effectCells(effects[metric])),
   ]);
   const more = hasEffects ? ['Difference [95 % interval]', 'Method', 'p', 'Adjusted p'] : [];
-  return tableOf(`${labelOf(metrics[metric])}: table`, [...header, ...more], rows);
+  return tableOf(
+    `${labelOf(metrics[metric])}: table`,
+    [...header, ...more],
+    rows.map(([label, ...cells]) => [label, ...cells.map((cell) => wrappable(cell))]),
+  );
 }
 
 /** A row for each metric. A click on its name calls `onPick`. */
-export function overviewTable(study: StudyData, onPick: (metric: number) => void): HTMLElement {
+export function overviewTables(study: StudyData, onPick: (metric: number) => void): HTMLElement[] {
   const { variants, metrics } = study;
   const hasStars = variants.length <= MAX_COLUMNS && variants.some(({ base }) => base !== null);
   const shifts = metrics.map(({ per }, i) => {
@@ -58,27 +73,39 @@ export function overviewTable(study: StudyData, onPick: (metric: number) => void
     );
     return variants.map((variant) => (hasStars ? findBaselineShift(study, variant, i) : overall));
   });
-  const rows = metrics.map((metric, i): Content[] => {
-    const button = buttonOf('link', {}, labelOf(metric));
+  const linkOf = (i: number): HTMLElement => {
+    const button = buttonOf('link', {}, labelOf(metrics[i]));
     button.addEventListener('click', () => onPick(i));
+    return button;
+  };
+  const cellsOf = (i: number): Content[] => {
     if (variants.length > MAX_COLUMNS) {
       const sorted = variants.flatMap(({ means }) => means[i] ?? []).sort((a, b) => a.mean - b.mean);
-      return [
-        button,
-        ...[0, 0.5, 1].map((share) => markShift(shifts[i][0], formatMean(quantileOfSorted(sorted, share)))),
-      ];
+      return [0, 0.5, 1].map((share) =>
+        wrappable(markShift(shifts[i][0], formatMean(quantileOfSorted(sorted, share)))),
+      );
     }
-    const cells = variants.map(({ means, effects }, at) =>
+    return variants.map(({ means, effects }, at) =>
       effects[i]?.isSignificant === true
-        ? element('strong', '', markShift(shifts[i][at], `${formatMean(means[i])} *`))
-        : markShift(shifts[i][at], formatMean(means[i])),
+        ? wrappable(markShift(shifts[i][at], `${formatMean(means[i])} *`), 'strong')
+        : wrappable(markShift(shifts[i][at], formatMean(means[i]))),
     );
-    return [button, ...cells];
-  });
+  };
+  const order = withDecisionsBeforeWelfare(metrics).map((metric) => metrics.indexOf(metric));
+  const cells = order.map(cellsOf);
   const columns =
     variants.length > MAX_COLUMNS
       ? ['Lowest variant', 'Middle variant', 'Highest variant']
       : variants.map(({ label }) => label);
   const title = `Means with 95 % intervals${hasStars ? ' (* differs significantly from the baseline)' : ''}`;
-  return tableOf(withShiftLegend(title, shifts.flat().some(Boolean)), ['Metric', ...columns], rows);
+  const tables = Math.ceil(columns.length / COLUMNS_PER_TABLE);
+  const width = Math.ceil(columns.length / tables);
+  return Array.from({ length: tables }, (_, part) => {
+    const partOf = <T>(all: readonly T[]): T[] => all.slice(part * width, (part + 1) * width);
+    const heading = tables === 1 ? title : `${title}, part ${part + 1} of ${tables}`;
+    const rows = order.map((i, row) => [linkOf(i), ...partOf(cells[row])]);
+    // Labels have no-break spaces, which would make a column as wide as a whole setting.
+    const header = ['Metric', ...partOf(columns).map((label) => label.replaceAll('=\u00a0', '= '))];
+    return tableOf(withShiftLegend(heading, shifts.flat().some(Boolean)), header, rows);
+  });
 }

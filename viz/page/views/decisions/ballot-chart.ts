@@ -1,5 +1,6 @@
 import { area, curveStepAfter, line, scaleLinear, select, type ScaleLinear } from 'd3';
 import type { ProposalHistory, EntryRecord, TallyRecord } from '../../../../sim/record/decisions.ts';
+import { describeOutcome, describeTally, describeVote } from '../../../decisions/decision-text.ts';
 import { formatClock } from '../../../words/clock.ts';
 import type { ChartData } from '../../download/downloads.ts';
 import type { Figure } from '../../download/standalone-svg.ts';
@@ -16,6 +17,9 @@ const LEADER = 6;
 const BOTTOM = 20;
 /** Minimum distance between ticks, in px. */
 const TICK_PITCH = 80;
+
+/** The legend's name for the votes in an election. */
+export const RANKED = 'ranked the candidates';
 
 type Scale = ScaleLinear<number, number>;
 
@@ -50,10 +54,12 @@ export function drawBallots(svg: SVGSVGElement, proposal: ProposalHistory, atUs:
           .y1((tally) => y(high(tally)))
           .curve(curveStepAfter)(steps),
       );
-  for (const [name, of] of [
+  const thresholds = [
     ['votes-needed', ({ votesNeeded }: TallyRecord) => votesNeeded],
     ['yes-needed', ({ yesNeeded }: TallyRecord) => yesNeeded],
-  ] as const)
+  ] as const;
+  // An election needs only its quorum.
+  for (const [name, of] of proposal.candidates === undefined ? thresholds : thresholds.slice(0, 1))
     root
       .append('path')
       .attr('class', name)
@@ -129,15 +135,17 @@ interface Milestone {
 }
 
 /** Returns markers for the end of the voting period, its extended end, and the decisions. */
-function milestonesOf({ closesUs, extendedUs, entries }: ProposalHistory): Milestone[] {
+function milestonesOf(proposal: ProposalHistory): Milestone[] {
+  const { closesUs, extendedUs, entries } = proposal;
   return [
     { atUs: closesUs, text: 'voting closes' },
     ...(extendedUs === null ? [] : [{ atUs: extendedUs, text: 'extended voting closes' }]),
-    ...entries.map((entry) => ({ atUs: entry.atUs, text: describeEntry(entry) })),
+    ...entries.map((entry) => ({ atUs: entry.atUs, text: describeEntry(proposal, entry) })),
   ].sort((left, right) => left.atUs - right.atUs);
 }
 
-function describeEntry({ outcome }: EntryRecord): string {
+function describeEntry({ candidates }: ProposalHistory, { outcome }: EntryRecord): string {
+  if (candidates !== undefined && outcome === 'passed') return 'election counted';
   return outcome === 'extended' ? 'vote extended' : `result: ${outcome}`;
 }
 
@@ -163,71 +171,90 @@ function drawMilestones(svg: SVGSVGElement, turns: readonly Milestone[], x: Scal
 }
 
 /** Returns the chart's text for screen readers. */
-function describe({ title, tallies, entries }: ProposalHistory): string {
+function describe(proposal: ProposalHistory): string {
+  const { title, tallies, entries } = proposal;
   const last = entries.at(-1) ?? tallies.at(-1);
   if (last === undefined) return `${title}: no ballots`;
   const { yes, no, electorate, votesNeeded, yesNeeded } = last;
+  if (proposal.candidates !== undefined)
+    return `Ballots on ${title}: finally ${describeTally(proposal, last)}, with a quorum of ${votesNeeded}`;
   return `Ballots on ${title}: finally ${yes} yes and ${no} no of ${electorate}, with a quorum of ${votesNeeded} and ${yesNeeded} yes needed`;
 }
 
+type Column = readonly [field: Exclude<keyof TallyRecord, 'atUs'>, heading: string, csv: string];
+
+const YES_OR_NO_COLUMNS: readonly Column[] = [
+  ['yes', 'Yes', 'yes'],
+  ['no', 'No', 'no'],
+  ['abstained', 'Abstained', 'abstained'],
+  ['votesNeeded', 'Quorum', 'quorum'],
+  ['yesNeeded', 'Yes needed', 'yes_needed'],
+];
+const ELECTION_COLUMNS: readonly Column[] = [
+  ['yes', 'Ranked', 'ranked'],
+  ['abstained', 'Abstained', 'abstained'],
+  ['votesNeeded', 'Quorum', 'quorum'],
+];
+
+function columnsOf({ candidates }: ProposalHistory): readonly Column[] {
+  return candidates === undefined ? YES_OR_NO_COLUMNS : ELECTION_COLUMNS;
+}
+
 export function listBallots(proposal: ProposalHistory): HTMLTableElement {
+  const columns = columnsOf(proposal);
   return tableOf(
     'Ballots in order of arrival',
     [
       { heading: 'Time', isNumber: true },
       { heading: 'Event' },
-      { heading: 'Yes', isNumber: true },
-      { heading: 'No', isNumber: true },
-      { heading: 'Abstained', isNumber: true },
-      { heading: 'Quorum', isNumber: true },
-      { heading: 'Yes needed', isNumber: true },
+      ...columns.map(([, heading]) => ({ heading, isNumber: true as const })),
     ],
-    stepsOf(proposal).map((step) => {
-      const what = describeStep(proposal, step);
-      const { atUs, yes, no, abstained, votesNeeded, yesNeeded } = step;
-      return [formatClock(atUs), what, ...[yes, no, abstained, votesNeeded, yesNeeded].map(String)];
-    }),
+    stepsOf(proposal).map((step) => [
+      formatClock(step.atUs),
+      describeStep(proposal, step),
+      ...columns.map(([field]) => String(step[field])),
+    ]),
   );
 }
 
-function describeStep({ said: ballots }: ProposalHistory, step: TallyRecord | EntryRecord): string {
-  if ('outcome' in step) return describeEntry(step);
-  return ballots
+function describeStep(proposal: ProposalHistory, step: TallyRecord | EntryRecord): string {
+  if ('outcome' in step)
+    return step.elected === undefined ? describeEntry(proposal, step) : describeOutcome(proposal, step);
+  return proposal.said
     .filter(({ atUs }) => atUs === step.atUs)
-    .map(({ operator, choice, to }) => `${operator} ${choice}${to === null ? '' : ` to ${to}`}`)
-    .join(', ');
+    .map((ballot) => {
+      const { operator, choice, to } = ballot;
+      if (choice === 'ranks') return `${operator} ${describeVote({ ...ballot, vote: choice })}`;
+      return `${operator} ${choice}${to === null ? '' : ` to ${to}`}`;
+    })
+    .join(proposal.candidates === undefined ? ', ' : '; ');
 }
 
-export function ballotFigure(svg: SVGSVGElement, { title }: ProposalHistory): Figure {
+export function ballotFigure(svg: SVGSVGElement, { title, candidates }: ProposalHistory): Figure {
+  const isElection = candidates !== undefined;
   return {
     title: `Votes on “${title}”`,
     subtitle: `Vertical axis: votes. Horizontal axis: ${TIME_AXIS}.`,
     svg,
     legend: [
-      { label: 'yes', colour: 'var(--series-cluster)' },
-      { label: 'no', colour: 'var(--series-cluster-unreachable)' },
+      { label: isElection ? RANKED : 'yes', colour: 'var(--series-cluster)' },
+      ...(isElection ? [] : [{ label: 'no', colour: 'var(--series-cluster-unreachable)' }]),
       { label: 'abstained', colour: 'var(--link)' },
       { label: 'quorum (minimum turnout)', colour: 'var(--ink)', shape: 'dashed' },
-      { label: 'yes votes needed', colour: 'var(--ink)', shape: 'line' },
+      ...(isElection ? [] : [{ label: 'yes votes needed', colour: 'var(--ink)', shape: 'line' as const }]),
     ],
   };
 }
 
 export function ballotData(proposal: ProposalHistory): ChartData {
+  const columns = columnsOf(proposal);
   return {
-    columns: ['proposal', 'time_s', 'event', 'yes', 'no', 'abstained', 'quorum', 'yes_needed'],
-    rows: stepsOf(proposal).map((step) => {
-      const { atUs, yes, no, abstained, votesNeeded, yesNeeded } = step;
-      return [
-        proposal.title,
-        atUs / 1e6,
-        describeStep(proposal, step),
-        yes,
-        no,
-        abstained,
-        votesNeeded,
-        yesNeeded,
-      ];
-    }),
+    columns: ['proposal', 'time_s', 'event', ...columns.map(([, , name]) => name)],
+    rows: stepsOf(proposal).map((step) => [
+      proposal.title,
+      step.atUs / 1e6,
+      describeStep(proposal, step),
+      ...columns.map(([field]) => step[field]),
+    ]),
   };
 }

@@ -6,9 +6,15 @@ import type {
   TrackRecord,
 } from '../../../../sim/record/decisions.ts';
 import { formatClock } from '../../../words/clock.ts';
-import { findRules, isContested, isVotedOn } from '../../proposal-status.ts';
+import { findRules, findVoter, isContested, isVotedOn } from '../../../decisions/proposal-status.ts';
 import { findCouncilSettings } from '../../guidance.ts';
-import { describeTerm, formatShare, describeTarget, formatValue } from '../../decision-text.ts';
+import {
+  describeTerm,
+  formatShare,
+  describeTarget,
+  describeVote,
+  formatValue,
+} from '../../../decisions/decision-text.ts';
 import { nodesOf } from '../../nodes.ts';
 import { countOf, shortNodeName } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
@@ -156,7 +162,7 @@ function drawOperators(
         : operators.some((other) => other.name !== name && other.node === node)
           ? 'none: shares a validator with another operator'
           : `from ${formatClock(votesFromUs)}`,
-      ...(proposal === null ? [] : [describeVote(proposal, name, atUs)]),
+      ...(proposal === null ? [] : [describeVote(findVoter(proposal, name, atUs))]),
     ]),
   );
   operators.forEach(({ node }, i) =>
@@ -169,14 +175,6 @@ function drawOperators(
 function describeValidators({ operators, quorum }: RulesSnapshot): string {
   const validators = new Set(operators.map(({ node }) => node)).size;
   return `Operators vote, and their validator nodes count the ballots. Whatever the turnout, ${quorum} of ${countOf(validators, 'validator')} must sign the count.`;
-}
-
-function describeVote({ said: ballots }: ProposalHistory, operator: string, atUs: number): string {
-  const own = ballots.filter((one) => one.operator === operator && one.atUs <= atUs);
-  const choices = [...new Set(own.map(({ choice }) => choice))].filter((one) => one !== 'delegates');
-  if (choices.length > 0) return choices.length > 1 ? 'void: voted twice' : choices[0];
-  const delegate = own.at(-1)?.to ?? null;
-  return delegate === null ? 'not voted' : `delegated to ${delegate}`;
 }
 
 /** What each kind of change decides, where its name does not say so. */

@@ -3,14 +3,14 @@ import { throttleFetch } from '../../polling.ts';
 import { drawDropdown } from '../../choice.ts';
 import { drawDownloads, originOf } from '../../download/downloads.ts';
 import { findCouncil } from '../../guidance.ts';
-import { findRules, findStatus, isVotedOn } from '../../proposal-status.ts';
+import { findRules, findStatus, isVotedOn } from '../../../decisions/proposal-status.ts';
 import { openOnClick, redraw } from '../../elements.ts';
 import { clusterOf } from '../../nodes.ts';
 import type { PageView, ViewContext } from '../../page-view.ts';
 import { rovingFocus } from '../../roving-focus.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
 import { ServerUnreachable } from '../../source/source.ts';
-import { ballotData, ballotFigure, drawBallots, listBallots } from './ballot-chart.ts';
+import { ballotData, ballotFigure, drawBallots, listBallots, RANKED } from './ballot-chart.ts';
 import './decisions.css';
 import { drawCurrentRules } from './current-rules.ts';
 import { drawProposals } from './proposal-list.ts';
@@ -27,7 +27,7 @@ const MAIN = `
       <figcaption>
         <strong></strong>
         Number of votes:
-        <span class="yes">yes</span><span class="no">no</span><span class="abstained">abstained</span>
+        <span class="yes"></span><span class="no">no</span><span class="abstained">abstained</span>
         <span class="votes-needed">quorum (minimum turnout)</span><span class="yes-needed">yes votes needed</span>
       </figcaption>
       <svg role="img"></svg>
@@ -183,6 +183,9 @@ class DecisionsPage {
     figure.hidden = shown === undefined || !isVotedOn(shown);
     if (shown === undefined || figure.hidden) return;
     figure.querySelector('strong')!.textContent = shown.title;
+    const isElection = shown.candidates !== undefined;
+    this.find('figcaption .yes').textContent = isElection ? RANKED : 'yes';
+    for (const part of ['.no', '.yes-needed']) this.find(`figcaption ${part}`).hidden = isElection;
     drawBallots(this.find<SVGSVGElement>('.ballots svg'), shown, this.place.store.positionUs);
     if (this.tabled === shown) return;
     this.tabled = shown;

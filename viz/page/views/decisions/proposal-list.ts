@@ -6,8 +6,13 @@ import {
   findStatus,
   findTally,
   isVotedOn,
-} from '../../proposal-status.ts';
-import { describeChange, STATUS_LABELS } from '../../decision-text.ts';
+} from '../../../decisions/proposal-status.ts';
+import {
+  describeChanges,
+  describeOutcome,
+  describeTally,
+  STATUS_LABELS,
+} from '../../../decisions/decision-text.ts';
 import { textOf } from '../../elements.ts';
 import { linkOf, tableOf } from '../../table.ts';
 
@@ -35,14 +40,16 @@ export function drawProposals(
       const isVoted = isVotedOn(proposal);
       const state = textOf(
         'standing',
-        isVoted || standing !== 'passed' ? STATUS_LABELS[standing] : 'recorded',
+        standing === 'passed' ? describePassed(proposal) : STATUS_LABELS[standing],
       );
       state.dataset['standing'] = standing;
       state.dataset['test'] = 'standing';
       const count = findDecidingEntry(proposal, atUs);
       return [
         linkOf('proposal', proposal.id, proposal.title),
-        proposal.changes.map((change) => describeChange(change, decisions)).join('; '),
+        standing === 'passed' && count?.elected !== undefined
+          ? describeOutcome(proposal, count)
+          : describeChanges(proposal, decisions).join('; '),
         state,
         isVoted ? drawBar(proposal, atUs) : '',
         count !== null
@@ -61,11 +68,17 @@ export function drawProposals(
   return table;
 }
 
-/** Draws the votes as shares of the electorate, with a mark at the number of yes votes needed. */
+function describePassed(proposal: ProposalHistory): string {
+  if (!isVotedOn(proposal)) return 'recorded';
+  return proposal.candidates === undefined ? STATUS_LABELS.passed : 'counted';
+}
+
+/** Draws the votes as shares of the electorate, with a mark at the yes votes needed, or at an election's quorum. */
 function drawBar(proposal: ProposalHistory, atUs: number): HTMLElement | string {
   const tally = findTally(proposal, atUs);
   if (tally === null) return '';
-  const { yes, no, abstained, electorate, yesNeeded } = tally;
+  const { yes, no, abstained, electorate, votesNeeded, yesNeeded } = tally;
+  const isElection = proposal.candidates !== undefined;
   const bar = textOf('vote-bar', '');
   const share = (count: number): string => `${((100 * count) / electorate).toFixed(1)}%`;
   for (const [name, count] of [
@@ -78,9 +91,11 @@ function drawBar(proposal: ProposalHistory, atUs: number): HTMLElement | string 
     bar.append(part);
   }
   const mark = textOf('needed', '');
-  mark.style.left = share(yesNeeded);
+  mark.style.left = share(isElection ? votesNeeded : yesNeeded);
   bar.append(mark);
-  const summary = `${yes} yes, ${no} no of ${electorate}; ${yesNeeded} yes needed`;
+  const summary = isElection
+    ? `${describeTally(proposal, tally)}; the quorum is ${votesNeeded}`
+    : `${yes} yes, ${no} no of ${electorate}; ${yesNeeded} yes needed`;
   bar.title = summary;
   bar.role = 'img';
   bar.ariaLabel = summary;

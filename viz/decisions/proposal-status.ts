@@ -77,20 +77,30 @@ export interface Voter {
   /** The delegate, if the vote is delegated. */
   readonly to: string | null;
   readonly atUs: number | null;
+  /** In an election, the ranked candidates. Runs up to release 0.5.0 do not record them. */
+  readonly ranking?: readonly string[];
 }
 
 export function findVoters(decisions: Decisions, proposal: ProposalHistory, atUs: number): Voter[] {
-  const untilUs = Math.min(atUs, findDecidingEntry(proposal, atUs)?.atUs ?? atUs);
-  const { operators = [] } = findRules(decisions, proposal.cluster, untilUs) ?? {};
+  const entry = findDecidingEntry(proposal, atUs);
+  const untilUs = entry?.atUs ?? atUs;
+  // The rules at the time of a decision may already lack the operator that it removed.
+  const before = entry === null ? null : findRules(decisions, proposal.cluster, untilUs - 1);
+  const { operators = [] } = before ?? findRules(decisions, proposal.cluster, untilUs) ?? {};
   return operators
     .filter(({ votesFromUs }) => votesFromUs <= untilUs)
-    .map(({ name }): Voter => {
-      const own = proposal.said.filter((one) => one.operator === name && one.atUs <= untilUs);
-      const ballots = own.filter(({ choice }) => choice !== 'delegates');
-      const last = ballots[0] ?? own.at(-1);
-      if (last === undefined || (last.choice === 'delegates' && last.to === null))
-        return { name, vote: 'nothing', to: null, atUs: null };
-      const isTorn = ballots.some(({ choice }) => choice !== last.choice);
-      return { name, vote: isTorn ? 'twice' : last.choice, to: last.to, atUs: last.atUs };
-    });
+    .map(({ name }) => findVoter(proposal, name, untilUs));
+}
+
+export function findVoter({ said }: ProposalHistory, name: string, atUs: number): Voter {
+  const own = said.filter((one) => one.operator === name && one.atUs <= atUs);
+  const ballots = own.filter(({ choice }) => choice !== 'delegates');
+  const last = ballots[0] ?? own.at(-1);
+  if (last === undefined || (last.choice === 'delegates' && last.to === null))
+    return { name, vote: 'nothing', to: null, atUs: null };
+  const { choice, to, ranking } = last;
+  // A ballot is recorded once, so two ranked ballots differ, even in a run that does not record their rankings.
+  const isTorn = ballots.some((one) => one !== last && (one.choice !== choice || choice === 'ranks'));
+  if (isTorn) return { name, vote: 'twice', to, atUs: last.atUs };
+  return { name, vote: choice, to, atUs: last.atUs, ...(ranking && { ranking }) };
 }

@@ -18,7 +18,10 @@ import {
   findVoters,
   isContested,
   type ProposalStatus,
+  type Voter,
 } from './proposal-status.ts';
+import { countFirstPreferences, describeMethod, describeRanking, describeSeats } from './election-text.ts';
+import { listOf } from '../words/lists.ts';
 import { countOf } from '../words/sentences.ts';
 
 export function describeTerm(us: number | null): string {
@@ -42,7 +45,7 @@ export function formatValue({ what, name }: ChangeRecord, value: number | null):
 
 /** Labels for the values 0 and 1 of each on/off setting. */
 const SWITCHES: Readonly<Record<string, readonly [off: string, on: string]>> = {
-  export: ['disabled', 'as set by peerings'],
+  export: ['disabled', 'allowed by peerings'],
   peering: ['suspended', 'active'],
   model: ['blocked', 'allowed'],
   release: ['blocked', 'allowed'],
@@ -132,8 +135,23 @@ export const STATUS_LABELS: Readonly<Record<ProposalStatus, string>> = {
   dropped: 'dropped',
 };
 
-export function statusHeading(standing: ProposalStatus): string {
-  if (standing === 'passed') return 'Why did it pass?';
+/** Lists a proposal's changes, or the candidates of an election. */
+export function describeChanges({ changes, candidates }: ProposalHistory, decisions: Decisions): string[] {
+  return candidates === undefined
+    ? changes.map((change) => describeChange(change, decisions))
+    : [
+        `election to the council, with the ${candidates.length === 1 ? 'candidate' : 'candidates'} ${listOf(candidates)}`,
+      ];
+}
+
+/** Returns an entry's outcome, or who it elected or recalled. */
+export function describeOutcome({ candidates }: ProposalHistory, entry: EntryRecord): string {
+  const changesSeats = candidates !== undefined || entry.recalled !== undefined;
+  return changesSeats && entry.outcome === 'passed' ? describeSeats(entry) : entry.outcome;
+}
+
+export function statusHeading({ candidates }: ProposalHistory, standing: ProposalStatus): string {
+  if (standing === 'passed') return candidates === undefined ? 'Why did it pass?' : 'Who won?';
   return standing === 'rejected' || standing === 'no quorum' ? 'Why did it fail?' : 'Current status';
 }
 
@@ -162,7 +180,7 @@ export function explainStatus(decisions: Decisions, proposal: ProposalHistory, a
     case 'overruled':
       return ['Validators signed a conflicting decision, and the operators chose that one.'];
     case 'voting':
-      return [...extended, `Voting closes at ${formatClock(untilUs)}.`, ...describeForecast(tally)];
+      return [...extended, `Voting closes at ${formatClock(untilUs)}.`, ...describeForecast(proposal, tally)];
     case 'counting':
       return [
         ...extended,
@@ -174,13 +192,14 @@ export function explainStatus(decisions: Decisions, proposal: ProposalHistory, a
   }
 }
 
-function describeForecast(tally: TallyRecord | null): string[] {
+function describeForecast(proposal: ProposalHistory, tally: TallyRecord | null): string[] {
   if (tally === null) return [];
   const { yes, no, abstained, votesNeeded, yesNeeded } = tally;
   const missing = votesNeeded - (yes + no + abstained);
-  const soFar = `So far ${describeTally(tally)}.`;
+  const soFar = `So far ${describeTally(proposal, tally)}.`;
   if (missing > 0)
     return [soFar, `It needs ${countOf(missing, 'more vote')} to reach the quorum of ${votesNeeded}.`];
+  if (proposal.candidates !== undefined) return [soFar, 'The election has its quorum.'];
   return [
     soFar,
     yes >= yesNeeded
@@ -189,8 +208,13 @@ function describeForecast(tally: TallyRecord | null): string[] {
   ];
 }
 
-function describeTally({ yes, no, abstained, electorate }: TallyRecord): string {
+export function describeTally(
+  { candidates }: ProposalHistory,
+  { yes, no, abstained, electorate }: TallyRecord,
+): string {
   const abstentions = abstained === 0 ? '' : `, ${abstained} abstained`;
+  if (candidates !== undefined)
+    return `${yes} of ${electorate} operators ranked the candidates${abstentions}`;
   return `${yes + no + abstained} of ${electorate} operators voted: ${yes} yes, ${no} no${abstentions}`;
 }
 
@@ -211,13 +235,13 @@ function explainResult(
 ): string[] {
   const { yes, no, abstained, votesNeeded, yesNeeded, outcome, height, contestedUs } = count;
   const when = `Decision ${height}, at ${formatClock(count.atUs)}.`;
-  const votes = `${describeTally(count)}.`;
+  const votes = `${describeTally(proposal, count)}.`;
   const hasQuorum = yes + no + abstained >= votesNeeded;
   const whys = [
     when,
     votes,
     `The quorum of ${countOf(votesNeeded, 'vote')} was ${hasQuorum ? 'reached' : 'not reached'}.`,
-    ...(hasQuorum
+    ...(hasQuorum && proposal.candidates === undefined
       ? [
           `At this turnout it needed ${countOf(yesNeeded, 'yes vote')}, so it ${yes >= yesNeeded ? 'passed' : 'was rejected'}.`,
         ]
@@ -227,11 +251,48 @@ function explainResult(
     return [
       `Validators signed two conflicting entries at position ${height} of the decision log.`,
       'Neither takes effect until the operators choose one.',
-      `This one says “${outcome}”. ${votes}`,
+      `This one says “${describeOutcome(proposal, count)}”. ${votes}`,
     ];
   if (contestedUs !== null && contestedUs <= atUs)
     whys.push('There was a conflicting entry, and the operators chose this one.');
+  if (outcome === 'passed' && (proposal.candidates !== undefined || count.recalled !== undefined))
+    return [
+      `The region ${describeSeats(count)}.`,
+      ...whys,
+      ...(count.elected?.length ? describeMethod(count) : []),
+      ...describeFirstPreferences(decisions, proposal, atUs),
+      ...describeTerms(decisions, proposal),
+    ];
+  if (outcome === 'rejected' && proposal.candidates !== undefined)
+    whys.push('No candidate agreed to stand, which it does by ranking itself on its own ballot.');
   return outcome === 'passed' ? [...whys, describeEffect(decisions, proposal, atUs)] : whys;
+}
+
+/** Returns nothing unless the recorded rankings add up to the count, which they do not with delegated or late votes. */
+export function describeFirstPreferences(
+  decisions: Decisions,
+  proposal: ProposalHistory,
+  atUs: number,
+): string[] {
+  const ballots = findVoters(decisions, proposal, atUs).flatMap(({ ranking }) =>
+    ranking === undefined ? [] : { ranking, votes: 1 },
+  );
+  if (ballots.length === 0 || ballots.length !== findTally(proposal, atUs)?.yes) return [];
+  const totals = countFirstPreferences(proposal.candidates!, ballots);
+  if (totals.length > 1 && totals.every(([, votes]) => votes === totals[0][1]))
+    return [`Each candidate had ${countOf(totals[0][1], 'first preference')}.`];
+  return [`First preferences: ${totals.map(([name, votes]) => `${votes} for ${name}`).join(', ')}.`];
+}
+
+function describeTerms({ rules }: Decisions, { id }: ProposalHistory): string[] {
+  const seats = rules.flatMap(({ settings }) =>
+    settings.filter(({ what, proposal }) => what === 'seat' && proposal === id),
+  );
+  const lines = seats.map(({ name, operator, fromUs, untilUs }) => {
+    const end = untilUs === null ? 'has no end' : `runs until ${formatClock(untilUs)}`;
+    return `The term of ${operator} in seat ${name.split('@')[0]} starts at ${formatClock(fromUs)} and ${end}.`;
+  });
+  return [...new Set(lines)];
 }
 
 function describeEffect(
@@ -259,18 +320,25 @@ function describeEffect(
 /** Lists the voters, with one line per choice. */
 export function describeVoters(decisions: Decisions, proposal: ProposalHistory, atUs: number): string[] {
   const lines = new Map<string, string[]>();
-  for (const { name, vote, to } of findVoters(decisions, proposal, atUs)) {
-    const label = vote === 'delegates' ? `delegated to ${to}` : VOTE_LABELS[vote];
-    lines.set(label, [...(lines.get(label) ?? []), name]);
+  const rankings: string[] = [];
+  for (const voter of findVoters(decisions, proposal, atUs)) {
+    const label = describeVote(voter);
+    if (voter.ranking === undefined) lines.set(label, [...(lines.get(label) ?? []), voter.name]);
+    else rankings.push(`${voter.name} ${label}`);
   }
-  return [...lines].map(([label, names]) => `${label}: ${names.join(', ')}`);
+  return [...rankings, ...[...lines].map(([label, names]) => `${label}: ${names.join(', ')}`)];
+}
+
+export function describeVote({ vote, to, ranking }: Pick<Voter, 'vote' | 'to' | 'ranking'>): string {
+  if (ranking !== undefined) return `ranks ${describeRanking(ranking)}`;
+  return vote === 'delegates' ? `delegated to ${to}` : VOTE_LABELS[vote];
 }
 
 const VOTE_LABELS = {
   yes: 'yes',
   no: 'no',
   abstains: 'abstains',
-  delegates: 'delegates',
+  ranks: 'ranks the candidates (order not recorded)',
   twice: 'void (conflicting ballots)',
   nothing: 'not voted',
 } as const;

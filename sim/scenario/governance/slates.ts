@@ -1,0 +1,34 @@
+/** The candidates of an election. Those that are also in `for` form a slate, which divides the voters. */
+import type { ResolvedScenario } from '../resolved.ts';
+import { DEFAULT_APPEAL } from './resolve-proposals.ts';
+import type { ResolvedProposal } from './resolved-governance.ts';
+
+/** Returns the candidates' operator numbers, or an empty list for a yes/no proposal. */
+export function candidatesOf({ changes }: ResolvedProposal): number[] {
+  return changes.flatMap(({ what, operator }) => (what === 'stand' ? operator! : []));
+}
+
+export function hasElection({ assemblies = [] }: ResolvedScenario): boolean {
+  return assemblies.some(({ proposals }) => proposals.some((one) => candidatesOf(one).length > 0));
+}
+
+/** Returns -1 for an operator in `against`, 1 for any other in `for`, and otherwise 0. */
+export function sideOf(operator: number, { wantedBy, unwantedBy }: ResolvedProposal): number {
+  return unwantedBy.includes(operator) ? -1 : Number(wantedBy.includes(operator));
+}
+
+/** Returns a warning for each kind of key that cannot affect an election's rankings. */
+export function listIdleElectionKeys(proposal: ResolvedProposal): string[] {
+  const candidates = candidatesOf(proposal);
+  if (candidates.length === 0) return [];
+  const { wantedBy, unwantedBy, appeal, position } = proposal;
+  const { length } = candidates.filter((one) => sideOf(one, proposal) > 0);
+  const warnings: string[] = [];
+  if (wantedBy.length + unwantedBy.length > 0 && (length === 0 || length === candidates.length))
+    warnings.push(
+      `"for" and "against" do not change the rankings, because ${length === 0 ? 'no' : 'every'} candidate is in "for"; list a group there together with its own candidates`,
+    );
+  if (appeal !== DEFAULT_APPEAL || position.some((one) => one !== 0))
+    warnings.push('"appeal" and "position" do not change the rankings in an election');
+  return warnings;
+}

@@ -1,0 +1,91 @@
+import { expect } from 'chai';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { twoClustersText } from '../../sim/support/election-scenario.ts';
+import { readCsv, watershed } from '../support/study-folders.ts';
+
+const town = (proposals: string): string => `
+scenario: town
+fidelity: aggregate
+duration: 3y
+include: [regions.yaml]
+clusters: { town: { region: eu/fr, operators: { count: 9 }, nodes: { door: { types: [gateway, index] } } } }
+governance:
+  people: [{ operators: 1, weight: 1 }]
+  proposals: [${proposals}]
+`;
+
+describe('decisions in a study', () => {
+  let folder: string;
+  function output(line: string): string {
+    const result = watershed(folder, ...line.split(' '));
+    expect(result.status, result.output).to.equal(0);
+    return result.output.trim();
+  }
+
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), 'watershed-decisions-'));
+    writeFileSync(join(folder, 'seats.yaml'), twoClustersText({}));
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  it('open with other winners, and are not said to be equal', () => {
+    const text = output(
+      'sweep seats.yaml --set governance.regions.eu.proposals.0.elections.method=transferable,lot --seeds 1..8 --jobs 1 --out lot',
+    );
+    const winners = readCsv(join(folder, 'lot/votes.csv'))
+      .filter(({ proposal }) => proposal === 'election')
+      .map(({ elected }) => elected.split('+').sort().join());
+    const changed = winners.slice(0, 8).filter((one, i) => one !== winners[8 + i]).length;
+    expect(text)
+      .to.match(/^The election winners differ between method=transferable and method=lot/)
+      .and.include(`under ${changed} of 8 seeds`)
+      .and.include('small: seats won')
+      .and.not.include('no outcome differs');
+  });
+
+  it('are not said to be equal if other proposals pass, although every metric is equal', () => {
+    for (const [file, names] of Object.entries({ 'a.yaml': ['up', 'down'], 'b.yaml': ['down', 'up'] })) {
+      // The first proposal removes the author of the second. Without stakes, welfare is 0 in either order.
+      const proposals = names.map((name, i) => `{ at: ${i + 1}mo, name: ${name}, by: 2, remove: 2 }`);
+      writeFileSync(
+        join(folder, file),
+        town(proposals.join()).replace('operators: 1, weight: 1', 'operators: 1..9, stake: 0'),
+      );
+    }
+    expect(output('compare a.yaml b.yaml --seeds 1..5 --jobs 1'))
+      .to.match(/^The decisions differ between .* under 5 of 5 seeds\. No tested mean differs/)
+      .and.not.include('no outcome differs');
+  });
+
+  it('lead with capture, and print it before welfare', () => {
+    const grab = '{ at: 1mo, every: 1mo, name: grab, parameters: { retries: 3 }, for: 1, appeal: -0.6 }';
+    writeFileSync(join(folder, 'town.yaml'), town(grab));
+    expect(output('sweep town.yaml --set governance.people.0.weight=1,2,6 --seeds 1..5 --jobs 1'))
+      .to.match(/^The share of proposals that pass against the majority \(“captured”\) rises from 0 %/)
+      .and.match(/captured, % .*total welfare/)
+      .and.include('weight=2: no outcome differs')
+      .and.not.include('may be unused');
+  });
+
+  it('lead with the tariff that wins', () => {
+    const file = resolve('examples/assembly/metering.yaml');
+    expect(output(`sweep ${file} --set aggregate.spread=0%,50% --seeds 1..3 --jobs 1`))
+      .to.match(/^The chance that the members adopt the tariff “metered” rises from 0 %/)
+      .and.include('keep the current tariff goes from 100 % to 0 %');
+  });
+
+  it('are explained by `run` and `why` in aggregate mode', () => {
+    const report = output('run seats.yaml --out one');
+    const [first, second, third] = readCsv(join(folder, 'one/votes.csv'))[1]['elected'].split('+');
+    const winners = `elected ${first}, ${second} and ${third}`;
+    expect(report).to.include(winners);
+    const firsts = readCsv(join(folder, 'one/ballots.csv')).filter(({ ranking }) =>
+      ranking.startsWith(`${first}+`),
+    );
+    expect(output('why one proposal election'))
+      .to.include(`${winners}, but not`)
+      .and.include(`${first}: ${firsts.length} `);
+  });
+});
