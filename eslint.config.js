@@ -156,7 +156,7 @@ const LAYERS = {
     'pilot',
     '*',
   ],
-  viz: ['words', 'data', 'why', 'figures', '*', 'pair', 'study', 'page'],
+  viz: ['words', 'decisions', 'data', 'why', 'figures', '*', 'pair', 'study', 'page'],
 };
 
 /** The paths that each folder may import. The first key that matches a file applies. */

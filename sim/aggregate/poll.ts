@@ -7,7 +7,7 @@ import { hasQuorum } from '../../core/governance/voting/tally.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import type { Opinions } from '../people/governance/opinions.ts';
 import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
-import { candidatesOf } from '../scenario/governance/slates.ts';
+import { candidatesOf } from '../people/governance/slates.ts';
 import { sumOf, WEIGHT_UNITS } from '../base/arithmetic.ts';
 import type { PollView, Tally } from './definitions.ts';
 import type { Hook, Subject } from './hook.ts';

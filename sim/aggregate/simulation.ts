@@ -24,7 +24,7 @@ import { listEvents } from './events.ts';
 import { PeerAccount } from './peer-account.ts';
 import { VotingBody, type DecidedProposal } from './voting-body.ts';
 import { withFreshExtensions } from '../extensions/registry.ts';
-import { hasElection } from '../scenario/governance/slates.ts';
+import { hasElection } from '../scenario/governance/election-input.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 import { listEstimateWarnings } from '../scenario/models/profile-warnings.ts';
 

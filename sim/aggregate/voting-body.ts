@@ -12,7 +12,7 @@ import type {
   ResolvedGovernance,
 } from '../scenario/governance/resolved-governance.ts';
 import { NO_EFFECT } from '../scenario/governance/idle-decisions.ts';
-import { candidatesOf } from '../scenario/governance/slates.ts';
+import { candidatesOf } from '../people/governance/slates.ts';
 import { ALL_PEERS } from '../scenario/aggregate/resolved-aggregate.ts';
 import { isForMembers } from '../scenario/aggregate/resolved-assembly.ts';
 import { Agenda, warnOfPriceCut, type Submission } from './agenda.ts';

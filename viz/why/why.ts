@@ -2,7 +2,6 @@
 import { openRun } from '../data/run-folder.ts';
 import { explainIn, type Question, type Reasons } from './explain.ts';
 
-export { explainAggregateProposal } from './aggregate-proposal.ts';
 export { SUBJECTS, type Reasons, type Subject } from './explain.ts';
 
 /** @throws ViewError if the run lacks the necessary records */

@@ -3,7 +3,7 @@ import { expectBoolean, expectOneOf, guard, type RunPosition } from '../../exten
 import { KeyedRandom, randomRoot } from '../../extensions/random.ts';
 import { findDefinition, type Found } from '../../extensions/registry.ts';
 import type { Vote, VoterContext, VoterView } from '../../extensions/voter-behaviour.ts';
-import { candidatesOf, sideOf } from '../../scenario/governance/slates.ts';
+import { candidatesOf, sideOf } from './slates.ts';
 import type {
   Behaviour,
   ResolvedGovernance,

@@ -9,7 +9,7 @@ import { SECOND_US } from '../../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { drawKeyed, keyOfName } from '../../engine/seeds.ts';
 import type { ResolvedProposal } from '../../scenario/governance/resolved-governance.ts';
-import { candidatesOf } from '../../scenario/governance/slates.ts';
+import { candidatesOf } from './slates.ts';
 import { DecisionReader } from './decision-reader.ts';
 import {
   signAppointment,

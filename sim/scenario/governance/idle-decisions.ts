@@ -5,7 +5,7 @@ import { ALL_PEERS } from '../aggregate/resolved-aggregate.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { isSetupProposal } from './resolve-scope.ts';
 import type { ResolvedChange } from './resolved-governance.ts';
-import { listIdleElectionKeys } from './slates.ts';
+import { listIdleElectionKeys } from './election-input.ts';
 
 type Scope = 'cluster' | 'region' | 'council';
 

@@ -13,7 +13,7 @@ const forSeeds = (check: (seed: number) => void): void =>
 
 describe('elections in aggregate mode', () => {
   it('record ballots from which the winners can be recounted', () => {
-    const { votes, ballots, measurements } = run({ election: 'for: big' });
+    const { votes, ballots, measurements } = run({ election: 'for: big, against: small' });
     const { candidates, elected } = votes[1];
     expect(ballots).to.have.length(40);
     const recount = countTransferableVote({

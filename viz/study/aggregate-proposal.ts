@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import type { RankedBallotRecord, VoteRecord } from '../../sim/aggregate/records.ts';
 import { countFirstPreferences, describeMethod, describeSeats } from '../decisions/election-text.ts';
 import { formatNumber } from '../figures/chart.ts';
-import { readRows, recordOf } from '../study/csv-rows.ts';
-import type { Reasons } from './explain.ts';
-import { listOf } from './format.ts';
+import { readRows, recordOf } from './csv-rows.ts';
+import type { Reasons } from '../why/explain.ts';
+import { listOf } from '../words/lists.ts';
 
 /** @throws ViewError if a table is unreadable */
 export async function explainAggregateProposal(folder: string, name: string): Promise<Reasons> {

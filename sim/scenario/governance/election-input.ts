@@ -1,20 +1,11 @@
-/** The candidates of an election. Those that are also in `for` form a slate, which divides the voters. */
+/** Finds a scenario's elections, and the keys that have no effect on them. */
+import { candidatesOf, sideOf } from '../../people/governance/slates.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { DEFAULT_APPEAL } from './resolve-proposals.ts';
 import type { ResolvedProposal } from './resolved-governance.ts';
 
-/** Returns the candidates' operator numbers, or an empty list for a yes/no proposal. */
-export function candidatesOf({ changes }: ResolvedProposal): number[] {
-  return changes.flatMap(({ what, operator }) => (what === 'stand' ? operator! : []));
-}
-
 export function hasElection({ assemblies = [] }: ResolvedScenario): boolean {
   return assemblies.some(({ proposals }) => proposals.some((one) => candidatesOf(one).length > 0));
-}
-
-/** Returns -1 for an operator in `against`, 1 for any other in `for`, and otherwise 0. */
-export function sideOf(operator: number, { wantedBy, unwantedBy }: ResolvedProposal): number {
-  return unwantedBy.includes(operator) ? -1 : Number(wantedBy.includes(operator));
 }
 
 /** Returns a warning for each kind of key that cannot affect an election's rankings. */
