@@ -1,13 +1,8 @@
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { parseDuration } from '../../formats/units.ts';
 import { ViewError } from '../../viz/data/view.ts';
-import {
-  explain,
-  explainAggregateProposal,
-  SUBJECTS,
-  type Reasons,
-  type Subject,
-} from '../../viz/why/why.ts';
+import { explainAggregateProposal } from '../../viz/study/aggregate-proposal.ts';
+import { explain, SUBJECTS, type Reasons, type Subject } from '../../viz/why/why.ts';
 import { isAggregateRun, refusesAggregateRun } from '../aggregate/refusal.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
