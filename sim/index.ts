@@ -72,6 +72,7 @@ export type {
   ClusterEvent,
   CohortRecord,
   MonthRecord,
+  IncomeRecord,
   QuintileRecord,
   RunRecords,
   RankedBallotRecord,

@@ -1,8 +1,9 @@
 import { groups } from 'd3-array';
 import { countWarmUpMonths } from '../../sim/aggregate/calendar.ts';
 import { sumOf } from '../../sim/base/arithmetic.ts';
+import { describeIncomes } from '../../sim/aggregate/income-sources.ts';
 import { hasUnequalUse } from '../../sim/aggregate/measurements.ts';
-import { sumsOver, type Outcomes, type VoteRecord } from '../../sim/aggregate/records.ts';
+import { sumsOver, type QuintileRecord, type VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { withDecisionsBeforeWelfare } from '../../sim/study/decision-metrics.ts';
@@ -162,14 +163,18 @@ function printEvents({ events }: AggregateResult): void {
   printLine();
 }
 
-function printPeople({ quintiles, cohorts, currency }: AggregateResult, scenario: ResolvedScenario): void {
+function printPeople(
+  { quintiles, cohorts, currency, incomes = [] }: AggregateResult,
+  scenario: ResolvedScenario,
+): void {
   const print = (
     title: string,
     labels: readonly string[],
-    partOf: (i: number) => readonly Outcomes[],
+    partOf: (i: number) => readonly QuintileRecord[],
   ): void => {
     const rows = labels.map((label, i) => {
       const sum = sumsOver(partOf(i));
+      const withIncome = sumsOver(partOf(i).filter(({ quintile }) => quintile > 0));
       const per = (part: number, whole: number): string => (whole === 0 ? '-' : (part / whole).toFixed(2));
       return [
         label,
@@ -177,16 +182,18 @@ function printPeople({ quintiles, cohorts, currency }: AggregateResult, scenario
         per(sum('surplus'), sum('personMonths')),
         percent(sum('subscriberMonths'), sum('personMonths')),
         per(sum('charged'), sum('subscriberMonths')),
-        percent(sum('paid'), sum('income'), 2),
+        percent(withIncome('paid'), sum('income'), 2),
       ];
     });
     const header = ['', 'demand met', 'surplus', 'subscribed', 'bill', 'income paid'];
     printTable(`${title} (${currency} a month; bill and income paid while subscribed)`, [header, ...rows]);
   };
   const ranks = (low: string, high: string): string[] => [`1 (${low})`, '2', '3', '4', `5 (${high})`];
-  print('Income quintiles', ranks('poorest', 'richest'), (i) =>
-    quintiles.filter((one) => one.quintile === i + 1),
-  );
+  printLine(`${describeIncomes(incomes)}\n`);
+  if (quintiles.length > 0)
+    print('Income quintiles', ranks('poorest', 'richest'), (i) =>
+      quintiles.filter((one) => one.quintile === i + 1),
+    );
   if (hasUnequalUse(scenario))
     print('Use quintiles', ranks('lightest', 'heaviest'), (i) =>
       cohorts.filter((one) => one.useQuintile === i + 1),

@@ -74,14 +74,14 @@ export class Cluster {
   private receivableMicros = 0;
 
   constructor(context: RunContext, { name, region, economy, governance }: ResolvedCluster) {
-    const { workloads, models } = context.scenario;
+    const { workloads } = context.scenario;
     this.context = context;
     this.name = name;
     this.region = region.split('/')[0];
     this.economy = economy ?? freeEconomy(context.settings.currency);
     this.groups = workloads
       .filter(({ cluster }) => cluster === name)
-      .map((one) => new UserGroup(one, models));
+      .map((one) => new UserGroup(context, one));
     this.subscribers = new Subscribers(context, name, this.economy, this.groups);
     this.tariffs = new TariffSchedule(this.economy, context.settings.monthUs, governance?.memberAssembly);
     this.unvoted = governance === undefined ? this.economy.tariffs.slice(1) : [];

@@ -2,6 +2,9 @@
 import { sumsOver, type CohortRecord, type Outcomes, type QuintileRecord } from './records.ts';
 
 const QUINTILES = [1, 2, 3, 4, 5];
+/** The income quintile of people whose income is unknown. */
+export const UNKNOWN_INCOME = 0;
+const COHORTS_PER_GROUP = 30;
 
 /** The unrounded sums of one cohort. */
 export class Cohort implements Outcomes {
@@ -18,14 +21,14 @@ export class Cohort implements Outcomes {
   subscriberMonths = 0;
 }
 
-/** Returns the index of a cohort. All arguments count from 0. */
+/** Returns the index of a cohort. The income quintile counts from 1, and the other arguments from 0. */
 export function cohortIndex(group: number, incomeQuintile: number, useQuintile: number): number {
-  return 25 * group + 5 * incomeQuintile + useQuintile;
+  return COHORTS_PER_GROUP * group + 5 * incomeQuintile + useQuintile;
 }
 
 /** Returns a cohort's quintiles of income and of use, from 1. */
 export function quintilesOfCohort(index: number): Pick<CohortRecord, 'quintile' | 'useQuintile'> {
-  return { quintile: QUINTILES[Math.floor(index / 5) % 5], useQuintile: QUINTILES[index % 5] };
+  return { quintile: Math.floor((index % COHORTS_PER_GROUP) / 5), useQuintile: QUINTILES[index % 5] };
 }
 
 /** Returns the quintile of each value, from 0. It is fast if there are few distinct values. Ties keep their order. */
@@ -43,15 +46,21 @@ export function reportCohorts(
   groups: readonly string[],
   cohorts: readonly Cohort[],
 ): { readonly quintiles: QuintileRecord[]; readonly cohorts: CohortRecord[] } {
+  const known = cohorts.filter(
+    (one, i) => one.people > 0 && quintilesOfCohort(i).quintile !== UNKNOWN_INCOME,
+  );
+  const isUnknown = known.length === 0 && cohorts.length > 0;
   return {
-    quintiles: QUINTILES.map((quintile) => ({
+    quintiles: (isUnknown ? [] : QUINTILES).map((quintile) => ({
       cluster,
       quintile,
       ...sumOutcomes(cohorts.filter((_, i) => quintilesOfCohort(i).quintile === quintile)),
     })),
     cohorts: cohorts.flatMap((one, i) => {
-      const group = groups[Math.floor(i / 25)];
-      return one.people === 0 ? [] : { cluster, group, ...quintilesOfCohort(i), ...sumOutcomes([one]) };
+      const group = groups[Math.floor(i / COHORTS_PER_GROUP)];
+      if (one.people === 0) return [];
+      const record = { cluster, group, ...quintilesOfCohort(i), ...sumOutcomes([one]) };
+      return record.quintile === UNKNOWN_INCOME ? { ...record, income: 0 } : record;
     }),
   };
 }

@@ -1,3 +1,4 @@
+import type { ResolvedUse } from '../extensions/definition.ts';
 import type { ResolvedAggregate } from '../scenario/aggregate/resolved-aggregate.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { Hook } from './hook.ts';
@@ -8,8 +9,6 @@ export const MICROS = 1_000_000;
 export class RunContext {
   readonly scenario: ResolvedScenario;
   readonly settings: ResolvedAggregate;
-  readonly use: Hook<'useBehaviours'>;
-  readonly churn: Hook<'churnBehaviours'>;
   readonly investment: Hook<'investmentBehaviours'>;
   readonly opinion: Hook<'opinionBehaviours'>;
   readonly divestment: Hook<'divestmentBehaviours'> | null;
@@ -19,6 +18,7 @@ export class RunContext {
   readonly warnings = new Map<string, string>();
   /** The current month, counted from 0. */
   month = 0;
+  private readonly hooks = new Map<string, unknown>();
 
   constructor(scenario: ResolvedScenario) {
     const { aggregate } = scenario;
@@ -28,8 +28,6 @@ export class RunContext {
       );
     this.scenario = scenario;
     this.settings = aggregate;
-    this.use = new Hook(this, 'useBehaviours', aggregate.use);
-    this.churn = new Hook(this, 'churnBehaviours', aggregate.churn);
     this.investment = new Hook(this, 'investmentBehaviours', aggregate.investment);
     this.opinion = new Hook(this, 'opinionBehaviours', aggregate.opinion);
     const { divestment, insolvency, exit } = aggregate;
@@ -45,6 +43,13 @@ export class RunContext {
 
   get endUs(): number {
     return this.nowUs + this.settings.monthUs;
+  }
+
+  /** Returns a behaviour of subscribers. Groups with the same behaviour and parameters share its state. */
+  behaviourOf<K extends 'useBehaviours' | 'churnBehaviours'>(kind: K, use: ResolvedUse): Hook<K> {
+    const key = JSON.stringify([kind, use]);
+    if (!this.hooks.has(key)) this.hooks.set(key, new Hook(this, kind, use));
+    return this.hooks.get(key) as Hook<K>;
   }
 
   warn(subject: string, text: string): void {

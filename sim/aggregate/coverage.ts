@@ -12,6 +12,7 @@ import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { trackFrom } from '../../formats/track-fields.ts';
 import { sumOf } from '../base/arithmetic.ts';
 import { TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-aggregate.ts';
+import { hasMemberRows } from '../scenario/aggregate/resolved-members.ts';
 import { defaultBilling, defaultEconomy } from '../scenario/economy/resolve-economy.ts';
 import { listIdleDecisions, NO_EFFECT } from '../scenario/governance/idle-decisions.ts';
 import { defaultPolling, isSetupProposal } from '../scenario/governance/resolve-scope.ts';
@@ -40,7 +41,7 @@ const FIELDS = {
   peerings: 'between exports fromUs untilUs price pays',
   'peerings.pays': 'sharePpm afterUs fromUs isByLevy',
   users: `cluster users fromUs untilUs meanGapUs gapQuantiles contextTokens generatedTokens bytesPerToken deadlineUs
-    asks streaming cancelWithinUs position group thinkUs`,
+    asks streaming cancelWithinUs position group thinkUs members traits`,
   'users.asks': 'model weight minTrust allowedRegions',
   economy: `currency tariffs prepaidTokens people spending name fromUs announcedUs fixedMicros lifelineRequests blocks
     renewalPpm jobsPpm levyPpm cashMicros equalRevenue`,
@@ -142,6 +143,12 @@ export function listIgnoredInput(scenario: ResolvedScenario): string[] {
     ...checkAppointedCouncil(scenario),
     ...scenario.faults.flatMap(checkFault),
   ];
+  if (
+    scenario.aggregate!.spreadPpm > 0 &&
+    scenario.workloads.every(({ members }) => members) &&
+    hasMemberRows(scenario)
+  )
+    warnings.push("aggregate.spread: it has no effect, because the table gives each member's use");
   if (nodes.some(({ wantedModels }) => wantedModels))
     warnings.push(ignored('models.size', 'the distribution of models and their versions'));
   if (scenario.workloads.some(({ deadlineUs }) => roundTripUs > NEGLIGIBLE_DELAY * deadlineUs))

@@ -1,9 +1,17 @@
 /** One subscriber's requests in a month, as the expected result of deciding request by request. */
+import { addTokens, createMeter, totalOf, type BillTotal } from '../../core/economy/billing/meter.ts';
 import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import { MICROS, type RunContext } from './context.ts';
 import type { AggregateContext, PriceResponse, PriceView, UseBehaviour } from './definitions.ts';
-import type { Subject } from './hook.ts';
+import type { Hook, Subject } from './hook.ts';
 import type { UserGroup } from './user-group.ts';
+
+/** Returns the bill for a month's tokens beyond the lifeline. */
+export function billTotal(tariff: TariffTerms, prepaidTokens: number, tokens: number): BillTotal {
+  const meter = createMeter();
+  addTokens(meter, tariff, prepaidTokens, tokens);
+  return totalOf(meter, tariff.fixedMicros);
+}
 
 /** A range of a month's requests that have the same price. */
 export interface PriceStep {
@@ -45,9 +53,16 @@ export interface Buyer {
   readonly worth: number;
   /** The most that the subscriber spends on requests, after the fixed charge. */
   readonly budget: number;
-  /** The wanted requests within the daily lifeline, and beyond it. */
+}
+
+/** The requests that a subscriber would send in a month if all were free. */
+export interface Wants {
+  readonly wanted: number;
+  /** The parts within the daily lifeline, and beyond it. */
   readonly lifeline: number;
   readonly others: number;
+  /** The tokens of one request beyond the lifeline. */
+  readonly tokens: number;
 }
 
 /** The requests that a subscriber sends, and their total value, within the lifeline and beyond it. */
@@ -67,31 +82,35 @@ function expectResponse(result: unknown): string | null {
   return isValid ? null : '{ share, value }, with a share from 0 to 1 and a finite value';
 }
 
+export function respondTo(
+  { month }: RunContext,
+  behaviour: Hook<'useBehaviours'>,
+  view: PriceView,
+  key: number,
+  subject: Subject,
+): PriceResponse {
+  return behaviour.call(use, view, subject, key, month, expectResponse);
+}
+
 /** At each step, the subscriber sends the demand curve's share of the wanted requests until the step or the budget ends. */
 export function planMonth(
   context: RunContext,
+  behaviour: Hook<'useBehaviours'>,
   steps: readonly PriceStep[],
   buyer: Buyer,
+  wants: Wants,
   subject: Subject,
 ): Plan {
   const { key, income, worth } = buyer;
-  const free = context.use.call(
-    use,
-    { price: 0, worth, income },
-    subject,
-    key,
-    context.month,
-    expectResponse,
-  );
-  let { others: wanted, budget } = buyer;
+  const free = respondTo(context, behaviour, { price: 0, worth, income }, key, subject);
+  let wanted = wants.others;
+  let { budget } = buyer;
   let others = 0;
   let othersValue = 0;
   for (let i = 0; i < steps.length && wanted > 0; i++) {
     const { requests, price } = steps[i];
     const { share, value } =
-      price === 0
-        ? free
-        : context.use.call(use, { price, worth, income }, subject, key, context.month, expectResponse);
+      price === 0 ? free : respondTo(context, behaviour, { price, worth, income }, key, subject);
     const sent = Math.min(wanted * share, requests, price === 0 ? Infinity : Math.max(0, budget) / price);
     others += sent;
     othersValue += sent * value;
@@ -99,6 +118,6 @@ export function planMonth(
     wanted -= sent / share;
     budget -= sent * price;
   }
-  const lifeline = buyer.lifeline * free.share;
+  const lifeline = wants.lifeline * free.share;
   return { lifeline, lifelineValue: lifeline * free.value, others, othersValue };
 }

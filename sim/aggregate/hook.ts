@@ -17,9 +17,9 @@ type Run = RunPosition & { readonly month: number };
 export class Hook<K extends Kind> {
   readonly name: string;
   readonly definition: Definitions[K];
+  readonly parameters: ResolvedUse['parameters'];
   private readonly found: Found<K>;
   private readonly run: Run;
-  private readonly parameters: ResolvedUse['parameters'];
   private readonly root: number;
   private readonly state = {};
   /** Built-in definitions read only their parameters, so all their calls share one context. */

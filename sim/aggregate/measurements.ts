@@ -2,7 +2,7 @@ import { keyOfName } from '../engine/seeds.ts';
 import { expectMetric, metricValueOf } from '../extensions/measure.ts';
 import { count, fromExtension, mean, proportion, type Measurement } from '../record/measurement.ts';
 import { measureSeats, measureVotes } from '../record/vote-measurements.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { ResolvedScenario, ResolvedWorkload } from '../scenario/resolved.ts';
 import { sumOf } from '../base/arithmetic.ts';
 import { hasOperatorVotes } from './assembly-input.ts';
 import { measureAssemblies } from './assembly-measurements.ts';
@@ -64,7 +64,11 @@ export function hasUnequalUse({ workloads, aggregate }: ResolvedScenario): boole
   const differs = workloads.some(
     (one) => Math.abs((one.users * one.meanGapUs) / gapsUs.get(one.cluster)! - 1) > 0.01,
   );
-  return differs || aggregate!.spreadPpm > 0;
+  const isSpread = ({ members }: ResolvedWorkload): boolean =>
+    members === undefined
+      ? aggregate!.spreadPpm > 0
+      : members.requests.some((one) => one !== members.requests[0]);
+  return differs || workloads.some(isSpread);
 }
 
 function detailOf(cluster: string, { metric, ...values }: Measurement): Measurement {

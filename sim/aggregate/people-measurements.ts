@@ -42,14 +42,14 @@ export function measurePeople(
   hasUnequalUse: boolean,
 ): Measurement[] {
   const sum = sumsOver(months);
-  const atEnd = sumsOver(quintiles);
+  const atEnd = sumsOver(cohorts);
   const closing = sumsOver(months.filter(({ month }) => month === months.at(-1)!.month));
   const everyone: Population = {
     prefix: '',
     who: 'all people',
     sum: (field) => (field === 'personMonths' || field === 'subscriberMonths' ? atEnd(field) : sum(field)),
   };
-  const byIncome = ['poorest', 'richest'].map((name, i) => ({
+  const byIncome = (quintiles.length > 0 ? ['poorest', 'richest'] : []).map((name, i) => ({
     prefix: `${name} `,
     who: `the ${name} quintile`,
     sum: sumsOver(quintiles.filter(({ quintile }) => quintile === 1 + 4 * i)),

@@ -126,7 +126,7 @@ export interface Outcomes {
   readonly people: number;
   /** Subscribers at the end of the run. */
   readonly subscribers: number;
-  /** The total income of these people in the months in which they subscribed. */
+  /** The total income of these people in the months in which they subscribed, or 0 if it is unknown. */
   readonly income: number;
   readonly wanted: number;
   readonly answered: number;
@@ -139,18 +139,32 @@ export interface Outcomes {
   readonly subscriberMonths: number;
 }
 
-/** One income quintile of one cluster. */
+/** The sources of the incomes of one cluster's people. */
+export interface IncomeRecord {
+  readonly cluster: string;
+  /** The source of all incomes that results by income use. With `unknown`, the cluster has no such results. */
+  readonly source: 'table' | 'stated' | 'assumed' | 'mixed' | 'unknown';
+  readonly people: number;
+  /** The people whose income comes from a table of members, from a stated distribution, and from the default one. */
+  readonly fromTable: number;
+  readonly stated: number;
+  readonly assumed: number;
+  /** The people whom results by income leave out. */
+  readonly unknown: number;
+}
+
+/** One income quintile of one cluster. It has only people whose income is known, stated or assumed. */
 export interface QuintileRecord extends Outcomes {
   readonly cluster: string;
-  /** From 1 (lowest incomes) to 5. */
+  /** From 1 (lowest incomes) to 5. In a cohort, 0 means that the income is unknown. */
   readonly quintile: number;
 }
 
 /** The people of an income quintile who are in the same group of users and the same quintile of use. */
 export interface CohortRecord extends QuintileRecord {
-  /** The name of their entry in `users`, or empty. */
+  /** The name of their entry in `users` or of their group in a table of members, or empty. */
   readonly group: string;
-  /** From 1 (the cluster's lowest demand at a price of 0) to 5. */
+  /** From 1 (the cluster's fewest requests in the scenario or its table) to 5. */
   readonly useQuintile: number;
 }
 

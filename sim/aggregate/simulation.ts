@@ -17,7 +17,7 @@ import type { EqualRevenueRecord } from './equal-revenue.ts';
 import { Outages } from './fleet.ts';
 import { Hook } from './hook.ts';
 import { measureAggregate } from './measurements.ts';
-import type { ClusterEvent, MonthRecord, RunRecords } from './records.ts';
+import type { ClusterEvent, IncomeRecord, MonthRecord, RunRecords } from './records.ts';
 import { serveMonth, type Period } from './serving.ts';
 import { findLostMoney } from './conservation.ts';
 import { listEvents } from './events.ts';
@@ -44,6 +44,8 @@ export interface AggregateResult extends RunRecords {
   readonly events: readonly ClusterEvent[];
   /** The prices found for tariffs with `equalRevenue`. Absent if there are none. */
   readonly equalRevenue?: readonly EqualRevenueRecord[];
+  /** The sources of the incomes, for each cluster that has people. Absent in runs of 0.5.0 and earlier. */
+  readonly incomes?: readonly IncomeRecord[];
   readonly simulatedUs: number;
   readonly currency: string;
   readonly measurements: readonly Measurement[];
@@ -227,6 +229,7 @@ export class AggregateSimulation {
       ],
       events: clusters.flatMap(({ months }) => listEvents(months)).sort((a, b) => a.month - b.month),
       ...(equalRevenue.length === 0 ? {} : { equalRevenue }),
+      incomes: clusters.map(({ subscribers }) => subscribers.incomes).filter((one) => one.people > 0),
       simulatedUs: Math.min(context.nowUs, scenario.durationUs),
       currency: settings.currency,
       measurements: [

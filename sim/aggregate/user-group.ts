@@ -2,6 +2,8 @@ import { NEVER_US } from '../../formats/units.ts';
 import { valueAtQuantile } from '../engine/seeds.ts';
 import type { QuantileTable, ResolvedAsk, ResolvedModel, ResolvedWorkload } from '../scenario/resolved.ts';
 import { sumOf } from '../base/arithmetic.ts';
+import type { RunContext } from './context.ts';
+import type { Hook } from './hook.ts';
 
 /** The priority classes of requests, in the order in which the protocol serves them. */
 export const LIFELINE = 0;
@@ -22,7 +24,7 @@ export interface Stream {
   readonly times: readonly number[];
 }
 
-/** One entry of `users` in one cluster, with its totals for the current month. */
+/** One entry of `users`, or one group of a table of members, in one cluster, with its totals for the current month. */
 export class UserGroup {
   readonly name: string;
   /** Infinite at a rate of 0. */
@@ -33,13 +35,21 @@ export class UserGroup {
   /** The variance of that number. */
   readonly tokenVariance: number;
   readonly streams: readonly Stream[];
+  readonly use: Hook<'useBehaviours'>;
+  readonly churn: Hook<'churnBehaviours'>;
+  /** True if the group's use was observed at today's prices. */
+  readonly keepsToday: boolean;
   sent: ByPriority = [0, 0, 0];
   /** The share of the sent requests that are answered, and of all sent requests that other clusters answer. */
   answered: ByPriority = [0, 0, 0];
   elsewhere = 0;
 
-  constructor(workload: ResolvedWorkload, models: readonly ResolvedModel[]) {
-    const { contextTokens, generatedTokens, asks } = workload;
+  constructor(context: RunContext, workload: ResolvedWorkload) {
+    const { contextTokens, generatedTokens, asks, traits = {} } = workload;
+    const { models } = context.scenario;
+    this.use = context.behaviourOf('useBehaviours', traits.use ?? context.settings.use);
+    this.churn = context.behaviourOf('churnBehaviours', traits.churn ?? context.settings.churn);
+    this.keepsToday = traits.keepsToday === true;
     this.workload = workload;
     this.name = workload.group ?? '';
     this.meanGapUs = workload.meanGapUs === NEVER_US ? Infinity : workload.meanGapUs;

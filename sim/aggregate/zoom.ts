@@ -6,6 +6,7 @@ import { writeParameters } from '../scenario/orders/write-orders.ts';
 import { writePeering } from '../scenario/places/write-peerings.ts';
 import type { RawScenario } from '../scenario/raw-scenario.ts';
 import type { ResolvedFault, ResolvedNode, ResolvedScenario } from '../scenario/resolved.ts';
+import { NAME } from '../../formats/fields.ts';
 import { formatDuration } from '../../formats/units.ts';
 import { TRUST_LEVELS } from '../scenario/base/domain-fields.ts';
 import type { Curve, ResolvedProfile } from '../scenario/base/profile-schema.ts';
@@ -234,7 +235,7 @@ class Hour {
     const activeUs = group.activeUs(this.monthStartUs, this.simulation.context.nowUs);
     const perHour = (sumOf(group.sent, (one) => one) * HOUR_US) / activeUs;
     return {
-      ...(group.name === '' ? {} : { name: group.name }),
+      ...(NAME.test(group.name) ? { name: group.name } : {}),
       in: cluster,
       people: Math.min(subscribers, this.people),
       rate: `${Math.max(0.01, Number(perHour.toFixed(2)))}/h`,

@@ -42,6 +42,8 @@ export function checkMessageLevel(main: Source, durationUs: number | null, probl
           '',
           USE_AGGREGATE,
         );
+  for (const { place } of [...findKeys(main, 'members'), ...findKeys(main, 'traces.*.period')])
+    problems.addOfKey(place, `the message level does not support "${place.path.at(-1)}"`, '', USE_AGGREGATE);
   const ignored = [
     ...listWritten(main, ['aggregate', 'governance.people.*.stake']),
     ...listDefined(problems, 'aggregateMetrics', 'aggregateInvariants'),

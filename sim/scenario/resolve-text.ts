@@ -100,9 +100,19 @@ export function resolveScenarioText(
   const resolved = resolveSections(new SectionReader(main, included, problems), included, problems);
   resolveExplore(source, problems);
   if (problems.list.length > 0) throw new ScenarioError(inOrder(problems, [...included, source]));
-  const extended = extensions.length === 0 ? resolved! : { ...resolved!, extensions: problems.extensions };
+  const noted = noteMovedBaseline(resolved!, settings);
+  const extended = extensions.length === 0 ? noted : { ...noted, extensions: problems.extensions };
   const seeded = seed === undefined ? extended : { ...extended, seed };
   return seeded.swarm === undefined || seeded.aggregate !== undefined ? seeded : expandSwarm(seeded);
+}
+
+/** A sweep of the first tariff would move today's prices with it, and so show no response to them. */
+function noteMovedBaseline(scenario: ResolvedScenario, settings: readonly Setting[]): ResolvedScenario {
+  const moved = settings.find(({ path }) => /(^|\.)economy\.(fixed|blocks|lifeline|prepaid)\b/.test(path));
+  const isAffected = scenario.workloads.some(({ traits }) => traits?.keepsToday);
+  if (moved === undefined || !isAffected || scenario.aggregate?.today !== undefined) return scenario;
+  const note = `${moved.path} also changes today's prices, so members do not react to it; state the real ones in aggregate.today`;
+  return { ...scenario, notes: [...(scenario.notes ?? []), note] };
 }
 
 /** Returns true if the text is a valid library for scenarios to include. Throws ScenarioError if it is an invalid one. */

@@ -3,7 +3,9 @@ import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameter
 import { streamsOnlyTraces, TRACE_PIECE_US } from '../base/stream-pieces.ts';
 import { MAX_MODELS } from '../../core/schema/manifest.ts';
 import { checkAggregateLevel, checkMessageLevel } from './fidelity-checks.ts';
-import { resolveAggregate } from './aggregate/resolve-aggregate.ts';
+import { membersSchema } from './aggregate/members-schema.ts';
+import { describeBilling, resolveAggregate } from './aggregate/resolve-aggregate.ts';
+import { resolveMembers } from './aggregate/resolve-members.ts';
 import { faultSchema } from './faults/fault-schema.ts';
 import { MODEL, NAME, oneOf, REGION } from '../../formats/fields.ts';
 import type { Problems } from './problems.ts';
@@ -166,8 +168,12 @@ export function resolveSections(
     resolveOrders(items, { ...town, pods }),
   );
   const faults = resolveFaults(reader.listed('faults', faultSchema), town);
-  const logged = resolveLogs(reader, series, town);
-  workloads.push(...logged.workloads);
+  const billing = describeBilling(reader.main, parameters, economies);
+  const logged = resolveLogs(reader, series, { ...town, billing });
+  // Logs with users come last, beside the tables, so that rewriting them as tables keeps every group's position.
+  workloads.push(...logged.workloads.toSorted((a, b) => Number('members' in a) - Number('members' in b)));
+  if (problems.isAggregate)
+    workloads.push(...resolveMembers(reader.listed('members', membersSchema), workloads, billing, town));
   faults.push(...logged.faults);
   faults.sort((left, right) => left.atUs - right.atUs);
   const adversaries = resolveAdversaries(reader.listed('malice', adversarySchema), town);
@@ -239,7 +245,7 @@ export function resolveSections(
     ...(recovery === null ? {} : { calm: recovery }),
     ...observers,
   };
-  const aggregate = problems.isAggregate ? { aggregate: resolveAggregate(reader, scenario, problems) } : {};
+  const aggregate = problems.isAggregate ? resolveAggregate(reader, scenario, problems) : {};
   const { notes, decimals } = problems;
   notes.push(
     ...listProfileNotes(scenario),

@@ -4,6 +4,7 @@ import type { ResolvedAccelerator, ResolvedObjective } from './base/serving-sche
 import type { DetectorName } from '../../core/schema/config.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { ExtensionId, ResolvedUse } from '../extensions/definition.ts';
+import type { ResolvedMembers, ResolvedTraits } from './aggregate/resolved-members.ts';
 import type { ResolvedAggregate } from './aggregate/resolved-aggregate.ts';
 import type { ResolvedAudit } from './trust/resolved-audits.ts';
 import type { ResolvedVouch } from './trust/resolved-vouches.ts';
@@ -361,6 +362,9 @@ export interface ResolvedWorkload {
   readonly demandModel?: ResolvedUse;
   /** The policy by which these users repeat failed requests. */
   readonly retry?: ResolvedUse;
+  /** Aggregate mode: each user's own use. The rate and the quantiles then only summarise it. */
+  readonly members?: ResolvedMembers;
+  readonly traits?: ResolvedTraits;
   /** The requests to replay. The rate and the quantiles then only summarise them. */
   readonly trace?: ResolvedTrace;
   /** Replaces `trace` if the file has more than 500,000 rows, or if sessions or prefixes are read. See `trace-rows.ts`. */

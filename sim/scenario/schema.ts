@@ -4,6 +4,7 @@ import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import { DETECTORS } from '../../core/schema/config.ts';
 import { MAX_CHUNK_BYTES } from '../../core/schema/model-documents.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
+import { membersSchema } from './aggregate/members-schema.ts';
 import { aggregateSchema, fidelityField } from './aggregate/aggregate-schema.ts';
 import { exploreSchema } from './aggregate/explore-schema.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
@@ -347,6 +348,7 @@ export const scenarioSchema = mapField(
     peerings: peeringsSchema.optional(),
     rollouts: listField('Releases, withdrawals and orders for distributed models.', rolloutSchema).optional(),
     users: listField('Inference workloads.', usersSchema).optional(),
+    members: listField('Aggregate mode: tables of members.', membersSchema).optional(),
     vouches: listField('Vouches between nodes.', vouchSchema).optional(),
     audits: listField('Audits of nodes.', auditSchema).optional(),
     agents: listField('Agent workloads.', agentsSchema).optional(),

@@ -128,8 +128,9 @@ const { cluster: CLUSTER, ...OUTCOMES } = QUINTILES;
 const COHORTS: Columns<CohortRecord> = {
   cluster: CLUSTER,
   group: ['text', 'Name of the group of users', 'the group has no name'],
-  useQuintile: ['integer', "From 1 (the cluster's lowest demand at a price of 0) to 5"],
+  useQuintile: ['integer', "From 1 (the cluster's fewest requests in the scenario or its table) to 5"],
   ...OUTCOMES,
+  quintile: ['integer', 'From 1 (lowest incomes) to 5, or 0 if the income is unknown'],
 };
 
 const ASSEMBLY: Columns<AssemblyRecord> = {

@@ -7,11 +7,13 @@ import {
   flagField,
   listField,
   mapField,
+  namedField,
   numberField,
   shareField,
   signedShareField,
 } from '../../../formats/fields.ts';
 import { moneyField } from '../../../formats/money.ts';
+import { economySchema } from '../economy/economy-schema.ts';
 import type { ResolvedTrigger } from './resolved-aggregate.ts';
 
 export const fidelityField = choiceField(
@@ -21,6 +23,23 @@ export const fidelityField = choiceField(
 
 const observersField = (about: string) =>
   listField(about, extensionUseField('A name, or a map of name and parameters.')).optional();
+
+const groupSchema = mapField("The values of one group. Omitted ones are the cluster's.", {
+  income: moneyField('Mean monthly income of the people whose income no table gives.').optional(),
+  inequality: probabilityField(
+    'Gini coefficient of those incomes. Default 0% if `income` is given.',
+  ).optional(),
+  spends: probabilityField('Maximum share of income that a person spends.').optional(),
+  worth: moneyField("Mean value of an answer to a person with the group's average income.").optional(),
+  never: probabilityField('Share of people who never pay.').optional(),
+  close: probabilityField('Share of people who close their account during the run.').optional(),
+  use: extensionUseField('How the group responds to prices.').optional(),
+  churn: extensionUseField('When its people leave and return.').optional(),
+});
+export type WrittenGroup = z.output<typeof groupSchema>;
+
+const todayField = <Key extends 'fixed' | 'blocks' | 'lifeline' | 'prepaid'>(key: Key, description: string) =>
+  economySchema.shape[key].meta({ description }) as (typeof economySchema.shape)[Key];
 
 export const aggregateSchema = mapField('The behaviours and assumptions of aggregate mode.', {
   use: extensionUseField('How subscribers respond to prices. Default willingness-to-pay.').optional(),
@@ -50,6 +69,21 @@ export const aggregateSchema = mapField('The behaviours and assumptions of aggre
     'a share between -99% and 100%',
   ).optional(),
   spread: probabilityField('Gini coefficient of demand within a group of users. Default 0%.').optional(),
+  baseline: choiceField(
+    "free (default): the rate of `users` is their demand at a price of 0. today: it is their use at today's prices, and they stay while nothing changes. Tables of members always use today.",
+    ['free', 'today'],
+  ).optional(),
+  today: mapField("The prices at which today's use was observed. Default: each cluster's first tariff.", {
+    fixed: todayField('fixed', 'Fixed monthly charge per account.'),
+    blocks: todayField('blocks', 'Price tiers by monthly token usage.'),
+    lifeline: todayField('lifeline', 'Free requests per day.'),
+    prepaid: todayField('prepaid', 'Tokens per month included in the fixed charge.'),
+  }).optional(),
+  groups: namedField(
+    'The incomes, budgets and behaviours of groups, by their name in `users`, `traces` or a table of members.',
+    /./,
+    groupSchema,
+  ).optional(),
   hardware: mapField('The costs of compute nodes. Default: they are free, and clusters buy none.', {
     price: moneyField('The price of a new node.'),
     upkeep: moneyField('The monthly cost of each compute node. Default 0.').optional(),

@@ -1,12 +1,5 @@
 import type { z } from 'zod';
-import {
-  flagField,
-  mapField,
-  NAME,
-  namedField,
-  numberField,
-  probabilityField,
-} from '../../../formats/fields.ts';
+import { flagField, mapField, namedField, numberField, probabilityField } from '../../../formats/fields.ts';
 import { moneyField } from '../../../formats/money.ts';
 
 const voterFields = {
@@ -34,7 +27,7 @@ export const assemblySchema = mapField(
   "Aggregate mode: a cluster's subscribers decide its tariffs instead of the operators, each by their own gain or loss.",
   {
     ...voterFields,
-    groups: namedField('Overrides for named groups of users.', NAME, groupSchema).optional(),
+    groups: namedField('Overrides for named groups of users.', /./, groupSchema).optional(),
     sharesRevenue: flagField(
       "Whether members count an equal share of the change in the cluster's charges as their own gain or loss. Default false.",
     ).optional(),

@@ -1,6 +1,5 @@
-import { didYouMean } from '../../../core/kernel/did-you-mean.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
-import { BUILT_INS } from '../../extensions/built-ins.ts';
+import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { ResolvedUse } from '../../extensions/definition.ts';
 import { listDefinitions } from '../../extensions/registry.ts';
 import { resolveExtensionUse } from '../base/extension-use.ts';
@@ -9,12 +8,17 @@ import { CURRENCY } from '../../../formats/default-tariff.ts';
 import type { ResolvedGovernance } from '../governance/resolved-governance.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { SectionReader } from '../sections.ts';
-import { SourcePath } from '../../../formats/source.ts';
+import type { Billing } from '../data/usage-log.ts';
+import { checkBlocks, readTariff } from '../economy/resolve-economy.ts';
+import type { ResolvedEconomy } from '../economy/resolved-economy.ts';
+import { SourcePath, type Source } from '../../../formats/source.ts';
 import { MONTH_US } from '../../../formats/units.ts';
 import { aggregateSchema, type WrittenAggregate } from './aggregate-schema.ts';
 import { checkMemberAssemblies } from './resolve-assembly.ts';
 import { MAX_MONTHS, MAX_PEOPLE, type ResolvedAggregate } from './resolved-aggregate.ts';
-import { findEverywhere } from './written-keys.ts';
+import { resolveBehaviour, type BehaviourKey } from './resolve-behaviour.ts';
+import { withTraits } from './resolve-traits.ts';
+import { findEverywhere, findKeys } from './written-keys.ts';
 
 /** The tally's integer arithmetic is exact up to this total weight. */
 const MAX_WEIGHT = 90_000;
@@ -22,51 +26,38 @@ const MAX_WEIGHT = 90_000;
 const MAX_PERSON_MONTHS = 250_000_000;
 const MAX_BALLOTS = 5_000_000;
 
-/** The parameters of built-in behaviours in which a number above 1 means that the percent sign is missing. */
-const SHARES = ['target', 'base', 'loss', 'returning', 'tolerance'];
+function calendarOf({ billingMonthUs, billingDayUs }: Parameters): Pick<Billing, 'monthUs' | 'dayUs'> {
+  return {
+    monthUs: billingMonthUs === 0 ? MONTH_US : billingMonthUs,
+    dayUs: billingDayUs === 0 ? 24 * HOUR_US : billingDayUs,
+  };
+}
 
-const BEHAVIOURS = {
-  use: ['useBehaviours', 'willingness-to-pay'],
-  churn: ['churnBehaviours', 'dissatisfaction'],
-  investment: ['investmentBehaviours', 'headroom'],
-  opinion: ['opinionBehaviours', 'retrospective'],
-  divestment: ['divestmentBehaviours', 'none'],
-  insolvency: ['insolvencyBehaviours', 'none'],
-  exit: ['exitBehaviours', 'none'],
-} as const;
+/** Tables and logs are read before the `aggregate` section is validated. */
+export function describeBilling(
+  main: Source,
+  parameters: Parameters,
+  economies: ReadonlyMap<string, ResolvedEconomy>,
+): Billing {
+  const stated = findKeys(main, 'aggregate.today.lifeline').at(0)?.value;
+  return {
+    ...calendarOf(parameters),
+    currency: [...economies.values()].at(0)?.currency ?? CURRENCY,
+    lifelineOf: (cluster) =>
+      typeof stated === 'number' ? stated : (economies.get(cluster)?.tariffs[0].lifelineRequests ?? 0),
+  };
+}
 
 /** Resolves the `aggregate` section of an otherwise resolved scenario, and checks the limits of aggregate mode. */
 export function resolveAggregate(
   reader: SectionReader,
   scenario: ResolvedScenario,
   problems: Problems,
-): ResolvedAggregate {
+): Required<Pick<ResolvedScenario, 'aggregate' | 'workloads'>> {
   const root = new SourcePath(reader.main, []);
   const place = root.at('aggregate');
   const written: WrittenAggregate = reader.single('aggregate', aggregateSchema)?.value ?? {};
-  const behaviour = (key: keyof typeof BEHAVIOURS): ResolvedUse => {
-    const [kind, usual] = BEHAVIOURS[key];
-    const given = written[key] ?? usual;
-    const use = resolveExtensionUse(kind, given, place.at(key), problems);
-    for (const [name, value] of Object.entries(
-      Object.hasOwn(BUILT_INS[kind], use.name) ? use.parameters : {},
-    ))
-      if (typeof value === 'number' && value < 0)
-        problems.add(place.at(key, name), `${name} is ${value}`, 'a number of at least 0');
-      else if (
-        SHARES.includes(name) &&
-        Number(value) > 1 &&
-        typeof given === 'object' &&
-        given[name] === value
-      )
-        problems.add(
-          place.at(key, name),
-          `${name} is ${value}`,
-          'a percentage, or a number from 0 to 1',
-          didYouMean(`${value}%`),
-        );
-    return use;
-  };
+  const behaviour = (key: BehaviourKey): ResolvedUse => resolveBehaviour(key, written, place, problems);
   const observers = (
     key: 'metrics' | 'invariants',
     kind: 'aggregateMetrics' | 'aggregateInvariants',
@@ -79,10 +70,9 @@ export function resolveAggregate(
         named.findLast((use) => use.name === name) ?? resolveExtensionUse(kind, name, place, problems),
     );
   };
-  const { billingMonthUs, billingDayUs } = scenario.parameters;
-  const monthUs = billingMonthUs === 0 ? MONTH_US : billingMonthUs;
+  const { monthUs, dayUs } = calendarOf(scenario.parameters);
   const months = Math.max(1, Math.floor(scenario.durationUs / monthUs));
-  const { hardware } = written;
+  const { hardware, today } = written;
   if (hardware === undefined && (written.investment ?? 'none') !== 'none')
     problems.addOfKey(place.at('investment'), 'clusters cannot invest without a price', '"hardware" as well');
   if (hardware === undefined && (written.divestment ?? 'none') !== 'none')
@@ -105,10 +95,11 @@ export function resolveAggregate(
     checkPrices(at, scenario, problems);
   checkSize(root, scenario, months, monthUs, problems);
   checkMemberAssemblies(reader.main, scenario, monthUs, problems);
-  return {
+  checkBlocks(today ?? {}, place.at('today'), problems);
+  const aggregate: ResolvedAggregate = {
     months,
     monthUs,
-    dayUs: billingDayUs === 0 ? 24 * HOUR_US : billingDayUs,
+    dayUs,
     currency: resolveCurrency(root, scenario, written, problems),
     growthPpm: written.growth ?? 0,
     spreadPpm: written.spread ?? 0,
@@ -121,6 +112,12 @@ export function resolveAggregate(
     ...(written.exit === undefined ? {} : { exit: behaviour('exit') }),
     ...(written.interest === undefined ? {} : { interestPpm: written.interest }),
     ...(written.mandate === undefined ? {} : { mandate: written.mandate }),
+    ...(today && {
+      today: {
+        ...readTariff(today),
+        ...(today.prepaid === undefined ? {} : { prepaidTokens: today.prepaid }),
+      },
+    }),
     metrics: observers('metrics', 'aggregateMetrics'),
     invariants: observers('invariants', 'aggregateInvariants'),
     ...(hardware === undefined
@@ -134,6 +131,7 @@ export function resolveAggregate(
           },
         }),
   };
+  return { aggregate, workloads: withTraits(reader.main, written, scenario, problems) };
 }
 
 function checkPrices(place: SourcePath, { clusters }: ResolvedScenario, problems: Problems): void {
@@ -147,7 +145,7 @@ function checkPrices(place: SourcePath, { clusters }: ResolvedScenario, problems
 function resolveCurrency(
   root: SourcePath,
   { clusters, peerings }: ResolvedScenario,
-  { hardware }: WrittenAggregate,
+  { hardware, today, groups = {} }: WrittenAggregate,
   problems: Problems,
 ): string {
   const priced = [
@@ -156,6 +154,9 @@ function resolveCurrency(
     hardware?.price,
     hardware?.upkeep,
     hardware?.resale,
+    today?.fixed,
+    ...(today?.blocks ?? []).map(({ price }) => price),
+    ...Object.values(groups).flatMap(({ income, worth }) => [income, worth]),
   ];
   const currencies = [...new Set(priced.flatMap((one) => one?.currency ?? []))];
   if (currencies.length > 1)

@@ -5,7 +5,8 @@ import type { Problems } from '../problems.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { WrittenAssembly, WrittenVoters } from './assembly-schema.ts';
 import { isForMembers, type ResolvedMemberAssembly, type ResolvedVoters } from './resolved-assembly.ts';
-import { findEverywhere, findKeys } from './written-keys.ts';
+import { groupKey } from './resolved-members.ts';
+import { findEverywhere, listGroupNames } from './written-keys.ts';
 
 /** The protocol's majority is 50.0001 %, so in a larger assembly a lead of one vote would lose. */
 const MAX_MEMBERS = 500_000;
@@ -62,18 +63,15 @@ export function checkMemberAssemblies(
   monthUs: number,
   problems: Problems,
 ): void {
-  // A group with no people has no workload, but a sweep over its size may still name it.
-  const emptyGroups = findKeys(main, 'users.*.name')
-    .map(({ value }) => String(value))
-    .filter((name) => !workloads.some(({ group }) => group === name));
   for (const { place } of findEverywhere(main, 'governance.assembly.groups.*')) {
     const [section, owner] = place.path;
     const own = workloads.filter(({ cluster }) => section === 'governance' || cluster === owner);
-    const known = new Set([...own.flatMap(({ group }) => group ?? []), ...emptyGroups]);
+    const known = listGroupNames(main, own, workloads);
     const name = String(place.path.at(-1));
-    if (known.size === 0)
+    if (known.length === 0)
       problems.addOfKey(place, `no users are named ${name}`, `"name: ${name}" in an entry of "users"`);
-    else if (!known.has(name)) problems.addUnknown(place, 'group of users', name, known, true);
+    else if (!known.some((one) => groupKey(one) === groupKey(name)))
+      problems.addUnknown(place, 'group of users', name, known, true);
   }
   const place = new SourcePath(main, ['users']);
   let ballots = 0;

@@ -1,3 +1,4 @@
+import type { TariffTerms } from '../../../core/economy/ledger/tariffs.ts';
 import type { ResolvedUse } from '../../extensions/definition.ts';
 
 /** The limits of aggregate mode. */
@@ -35,6 +36,8 @@ export interface ResolvedAggregate {
   readonly interestPpm?: number;
   /** The operators whose majority a council member follows. Defaults to `free`, its own opinion. */
   readonly mandate?: 'free' | 'cluster' | 'region';
+  /** The prices at which today's use was observed, where they differ from a cluster's first tariff. */
+  readonly today?: Partial<TariffTerms> & { readonly prepaidTokens?: number };
   /** All aggregate metrics and invariants that the extensions define, with their parameters. */
   readonly metrics: readonly ResolvedUse[];
   readonly invariants: readonly ResolvedUse[];

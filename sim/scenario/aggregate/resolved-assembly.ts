@@ -1,3 +1,5 @@
+import { groupKey } from './resolved-members.ts';
+
 /** How some subscribers take part in a members' assembly. */
 export interface ResolvedVoters {
   readonly turnoutPpm: number;
@@ -20,7 +22,7 @@ export interface ResolvedMemberAssembly {
 }
 
 export function votersOf({ voters, groups }: ResolvedMemberAssembly, group: string): ResolvedVoters {
-  return groups.find(({ name }) => name === group)?.voters ?? voters;
+  return groups.find(({ name }) => groupKey(name) === groupKey(group))?.voters ?? voters;
 }
 
 /** Returns true if a body's members decide a proposal instead of its operators. */

@@ -20,6 +20,16 @@ export function findKeys(source: Source, pattern: string): WrittenKey[] {
   return found;
 }
 
+type Named = readonly { readonly group?: string }[];
+
+/** Lists the groups of some workloads. A group with no people has no workload, but a sweep over its size may name it. */
+export function listGroupNames(source: Source, own: Named, all: Named): string[] {
+  const empty = findKeys(source, 'users.*.name')
+    .map(({ value }) => String(value))
+    .filter((name) => !all.some(({ group }) => group === name));
+  return [...new Set([...own.flatMap(({ group }) => group ?? []), ...empty])];
+}
+
 const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   economy: ['economy', 'clusters.*.economy'],
   governance: ['governance', 'clusters.*.governance', 'governance.regions.*', 'governance.council'],

@@ -225,6 +225,21 @@ export function nameKey(name: string): string {
     .replace(/[^\p{L}\p{M}\p{N}]/gu, '');
 }
 
+/** Removes the differences between two spellings that a reader cannot see, such as a no-break space. */
+export function plainText(cell: string): string {
+  if (/^[!-~]*$/.test(cell)) return cell;
+  return cell
+    .normalize('NFC')
+    .replace(/[\u00ad\u200b\u200e\u200f\u2060\ufeff]/g, '')
+    .replace(/[\s\p{Cc}]+/gu, ' ')
+    .trim();
+}
+
+/** True for the label of a row of sums. */
+export function isTotal(cell: string): boolean {
+  return TOTAL.test(cell);
+}
+
 const BRACKETED = /\s*[[(]([^\])]*)[\])]\s*$/;
 
 /** Returns the unit in a column name such as `time (ms)`, in lower case, or ''. */

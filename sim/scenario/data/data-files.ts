@@ -1,11 +1,18 @@
 import type { Problems } from '../problems.ts';
 import type { SourcePath } from '../../../formats/source.ts';
+import { SAVE_AS_UTF8 } from '../../../formats/text-encoding.ts';
 import type { Texts } from './csv.ts';
 import { readTexts, readWhole, type DataContent } from './data-content.ts';
 import { DataError } from './data-error.ts';
 
 /** Returns the content of a data file, given its name in the scenario. */
 export type ReadData = (name: string) => Uint8Array | string;
+
+/** A table's section, which has either `file` or `text`. */
+interface Table {
+  readonly file?: string | undefined;
+  readonly text?: string | undefined;
+}
 
 /** Gives the resolvers access to data files, and turns the errors in those files into problems of the scenario. */
 export class DataFiles {
@@ -28,10 +35,21 @@ export class DataFiles {
   }
 
   /** Like `read`, for a table's section that has either `file` or `text`. `parse` also gets a name to use in notes. */
-  readEither<T>(
+  readEither<T>(place: SourcePath, table: Table, parse: (content: Texts, name: string) => T): T | null {
+    return this.readTable(place, table, parse, (note) => note);
+  }
+
+  /** Like `readEither`, but the note on the encoding quotes no word of the file, because it could be a member's name. */
+  readPersonal<T>(place: SourcePath, table: Table, parse: (content: Texts, name: string) => T): T | null {
+    const note = `${table.file}: this file is not UTF-8, so it is read as Windows-1252; if accents look wrong, ${SAVE_AS_UTF8}`;
+    return this.readTable(place, table, parse, () => note);
+  }
+
+  private readTable<T>(
     place: SourcePath,
-    { file, text }: { readonly file?: string | undefined; readonly text?: string | undefined },
+    { file, text }: Table,
     parse: (content: Texts, name: string) => T,
+    reword: (encodingNote: string) => string,
   ): T | null {
     if ((file === undefined) === (text === undefined)) {
       this.problems.add(
@@ -47,7 +65,7 @@ export class DataFiles {
     const name = file ?? [...place.path, 'text'].join('.');
     return this.report(place.at(file === undefined ? 'text' : 'file'), name, () => {
       const content = text ?? this.source(name);
-      return parse(() => readTexts(content, name, addNote), name);
+      return parse(() => readTexts(content, name, (note) => addNote(reword(note))), name);
     });
   }
 

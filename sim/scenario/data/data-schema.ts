@@ -29,11 +29,11 @@ export const dataNameField = (about: string) =>
   z.union([z.string(), z.int()], { error: 'a name' }).transform(String).meta({ description: about });
 
 const file = (what: string) => textField(`The ${what} file, relative to the scenario.`).optional();
-const column = (what: string) => dataNameField(`The name of the column with ${what}.`).optional();
-const columns = <T extends z.ZodRawShape>(shape: T) =>
+export const columnField = (what: string) => dataNameField(`The name of the column with ${what}.`).optional();
+export const columnsField = <T extends z.ZodRawShape>(shape: T) =>
   mapField('Column names, if they are not recognised. `none` ignores an optional column.', shape).optional();
 
-const csv = {
+export const csvFields = {
   file: file('CSV or JSON Lines'),
   text: textField('The text itself, instead of a file.').optional(),
   decimal: choiceField('The decimal mark, if the file is ambiguous.', ['point', 'comma']).optional(),
@@ -62,23 +62,27 @@ const times = (start: string) => ({
 });
 
 export const traceSchema = mapField('A request trace, which is replayed in order of time.', {
-  ...csv,
-  columns: columns({
-    time: column('the arrival time'),
-    date: column('the date, if the time has none'),
-    contextTokens: column('the tokens of the prompt'),
-    generatedTokens: column('the tokens of the answer'),
-    model: column('the model'),
-    cluster: column("the user's cluster"),
-    user: column('the user'),
-    session: column('the session. It is read only if named here'),
-    prefix: column("the hashes of the prompt's blocks. It is read only if named here"),
+  ...csvFields,
+  columns: columnsField({
+    time: columnField('the arrival time'),
+    date: columnField('the date, if the time has none'),
+    contextTokens: columnField('the tokens of the prompt'),
+    generatedTokens: columnField('the tokens of the answer'),
+    model: columnField('the model'),
+    cluster: columnField("the user's cluster"),
+    user: columnField('the user'),
+    session: columnField('the session. It is read only if named here'),
+    prefix: columnField("the hashes of the prompt's blocks. It is read only if named here"),
   }),
   resample: durationField(
     'Each seed replays its own sample of the trace, in blocks of this length. Default: every seed replays the same requests.',
     1_000_000,
     Number.MAX_SAFE_INTEGER,
     'a time of at least 1s',
+  ).optional(),
+  period: durationField(
+    "Aggregate mode: the time that the log covers from its start. Later rows are left out. Default: the log's own span.",
+    1,
   ).optional(),
   prefixBlock: countField('Prompt tokens per prefix hash. Default 512.', 1, 10_000_000).optional(),
   ...times(
@@ -124,11 +128,11 @@ const measures = (usual: string) =>
   ]).optional();
 
 export const latenciesSchema = mapField('A table of latencies between regions. It overrides `roundTrips`.', {
-  ...csv,
-  columns: columns({
-    from: column('the source'),
-    to: column('the destination'),
-    latency: column('the latency'),
+  ...csvFields,
+  columns: columnsField({
+    from: columnField('the source'),
+    to: columnField('the destination'),
+    latency: columnField('the latency'),
   }),
   regions: namedField(
     "Maps regions to the file's names, where these differ.",
@@ -142,14 +146,14 @@ export const latenciesSchema = mapField('A table of latencies between regions. I
 export const OUTAGE_KINDS = ['crash', 'pause', 'wipe', 'cut', 'cutLink'] as const;
 
 export const outagesSchema = mapField('An outage log. Each row becomes a fault.', {
-  ...csv,
-  columns: columns({
-    start: column('the start time'),
-    end: column('the end time'),
-    duration: column('the duration'),
-    target: column('the node, cluster, region or site'),
-    peer: column('the other end of a link'),
-    kind: column('the kind of fault'),
+  ...csvFields,
+  columns: columnsField({
+    start: columnField('the start time'),
+    end: columnField('the end time'),
+    duration: columnField('the duration'),
+    target: columnField('the node, cluster, region or site'),
+    peer: columnField('the other end of a link'),
+    kind: columnField('the kind of fault'),
   }),
   ...times('The timestamp that corresponds to the start of the run. Default: the shared clock.'),
   targets: namedField(
@@ -165,8 +169,8 @@ export const outagesSchema = mapField('An outage log. Each row becomes a fault.'
 });
 
 export const seriesSchema = mapField('A time series. Each value applies until the time of the next row.', {
-  ...csv,
-  columns: columns({ time: column('the time'), value: column('the value') }),
+  ...csvFields,
+  columns: columnsField({ time: columnField('the time'), value: columnField('the value') }),
   ...times('The timestamp that corresponds to the start of the run. Default: the shared clock.'),
   repeat: durationField(
     "The period after which the series repeats, in the file's time, e.g. 24h.",

@@ -127,18 +127,21 @@ export class Columns<K extends string> {
   }
 
   /** Lists the columns that no key reads, except those that the scenario has turned off with `none`. */
-  unusedNotes(table: CsvTable, name: string): string[] {
+  listUnused(table: CsvTable): string[] {
     const isOff = (column: string): boolean =>
       this.keys.some(
         (key) =>
           this.given[key] === 'none' &&
           findColumn({ ...table, columns: [column] }, this.recognised(key)) === 0,
       );
-    const reading = this.keys.filter((key) => this.given[key] !== 'none');
-    const used = reading.map((key) => this.find(table, key));
-    const unused = table.columns.filter((column, i) => column !== '' && !used.includes(i) && !isOff(column));
+    const used = this.activeKeys.map((key) => this.find(table, key));
+    return table.columns.filter((column, i) => column !== '' && !used.includes(i) && !isOff(column));
+  }
+
+  unusedNotes(table: CsvTable, name: string): string[] {
+    const unused = this.listUnused(table);
     if (unused.length === 0) return [];
-    const free = reading.filter((_, i) => used[i] < 0);
+    const free = this.activeKeys.filter((key) => this.find(table, key) < 0);
     const cause =
       unused.length === 1 ? `the column ${listed(unused)} is` : `the columns ${listed(unused)} are`;
     const remedy = `; to use one, add "columns: { KEY: NAME }" to the scenario, where KEY is ${free.join(' or ')}`;
@@ -147,6 +150,10 @@ export class Columns<K extends string> {
 
   private get keys(): K[] {
     return Object.keys(this.usual) as K[];
+  }
+
+  private get activeKeys(): K[] {
+    return this.keys.filter((key) => this.given[key] !== 'none');
   }
 
   private recognised(key: K): string[] {
@@ -171,6 +178,13 @@ export class Columns<K extends string> {
     }
     return -1;
   }
+}
+
+/** Counts the unused columns of a file with personal data, whose headers stay out of the results. */
+export function countUnusedNotes(count: number, name: string): string[] {
+  if (count === 0) return [];
+  const cause = count === 1 ? '1 column is' : `${count} columns are`;
+  return [`${name}: ${cause} not used; "watershed validate" shows the columns that are`];
 }
 
 /** Describes the rows below a table that were not read, if there are any. */

@@ -3,7 +3,6 @@ import { routeLatencies } from '../../base/routes.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { ResolvedFault } from '../faults/resolved-faults.ts';
 import type { Problems } from '../problems.ts';
-import type { WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedRegion, ResolvedWorkload } from '../resolved.ts';
 import type { Region } from '../schema.ts';
 import type { SectionEntries, SectionReader } from '../sections.ts';
@@ -13,7 +12,7 @@ import { resolveLatencies, type RoundTrips } from './resolve-latencies.ts';
 import { resolveOutages } from './resolve-outages.ts';
 import { resolveSeries } from './resolve-series.ts';
 import { resolveTopology } from './resolve-topology.ts';
-import { resolveTraces } from './resolve-traces.ts';
+import { resolveTraces, type TraceContext } from './resolve-traces.ts';
 import type { ResolvedSeries, ResolvedTopology } from './resolved-data.ts';
 
 export interface MeasuredNetwork {
@@ -59,7 +58,7 @@ export function resolveMeasuredNetwork(
 export function resolveLogs(
   reader: SectionReader,
   series: SectionEntries<Series>,
-  context: WorkloadContext & ResolveContext,
+  context: TraceContext & ResolveContext,
 ): { workloads: ResolvedWorkload[]; faults: ResolvedFault[]; series: Record<string, ResolvedSeries> } {
   const replays = resolveTraces(reader.listed('traces', traceSchema), context);
   const clock = new Clock(replays.map(({ timeline }) => timeline));

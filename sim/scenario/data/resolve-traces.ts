@@ -11,11 +11,15 @@ import {
 import type { ResolvedWorkload } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
-import { formatDuration } from '../../../formats/units.ts';
+import { formatDuration, NEVER_US } from '../../../formats/units.ts';
 import { shareOrigins, simulatedUs, type LoneTrace, type Timeline } from './clock.ts';
+import type { Texts } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
 import type { Trace } from './data-schema.ts';
+import { demandOfMembers } from './member-demand.ts';
 import { Names } from './names.ts';
+import { DAY_US } from './timestamps.ts';
+import { LogSpan, sumByUser, type Billing } from './usage-log.ts';
 import { TraceBuilder } from './trace-builder.ts';
 import { PREFIX_BLOCK_TOKENS, TraceFile } from './trace-file.ts';
 import { resolveGroup } from '../places/resolve-group.ts';
@@ -27,6 +31,10 @@ const MAX_PLAIN_ROWS = 500_000;
 const FROM_US = 10_000_000;
 const DEADLINE_US = 30_000_000;
 
+export interface TraceContext extends WorkloadContext {
+  readonly billing: Billing;
+}
+
 interface Replay {
   readonly workloads: ResolvedWorkload[];
   readonly timeline: Timeline;
@@ -35,17 +43,17 @@ interface Replay {
 }
 
 /** Resolves all traces on one clock. Returns none if one has an error. */
-export function resolveTraces(items: readonly Item<Trace>[], context: WorkloadContext): Replay[] {
+export function resolveTraces(items: readonly Item<Trace>[], context: TraceContext): Replay[] {
   const { data, notes } = context.problems;
   const traces = items.flatMap((item) => {
     const { place, value } = item;
     if (value === null) return [];
-    const window = windowOf(value, context.durationUs);
-    const lone = data.readEither(place, value, (content, name): LoneTrace => ({
+    const window = readWindowOf(value, context);
+    const lone = readFile(place, value, context, (content, name): LoneTrace => ({
       ...TraceFile.peek(content, value, window),
       ...window,
       name,
-      hasOwnStart: value.start !== undefined,
+      hasOwnStart: (value.start ?? value.period) !== undefined,
     }));
     if (lone === null) checkReferences(value, place, context);
     return lone === null ? [] : { item, lone };
@@ -58,7 +66,7 @@ export function resolveTraces(items: readonly Item<Trace>[], context: WorkloadCo
     if (replays.length < items.length) return [];
     const exact = shareOrigins(traces.map(({ lone }, i) => ({ ...lone, startUs: replays[i].ownStartUs })));
     if (exact.originsUs.join() === originsUs.join()) {
-      notes.push(...exact.notes);
+      if (!context.problems.isAggregate) notes.push(...exact.notes);
       replays.forEach(({ columns }, i) => data.onColumns(traces[i].lone.name, columns));
       return replays;
     }
@@ -72,11 +80,30 @@ function windowOf(trace: Trace, durationUs: number): Record<'fromUs' | 'untilUs'
   return { fromUs, deadlineUs, untilUs: trace.until ?? usersStopUs(durationUs, deadlineUs) };
 }
 
+/** Returns the simulated times of the rows that are read. Aggregate mode reads a whole log, however long the run is. */
+function readWindowOf(trace: Trace, context: WorkloadContext): Record<'fromUs' | 'untilUs', number> {
+  const { fromUs, untilUs } = windowOf(trace, context.durationUs);
+  if (!context.problems.isAggregate) return { fromUs, untilUs };
+  return {
+    fromUs,
+    untilUs: trace.period === undefined ? NEVER_US : fromUs + trace.period / (trace.speed ?? 1),
+  };
+}
+
+function readFile<T>(
+  place: SourcePath,
+  trace: Trace,
+  { problems: { data, isAggregate } }: WorkloadContext,
+  parse: (content: Texts, name: string) => T,
+): T | null {
+  return isAggregate ? data.readPersonal(place, trace, parse) : data.readEither(place, trace, parse);
+}
+
 /** Returns null if the entry has an error. */
 function resolveTrace(
   { place, value }: Item<Trace>,
   originUs: number | undefined,
-  context: WorkloadContext,
+  context: TraceContext,
 ): Replay | null {
   if (value === null) return null;
   const { problems, durationUs, nodes } = context;
@@ -117,7 +144,7 @@ function resolveTrace(
   }
   if (problems.list.length > known || !problems.areNamesKnown || [...nodes.values()].includes(null))
     return null;
-  return problems.data.readEither(place, value, (content, name) => {
+  return readFile(place, value, context, (content, name) => {
     const model = new Names([
       ...Object.entries(value.models ?? {}),
       ...[...context.models.keys()].map((one) => [one, one] as const),
@@ -125,16 +152,22 @@ function resolveTrace(
     const file = TraceFile.read(
       content,
       value,
-      { fromUs, untilUs, originUs },
+      { ...readWindowOf(value, context), originUs },
       { model, cluster: clusterNames(value, context) },
     );
-    const outside = describeOutside(file, untilUs, durationUs);
-    if (file.rows.count === 0 && value.file !== undefined)
+    const { isAggregate } = problems;
+    const outside = isAggregate ? describeUnread(file) : describeOutside(file, untilUs, durationUs);
+    if (file.rows.count === 0 && (value.file !== undefined || isAggregate))
       throw new DataError(0, `no row is inside the run: ${outside.join('; ')}`);
-    problems.notes.push(...outside.map((note) => `${name}: ${note}`), ...file.listNotes(name));
+    const notes = isAggregate ? file.listLogNotes(name) : file.listNotes(name);
+    problems.notes.push(...outside.map((note) => `${name}: ${note}`), ...notes);
     const isPacked = hasSessions || hasPrefixes || file.early + file.rows.count + file.late > MAX_PLAIN_ROWS;
     const { people, streamed = 0, prefixBlock = PREFIX_BLOCK_TOKENS } = value;
-    const workloads = distribute(file, shared, context).map(([cluster, builder]) => {
+    const span = new LogSpan();
+    const builders = distribute(file, shared, span, context);
+    const lengthUs = isAggregate ? measureLog(span, value, name, context) : untilUs - fromUs;
+    const isTable = isAggregate && file.hasUsers;
+    const workloads = builders.map(([cluster, builder]) => {
       const allowedRegions = resolveRegions(value.regions, place.at('regions'), cluster, context);
       const minTrust = trustOf(value.minTrust ?? 'experimental');
       return {
@@ -155,15 +188,21 @@ function resolveTrace(
           ? {}
           : { streaming: { streamedPpm: streamed, cancelledPpm: 0, cancelWithinUs: 1, invalidPpm: 0 } }),
         ...(hasPrefixes ? { prefixBlockTokens: prefixBlock } : {}),
-        ...builder.finish(untilUs - fromUs, people, isPacked),
+        ...(isTable
+          ? tabulate(builder, cluster, lengthUs, value, file.timeline, context)
+          : builder.finish(lengthUs, people, isPacked)),
       };
     });
     if (value.resample !== undefined && (hasSessions || hasPrefixes))
       problems.notes.push(
         `${name}: resampling repeats and reorders prompts, which distorts the hits of a prefix cache`,
       );
+    if (isTable && value.resample !== undefined)
+      problems.notes.push(`${name}: aggregate mode ignores "resample"`);
     return {
-      workloads: withResampling(workloads, value.resample, place.at('resample'), problems),
+      workloads: isTable
+        ? workloads
+        : withResampling(workloads, value.resample, place.at('resample'), problems),
       timeline: file.timeline,
       ownStartUs: file.ownStartUs(),
       columns: file.describeColumns(),
@@ -171,7 +210,48 @@ function resolveTrace(
   });
 }
 
-function hasGateway(cluster: string, { nodes }: WorkloadContext): boolean {
+/** Returns the simulated time that a log covers, and tells the user how aggregate mode reads it. */
+function measureLog(
+  span: LogSpan,
+  trace: Trace,
+  name: string,
+  { problems, durationUs }: TraceContext,
+): number {
+  const { period, speed = 1, until } = trace;
+  const lengthUs =
+    period === undefined ? span.lengthUs(DAY_US / speed) : Math.max(1, Math.round(period / speed));
+  const covered =
+    lengthUs < DAY_US
+      ? `only ${Math.round(lengthUs / 1e6)} seconds`
+      : `${Number((lengthUs / DAY_US).toFixed(1))} days`;
+  if (period === undefined)
+    problems.notes.push(
+      `${name}: the log covers ${covered}, and its rate applies to every month; to state another span, set "period"`,
+    );
+  if (until !== undefined && until < durationUs)
+    problems.notes.push(
+      `${name}: its users leave at "until" (${formatDuration(until)}); to read only a part of the log, set "period" instead`,
+    );
+  return lengthUs;
+}
+
+/** Turns one cluster's rows into a table of members. With `people`, it also has the members who sent nothing. */
+function tabulate(
+  builder: TraceBuilder,
+  cluster: string,
+  periodUs: number,
+  { people = 1, from = 0, until }: Trace,
+  { startUs, fromUs }: Timeline,
+  { billing, durationUs }: TraceContext,
+) {
+  const dayOf = (atUs: number): number => Math.floor((startUs + atUs - fromUs) / billing.dayUs);
+  const count = Math.max(builder.userCount, people);
+  const sums = sumByUser(builder.rows(), count, billing.lifelineOf(cluster), dayOf);
+  const untilUs = until ?? Math.max(durationUs, billing.monthUs);
+  return { fromUs: from, untilUs, ...demandOfMembers({ periodUs, ...sums }) };
+}
+
+export function hasGateway(cluster: string, { nodes }: WorkloadContext): boolean {
   return nodes.get(cluster)?.some(({ types }) => types.includes('gateway')) === true;
 }
 
@@ -193,6 +273,7 @@ function checkReferences(
 function distribute(
   { rows, targets }: TraceFile,
   shared: readonly string[],
+  span: LogSpan,
   context: WorkloadContext,
 ): [string, TraceBuilder][] {
   for (const { cluster = shared[0], line } of targets)
@@ -207,6 +288,7 @@ function distribute(
   let turn = 0;
   const next = (): string => shared[turn++ % shared.length];
   for (const row of rows.drain()) {
+    span.add(row.atUs);
     let { cluster } = targets[row.ask];
     if (row.user !== undefined) cluster ??= ofUser[row.user] ??= next();
     if (row.session !== undefined) cluster ??= ofSession[row.session] ??= next();
@@ -220,7 +302,10 @@ function distribute(
  * A cluster is known by its name, its label and the trace's own mapping. The only cluster of a region is also known by
  * that region's path and label.
  */
-function clusterNames(trace: Trace, { clusters, regions }: WorkloadContext): Names<string> {
+export function clusterNames(
+  trace: Pick<Trace, 'clusters'>,
+  { clusters, regions }: WorkloadContext,
+): Names<string> {
   const all = [...clusters.values()];
   const isAlone = (region: string): boolean =>
     all.filter(({ value }) => value?.region === region).length === 1;
@@ -236,6 +321,14 @@ function clusterNames(trace: Trace, { clusters, regions }: WorkloadContext): Nam
     ],
     alone.map(([region, name]) => [regions.get(region)?.value?.label ?? region, name]),
   );
+}
+
+function describeUnread({ early, late, rows }: TraceFile): string[] {
+  const some = (count: number, where: string): string[] =>
+    count === 0
+      ? []
+      : [`${count} of ${early + rows.count + late} rows ${count === 1 ? 'is' : 'are'} left out (${where})`];
+  return [...some(early, 'before "start"'), ...some(late, 'after "period"')];
 }
 
 function describeOutside(

@@ -36,7 +36,7 @@ export class RowSorter {
     if (this.count > MAX_ROWS || this.bytes > MAX_MIB << 20)
       throw new DataError(
         0,
-        `the replay exceeds the limit of ${MAX_ROWS} rows or ${MAX_MIB} MiB; shorten it with "until"`,
+        `the replay exceeds the limit of ${MAX_ROWS} rows or ${MAX_MIB} MiB; shorten it with "until", or in aggregate mode with "period"`,
       );
   }
 
@@ -65,6 +65,15 @@ export class TraceBuilder {
     if (session !== undefined) session = numberOf(this.sessions, session);
     this.open.push({ atUs, contextTokens, generatedTokens, ask, user, session, prefix });
     if (this.open.length === BLOCK_ROWS) this.blocks.push(packRows(this.open.splice(0)));
+  }
+
+  get userCount(): number {
+    return this.users.size;
+  }
+
+  *rows(): Generator<TraceRow> {
+    for (const block of this.blocks) yield* unpackRows(block);
+    yield* this.open;
   }
 
   /** Returns a workload's requests. The rate and the quantiles summarise them for code that only needs an estimate. */

@@ -5,10 +5,10 @@ import { describeSpan, simulatedUs, type Timeline } from './clock.ts';
 import { Range } from './column-range.ts';
 import { isMissing, numberColumn } from './csv-numbers.ts';
 import { numberOptions, startOf, timeColumn, withUnits, type TimeColumn } from './csv-times.ts';
-import { matchColumns, readBatches, type CsvTable, type Texts } from './csv.ts';
+import { matchColumns, plainText, readBatches, type CsvTable, type Texts } from './csv.ts';
 import { DataError, listed, quoted } from './data-error.ts';
 import type { Trace } from './data-schema.ts';
-import { Columns, footerNotes, Names } from './names.ts';
+import { Columns, countUnusedNotes, footerNotes, Names } from './names.ts';
 import { parseTimestamp } from './timestamps.ts';
 import { numberOf, RowSorter } from './trace-builder.ts';
 
@@ -192,6 +192,18 @@ export class TraceFile {
     return [...columns, describeSpan(this.timeline, this.span)];
   }
 
+  get hasUsers(): boolean {
+    return this.numbers.user.size > 0;
+  }
+
+  /** The notes for aggregate mode, in which the times of single requests do not matter. */
+  listLogNotes(name: string): string[] {
+    return [
+      ...footerNotes(this.table, name),
+      ...countUnusedNotes(this.columns.listUnused(this.table).length, name),
+    ];
+  }
+
   listNotes(name: string): string[] {
     // Spreadsheets hide the seconds by default, and then save the file without them.
     const isRounded = this.times.kind !== 'elapsed time' && this.isWholeMinutes && this.hasTies;
@@ -286,7 +298,9 @@ export class TraceFile {
     const cellOf = (cells: readonly string[], key: Key): string => (at[key] < 0 ? '' : cells[at[key]]);
     // A cell is a slice that keeps its whole batch in memory, so the map gets a copy.
     const numbered = (cells: readonly string[], key: 'user' | 'session'): number | undefined =>
-      isMissing(cellOf(cells, key)) ? undefined : numberOf(this.numbers[key], JSON.stringify(cells[at[key]]));
+      isMissing(cellOf(cells, key))
+        ? undefined
+        : numberOf(this.numbers[key], JSON.stringify(plainText(cells[at[key]])));
     return table.rows.map(({ line, cells }, i) => ({
       atUs: atUs[i],
       contextTokens: contextTokens[i],

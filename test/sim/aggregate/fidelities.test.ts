@@ -9,7 +9,7 @@ import { NO, OUTCOMES, YES } from '../../../core/governance/documents/documents.
 import { countBallots } from '../../../core/governance/voting/tally.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
-import { billTotal } from '../../../sim/aggregate/subscribers.ts';
+import { billTotal } from '../../../sim/aggregate/demand.ts';
 import { reportDecisions, type DecisionReport } from '../../../sim/checks/decisions.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import { readAccount } from '../../../sim/people/economy/billing.ts';

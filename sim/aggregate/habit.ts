@@ -1,0 +1,122 @@
+/**
+ * Today as the baseline. A member's use was observed at today's prices, so the demand curve is run backwards to find
+ * the demand at a price of 0 that gives exactly this use. Other prices then move the member along that curve.
+ */
+import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
+import { meanCapped } from '../base/arithmetic.ts';
+import { MICROS } from './context.ts';
+import type { PriceResponse } from './definitions.ts';
+import { billTotal, priceSteps, type Wants } from './demand.ts';
+
+export interface Today {
+  readonly tariff: TariffTerms;
+  readonly prepaidTokens: number;
+  /** The length of a month. */
+  readonly days: number;
+}
+
+/** One member's month at today's prices. */
+export interface ObservedUse {
+  readonly requests: number;
+  readonly tokens: number;
+  /** The requests within the daily lifeline, and their tokens, if they are known. */
+  readonly lifelineRequests?: number | undefined;
+  readonly lifelineTokens?: number | undefined;
+}
+
+/** The member's demand curve. */
+type Respond = (price: number, worth: number) => PriceResponse;
+
+const BISECTIONS = 20;
+
+export class Habit {
+  readonly billMicros: number;
+  /** The assumed worth of an answer, or today's price of one if that is higher. */
+  readonly worth: number;
+  /** The monthly value of membership beyond that of the answers. */
+  readonly attachment: number;
+  /** True if the demand curve sends nothing at a price that the member pays today. */
+  readonly isContradicted: boolean;
+  private readonly today: Today;
+  /** Monthly requests at a price of 0 within today's lifeline and beyond it, and the tokens of one of each. */
+  private readonly lifeline: number;
+  private readonly others: number;
+  private readonly lifelineSize: number;
+  private readonly otherSize: number;
+  /** The days of a month on which the member is active. Only a change of the lifeline or of demand needs them. */
+  private activeDays = NaN;
+
+  /** `margin` is the member's least surplus today, as a share of the bill. */
+  constructor(today: Today, use: ObservedUse, assumedWorth: number, margin: number, respond: Respond) {
+    const { tariff, prepaidTokens, days } = today;
+    const { requests, tokens } = use;
+    const estimate = withinLifeline(requests, days, tariff.lifelineRequests);
+    const isKnown = tariff.lifelineRequests > 0;
+    const free = (isKnown ? use.lifelineRequests : undefined) ?? estimate;
+    const meanSize = requests === 0 ? 0 : tokens / requests;
+    const freeTokens = (isKnown ? use.lifelineTokens : undefined) ?? free * meanSize;
+    this.today = today;
+    this.lifelineSize = free === 0 ? meanSize : freeTokens / free;
+    this.otherSize = free >= requests ? meanSize : Math.max(0, tokens - freeTokens) / (requests - free);
+    this.billMicros = billTotal(tariff, prepaidTokens, Math.round((requests - free) * this.otherSize)).micros;
+    let left = requests - free;
+    const used = priceSteps(tariff, prepaidTokens, this.otherSize).flatMap(({ requests: most, price }) => {
+      const sent = Math.min(left, most);
+      left -= sent;
+      return sent > 0 ? { sent, price } : [];
+    });
+    this.worth = Math.max(assumedWorth, ...used.map(({ price }) => price));
+    const parts = [{ sent: free, price: 0 }, ...used].map(({ sent, price }) => {
+      const { share, value } = respond(price, this.worth);
+      return { wanted: sent / (share || 1), value: sent * value, isContradicted: sent > 0 && share === 0 };
+    });
+    this.isContradicted = parts.some(({ isContradicted }) => isContradicted);
+    this.lifeline = parts[0].wanted;
+    this.others = parts.slice(1).reduce((sum, { wanted }) => sum + wanted, 0);
+    const value = parts.reduce((sum, part) => sum + part.value, 0);
+    this.attachment = Math.max(0, ((1 + margin) * this.billMicros) / MICROS - value);
+  }
+
+  /**
+   * Returns the member's demand under a daily lifeline.
+   *
+   * @param growth the factor on today's demand
+   * @param share the share of the month in which the member is active
+   */
+  wantsUnder(lifelineRequests: number, growth: number, share: number): Wants {
+    const usual = growth * this.lifeline;
+    const wanted = growth * (this.lifeline + this.others);
+    const isUnchanged = growth === 1 && lifelineRequests === this.today.tariff.lifelineRequests;
+    const lifeline = isUnchanged ? usual : this.estimateLifeline(wanted, lifelineRequests);
+    const others = isUnchanged ? this.others : wanted - lifeline;
+    // Requests that lose their place in the lifeline keep their size.
+    const moved = lifeline < usual ? (usual - lifeline) / others : 0;
+    return {
+      wanted: share * wanted,
+      lifeline: share * lifeline,
+      others: share * others,
+      tokens: this.otherSize + Math.min(1, moved || 0) * (this.lifelineSize - this.otherSize),
+    };
+  }
+
+  /** Spreads the requests over as many days as explain today's use of the lifeline, and corrects the remaining error. */
+  private estimateLifeline(wanted: number, lifelineRequests: number): number {
+    const { tariff, days } = this.today;
+    const total = this.lifeline + this.others;
+    if (this.lifeline === 0) return withinLifeline(wanted, days, lifelineRequests);
+    const explain = (activeDays: number): number =>
+      withinLifeline(total, activeDays, tariff.lifelineRequests);
+    if (Number.isNaN(this.activeDays)) {
+      this.activeDays = days;
+      for (let i = 0, step = days / 2; i < BISECTIONS && this.others > 0; i++, step /= 2)
+        if (explain(this.activeDays - step) >= this.lifeline) this.activeDays -= step;
+    }
+    const estimate = withinLifeline(wanted, this.activeDays, lifelineRequests);
+    return Math.min(wanted, (estimate * this.lifeline) / explain(this.activeDays));
+  }
+}
+
+/** Returns the expected requests within a daily lifeline, if they arrive at random over some days. */
+export function withinLifeline(requests: number, days: number, lifelineRequests: number): number {
+  return Math.min(requests, days * meanCapped(requests / days, lifelineRequests));
+}
