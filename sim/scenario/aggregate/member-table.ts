@@ -227,7 +227,8 @@ export class MemberTable {
   /** Refuses the rows of sums that the CSV reader has not recognised as a footer. */
   private checkTotals(): void {
     const { rows } = this.table;
-    const { requests, contextTokens = requests } = this.values;
+    const { requests, contextTokens, generatedTokens } = this.values;
+    const tokens = contextTokens?.map((one, i) => one + generatedTokens![i]) ?? requests;
     const labelled = rows.findIndex(({ cells }) => isTotal(cells.find((cell) => cell !== '')!));
     const findSum = (values: readonly number[]): number => {
       const half = values.reduce((sum, value) => sum + value, 0) / 2;
@@ -235,7 +236,7 @@ export class MemberTable {
     };
     const sum = findSum(requests);
     const isAtEdge = sum === 0 || sum === rows.length - 1;
-    const isSum = isAtEdge && findSum(contextTokens) === sum && !/\d/.test(rows[sum].cells[this.at.id] ?? '');
+    const isSum = isAtEdge && findSum(tokens) === sum && !/\d/.test(rows[sum].cells[this.at.id] ?? '');
     if (labelled >= 0 || isSum)
       throw this.errorAt(labelled >= 0 ? labelled : sum, 'this row is a total of other rows; delete it');
   }

@@ -56,7 +56,8 @@ governance:
     for (let run = 0; run < 2; run++) {
       runWith(definitions, section);
       expect(last).to.deep.equal({
-        use: [2 * 300 * 36, 36, 'town', 'subscriber 300 of town'],
+        // The checks at the start plan one more month, with and without budgets.
+        use: [2 * 300 * (36 + 2), 36, 'town', 'subscriber 300 of town'],
         churn: [300 * 36, 36, 'town', 'subscriber 300 of town'],
         invest: monthly,
         sell: monthly,

@@ -20,7 +20,7 @@ function logOf(usersAt: (hour: number) => readonly string[]): string {
 }
 
 const OFFICE_HOURS = logOf((hour) =>
-  hour < 9 || hour > 18 ? [] : ['Zoé Roy', ...(hour === 9 ? ['Max'] : [])],
+  hour < 9 || hour > 18 ? [] : ['Zoé Roy', ...(hour === 9 ? ['Ulf'] : [])],
 );
 const ANONYMOUS = 'traces: [{ file: data.csv, model: chat, columns: { user: none } }]';
 
@@ -111,7 +111,7 @@ describe('a usage log in aggregate mode', () => {
 
 describe('the personal data in tables and logs', () => {
   const NAMED = `Member ID,Name,Diagnosis,requests,input_tokens,output_tokens,income,group
-Max,Zoé Roy,secret,120,90001,9000,1500.25,homes\nMaxi,Roy,secret,4000,900000,70000,,schools`;
+Ulf,Zoé Roy,secret,120,90001,9000,1500.25,homes\nUlfa,Roy,secret,4000,900000,70000,,schools`;
 
   for (const [name, data, sections] of [
     ['a table', NAMED, TABLE],
@@ -124,7 +124,7 @@ Max,Zoé Roy,secret,120,90001,9000,1500.25,homes\nMaxi,Roy,secret,4000,900000,70
       const rewritten = JSON.stringify({ ...written, ...inlineMembers(written, scenario) });
       const result = simulateAggregate(scenario);
       expect(scenario.notes!.join()).to.match(/Windows-1252.*not used/);
-      expect(JSON.stringify([scenario, result, rewritten])).to.not.match(/Zoé|Roy|Maxi?\b|secret|Diagnosis/);
+      expect(JSON.stringify([scenario, result, rewritten])).to.not.match(/Zoé|Roy|Ulf|secret|Diagnosis/);
       expect(simulateAggregate(loadScenarioText(rewritten, 'coop.yaml')).digest).to.equal(result.digest);
     });
 });

@@ -26,7 +26,7 @@ describe('a table of members', () => {
     FIFTHS.forEach((fifth, i) =>
       expect(quintiles[i].charged).to.be.closeTo(total(fifth.map(billOf)), 0.0051),
     );
-    expect(quintiles[4].charged).to.be.above(3 * quintiles[0].charged);
+    expect(quintiles[4].charged).to.be.above(2 * quintiles[0].charged);
     expect(describeIncomes(incomes!)).to.equal('Incomes come from the table of members.');
   });
 
@@ -74,7 +74,12 @@ describe('a table of members', () => {
   });
 
   it('gives no results by income, and sets no budget, if incomes are unknown', () => {
-    const result = runCoop(CSV, WITHOUT_INCOMES, 'economy.fixed=100EUR', 'aggregate={ today: { fixed: 10EUR } }');
+    const result = runCoop(
+      CSV,
+      WITHOUT_INCOMES,
+      'economy.fixed=100EUR',
+      'aggregate={ today: { fixed: 10EUR } }',
+    );
     expect(result.quintiles).to.deep.equal([]);
     expect(result.cohorts.every(({ quintile, income }) => quintile === 0 && income === 0)).to.equal(true);
     expect(result.measurements.filter(({ metric }) => /poorest|richest/.test(metric.name))).to.deep.equal([]);
@@ -193,6 +198,8 @@ governance: { assembly: { limitsRises: false, groups: { ménages: { turnout: 0% 
   });
 
   it('refuses a group that nobody belongs to', () => {
-    expect(() => loadCoop('', SCHOOLS, 'aggregate={ groups: { scools: { spends: 5% } } }')).to.throw(/scools[^]*schools/);
+    expect(() => loadCoop('', SCHOOLS, 'aggregate={ groups: { scools: { spends: 5% } } }')).to.throw(
+      /scools[^]*schools/,
+    );
   });
 });

@@ -50,7 +50,7 @@ describe('the populations of aggregate metrics', () => {
       'name: nobody, people: 0, rate: 9/d',
     ];
     const { metric, cohorts, months, warnings } = town(`users=[${groups.map(group).join()}]`);
-    expect(warnings).to.deep.equal([]);
+    expect(warnings.map((one) => one.split(':')[0])).to.deep.equal(['town, baseline of idle']);
     expect(metric('batch: monthly bill, EUR'))
       .to.equal(metric('heavy-use monthly bill, EUR'))
       .and.be.above(10);
