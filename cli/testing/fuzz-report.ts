@@ -19,6 +19,8 @@ export interface FuzzReport extends Pick<
   | 'seeds'
   | 'events'
   | 'seedsBeyondModel'
+  | 'shareWithinModel'
+  | 'exceededLimits'
   | 'progress'
   | 'findings'
   | 'guarantees'
@@ -63,6 +65,8 @@ export function createReport(
     completed,
     events,
     seedsBeyondModel: campaign.seedsBeyondModel,
+    shareWithinModel: campaign.shareWithinModel,
+    exceededLimits: campaign.exceededLimits,
     progress: campaign.progress,
     findings,
     checks,
@@ -111,10 +115,16 @@ export function printReport(report: FuzzReport, scenario: FindingContext['scenar
   printUnchecked(report);
 }
 
-function printFaultModel({ seeds, seedsBeyondModel, progress }: FuzzReport): void {
+function printFaultModel(report: FuzzReport): void {
+  const { seeds, seedsBeyondModel, shareWithinModel, exceededLimits, progress } = report;
   if (progress.all === 0) return;
   const share = (seconds: number): string => `${Math.round((100 * seconds) / progress.all)} %`;
-  printLine(`Within the fault model: ${seeds - seedsBeyondModel} of ${counted(seeds, 'seed')}`);
+  const percent = Math.round(100 * shareWithinModel!);
+  printLine(
+    `Within the fault model: ${seeds - seedsBeyondModel} of ${counted(seeds, 'seed')} (${percent} %)`,
+  );
+  const limits = Object.entries(exceededLimits).map(([limit, count]) => `${limit} ${count}`);
+  if (limits.length > 0) printLine(`Exceeded limits, by seeds: ${limits.join(', ')}`);
   printLine(
     `Simulated time with progress rules: ${share(progress.settled)} settled, ${share(progress.recovering)} recovering`,
   );

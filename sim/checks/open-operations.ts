@@ -6,11 +6,11 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { readClock } from '../base/clocks.ts';
 import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
-import { isAlive } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import { NamesOfNode } from '../base/names.ts';
-import { describePull, hasCompleteCopy, hasOriginalPeerings, isMember, isWithinReach } from './unmet.ts';
+import { describePull, hasCompleteCopy, hasOriginalPeerings, isWithinReach } from './unmet.ts';
 import type { World } from '../world/world.ts';
+import { isMember, seesAll } from '../invariants/fault-model/recovery.ts';
 
 /** An unfinished operation on a node. Its description stays the same until the operation makes progress. */
 export interface Operation {
@@ -99,17 +99,6 @@ function listPodWork(
     if (minting !== 0) add(`is still creating a key for ${pod} (request ${minting})`, DEVICE_US);
     if (destroying !== 0) add(`is still destroying a key for ${pod} (request ${destroying})`, DEVICE_US);
   }
-}
-
-/** Returns true if the node sees all running members as alive. After a partition it may not, and so cannot pull from them. */
-function seesAll(world: World, machine: Machine): boolean {
-  const isMissed = (other: Machine): boolean =>
-    other.cluster === machine.cluster &&
-    other.isUp &&
-    other.adversary === null &&
-    isMember(world, other) &&
-    !isAlive(world, machine, other.peer);
-  return !machine.isUp || machine.node.membership === null || !world.machines.some(isMissed);
 }
 
 function listModelWork(world: World, machine: Machine, monoUs: number, add: Add): void {

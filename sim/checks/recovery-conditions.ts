@@ -1,11 +1,9 @@
-import { GONE } from '../../core/membership/affiliation.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
-import { isInMinority } from '../invariants/pods/support/record-order.ts';
 import type { Machine } from '../world/machine.ts';
 import { openOperations, type Operation } from './open-operations.ts';
 import { unconvergedKeys } from './unmet-keys.ts';
 import { missingTestimony, missingRulings } from './unmet-trust.ts';
-import { isLive, FIND_UNMET, type FindUnmet } from './unmet.ts';
+import { FIND_UNMET, type FindUnmet } from './unmet.ts';
 import { unsettledMonths, unsignedMonths, missingLedgerEntries } from './unmet-money.ts';
 import { missingExports } from './unmet-exports.ts';
 import {
@@ -24,6 +22,7 @@ import type { World } from '../world/world.ts';
 import { outOfSyncAgents } from './unmet-agents.ts';
 import { unmetByBoards } from './unmet-boards.ts';
 import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
+import { isLive, hasLeftCluster, mayLackLease } from '../invariants/fault-model/recovery.ts';
 
 /** An unmet condition that must clear in time once the faults have ended. */
 export type Condition = Operation;
@@ -76,7 +75,7 @@ const RECOVERY_GOALS: readonly RecoveryGoal[] = [
     find: (world, machines) =>
       FIND_UNMET['pods-replicated'](
         world,
-        machines.filter((one) => one.node.pods === null || !isInMinority(world, one)),
+        machines.filter((one) => !mayLackLease(world, one, machines)),
       ),
     withinUs: (of) => convergenceUs(of) + of.podRepairAfterUs + 2 * of.podRepairUs,
   },
@@ -112,9 +111,4 @@ export function conditionsOf(world: World, machines: readonly Machine[]): Condit
   for (const machine of machines)
     if (isLive(machine) && !hasLeftCluster(machine)) conditions.push(...openOperations(world, machine));
   return conditions;
-}
-
-/** A node that has left its cluster cannot finish its operations, so it is exempt. */
-function hasLeftCluster({ node }: Machine): boolean {
-  return node.affiliation?.leaving?.stage === GONE;
 }

@@ -4,13 +4,14 @@ import { conditionsOf, type Condition } from './recovery-conditions.ts';
 import { isCovered } from '../invariants/support/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import { debtorsOf } from './unmet-money.ts';
-import { countOldJobs, isMember } from './unmet.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { OwnedAgent } from '../people/agents/owned-agent.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 import { AGENT_BEGUN } from '../../core/schema/agent-plan.ts';
+import { isMember, canAnswerPromptly } from '../invariants/fault-model/recovery.ts';
+import { hadOrder } from '../invariants/fault-model/orders.ts';
 
 const BUSY: readonly number[] = [OVERLOADED, DEADLINE_EXCEEDED];
 
@@ -96,10 +97,7 @@ export class RecoveryWatch {
       (one) => this.core.has(one.spec.name) && !world.autoscaler.hasInterrupted(one, this.fromUs - NEWS_US),
     );
     const down = machines.filter(({ isUp, pauses }: Machine) => !isUp || pauses > 0);
-    // Exclude overloaded nodes, and nodes on a shared computer, where latency depends on the other nodes' load.
-    const able = machines.filter(
-      (machine) => countOldJobs(world, machine) < machine.spec.slots && machine.computer?.runsModels !== true,
-    );
+    const able = machines.filter((machine) => canAnswerPromptly(world, machine));
     const basic = [
       ...down.map(({ spec }) => `${spec.name} is expected to recover but is not running`),
       ...flatMap(this.probes, (workload) => this.unansweredProbe(world, workload, able)),
@@ -128,7 +126,8 @@ export class RecoveryWatch {
     const middlemen = world.machines.filter(({ spec }) =>
       spec.types.some((type) => ROUTING_ROLES.includes(type)),
     );
-    if (middlemen.some(({ spec }) => wasChanged(world, spec.name, lastUs))) return [];
+    const wasChanged = (one: Machine): boolean => hadOrder(world, one, ['join', 'leave'], lastUs - NEWS_US);
+    if (middlemen.some(wasChanged)) return [];
     // An overload error is acceptable if other requests are being served.
     const isBusy = asked.length > 0 && asked.every(({ code }) => BUSY.includes(code));
     if (isBusy && isServed(world, asked[0])) return [];
@@ -139,8 +138,9 @@ export class RecoveryWatch {
     if (asked.length > 0 && asked.length < probes.length && isLate && own.some(isUnfit)) return [];
     const isSuspended = (by: string, what: string): boolean =>
       this.suspendedUs.size > 0 && (this.suspendedUs.get(`${by} ${what}`) ?? -Infinity) + NEWS_US > lastUs;
-    const near = core.filter(({ spec: { name, region, cluster: other } }) => {
-      if (wasChanged(world, name, lastUs)) return false;
+    const near = core.filter((one) => {
+      const { region, cluster: other } = one.spec;
+      if (wasChanged(one)) return false;
       const isAway = isSuspended(other, model) || isSuspended(other, cluster) || isSuspended(cluster, other);
       return isCovered(region, allowedRegions) && (other === cluster || !isAway);
     });
@@ -148,16 +148,6 @@ export class RecoveryWatch {
       ? [`no probe request from ${cluster} for ${model} was answered`]
       : [];
   }
-}
-
-/** Returns true if a node was ordered to join or leave after `askedUs`, or shortly before. */
-function wasChanged({ scenario }: World, name: string, askedUs: number): boolean {
-  return (scenario.orders ?? []).some(
-    (order) =>
-      (order.kind === 'join' || order.kind === 'leave') &&
-      order.atUs + NEWS_US > askedUs &&
-      order.nodes.includes(name),
-  );
 }
 
 /** Returns true if the request's cluster has since served a request, run an agent step or received an answer. */

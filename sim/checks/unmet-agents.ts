@@ -1,14 +1,13 @@
 import { keyOf, recordOn } from '../invariants/agents/plan-execution.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { isLive, isMember } from './unmet.ts';
+import { isAvailable } from '../invariants/fault-model/recovery.ts';
 
 const BEGUN = 0;
 
 /** Lists the agents whose owner and host are out of sync, although the host and gateway are up (R4-6). */
 export function outOfSyncAgents(world: World, machines: readonly Machine[]): string[] {
-  const isThere = (machine: Machine): boolean =>
-    machines.includes(machine) && isLive(machine) && isMember(world, machine);
+  const isThere = (machine: Machine): boolean => isAvailable(world, machine, machines);
   return world.owners.agents.flatMap((agent) => {
     const { state, endedUs, host: peer, stopAskedUs, asked } = agent;
     if (state === null || endedUs > 0) return [];

@@ -1,7 +1,8 @@
 import type { Machine } from '../world/machine.ts';
-import { hasOriginalPeerings, isLive, isMember } from './unmet.ts';
+import { hasOriginalPeerings } from './unmet.ts';
 import type { World } from '../world/world.ts';
 import { worldPeerOf } from '../invariants/support/node-conditions.ts';
+import { isLive, isMember } from '../invariants/fault-model/recovery.ts';
 
 /** Checks that every node that knows a model version learns of its withdrawal, across clusters (R7.2-2). */
 export function missingWithdrawals(world: World, machines: readonly Machine[]): string[] {

@@ -16,6 +16,8 @@ import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 import { worldPeerOf } from '../invariants/support/node-conditions.ts';
 import { isQuorum as areQuorum } from '../invariants/governance/recount.ts';
+import { isSwamped } from '../invariants/fault-model/recovery.ts';
+import { hadOrder } from '../invariants/fault-model/orders.ts';
 
 /** Checks that members have the same decisions and that closed ballots are counted (R8.2-5). */
 export function missingDecisions(world: World, members: readonly Machine[]): string[] {
@@ -117,12 +119,8 @@ function ableToCheck(
 
 /** Returns true if a validator may have forgotten what it signed. With over three validators, any restart may cause this. */
 function mayHaveAmnesia(world: World, scope: Scope, machine: Machine): boolean {
-  const { name } = machine.spec;
   // A node discards its state when it leaves, and it may rejoin.
-  const hasLeft = (world.scenario.orders ?? []).some(
-    (order) => order.kind === 'leave' && order.nodes.includes(name),
-  );
-  if (hasLeft || mayHaveForgotten(world, machine)) return true;
+  if (hadOrder(world, machine, ['leave']) || mayHaveForgotten(world, machine)) return true;
   const held = decisionsOf(machine, scope);
   if (held !== null && wasAppointedEarlier(machine, held)) return true;
   const height = held?.archive.chain.height ?? 0;
@@ -159,11 +157,4 @@ function hasValidatorQuorum(world: World, scope: Scope, ahead: Machine, own: rea
   const areAll = there.length === electorate.length;
   const able = there.filter((machine) => areAll || !mayHaveAmnesia(world, scope, machine));
   return 2 * able.length > electorate.length;
-}
-
-/** Inbox length at which a node on a shared computer counts as overloaded. */
-const SWAMPED = 64;
-
-function isSwamped({ computer, inbox }: Machine): boolean {
-  return computer !== null && (inbox?.size ?? 0) >= SWAMPED;
 }

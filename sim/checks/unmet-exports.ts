@@ -1,9 +1,9 @@
 import { ownPeerOf } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import { arePeered } from './reachable-clusters.ts';
-import { isLive, isMember } from './unmet.ts';
 import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';
+import { isLive, isMember } from '../invariants/fault-model/recovery.ts';
 
 /** Checks that each bridge knows the current exports of the bridges of peered clusters (R5.2-4). */
 export function missingExports(world: World, machines: readonly Machine[]): string[] {

@@ -3,16 +3,14 @@ import { keyHostsOf } from '../invariants/economy/api-keys/revocation.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { isLive, isMember } from './unmet.ts';
+import { isAvailable } from '../invariants/fault-model/recovery.ts';
 
 /** Checks that the key hosts agree on each API key, that submissions finish, and that gateways regain their leases. */
 export function unconvergedKeys(world: World, machines: readonly Machine[]): string[] {
   const { keyOwners } = world.orders;
   return flatMap(keyOwners.keys, ({ id, cluster, grant, isSettled }) => {
     const all = keyHostsOf(world, cluster);
-    const hosts = all.filter(
-      (one) => machines.includes(one) && isLive(one) && isMember(world, one) && one.node.membership !== null,
-    );
+    const hosts = all.filter((one) => isAvailable(world, one, machines) && one.node.membership !== null);
     const key = `API ${grant.label} of ${all[0].spec.cluster}`;
     const views = hosts.map(({ node }) => {
       const entry = apiKeysIn(node)?.entries.get(id);

@@ -8,8 +8,8 @@ import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { arePeered } from './reachable-clusters.ts';
-import { isLive, isMember } from './unmet.ts';
 import { flatMap, flatten } from '../invariants/support/lists.ts';
+import { isAvailable } from '../invariants/fault-model/recovery.ts';
 
 const MAX_REPORTED = 3;
 /** Timeout after which operators try another node. */
@@ -18,7 +18,9 @@ const FAILOVER_US = 5 * SECOND_US;
 /** Checks that signed billing documents are accepted and reach all members (R2-10). */
 export function missingLedgerEntries(world: World, machines: readonly Machine[]): string[] {
   return flatMap(world.treasurers.list, ({ cluster, courier }) => {
-    const own = machines.filter((one) => one.cluster === cluster && isAvailable(world, one));
+    const own = machines.filter(
+      (one) => one.cluster === cluster && isHonest(one) && isAvailable(world, one, machines),
+    );
     const ledgers = own.map(({ node }) => node.features.ledger);
     const names = new Set<string>();
     for (const ledger of ledgers) for (const name of ledger?.documents.keys() ?? []) names.add(name);
@@ -89,7 +91,7 @@ function settleableAccounts(world: World, machines: readonly Machine[]): Settlea
       ({ spec }) => between.includes(spec.cluster) && spec.types.includes('bridge'),
     );
     // Settlement needs every signer to be available.
-    if (!all.every((one) => machines.includes(one) && isAvailable(world, one))) return [];
+    if (!all.every((one) => isHonest(one) && isAvailable(world, one, machines))) return [];
     return [{ between, all, held: all.map((one) => heldBy(one, between, all)), monthUs }];
   });
 }
@@ -151,10 +153,6 @@ function openIn(held: readonly AccountState[], beforeWallUs: number): Set<string
   const prices = new Map<string, number>();
   for (const { id, micros } of open) prices.set(id, Math.min(micros, prices.get(id) ?? Infinity));
   return new Set([...prices].map(([id, micros]) => `${id} ${micros}`));
-}
-
-function isAvailable(world: World, machine: Machine): boolean {
-  return isHonest(machine) && isLive(machine) && isMember(world, machine);
 }
 
 /** A payment no longer counts if its statement was replaced by a smaller one. */

@@ -1,38 +1,40 @@
 import { NO_CONSENT_LOG } from '../../core/pods/metadata/metadata.ts';
-import { SECOND_US, type Now } from '../../core/kernel/time.ts';
+import type { Now } from '../../core/kernel/time.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { readClock, WALL_EPOCH_US } from '../base/clocks.ts';
 import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
 import { hasLostData } from '../invariants/fault-model/history.ts';
 import { mayBeRemoved } from '../invariants/pods/support/removed-hosts.ts';
 import { parameterRangesOf, CLOCKS_APART_US } from '../invariants/support/node-conditions.ts';
-import {
-  mayLackPolicies,
-  copyOn,
-  policiesOn,
-  findLostFromPolicies,
-  findLostFromCopy,
-} from '../invariants/pods/support/record-order.ts';
+import { findLostFromPolicies, findLostFromCopy } from '../invariants/pods/support/record-order.ts';
 import { allows, applicablePolicies } from '../invariants/support/pod-policies.ts';
-import { mayBeExpired } from '../invariants/pods/support/retention-period.ts';
 import { isMemberOnDisk } from '../invariants/support/written-membership.ts';
 import type { Machine } from '../world/machine.ts';
-import { isLive, isMember } from './unmet.ts';
 import type { OwnedPod } from '../people/pods/owned-pod.ts';
 import type { World } from '../world/world.ts';
-import { hasKey, isBeyondRepair, partsOf, storesIntact } from '../invariants/pods/support/stored-data.ts';
-import {
-  mayFillUp,
-  isDurable,
-  mayBePrimary,
-  neededLimitOf,
-  bytesOf,
-  storedVersionsOf,
-  isKnown,
-} from '../invariants/pods/support/replica-counts.ts';
+import { isDurable, mayBePrimary, isKnown } from '../invariants/pods/support/replica-counts.ts';
 import { ceilingKnownTo, trustOf } from '../invariants/trust/attested-trust.ts';
 import { MAX_OPEN_WITHDRAWALS } from '../../core/schema/consent-documents.ts';
-import { mayExceedPodLimit } from '../invariants/fault-model/pod-hosts.ts';
+import { mayExceedPodLimit, mayLackPolicies } from '../invariants/fault-model/pod-hosts.ts';
+import {
+  copyOn,
+  policiesOn,
+  hasKey,
+  isBeyondRepair,
+  partsOf,
+  storesIntact,
+} from '../invariants/support/stored-data.ts';
+import {
+  mayBeExpired,
+  mayFillUp,
+  hostsOf,
+  isTooLarge,
+  scrubCycleUs,
+  needsNoRepair,
+  canMoveReplicas,
+  withoutStandIns,
+} from '../invariants/fault-model/replicas.ts';
+import { isLive, isAvailableHost } from '../invariants/fault-model/recovery.ts';
 
 /** The minimum trust level for holding keys (R8.1-2). */
 const COMMUNITY = 3;
@@ -45,7 +47,7 @@ export function uncertifiedDeletions(world: World, machines: readonly Machine[])
       // A legal hold blocks the deletion (R6.1-5).
       .filter(({ policies }) => !policies.some(({ document }) => document.terms.policy.retention.legalHold))
       .filter((pod) => gatewaysOf(world, pod, machines).length > 0)
-      .filter((pod) => hostsOf(world, pod).every((host) => isAvailable(world, host, machines)))
+      .filter((pod) => hostsOf(world, pod).every((host) => isAvailableHost(world, host, machines)))
       .filter((pod) => !mayExceedPodLimit(world, pod, hostsOf(world, pod)))
       .filter((pod) => !namesOnlyRemovedNodes(world, pod))
       .map((pod) => `the deletion of pod ${pod.name} has not been certified`)
@@ -70,7 +72,7 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     if (inForceUs < Infinity || pod.deletedUs < Infinity || last?.code === NO_ELIGIBLE_NODE) return [];
     if (mayBeExpired(world, pod) || isOutOfReach(world, pod, machines)) return [];
     const hosts = hostsOf(world, pod);
-    const there = hosts.filter((host) => isAvailable(world, host, machines));
+    const there = hosts.filter((host) => isAvailableHost(world, host, machines));
     if (mayExceedPodLimit(world, pod, there)) return [];
     // To encrypt a pod, its owner must read it. `writes-survive` judges whether the loss of its replicas was acceptable.
     const isGone = there.every((host) => copyOn(host, pod.id) === null) || isBeyondRepair(world, pod, there);
@@ -105,7 +107,8 @@ function isOutOfReach(world: World, pod: OwnedPod, core: readonly Machine[]): bo
 function gatewaysOf(world: World, { owner }: OwnedPod, core: readonly Machine[]): Machine[] {
   const cluster = world.podOwners.clusterOf(owner);
   return core.filter(
-    (one) => one.cluster === cluster && one.spec.types.includes('gateway') && isAvailable(world, one, core),
+    (one) =>
+      one.cluster === cluster && one.spec.types.includes('gateway') && isAvailableHost(world, one, core),
   );
 }
 
@@ -160,7 +163,7 @@ function mayMeetFullPrimary(
 
 /** Checks that the available pod hosts hold leases from each other (R6.1-3). */
 export function missingLeases(world: World, machines: readonly Machine[]): string[] {
-  const there = machines.filter((machine) => isAvailable(world, machine, machines));
+  const there = machines.filter((machine) => isAvailableHost(world, machine, machines));
   const hosts = there.filter(
     ({ node, cluster }) =>
       node.pods !== null && node.membership !== null && !mayLackPolicies(world, cluster, there),
@@ -184,22 +187,10 @@ export function missingLeases(world: World, machines: readonly Machine[]): strin
 /** Checks that a pod has no surplus replicas once all hosts are available (R6.1-6). */
 export function excessReplicas(world: World, machines: readonly Machine[]): string[] {
   return world.podOwners.pods.flatMap((pod) => {
-    const hosts = hostsOf(world, pod);
-    if (!hosts.every((host) => isAvailable(world, host, machines))) return [];
-    const holders = hosts.filter(({ node }) => (node.pods?.entries.get(pod.id)?.copy ?? null) !== null);
-    // Once the policy requires encryption, no host accepts plaintext versions, so a host cannot hand them off.
-    const isStuck = holders.some(({ node }) => {
-      const { copy, law: metadata } = node.pods!.entries.get(pod.id)!;
-      const isToSeal = metadata.policy?.terms.policy.encryptionRequired === true;
-      return isToSeal && copy!.versions.some(({ content }) => content.keyId === 0);
-    });
-    if (isStuck || isLost(world, holders, pod)) return [];
-    // A full host keeps its replica while another host substitutes for it.
-    if (isTooLarge(world, holders, pod) || hosts.some((host) => mayFillUp(world, host))) return [];
+    const holders = hostsOf(world, pod).filter(({ node }) => node.pods?.entries.get(pod.id)?.copy);
     const [, { podCopies: most }] = parameterRangesOf(world);
-    // A host keeps its replica while it has an unfinished upload, whose expiry `versions-whole` checks.
-    const idle = holders.filter(({ node }) => !node.pods!.entries.get(pod.id)!.staged?.uploads.length);
-    return idle.length > most
+    const isSurplus = withoutStandIns(world, pod, holders).length > most;
+    return isSurplus && canMoveReplicas(world, pod, holders, machines)
       ? [`pod ${pod.name} has ${holders.length} replicas, expected at most ${most}`]
       : [];
   });
@@ -208,15 +199,9 @@ export function excessReplicas(world: World, machines: readonly Machine[]): stri
 /** Checks that replicas and keys have left forbidden regions, and that eligible holders have the keys (R6.1-4, R6.1-6). */
 export function misplacedReplicas(world: World, machines: readonly Machine[]): string[] {
   return world.podOwners.pods.flatMap((pod) => {
-    const { policies, deletedUs, id, name } = pod;
+    const { policies, id, name } = pod;
     const policy = policies[policies.length - 1];
-    if (
-      deletedUs < Infinity ||
-      policy.inForceUs === Infinity ||
-      hasMixedEncryption(pod) ||
-      mayBeExpired(world, pod)
-    )
-      return [];
+    if (policy.inForceUs === Infinity || needsNoRepair(world, pod)) return [];
     const hosts = hostsOf(world, pod);
     const holders = hosts.filter((host) => copyOn(host, id) !== null);
 
@@ -234,15 +219,11 @@ export function misplacedReplicas(world: World, machines: readonly Machine[]): s
         .filter(lacksKey)
         .map(({ spec }) => `${spec.name} holds pod ${name} but lacks some of its keys`),
     ];
-    if (
-      wrong.length === 0 ||
-      !hosts.every((host) => isAvailable(world, host, machines) && !mayFillUp(world, host))
-    )
-      return [];
+    if (wrong.length === 0 || !canMoveReplicas(world, pod, holders, machines)) return [];
 
     const places = hosts.filter((host) => mayHold(host, pod) && mayHaveKeys(world, host));
     const fit = places.filter((host) => !isTooLarge(world, [host], pod));
-    return fit.length > 0 && !isLost(world, holders, pod) && !isTooLarge(world, holders, pod) ? wrong : [];
+    return fit.length > 0 ? wrong : [];
   });
 }
 
@@ -251,7 +232,7 @@ export function divergentMetadata(world: World, machines: readonly Machine[]): s
   const latestWallUs = WALL_EPOCH_US + world.nowUs + CLOCKS_APART_US;
   return world.podOwners.pods.flatMap((pod) => {
     const hosts = hostsOf(world, pod).filter(
-      (host) => isAvailable(world, host, machines) && !host.disk.hasRotten,
+      (host) => isAvailableHost(world, host, machines) && !host.disk.hasRotten,
     );
     return compareHosts(hosts, pod, policiesOn, (known, own) => {
       // A restored host may have only a pod's key, and an empty record for it.
@@ -266,14 +247,13 @@ export function divergentMetadata(world: World, machines: readonly Machine[]): s
 export function divergentReplicas(world: World, machines: readonly Machine[]): string[] {
   return world.podOwners.pods.flatMap((pod) => {
     const hosts = hostsOf(world, pod);
-    if (pod.deletedUs < Infinity || hasMixedEncryption(pod) || mayBeExpired(world, pod)) return [];
+    if (needsNoRepair(world, pod)) return [];
     if (applicablePolicies(world, pod).length > 1) return [];
-    if (!hosts.every((host) => isAvailable(world, host, machines) && !mayFillUp(world, host))) return [];
-    const holders = hosts.filter(
-      (host) =>
-        copyOn(host, pod.id) !== null && mayHold(host, pod) && isKnown(world, host) && !host.disk.hasRotten,
+    const stored = hosts.filter((host) => copyOn(host, pod.id) !== null);
+    const holders = withoutStandIns(world, pod, stored).filter(
+      (host) => mayHold(host, pod) && isKnown(world, host) && !host.disk.hasRotten,
     );
-    if (isLost(world, holders, pod) || isTooLarge(world, hosts, pod)) return [];
+    if (!canMoveReplicas(world, pod, holders, machines) || isTooLarge(world, hosts, pod)) return [];
     return compareHosts(holders, pod, copyOn, (known, own) => findLostFromCopy(known, own!));
   });
 }
@@ -284,8 +264,8 @@ export function unrepairedDamage(world: World, machines: readonly Machine[]): st
     return [];
   return world.podOwners.pods.flatMap((pod) => {
     const hosts = hostsOf(world, pod);
-    if (pod.deletedUs < Infinity || hasMixedEncryption(pod) || mayBeExpired(world, pod)) return [];
-    const there = hosts.filter((host) => isAvailable(world, host, machines));
+    if (needsNoRepair(world, pod)) return [];
+    const there = hosts.filter((host) => isAvailableHost(world, host, machines));
     if (2 * there.length <= hosts.length) return [];
     const holders = there.filter(
       (host) => mayHold(host, pod) && isKnown(world, host) && !host.disk.hasRotten,
@@ -299,15 +279,6 @@ export function unrepairedDamage(world: World, machines: readonly Machine[]): st
       )
       .map(({ spec }) => `pod ${pod.name} is still damaged on ${spec.name}`);
   });
-}
-
-/** Returns the longest time between two scrubs of a chunk. A host reads at most 50 chunks a second, and rests 20 times as long. */
-function scrubCycleUs(world: World): number {
-  const [{ podScrubBytes }, { podScrubUs }] = parameterRangesOf(world);
-  const parts = world.podOwners.pods.flatMap((pod) => partsOf(storedVersionsOf(world, pod)));
-  const bytes = world.podOwners.pods.reduce((sum, pod) => sum + bytesOf(world, pod), 0);
-  const passUs = Math.max(parts.length / 50, bytes / podScrubBytes) * SECOND_US;
-  return Math.max(podScrubUs, 20 * passUs) + 2 * passUs;
 }
 
 /** Compares each host's record with that of the next host in a ring, which suffices to find any difference. */
@@ -336,39 +307,9 @@ export function unconfirmedWithdrawals(world: World, machines: readonly Machine[
     const gateways = world.client.countGateways(world.podOwners.clusterOf(pod.owner));
     const isDue =
       gatewaysOf(world, pod, machines).length === gateways &&
-      hosts.every((host) => isAvailable(world, host, machines)) &&
+      hosts.every((host) => isAvailableHost(world, host, machines)) &&
       hosts.some((host) => copyOn(host, pod.id) !== null) &&
       hosts.every((host) => (policiesOn(host, pod.id)?.book.withdrawals.length ?? 0) < MAX_OPEN_WITHDRAWALS);
     return isDue ? [`the withdrawal of consent ${index + 1} for pod ${pod.name} has not been confirmed`] : [];
   });
-}
-
-function hasMixedEncryption({ policies }: OwnedPod): boolean {
-  return new Set(policies.map(({ document }) => document.terms.policy.encryptionRequired)).size > 1;
-}
-
-/** Returns true if no holder has an intact record, key or chunk. It cannot be handed over, so no replica is dropped. */
-function isLost(world: World, holders: readonly Machine[], pod: OwnedPod): boolean {
-  const { id } = pod;
-  const isCorrupt = holders.length > 0 && holders.every(({ disk }) => disk.isRotten(`pod/${id}`));
-  if (isCorrupt || isBeyondRepair(world, pod, holders)) return true;
-  const isKept = (keyId: number): boolean => keyId === 0 || holders.some(({ disk }) => disk.keys.has(keyId));
-  return holders.some((host) => copyOn(host, id)?.versions.some(({ content }) => !isKept(content.keyId)));
-}
-
-/** Returns true if the pod's versions, e.g. under a legal hold, exceed a holder's size limit. Its replicas cannot converge. */
-function isTooLarge(world: World, holders: readonly Machine[], pod: OwnedPod): boolean {
-  const bytes = neededLimitOf(world, pod);
-  return holders.some(({ spec }) => spec.podStorage!.maxPodBytes < bytes);
-}
-
-/** A quarantined host counts as unavailable, because it may wait for a host that never returns (see `pods-quarantined`). */
-function isAvailable(world: World, host: Machine, core: readonly Machine[]): boolean {
-  if (host.node.pods?.isQuarantined === true) return false;
-  return isLive(host) && isMember(world, host) && core.includes(host);
-}
-
-function hostsOf({ machines, podOwners }: World, { owner }: OwnedPod): Machine[] {
-  const cluster = podOwners.clusterOf(owner);
-  return machines.filter((machine) => machine.cluster === cluster && machine.spec.podStorage !== null);
 }

@@ -6,8 +6,8 @@ import { auditsOf } from '../invariants/trust/trust-history.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { arePeered } from './reachable-clusters.ts';
-import { isLive, isMember } from './unmet.ts';
 import { flatMap, flatten } from '../invariants/support/lists.ts';
+import { isLive, isMember } from '../invariants/fault-model/recovery.ts';
 
 /** Checks that every index node has each member's latest vouches and audits, and the other index nodes' evidence (R8.1-3, R3-2). */
 export function missingTestimony(world: World, machines: readonly Machine[]): string[] {

@@ -10,8 +10,6 @@ import {
 } from '../invariants/models/expected-versions.ts';
 import { hasRoomFor } from '../invariants/models/disk-space.ts';
 import { countCopies, lastSafeWrite } from '../invariants/pods/support/replica-counts.ts';
-import { mayLackPolicies } from '../invariants/pods/support/record-order.ts';
-import { mayBeExpired } from '../invariants/pods/support/retention-period.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { ALIVE, SUSPECT } from '../../core/membership/member.ts';
 import type { Now } from '../../core/kernel/time.ts';
@@ -26,6 +24,16 @@ import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
 import { flatMap } from '../invariants/support/lists.ts';
+import { mayBeExpired } from '../invariants/fault-model/replicas.ts';
+import { mayLackPolicies } from '../invariants/fault-model/pod-hosts.ts';
+import {
+  isLive,
+  isMember,
+  membersOf,
+  countOldJobs,
+  isAvailableHost,
+} from '../invariants/fault-model/recovery.ts';
+import { hasPeeringOrder } from '../invariants/fault-model/orders.ts';
 
 /** Returns one line per unmet condition on these nodes. An empty list means that the goal is reached. */
 export type FindUnmet = (world: World, machines: readonly Machine[]) => string[];
@@ -70,19 +78,6 @@ const CLIENT_GRACE_US = 9_000_000;
 function isOverdue(world: World, { code, askedUs, want, firstTokenUs }: UserRequest): boolean {
   const dueUs = firstTokenUs === null ? askedUs + want.timeLeftUs : firstTokenUs + MAX_STREAM_US;
   return code < 0 && world.nowUs > dueUs + CLIENT_GRACE_US;
-}
-
-export function isLive({ isUp, pauses }: Machine): boolean {
-  return isUp && pauses === 0;
-}
-
-/** Returns true if a node is a member and is not leaving. A join order does not cancel a departure in progress. */
-export function isMember({ operators }: World, machine: Machine): boolean {
-  return operators.isMember(machine) && (machine.node.affiliation?.leaving ?? null) === null;
-}
-
-function membersOf(world: World, machines: readonly Machine[]): Machine[] {
-  return machines.filter((machine) => isLive(machine) && isMember(world, machine));
 }
 
 function unmetByIndexNodes(world: World, machines: readonly Machine[]): string[] {
@@ -198,8 +193,7 @@ function unmetByDirectories(world: World, machines: readonly Machine[]): string[
 
 /** Checks that a pod's last durable write has three replicas on running hosts, or as many as are allowed (R6.1-6). */
 function unmetByPodHosts(world: World, machines: readonly Machine[]): string[] {
-  // A quarantined host neither sends nor accepts replicas. `pods-quarantined` checks that the quarantine ends.
-  const members = membersOf(world, machines).filter(({ node }) => node.pods?.isQuarantined !== true);
+  const members = machines.filter((one) => isAvailableHost(world, one, machines));
   return flatMap(world.podOwners.pods, (pod) => {
     const write = lastSafeWrite(pod);
     if (write === null || pod.deletedUs < Infinity || mayBeExpired(world, pod)) return [];
@@ -309,18 +303,6 @@ function waitsForOthers(world: World, machine: Machine, core: readonly Machine[]
   );
 }
 
-/** Counts the jobs started before the recovery phase. They run to completion at their original, possibly slow, speed. */
-export function countOldJobs({ scenario, nowUs }: World, { node, clock }: Machine): number {
-  const { calm } = scenario;
-  if (calm === undefined || calm.fromUs === null) return 0;
-  const now: Now = { monoUs: 0, wallUs: 0 };
-  readClock(clock, nowUs, now);
-  const begunUs = now.monoUs - (nowUs - calm.fromUs);
-  return (
-    node.compute?.jobs.filter(({ isStarted, startedUs }) => isStarted && startedUs < begunUs).length ?? 0
-  );
-}
-
 /** Describes a download's progress, including at bridges, which fetch a whole version before forwarding it. */
 export function describePull({ machines }: World, machine: Machine, id: string): string {
   const countAt = ({ node }: Machine, of = id): number =>
@@ -337,10 +319,7 @@ export function hasOriginalPeerings(world: World, cluster: number): boolean {
   const { name } = scenario.clusters[cluster];
   const isCut = (other: string): boolean =>
     peerings.inForce(name, other, nowUs) !== undefined && !arePeered(world, name, other);
-  return (
-    scenario.orders?.some((order) => 'between' in order && order.between.includes(name)) !== true &&
-    !scenario.clusters.some((other) => isCut(other.name))
-  );
+  return !hasPeeringOrder(world, name) && !scenario.clusters.some((other) => isCut(other.name));
 }
 
 /** Returns true if a cluster can get a version from a member, or from a peered cluster that has always exported it. */

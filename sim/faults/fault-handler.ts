@@ -29,6 +29,9 @@ export interface ArmedFault<F extends ResolvedFault = ResolvedFault> extends Fau
   turns: number;
   /** The times at which the fault switched on and off, alternately. */
   readonly turnedUs: number[];
+  /** For a `bandwidth` fault: when its last backlog of bulk data ends, and when its queue last dropped an envelope, or −1. */
+  congestedUs: number;
+  overflowedUs: number;
   /** Nodes that have not restarted since the fault ended. */
   stopped: readonly string[];
   /** The time at which the fault had ended and all the nodes that it stopped were ready again. */

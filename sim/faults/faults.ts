@@ -201,6 +201,8 @@ function arm(fault: ResolvedFault, index: number, key: number): ArmedFault {
     isOn: false,
     turns: 0,
     turnedUs: [],
+    congestedUs: -1,
+    overflowedUs: -1,
     stopped: [],
     healedUs: -1,
   };

@@ -198,6 +198,7 @@ export class Campaign {
   readonly figures = new MetricsRecorder();
   private readonly branches = new Set<number>();
   private readonly reached = new Map(Object.keys(MARKS).map((name) => [name, 0]));
+  private readonly limits = new Map<string, number>();
   private readonly byFailure = new Map<string, Finding>();
   private readonly kinds = new Map<string, number>();
   private readonly pairs = new Map<string, number>();
@@ -213,6 +214,7 @@ export class Campaign {
     this.seeds++;
     this.events += result.events;
     if ((result.exceeded?.length ?? 0) > 0) this.seedsBeyondModel++;
+    for (const limit of result.exceeded ?? []) count(this.limits, limit);
     for (const key of ['all', 'settled', 'recovering'] as const)
       this.progress[key] += result.progress?.[key] ?? 0;
     this.figures.add(result.seed, result.figures);
@@ -261,6 +263,16 @@ export class Campaign {
 
   get findings(): Finding[] {
     return [...this.byFailure.values()].sort((left, right) => left.seed - right.seed);
+  }
+
+  /** The share of the runs that stayed within the fault model, from 0 to 1. Null if there was no run. */
+  get shareWithinModel(): number | null {
+    return this.seeds === 0 ? null : (this.seeds - this.seedsBeyondModel) / this.seeds;
+  }
+
+  /** For each limit of the fault model, the number of runs that exceeded it, if any did. */
+  get exceededLimits(): Readonly<Record<string, number>> {
+    return sorted(this.limits);
   }
 
   /** For each applicable guarantee, the number of runs that evaluated it. */

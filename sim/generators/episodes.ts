@@ -25,22 +25,22 @@ import { drawGatewayReplacement } from './economy/replacements.ts';
 import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../scenario/resolved.ts';
 import { drawPodAbsences } from './pods/long-absences.ts';
 import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
-import { drawChunkFaults } from './pods/transfers.ts';
+import { drawSlowTransfers } from './pods/transfers.ts';
 import { drawMaintenance } from './membership/maintenance.ts';
 import { drawMissedRenewal } from './membership/missed-renewals.ts';
 import { drawRestartLoop } from './membership/restart-loops.ts';
 import { drawTesters } from './membership/testers.ts';
 import { drawDemotions, drawMissedRuling } from './membership/demotions.ts';
 import type { BoundedSchedule } from './base/bounds.ts';
-import { drawUntil, uses, type Profile } from './profiles.ts';
+import { drawUntil, uses, type Profile, replacesPodHost } from './profiles.ts';
 import type { Storm } from './fault-schedule.ts';
 import { drawLongJobs, drawFewSlots } from './pods/long-operations.ts';
 import { drawJointDeparture } from './membership/joint-departures.ts';
 import { randomStream } from './base/random-streams.ts';
 import { drawBlockedHandover } from './pods/blocked-handovers.ts';
 import { drawHostChanges } from './pods/host-changes.ts';
-import { drawLostRecords } from './pods/lost-records.ts';
 import { drawSanctions } from './pods/sanctions.ts';
+import { drawDamage } from './pods/damage.ts';
 
 /** The request load of a seed that concentrates on a feature that needs no requests. */
 const IDLE = { meanGapUs: 4_000_000, deadlineUs: 10_000_000 };
@@ -56,16 +56,25 @@ interface Draft {
 /** Returns the parameters that the added episodes need. */
 export function addPodEpisodes(
   scenario: ResolvedScenario,
-  { seed, window, schedule }: Draft,
+  { seed, profile, window, schedule }: Draft,
 ): Partial<Parameters> {
+  // A change must first be confirmed by a bare majority, which most other episodes would prevent.
+  if (replacesPodHost(profile, seed)) {
+    const change = drawUntil(
+      seed,
+      (one) => drawHostChanges(scenario, window, one),
+      ({ faults }) => faults !== undefined,
+    );
+    if (change.faults !== undefined && schedule.add(change)) return {};
+  }
   const kept = [
     drawRequiredRegions(scenario, window, seed),
     drawTargetedPodFaults(scenario, seed),
     drawPodAbsences(scenario, seed),
     drawLongJobs(scenario, window, seed),
     drawFewSlots(scenario, seed),
-    drawChunkFaults(scenario, seed),
-    drawLostRecords(scenario, seed),
+    ...drawDamage(scenario, seed, profile),
+    drawSlowTransfers(scenario, seed),
   ].filter((episode) => schedule.add(episode));
   schedule.add(drawHostChanges(scenario, window, seed));
   schedule.add({ faults: drawHostFailures(scenario, window, seed) });

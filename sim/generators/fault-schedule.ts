@@ -39,7 +39,15 @@ import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.
 import { drawTransfers } from './pods/transfers.ts';
 import type { PodTransfers } from '../scenario/pods/resolved-pods.ts';
 import { BoundedSchedule, namedBounds, withoutSwarm } from './base/bounds.ts';
-import { drawUntil, profileOf, uses, type FuzzFeature, isUnbounded } from './profiles.ts';
+import {
+  drawUntil,
+  profileOf,
+  uses,
+  type FuzzFeature,
+  isUnbounded,
+  mayLosePods,
+  replacesPodHost,
+} from './profiles.ts';
 import { withAudits } from './audits.ts';
 import { withBoards } from './boards.ts';
 import { drawIndependent, limitClockFaults, swarmOf } from './independent.ts';
@@ -125,7 +133,9 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
     ? drawUntil(
         seed,
         (one) => drawExtraPods(scenario, setup, one),
-        ({ owners }) => feature === null || owners !== undefined,
+        ({ owners, host }) =>
+          feature === null ||
+          (owners !== undefined && !(replacesPodHost(profile, seed) && host !== undefined)),
       )
     : {};
   const shortened = withGateways({ ...withExtraPods(scenario, morePods), ...setup }, keepers.gateways);
@@ -184,7 +194,10 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   const trading = uses(profile, 'billing') ? addBillingEpisodes(billed, draft) : {};
   const voters = { ...varied, seed, clusters: withBilling(varied.clusters, money.economies) };
   const voting = addGovernance(voters, draft, releases.orders);
-  const planned = isQuiet ? { faults: [], malice: [] } : drawPlannedFaults(scenario, seed);
+  const planned =
+    isQuiet || replacesPodHost(profile, seed)
+      ? { faults: [], malice: [] }
+      : drawPlannedFaults(scenario, seed);
   // A scenario file cannot express faults that start after the end of the run.
   schedule.add({ faults: planned.faults.filter(({ atUs }) => atUs < setup.durationUs) });
   if (uses(profile, 'membership') && !staysSettled) addMembershipEpisodes(varied, draft);
@@ -243,16 +256,14 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
     faults: byTime(limitClockFaults(schedule.faults)).filter(({ atUs }) => atUs < recoveryUs),
     orders: byTime([...(varied.orders ?? []), ...schedule.orders]),
   };
-  if (isUnbounded(seed)) return drawn;
+  if (isUnbounded(scenario, seed)) return drawn;
   const applied = underSchedule(loaded, { ...drawn, skipsRecovery: true });
   // A focused seed keeps the faults that aim at its feature's recovery paths, such as a lost majority.
-  const optional =
-    feature === null ? drawn.faults.filter((one) => !planned.faults.includes(one)) : random.faults;
-  return {
-    ...drawn,
-    faults: keepWithinModel(applied, drawn.faults, optional),
-    malice: scripted === undefined ? keepTolerated(applied, drawn.malice) : drawn.malice,
-  };
+  const keepsAimed = (feature !== null && feature !== 'pods') || mayLosePods(profile, seed);
+  const optional = keepsAimed ? random.faults : drawn.faults.filter((one) => !planned.faults.includes(one));
+  const faults = keepWithinModel(applied, drawn.faults, optional);
+  const malice = scripted === undefined ? keepTolerated(applied, drawn.malice, faults) : drawn.malice;
+  return { ...drawn, faults, malice };
 }
 
 /** Moves a window before a recovery phase whose time the scenario sets. */

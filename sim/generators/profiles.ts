@@ -42,9 +42,22 @@ const CYCLE = [
   'mixed',
 ];
 
-/** Returns true for the four mixed seeds of each cycle that may freely exceed the fault model. */
-export function isUnbounded(seed: number): boolean {
-  return [1, 5, 11, 17].includes(seed % CYCLE.length);
+/**
+ * Returns true for the mixed seeds of each cycle that may freely exceed the fault model. With pods nearly all of them
+ * do, so they are two instead of four.
+ */
+export function isUnbounded({ pods }: ResolvedScenario, seed: number): boolean {
+  return (pods === undefined ? [1, 5, 11, 17] : [1, 11]).includes(seed % CYCLE.length);
+}
+
+/** Returns true for the one focused seed of each cycle in which several pod hosts may lose data together. */
+export function mayLosePods({ feature }: Profile, seed: number): boolean {
+  return feature === 'pods' && seed % CYCLE.length === 4;
+}
+
+/** Returns true for the one focused seed of each cycle that replaces a pod host's disk with little else going on. */
+export function replacesPodHost({ feature }: Profile, seed: number): boolean {
+  return feature === 'pods' && seed % CYCLE.length === 12;
 }
 
 /** Keys of the random streams. */

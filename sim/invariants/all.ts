@@ -36,6 +36,7 @@ import { PodAcknowledgementsCheck } from './pods/replication/acknowledgements.ts
 import { RecordMergeCheck } from './pods/replication/record-merge.ts';
 import { ReadResultsCheck } from './pods/access/read-results.ts';
 import { PodAvailabilityCheck } from './pods/replication/availability.ts';
+import { PodTransferTimeoutCheck } from './pods/replication/transfer-timeouts.ts';
 import { PolicyEnforcementCheck } from './pods/policy/policy-enforcement.ts';
 import { DeletionProtocolCheck } from './pods/policy/deletion-protocol.ts';
 import { AgentAdmissionCheck } from './agents/admission.ts';
@@ -223,6 +224,7 @@ const CLASSES = [
   PolicyLeaseCheck,
   RejectedWritesCheck,
   PodAvailabilityCheck,
+  PodTransferTimeoutCheck,
   PolicyEnforcementCheck,
   DeletionProtocolCheck,
   AgentAdmissionCheck,

@@ -25,6 +25,9 @@ export interface Link {
 /** The link states that one fault has added, so that they can be removed later. */
 export type AppliedFaults = readonly (readonly [link: Link, harm: LinkFaultState])[];
 
+/** A limited link is congested if an envelope needs longer than this to pass it. */
+const BACKLOG_US = 500_000;
+
 /** Results of `pass` for an envelope that is dropped or held. */
 export const LOST = -1;
 export const CUT = -2;
@@ -151,7 +154,11 @@ export class Network {
         case LIMITS: {
           armed.affected++;
           const queuedUs = queue(fault, enterUs + addedUs, sizeBytes);
-          if (queuedUs < 0) return OVERFLOWED;
+          if (queuedUs < 0) {
+            armed.overflowedUs = enterUs;
+            return OVERFLOWED;
+          }
+          if (queuedUs > BACKLOG_US) armed.congestedUs = Math.max(armed.congestedUs, fault.busyUntilUs);
           addedUs += queuedUs;
           this.queuedUs += queuedUs;
           continue;

@@ -24,6 +24,8 @@ export const STREAM_KEYS = {
   podSlots: 619,
   podTransfers: 620,
   chunkFaults: 621,
+  slowTransfers: 1721,
+  homeHosts: 1722,
   lostRecords: 627,
   podAbsences: 631,
   hostRemovals: 632,

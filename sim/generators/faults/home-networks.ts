@@ -16,27 +16,48 @@ const MAX_NODES = 24;
  * several, so such clusters are preferred, and get the faults in a third of the seeds instead of a sixth.
  */
 export function drawHomeNetwork(
-  { clusters, nodes }: ResolvedScenario,
-  { fromUs, untilUs }: ResolvedSwarm,
+  scenario: ResolvedScenario,
+  window: ResolvedSwarm,
   seed: number,
 ): ResolvedFault[] {
+  const { clusters, nodes } = scenario;
+  const { fromUs, untilUs } = window;
   const draw = randomStream(seed, 'homeNetworks');
   const sampler = { fromUs, untilUs, draw };
   const sized = clusters
     .map(({ name }) => nodes.filter(({ cluster }) => cluster === name))
     .filter(({ length }) => length >= MIN_NODES && length <= MAX_NODES);
   const preferred = sized.filter((members) => withRole(members, 'index').length > 1);
-  if (sized.length === 0 || draw(preferred.length > 0 ? 2 : 5) > 0) return [];
+  if (sized.length === 0 || draw(preferred.length > 0 ? 2 : 5) > 0)
+    return drawHomeHost(scenario, window, seed);
   const members = drawOne(sampler, preferred.length > 0 ? preferred : sized);
   const span = { atUs: fromUs, untilUs };
   const cut: ResolvedFault = { kind: 'cut', ...span, ...drawMissingPaths(sampler, members), bothWays: true };
-  if (draw(1) === 0) return [cut];
+  return draw(1) === 0 ? [cut] : [cut, ...drawHomeLink(sampler, drawOne(sampler, members), members)];
+}
 
-  const home = drawOne(sampler, members);
-  const uplink = { ...span, from: [home.name], to: namesExcept(members, home) };
+/** In a third of the other seeds, a pod host has a home connection and no missing path, so pods must still be served. */
+function drawHomeHost(
+  { nodes, pods = [] }: ResolvedScenario,
+  { fromUs, untilUs }: ResolvedSwarm,
+  seed: number,
+): ResolvedFault[] {
+  const sampler = { fromUs, untilUs, draw: randomStream(seed, 'homeHosts') };
+  const members = nodes.filter(({ cluster }) => cluster === pods[0]?.cluster);
+  const hosts = withRole(members, 'pod-host');
+  if (hosts.length === 0 || members.length < 2 || members.length > MAX_NODES || sampler.draw(2) > 0)
+    return [];
+  return drawHomeLink(sampler, drawOne(sampler, hosts), members);
+}
+
+function drawHomeLink(
+  { fromUs, untilUs, draw }: Sampler,
+  home: ResolvedNode,
+  members: readonly ResolvedNode[],
+): ResolvedFault[] {
+  const uplink = { atUs: fromUs, untilUs, from: [home.name], to: namesExcept(members, home) };
   const bytesPerSecond = HOME_LINK.leastBytesPerSecond * (1 + draw(3));
   return [
-    cut,
     // A simulated message is dropped whole, whereas TCP would slow down, so the queue is longer than a router's.
     { kind: 'bandwidth', ...uplink, bothWays: false, bytesPerSecond, queueBytes: 10 * bytesPerSecond },
     { kind: 'delay', ...uplink, bothWays: true, addUs: (HOME_LINK.mostDelayUs * (1 + draw(4))) / 5 },

@@ -8,6 +8,7 @@ import {
   REPAIR_US,
   toleratedLosses,
   CONSENSUS_ATTACKS,
+  REPLICA_ATTACKS,
 } from '../../invariants/fault-model/limits.ts';
 import type { ResolvedNodeFault } from '../../scenario/faults/resolved-node-faults.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -32,6 +33,7 @@ export function keepWithinModel(
     for (const node of fault.nodes) {
       const loss = { ...fault, nodes: [node] };
       if (groups.some((group) => group.nodes.includes(node) && exceeds(group, loss, accepted))) continue;
+      if (followsShortHandover(scenario, groups, loss)) continue;
       accepted.push(loss);
       nodes.push(node);
     }
@@ -50,8 +52,7 @@ function exceeds(
 ): boolean {
   const limit = DATA_LIMITS[kind];
   if (loss.kind === 'lostWrite' && limit.survivesLostWrites !== true) return true;
-  const repairedUs = (one: ResolvedNodeFault): number =>
-    ('untilUs' in one ? (one.untilUs ?? Infinity) : one.atUs) + (limit.repairUs ?? REPAIR_US);
+  const repairedUs = (one: ResolvedNodeFault): number => endOf(one) + (limit.repairUs ?? REPAIR_US);
   const overlapping = [loss, ...accepted].filter(
     (one) =>
       (one.kind !== 'damage' || kind === 'pods') &&
@@ -62,15 +63,43 @@ function exceeds(
   return lost.length > toleratedLosses(limit, nodes.length);
 }
 
-/** Returns the adversaries whose roles the data on their nodes can withstand. */
+/** Returns true if another pod host has left before the loss, without two hosts in its region to take over its replicas. */
+function followsShortHandover(
+  { nodes, orders = [] }: ResolvedScenario,
+  groups: readonly Keepers[],
+  loss: ResolvedNodeFault,
+): boolean {
+  const [lost] = loss.nodes;
+  const names = groups.find((one) => one.kind === 'pods' && one.nodes.includes(lost))?.nodes ?? [];
+  const hosts = nodes.filter(({ name }) => names.includes(name));
+  // Corrupt records keep causing losses until they are rewritten.
+  const lastUs = loss.kind === 'bitRot' ? Infinity : endOf(loss);
+  return hosts.some(
+    ({ name, region }) =>
+      name !== lost &&
+      hosts.filter((one) => one.region === region).length < 3 &&
+      orders.some((one) => one.kind === 'leave' && one.atUs <= lastUs && one.nodes.includes(name)),
+  );
+}
+
+function endOf(loss: ResolvedNodeFault): number {
+  return 'untilUs' in loss ? (loss.untilUs ?? Infinity) : loss.atUs;
+}
+
+/** Returns the adversaries whose roles the data on their nodes can withstand, together with the faults. */
 export function keepTolerated(
   scenario: ResolvedScenario,
   adversaries: readonly ResolvedAdversary[],
+  faults: readonly ResolvedFault[],
 ): ResolvedAdversary[] {
   const groups = keepersOf(scenario);
-  const attacksOn = ({ kind, nodes }: Keepers): readonly string[] =>
-    kind === 'decisions' && nodes.length <= 3 ? CONSENSUS_ATTACKS : (DATA_LIMITS[kind].attacks ?? []);
+  const lost = faults.filter(isLoss).flatMap(({ nodes }) => nodes);
+  const attacksOn = ({ kind, nodes }: Keepers, node: string): readonly string[] => {
+    if (kind === 'decisions' && nodes.length <= 3) return CONSENSUS_ATTACKS;
+    if (kind === 'pods' && nodes.some((one) => one !== node && lost.includes(one))) return REPLICA_ATTACKS;
+    return DATA_LIMITS[kind].attacks ?? [];
+  };
   return adversaries.filter(
-    ({ node, as }) => !groups.some((one) => one.nodes.includes(node) && attacksOn(one).includes(as)),
+    ({ node, as }) => !groups.some((one) => one.nodes.includes(node) && attacksOn(one, node).includes(as)),
   );
 }

@@ -46,7 +46,7 @@ export function drawHostChanges(
   const replaced = takeHost();
   const nodes = [replaced.name];
   const loss: ResolvedFault =
-    draw(1) === 0
+    draw(2) === 0
       ? { kind: 'wipe', atUs: changeUs - SECOND_US, untilUs: changeUs, nodes }
       : { kind: 'restore', atUs, untilUs: changeUs, nodes };
   return {

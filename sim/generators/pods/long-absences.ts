@@ -21,6 +21,19 @@ function oneAway({ nodes, pods, atUs, untilUs, draw }: FaultWindow): Partial<Tar
   };
 }
 
+/** One host is suspended while a pod is deleted. It resumes without a restart, when it cannot reach another host. */
+function oneSuspended({ nodes, pods, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
+  const resumesUs = untilUs + SECOND_US;
+  const other = { atUs: untilUs, untilUs: resumesUs + 2 * AWAY_US, nodes: nodes.slice(1, 2) };
+  return {
+    faults: [
+      { kind: 'pause', atUs, untilUs: resumesUs, nodes: [nodes[0]] },
+      ...(nodes.length < 2 ? [] : [{ kind: 'crash' as const, ...other }]),
+    ],
+    orders: [{ kind: 'deletePods', atUs: atUs + SECOND_US, pods: [pods[draw(pods.length - 1)]] }],
+  };
+}
+
 /** All hosts are away, and one of them returns late. Meanwhile another restarts, and its operator may release it. */
 function allAway({ nodes, pods, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const lateUs = untilUs + draw(1) * 3 * AWAY_US;
@@ -73,7 +86,13 @@ export function drawPodAbsences(scenario: ResolvedScenario, seed: number): Targe
   const { pods = [], durationUs } = scenario;
   const draw = randomStream(seed, 'podAbsences');
   const groups = draw(2) === 0 ? pods : [];
-  const makers = [oneAway, allAway, allAway, (scene: FaultWindow) => jumpClock(scenario, scene)];
+  const makers = [
+    oneAway,
+    oneSuspended,
+    allAway,
+    allAway,
+    (scene: FaultWindow) => jumpClock(scenario, scene),
+  ];
   const { faults, orders } = drawTargetedFaults(scenario, groups, 'pod-host', makers, draw);
   const isInRun = ({ atUs }: { readonly atUs: number }): boolean => atUs < durationUs;
   return {

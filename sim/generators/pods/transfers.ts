@@ -20,6 +20,8 @@ export function drawTransfers(
   const sizes = (scenario.pods ?? []).map(({ sizeBytes }) => sizeBytes);
   if (sizes.length === 0 || draw(podReadersOf(scenario).length > 0 ? 7 : 1) > 0) return {};
   const chunkBytes = Math.ceil(Math.max(Math.min(...sizes) / (2 + draw(2)), Math.max(...sizes) / MAX_CHUNKS));
+  // Nodes report progress only for blobs that are larger than these chunks.
+  if (drawSlowTransfers(scenario, seed).faults.length > 0) return {};
   return {
     podTransfers: { chunkBytes, abandonedPpm: draw(25) * PERCENT_PPM },
     parameters: { podWindowBytes: (1 + draw(1)) * chunkBytes, podUploadUs: (5 + draw(15)) * SECOND_US },
@@ -120,4 +122,22 @@ export function drawChunkFaults(scenario: ResolvedScenario, seed: number): Targe
   const { faults, orders, parameters } = drawTargetedFaults(scenario, groups, 'pod-host', makers, draw);
   const isInRun = ({ atUs }: { readonly atUs: number }): boolean => atUs < scenario.durationUs;
   return { faults: faults.filter(isInRun), orders: orders.filter(isInRun), parameters };
+}
+
+/** In a fifth of the seeds, a whole pod needs longer to reach a gateway or a host than they wait for a silent node. */
+export function drawSlowTransfers(scenario: ResolvedScenario, seed: number): TargetedFaults {
+  const draw = randomStream(seed, 'slowTransfers');
+  const groups = draw(3) === 0 ? (scenario.pods ?? []) : [];
+  const throttle = ({ cluster, atUs, untilUs }: FaultWindow): Partial<TargetedFaults> => {
+    const queueBytes = 4 * groups[0].sizeBytes;
+    const bytesPerSecond = Math.ceil(groups[0].sizeBytes / (4 + draw(4)));
+    const only = [draw(2) === 0 ? 'REQUEST/pod-write' : 'RESPONSE/pod'];
+    const links = { from: [cluster], to: [cluster], bothWays: false, only };
+    return {
+      faults: [{ kind: 'bandwidth', atUs, untilUs, ...links, bytesPerSecond, queueBytes }],
+      // A gateway that has a replica reads its own.
+      parameters: { podCopies: 2 },
+    };
+  };
+  return drawTargetedFaults(scenario, groups, 'pod-host', [throttle], draw);
 }

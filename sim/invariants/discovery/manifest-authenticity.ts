@@ -3,9 +3,10 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { FOUND, MANIFEST, ROWS, type Found } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadWrongClock, hasLostSyncedWrites } from '../fault-model/history.ts';
+import { hasLostSyncedWrites } from '../fault-model/history.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { Guarantee, type Sent } from '../support/invariant.ts';
+import { hadWrongClock } from '../fault-model/clock-jumps.ts';
 
 /** Epochs have a resolution of one second. */
 const EPOCH_US = 1_000_000;
@@ -57,7 +58,7 @@ export class ManifestAuthenticityCheck extends Guarantee {
       return;
     }
     this.last[index] = { startCount, atUs: machine.anchorUs, version };
-    const isClockTrue = !hadWrongClock(world, machine);
+    const isClockTrue = !hadWrongClock(world, machine, last?.atUs);
     if (last === undefined || adversary !== null || !isClockTrue || hasLostSyncedWrites(machine)) return;
     // A node with an empty disk takes its epoch from the wall clock, so two disk losses within a second share an epoch.
     if (version.version === 1 && machine.anchorUs - last.atUs < EPOCH_US) return;

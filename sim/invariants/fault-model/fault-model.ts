@@ -1,8 +1,9 @@
 /**
  * Decides from a run's true history whether it has stayed within the limits of `limits.ts`.
  *
- * Invariants ask this folder about faults. `settled.ts` says when progress is due, and `history.ts`
- * says what has happened to a single node.
+ * Invariants ask this folder about faults. `impediments.ts` says which faults matter to which work, `settled.ts` when
+ * progress is due, and `history.ts` what has happened to a single node. The conditions of the recovery phase ask
+ * `recovery.ts` and `replicas.ts`.
  */
 import type { Machine } from '../../world/machine.ts';
 import type { OwnedPod } from '../../people/pods/owned-pod.ts';
@@ -10,11 +11,20 @@ import type { World } from '../../world/world.ts';
 import { applicablePolicies } from '../support/pod-policies.ts';
 import { CLOCKS_APART_US, SECOND_US } from '../support/node-conditions.ts';
 import { sampleAttestations } from './attestations.ts';
-import { hasLostData, hasLostSyncedWrites, hadAdversary, lastFaultUs } from './history.ts';
-import { REPAIR_US, type Limit, type Keepers, DATA_LIMITS, toleratedLosses, keepersOf } from './limits.ts';
+import { hasLostData, hasLostSyncedWrites, hadAdversary } from './history.ts';
+import {
+  REPAIR_US,
+  type Limit,
+  type Keepers,
+  DATA_LIMITS,
+  toleratedLosses,
+  keepersOf,
+  NEWS_US,
+} from './limits.ts';
 import {
   isHandingOver,
-  findLoneReplica,
+  findLoneReplicas,
+  type LoneReplicas,
   findShortHandover,
   mayLackMajority,
   mayStore,
@@ -22,6 +32,8 @@ import {
 } from './pod-hosts.ts';
 import { sampleHealth } from './settled.ts';
 import { exceedsValidatorLimit } from './validators.ts';
+import { lastImpedimentUs } from './impediments.ts';
+import { arePodsRepaired, arePoliciesRepaired, lacksKeeper } from './repairs.ts';
 
 /** A limit that the run has exceeded. */
 export interface Excess {
@@ -50,6 +62,8 @@ interface Group extends Keepers {
   repairedUs: number;
   /** The latest loss that has been judged, or −1. */
   lostUs: number;
+  /** The pods that a single unrepaired loss can destroy. It exceeds the limit if the disks show that one has no other keeper. */
+  exposed: readonly LoneReplicas[];
 }
 
 export class FaultModel {
@@ -88,9 +102,9 @@ export class FaultModel {
   }
 
   /** Returns true if a cluster has lost data of this kind, and has had the time to repair every loss. */
-  isRepaired(kind: Limit, cluster: string): boolean {
+  isRepairDue(kind: Limit, cluster: string): boolean {
     const group = this.groups?.find((one) => one.kind === kind && one.owner === cluster);
-    return group !== undefined && group.lostUs >= 0 && group.repairedUs > group.blockedUs;
+    return group !== undefined && group.lostUs >= 0 && hadTimeToRepair(this.world, group);
   }
 
   /** The checker calls this once per simulated second, before any check. */
@@ -102,8 +116,9 @@ export class FaultModel {
     this.judge();
     for (const group of this.groups ?? []) {
       if (isRepairBlocked(world, group)) group.blockedUs = world.nowUs;
-      const { repairUs = REPAIR_US } = DATA_LIMITS[group.kind];
-      if (world.nowUs - group.blockedUs >= repairUs) group.repairedUs = world.nowUs;
+      if (!isRepaired(world, group)) continue;
+      group.repairedUs = world.nowUs;
+      group.exposed = [];
     }
   }
 
@@ -126,8 +141,10 @@ export class FaultModel {
       if (lostUs > group.lostUs || lostUs === world.nowUs) {
         group.lostUs = lostUs;
         group.blockedUs = world.nowUs;
-        this.record(group.kind, group.owner, this.findLostCopies(group), lostUs);
+        this.record(group.kind, group.owner, findLostCopies(world, group), lostUs);
+        if (group.kind === 'pods') this.noteExposed(group);
       }
+      this.record(group.kind, group.owner, findLostLoneReplica(world, group), group.lostUs);
       this.record(group.kind, group.owner, findLostTrust(world, group), Infinity);
     }
     if (areClocksApart(world)) this.record('clocks', null, 'clocks differ by more than 30 seconds', Infinity);
@@ -140,27 +157,64 @@ export class FaultModel {
     else this.excesses.push({ limit, owner, atUs: Math.min(this.world.nowUs, untilUs), cause, untilUs });
   }
 
-  /** Describes how the unrepaired losses may have destroyed the last copy of something, or returns null. */
-  private findLostCopies(group: Group): string | null {
-    const { world } = this;
-    const { kind, machines, repairedUs } = group;
-    if (kind === 'decisions') return null;
-    const limit = DATA_LIMITS[kind];
-    const lost = machines.filter((one) => lastLossUs(world, group, one) >= repairedUs);
-    // A node that has just joined may have no copies yet.
-    const full = machines.filter(
-      (one) => lost.includes(one) || (one.spec.joinsUs ?? -Infinity) < repairedUs - REPAIR_US,
-    );
-    const names = lost.map(({ spec }) => spec.name).join(', ');
-    if (lost.length > toleratedLosses(limit, full.length)) {
-      if (lost.length > 1) return `${names} lost data before the first loss could be repaired`;
-      return full.length === 1 ? `the only ${limit.noun}, ${names}, lost data` : `${names} lost data`;
-    }
-    if (kind !== 'pods') return null;
+  private noteExposed(group: Group): void {
+    const { world, shortHandovers } = this;
+    const [lost] = unrepairedOf(world, group);
     this.sampleHandovers();
-    const lone = findLoneReplica(world, machines, lost[0], this.shortHandovers, repairedUs - REPAIR_US);
-    return lone === null ? null : `${names} lost data after ${lone}`;
+    const sinceUs = group.repairedUs - REPAIR_US;
+    const found = findLoneReplicas(world, group.machines, lost, shortHandovers, sinceUs);
+    const earlier = group.exposed.filter(({ cause }) => found.every((one) => one.cause !== cause));
+    group.exposed = [...earlier, ...found];
   }
+}
+
+function unrepairedOf(world: World, group: Group): Machine[] {
+  return group.machines.filter((one) => lastLossUs(world, group, one) >= group.repairedUs);
+}
+
+function namesOf(machines: readonly Machine[]): string {
+  return machines.map(({ spec }) => spec.name).join(', ');
+}
+
+/** Describes how the unrepaired losses may have destroyed the last copy of something, or returns null. */
+function findLostCopies(world: World, group: Group): string | null {
+  const { kind, machines, repairedUs } = group;
+  if (kind === 'decisions') return null;
+  const limit = DATA_LIMITS[kind];
+  const lost = unrepairedOf(world, group);
+  // A node that has just joined may have no copies yet.
+  const full = machines.filter(
+    (one) => lost.includes(one) || (one.spec.joinsUs ?? -Infinity) < repairedUs - REPAIR_US,
+  );
+  if (lost.length <= toleratedLosses(limit, full.length)) return null;
+  const names = namesOf(lost);
+  if (lost.length > 1) return `${names} lost data before the first loss could be repaired`;
+  return full.length === 1 ? `the only ${limit.noun}, ${names}, lost data` : `${names} lost data`;
+}
+
+function findLostLoneReplica(world: World, group: Group): string | null {
+  const lone = group.exposed.find(({ pods }) => pods.some((pod) => lacksKeeper(world, group.machines, pod)));
+  return lone === undefined ? null : `${namesOf(unrepairedOf(world, group))} lost data after ${lone.cause}`;
+}
+
+/**
+ * A pod host's loss is repaired when the disks show it. For replicas, time alone is not enough, and `writes-survive`
+ * reports a repair that is overdue. Other data counts as repaired once it is due, so that its rules expose a missing repair.
+ */
+function isRepaired(world: World, group: Group): boolean {
+  const { kind, machines, lostUs, repairedUs } = group;
+  const isDue = hadTimeToRepair(world, group);
+  if (lostUs < repairedUs || (kind !== 'pods' && kind !== 'policies')) return isDue;
+  // Acknowledgements that a host sent before its loss may still arrive.
+  if (world.nowUs < lostUs + NEWS_US) return false;
+  const lost = unrepairedOf(world, group);
+  return kind === 'pods'
+    ? arePodsRepaired(world, machines, lost)
+    : isDue || arePoliciesRepaired(world, machines, lost);
+}
+
+function hadTimeToRepair({ nowUs }: World, { kind, blockedUs }: Group): boolean {
+  return nowUs - blockedUs >= (DATA_LIMITS[kind].repairUs ?? REPAIR_US);
 }
 
 /** Most runs have no fault that counts towards a limit, and need no groups. */
@@ -187,6 +241,7 @@ function createGroups({ scenario, machines, nowUs }: World): Group[] {
     blockedUs: nowUs,
     repairedUs: 0,
     lostUs: -1,
+    exposed: [],
   }));
 }
 
@@ -212,7 +267,8 @@ function findLostTrust(world: World, { kind, owner, machines, repairedUs }: Grou
 }
 
 function isRepairBlocked(world: World, { kind, machines }: Group): boolean {
-  if (lastFaultUs(world) > world.nowUs - SECOND_US) return true;
+  const clusters = [...new Set(machines.map(({ cluster }) => cluster))];
+  if (clusters.some((one) => lastImpedimentUs(world, 'repair', one) > world.nowUs - SECOND_US)) return true;
   if (machines.some(({ isUp, pauses, adversary }) => !isUp || pauses > 0 || adversary !== null)) return true;
   return (
     (kind === 'pods' || kind === 'policies') &&

@@ -29,19 +29,6 @@ export function hadNodeFault(
   return lastFaultUs(world, isRelevant) >= sinceUs;
 }
 
-/** Returns true if the node's clock, or without a node any clock, has been set or has drifted. */
-export function hadWrongClock(world: World, machine?: Machine, sinceUs = 0): boolean {
-  return hadNodeFault(world, machine?.spec.name, ['clock'], sinceUs);
-}
-
-/** Returns Infinity if the node's clock has always been true. */
-export function firstClockFaultUs({ faults }: World, { spec }: Machine): number {
-  const own = faults.counts.filter(
-    ({ fault, fired }) => fired > 0 && fault.kind === 'clock' && fault.nodes.includes(spec.name),
-  );
-  return Math.min(...own.map(({ beganUs }) => beganUs));
-}
-
 /** Returns true if the node's disk has been full, so writes may be missing after a restart. */
 export function hadFullDisk(world: World, { spec }: Machine): boolean {
   return hadNodeFault(world, spec.name, ['fullDisk']);
@@ -93,11 +80,15 @@ export function isInCluster({ scenario }: World, { fault }: ArmedFault, cluster:
 
 /** Returns true if a fault was active on a link between two of a cluster's nodes. */
 export function hadInnerLinkFault(world: World, cluster: string, sinceUs: number): boolean {
+  return lastFaultUs(world, (armed) => isInnerLinkFault(armed, cluster)) >= sinceUs;
+}
+
+export function isInnerLinkFault({ fault }: ArmedFault, cluster: string): boolean {
   const isOwn = (name: string): boolean => name.split('/')[0] === cluster;
-  const isInner = ({ fault }: ArmedFault): boolean =>
+  return (
     'bothWays' in fault &&
-    [fault, ...(fault.more ?? [])].some(({ from, to }) => from.some(isOwn) && to.some(isOwn));
-  return lastFaultUs(world, isInner) >= sinceUs;
+    [fault, ...(fault.more ?? [])].some(({ from, to }) => from.some(isOwn) && to.some(isOwn))
+  );
 }
 
 /** Returns true if a fault was active on the link from one node to another. */

@@ -11,7 +11,7 @@ import type { ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts'
 export const NEWS_US = 12_000_000;
 /** The time in which a cluster resumes its full service after a fault. */
 export const RECOVERY_US = 45_000_000;
-/** The fault-free time in which lost data is copied again, and a renewal reaches every cache. */
+/** The unimpeded time in which lost data must be copied again, and a renewal reaches every cache. */
 export const REPAIR_US = 60_000_000;
 /** The same for usage records, which anti-entropy includes only once they are two minutes old. */
 export const SLOW_REPAIR_US = 300_000_000;
@@ -50,8 +50,11 @@ export interface DataLimit {
 /** The roles with which a validator counts as faulty. */
 export const CONSENSUS_ATTACKS: readonly MaliciousRole[] = ['double-teller', 'document-forger'];
 
+/** The roles with which a pod host's replicas do not count, so that no other host may lose data. */
+export const REPLICA_ATTACKS: readonly MaliciousRole[] = ['document-forger', 'region-lying-host'];
+
 export const DATA_LIMITS: Readonly<Record<DataKind, DataLimit>> = {
-  // A write is safe once two disks have it. `findLoneReplica` covers pods that had fewer hosts left.
+  // A write is safe once two disks have it. `findLoneReplicas` covers pods that had fewer hosts left.
   pods: { noun: 'pod host', losses: 'one' },
   // Adding, removing, wiping and restoring hosts undoes no confirmed change (R6.1-11).
   policies: { noun: 'pod host', losses: 'all-but-one', endsAtReset: true },

@@ -9,21 +9,19 @@ import { ceilingKnownTo } from './written-rulings.ts';
 import { COMMUNITY } from '../support/constants.ts';
 import { parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
 import { affiliationOnDisk, isMemberOnDisk } from '../support/written-membership.ts';
-import { hadAdversary } from './history.ts';
+import { hadAdversary, hasLostData } from './history.ts';
+import { podHostsOf } from '../support/stored-data.ts';
+import { hadOrder } from './orders.ts';
+import type { StoredHostSet } from '../../../core/schema/host-sets.ts';
+import { REPLICA_ATTACKS } from './limits.ts';
 
 /** Returns true if a pod host is leaving, or knows that it has been demoted below the level that a replica needs. */
 export function isHandingOver(world: World, machine: Machine): boolean {
   const { spec, peer } = machine;
   if (spec.podStorage === null) return false;
   // A host may leave and rejoin between two ticks.
-  const hasJustLeft = world.scenario.orders?.some(
-    (one) =>
-      one.kind === 'leave' &&
-      one.atUs <= world.nowUs &&
-      one.atUs > world.nowUs - SECOND_US &&
-      one.nodes.includes(spec.name),
-  );
-  return hasJustLeft === true || isLeaving(machine) || ceilingKnownTo(world, machine, peer) < COMMUNITY;
+  const hasJustLeft = hadOrder(world, machine, ['leave'], world.nowUs - SECOND_US + 1);
+  return hasJustLeft || isLeaving(machine) || ceilingKnownTo(world, machine, peer) < COMMUNITY;
 }
 
 /** Returns the policies that a host may be applying: the one on its disk, and all later ones. */
@@ -85,35 +83,44 @@ export interface ShortHandover {
   readonly atUs: number;
 }
 
+/** A reason why these pods may have had their only lasting replica on a host that lost data. */
+export interface LoneReplicas {
+  readonly cause: string;
+  readonly pods: readonly OwnedPod[];
+}
+
 /**
- * Describes why a write that was on two disks may have been only on `lost`, or returns null. A host in a forbidden region
- * erases its replica as soon as one other host has it. Events before `sinceUs` count only if too few hosts remain.
+ * Lists why writes that were on two disks may have been only on `lost`. A host in a forbidden region erases its
+ * replica as soon as one other host has it. Events before `sinceUs` count only if too few hosts remain.
  */
-export function findLoneReplica(
+export function findLoneReplicas(
   world: World,
   hosts: readonly Machine[],
   lost: Machine,
   handovers: ReadonlyMap<Machine, ShortHandover>,
   sinceUs: number,
-): string | null {
-  for (const host of hosts.filter((one) => one !== lost)) {
-    if (hadAdversary(world, (one) => one === host, ['document-forger', 'region-lying-host']))
-      return `${host.spec.name} had become Byzantine`;
-    const handover = handovers.get(host);
-    if (handover !== undefined && handover.atUs >= sinceUs) return handover.cause;
-  }
+): LoneReplicas[] {
   const { podOwners } = world;
-  const moved = podOwners.pods.find(({ owner, policies }) => {
-    if (podOwners.clusterOf(owner) !== hosts[0].cluster) return false;
-    return policies.slice(1).some((policy, i) => {
+  const pods = podOwners.pods.filter(({ owner }) => podOwners.clusterOf(owner) === lost.cluster);
+  const found: LoneReplicas[] = [];
+  for (const host of hosts.filter((one) => one !== lost)) {
+    if (hadAdversary(world, (one) => one === host, REPLICA_ATTACKS))
+      found.push({ cause: `${host.spec.name} had become Byzantine`, pods });
+    const handover = handovers.get(host);
+    if (handover !== undefined && handover.atUs >= sinceUs) found.push({ cause: handover.cause, pods });
+  }
+  const moved = pods.filter(({ policies }) =>
+    policies.slice(1).some((policy, i) => {
       const staying = hosts.filter((host) => mayStore(host, policy));
       const excluded = hosts.filter((host) => mayStore(host, policies[i]) && !staying.includes(host));
       if (excluded.length === 0 || !staying.includes(lost)) return false;
       if (staying.filter((host) => !isHandingOver(world, host)).length < 2) return true;
       return policy.inForceUs >= sinceUs && excluded.some(({ spec }) => !allows(policy, spec.region));
-    });
-  });
-  return moved === undefined ? null : `a new policy had moved pod ${moved.name} off another host`;
+    }),
+  );
+  for (const pod of moved)
+    found.push({ cause: `a new policy had moved pod ${pod.name} off another host`, pods: [pod] });
+  return found;
 }
 
 export function mayStore({ spec }: Machine, policy: OwnedPolicy): boolean {
@@ -123,14 +130,20 @@ export function mayStore({ spec }: Machine, policy: OwnedPolicy): boolean {
   );
 }
 
-/** Returns true if a cluster's pod hosts may lack a majority, because half of the disks that count are lost or down. */
-export function mayLackMajority({ machines }: World, cluster: number): boolean {
-  const storedOn = ({ disk }: Machine) => disk.records.get('pods')?.circle?.majority;
+/** Returns true if a cluster's pod hosts may lack a majority, because half of the disks that count are lost or absent. */
+export function mayLackMajority(
+  { machines }: World,
+  cluster: number,
+  isPresent = ({ isUp }: Machine): boolean => isUp,
+): boolean {
   return machines.some((machine) => {
-    const disks = machine.cluster === cluster && machine.isUp ? (storedOn(machine)?.set?.disks ?? []) : [];
+    const disks =
+      machine.cluster === cluster && isPresent(machine) ? (majorityOn(machine)?.set?.disks ?? []) : [];
     const missing = disks.filter((one) => {
       const host = machines[one.host];
-      return !isRetired(one) && (host?.isUp !== true || storedOn(host)?.disk !== one.disk);
+      return (
+        !isRetired(one) && (host === undefined || !isPresent(host) || majorityOn(host)?.disk !== one.disk)
+      );
     });
     const intact = disks.filter((one) => isCounted(one) && !missing.includes(one));
     return missing.length > 0 && missing.length >= intact.length;
@@ -148,4 +161,20 @@ export function mayExceedPodLimit(world: World, { id }: OwnedPod, hosts: readonl
     world.podOwners.pods.length > share * maxPods &&
     hosts.some(({ disk }) => !disk.records.under('pod-law', id))
   );
+}
+
+/** After this time, every node rejects requests from before a disk loss as expired. */
+export const OLD_REQUESTS_US = 91_000_000;
+
+/** Returns true if a wiped host may be waiting for an absent host's policies, and so accepts no data and grants no leases. */
+export function mayLackPolicies(world: World, cluster: number, there: readonly Machine[]): boolean {
+  const hosts = podHostsOf(world, cluster);
+  return (
+    hosts.some((host) => !there.includes(host)) &&
+    hosts.some((host) => hasLostData(host, world.nowUs - OLD_REQUESTS_US))
+  );
+}
+
+export function majorityOn({ disk }: Machine): StoredHostSet | null {
+  return disk.records.get('pods')?.circle?.majority ?? null;
 }

@@ -2,29 +2,21 @@
  * Says when progress is due. A rule about one node's work asks `healthyForUs`, a rule about an exchange between nodes
  * asks `quietForUs`, and a rule about a cluster's service asks `isSettled`.
  */
-import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
 import { mayLackAttestations } from './attestations.ts';
-import {
-  lastFaultUs,
-  isOnLink,
-  isInCluster,
-  hadAdversary,
-  hadNodeFault,
-  hadInnerLinkFault,
-} from './history.ts';
+import { lastFaultUs, isOnLink, hadAdversary, hadNodeFault, hadInnerLinkFault } from './history.ts';
 import { NEWS_US, RECOVERY_US, SLOW_REPAIR_US } from './limits.ts';
 import { lastDecisionUs } from './votes.ts';
+import { hadOrder } from './orders.ts';
+import { lastImpedimentUs, type Work } from './impediments.ts';
 
-const MEMBERSHIP_ORDERS: readonly string[] = ['join', 'leave', 'drain', 'demote'];
+const MEMBERSHIP_ORDERS = ['join', 'leave', 'drain', 'demote'] as const;
 /** A node that is busy for no longer than this is only handling its current message. */
 const STEP_US = 10_000;
 /** The highest packet loss of a network that counts as sound. */
 const MOST_LOSS_PPM = 20_000;
-
-type FaultFilter = (armed: ArmedFault) => boolean;
 
 /** When each node was last seen unhealthy. */
 const unhealthyUs = new WeakMap<Machine, number>();
@@ -73,57 +65,40 @@ function sharesComputer({ machines }: World, { spec, computer }: Machine, names:
 }
 
 /** Returns true if all of a cluster's nodes are up, and it has been steady since well before `sinceUs`. */
-export function isSettled(world: World, cluster: number, sinceUs: number, isAccepted?: FaultFilter): boolean {
+export function isSettled(world: World, cluster: number, sinceUs: number, work: Work = 'any'): boolean {
   return (
     world.machines.every((one) => one.cluster !== cluster || one.isUp) &&
-    isSteady(world, cluster, sinceUs, isAccepted)
+    isSteady(world, cluster, sinceUs, work)
   );
 }
 
 /**
  * Returns true if a cluster has been free of faults, attacks, boots, orders, decisions and late renewals since well
- * before `sinceUs`. Nodes that have been off for all that time do not disturb it, nor do the faults that `isAccepted` selects.
+ * before `sinceUs`. Only the faults that can impede this work count.
  */
-export function isSteady(world: World, cluster: number, sinceUs: number, isAccepted?: FaultFilter): boolean {
-  const { machines, scenario, nowUs } = world;
-  const isOwn = (name: string): boolean => name.split('/')[0] === scenario.clusters[cluster].name;
+export function isSteady(world: World, cluster: number, sinceUs: number, work: Work = 'any'): boolean {
+  const { machines, nowUs } = world;
   const isNews = (atUs = Infinity): boolean => atUs <= nowUs && atUs > sinceUs - NEWS_US;
-  const isDisturbing = (armed: ArmedFault): boolean =>
-    isInCluster(world, armed, cluster) &&
-    !isOutageSince(armed, sinceUs - RECOVERY_US) &&
-    isAccepted?.(armed) !== true;
   const isUnsteady = (machine: Machine): boolean => {
     const { anchorUs, wallOffsetUs, busyUntilUs, spec } = machine;
     return (
       Math.max(Math.abs(wallOffsetUs), busyUntilUs - nowUs) > SECOND_US ||
       [anchorUs, spec.joinsUs, spec.leavesUs].some(isNews) ||
+      hadOrder(world, machine, MEMBERSHIP_ORDERS, sinceUs - NEWS_US + 1) ||
       isNews(lastDecisionUs(world, machine)) ||
       (machine.isUp && mayLackAttestations(world, machine))
     );
   };
   return (
-    lastFaultUs(world, isDisturbing) < sinceUs - RECOVERY_US &&
+    lastImpedimentUs(world, work, cluster, sinceUs) < sinceUs - RECOVERY_US &&
     !hadAdversary(world, (one) => one.cluster === cluster) &&
-    !machines.some((one) => one.cluster === cluster && isUnsteady(one)) &&
-    !scenario.orders?.some(
-      (one) =>
-        MEMBERSHIP_ORDERS.includes(one.kind) && isNews(one.atUs) && 'nodes' in one && one.nodes.some(isOwn),
-    )
+    !machines.some((one) => one.cluster === cluster && isUnsteady(one))
   );
-}
-
-function isOutageSince({ fault, isActing, fired, beganUs }: ArmedFault, sinceUs: number): boolean {
-  const isPlain = fault.kind === 'crash' && fault.flap === undefined && fault.point === undefined;
-  return isPlain && isActing && fired === 1 && beganUs < sinceUs;
 }
 
 /** Returns true for a founding member that has a valid admission and has never been taken out of service. */
-export function isInService({ scenario, operators, nowUs }: World, machine: Machine): boolean {
-  const { name, joinsUs, leavesUs = Infinity, isUnreachable } = machine.spec;
-  if (joinsUs !== undefined || leavesUs <= nowUs || isUnreachable === true) return false;
-  const wasOrdered = scenario.orders?.some(
-    (one) =>
-      MEMBERSHIP_ORDERS.includes(one.kind) && one.atUs <= nowUs && 'nodes' in one && one.nodes.includes(name),
-  );
-  return wasOrdered !== true && operators.isAdmitted(machine, -NEWS_US);
+export function isInService(world: World, machine: Machine): boolean {
+  const { joinsUs, leavesUs = Infinity, isUnreachable } = machine.spec;
+  if (joinsUs !== undefined || leavesUs <= world.nowUs || isUnreachable === true) return false;
+  return !hadOrder(world, machine, MEMBERSHIP_ORDERS) && world.operators.isAdmitted(machine, -NEWS_US);
 }

@@ -1,12 +1,12 @@
 import type { Ruling } from '../../../core/rulings/ruling.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadWrongClock } from './history.ts';
-import { SKEW_US, VERIFIED } from '../support/constants.ts';
+import { VERIFIED } from '../support/constants.ts';
 import { flatMap } from '../support/lists.ts';
 import { LATE_US, ownPeerOf } from '../support/node-conditions.ts';
 import { termAt } from '../support/written-membership.ts';
 import { writtenBy } from '../support/written-records.ts';
+import { clockSlackUs } from './clock-jumps.ts';
 
 /** Returns the rulings and audits that a node has written, in its own peer numbers. */
 export function writtenRulings(machine: Machine): Ruling[] {
@@ -27,11 +27,12 @@ export function highestCeiling(world: World, machine: Machine, peer: number): nu
   return Math.max(...presentTimes(world, machine).map((at) => ceilingKnownTo(world, machine, peer, at)));
 }
 
-/** Returns the times whose decisions a node may be applying. Setting its clock back does not suspend a decision. */
+/** Returns the times whose decisions a node may be applying. After a change of its clock, it may be early or late. */
 export function presentTimes(world: World, machine: Machine): number[] {
   const { wallUs } = world.stepper.clockOf(machine);
-  const skewUs = hadWrongClock(world, machine) ? SKEW_US : 0;
-  return [wallUs - LATE_US, wallUs, wallUs + skewUs];
+  const slackUs = clockSlackUs(world, machine);
+  const times = [wallUs - LATE_US, wallUs];
+  return slackUs === 0 ? times : [wallUs - LATE_US - slackUs, ...times, wallUs + slackUs];
 }
 
 /** The latest ruling of an operator in office applies. A former operator's last ruling can only lower the ceiling. */

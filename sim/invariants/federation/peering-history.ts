@@ -3,9 +3,9 @@ import type { PEERING } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { SignedPeering } from '../../base/peerings.ts';
 import type { World } from '../../world/world.ts';
-import { hadWrongClock } from '../fault-model/history.ts';
 import { SKEW_US } from '../support/constants.ts';
 import { longestDeadlineUs } from '../support/node-conditions.ts';
+import { hadWrongClock } from '../fault-model/clock-jumps.ts';
 
 /** A peering update that operators sent to a bridge during one boot. */
 interface SentVersion {

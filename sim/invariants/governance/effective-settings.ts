@@ -6,13 +6,13 @@ import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { DecidedEffects } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadWrongClock } from '../fault-model/history.ts';
 import { onceSettled } from '../fault-model/limits.ts';
 import { healthyForUs } from '../fault-model/settled.ts';
 import { Guarantee } from '../support/invariant.ts';
 import { isHonest, LATE_US } from '../support/node-conditions.ts';
 import { ConditionTimers, PerBoot } from '../support/per-boot.ts';
 import { CHANGED_PARAMETER, EXPORTED, findInForce, JOINED, LIMITED, PEERED } from './decision-logs.ts';
+import { hadClockChange } from '../fault-model/clock-jumps.ts';
 
 /** The prefix of a setting's name in a note, by kind of change. */
 const PREFIXES = new Map([
@@ -46,8 +46,7 @@ export class EffectiveSettingsCheck extends Guarantee {
       const effects = world.writtenDecisions.heardBy(machine, wallUs);
       if (effects.own.length === 0 || !isHonest(machine)) continue;
       // Setting a clock back neither suspends a decision nor revives an expired one.
-      const isSteady =
-        healthyForUs(world, machine) > LATE_US && !hadWrongClock(world, machine, machine.anchorUs);
+      const isSteady = healthyForUs(world, machine) > LATE_US && !hadClockChange(world, machine);
       const error = isSteady ? this.findError(machine, effects, wallUs) : '';
       if (this.wrong.lastUs(world, name, error) >= LATE_US) this.violate(world, `${name} ${error}`);
     }

@@ -1,6 +1,5 @@
 import type { Appointment, Proposal } from '../../../core/governance/documents/documents.ts';
 import type { World } from '../../world/world.ts';
-import { hadWrongClock } from '../fault-model/history.ts';
 import { onceSettled } from '../fault-model/limits.ts';
 import { healthyForUs, isSettled } from '../fault-model/settled.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
@@ -10,6 +9,7 @@ import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { isQuorum, delegationKeyOf, ballotKeyOf } from './recount.ts';
 import { findList, findStep, overOf, UNVOTED, type Duty } from './validator-duties.ts';
 import { flatMap } from '../support/lists.ts';
+import { hadClockChange } from '../fault-model/clock-jumps.ts';
 
 /** Time to store and sign a vote, and time to wait for another validator's proposed entry. */
 const PROMPT_US = 2 * SECOND_US;
@@ -39,7 +39,7 @@ export class ValidatorLivenessCheck extends InternalCheck {
         // A fork halts consensus until operators resolve it.
         documents.every(({ decision }) => decision?.entry.before !== chain.head);
       // A validator that is waiting for a date does not notice a clock jump immediately.
-      const isOff = hadWrongClock(world, machine);
+      const isOff = hadClockChange(world, machine);
       this.check(world, holding, 'list', isAble && !isOff ? findList(world, holding, seat.operator) : null);
       // A sole validator that has lost its state must first hear from every member.
       const mayWait =

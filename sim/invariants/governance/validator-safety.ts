@@ -10,12 +10,12 @@ import { SIGN, STORE, type Store } from '../../../core/schema/kinds.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadWrongClock } from '../fault-model/history.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { exceedsValidatorLimit } from '../fault-model/validators.ts';
 import { DECLARED, decidingNodes, EXTENDED, NONE, GOVERNANCE_GOSSIP } from './decision-logs.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { isQuorum } from './recount.ts';
+import { hadWrongClock } from '../fault-model/clock-jumps.ts';
 
 /** The one-second interval at which nodes are observed, plus slack. */
 const LOOK_US = 1_500_000;
@@ -267,7 +267,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
     // The node has just started and had the proposal on disk.
     if (!received.has(ballotOf(held, name)) && seenBoot !== machine.bootCount) return null;
     const receivedUs = received.get(ballotOf(held, name)) ?? world.nowUs;
-    const isOff = hadWrongClock(world, machine);
+    const isOff = hadWrongClock(world, machine, receivedUs);
     const openUs = wasExtended ? extensionUs : wholeUs;
     const owedUs = Math.max(openUs / 2, openUs - NEWS_US) - LOOK_US;
     return isOff || world.nowUs >= receivedUs + owedUs

@@ -12,6 +12,8 @@ import { NOT_ADMITTED, SKEW_US } from '../support/constants.ts';
 import { longestDeadlineUs, parameterRangesOf } from '../support/node-conditions.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
 import { writtenBy } from '../support/written-records.ts';
+import { hadOrder } from '../fault-model/orders.ts';
+import { exceedsSkew } from '../fault-model/clock-jumps.ts';
 
 /** Messages that only members exchange. */
 const OF_MEMBERS: readonly Kind[] = [
@@ -96,7 +98,7 @@ export class MemberAdmissionCheck extends Guarantee {
     } else if (kind === kinds.JOINED) {
       this.checkCertificate(world, machine, body.certificate);
       this.checkJoined(world, machine, to);
-    } else if (to >= 0 && to < world.machines.length && machine.adversary === null && !isWrong(machine)) {
+    } else if (to >= 0 && to < world.machines.length && machine.adversary === null && !exceedsSkew(machine)) {
       const other = world.machines[to];
       // The sender knows when both admissions expire.
       if (!hasExpired(world, machine) && !hasExpired(world, other)) return;
@@ -167,8 +169,7 @@ export class MemberAdmissionCheck extends Guarantee {
       return;
     }
     // The member list may still say that a node which has rejoined has left.
-    const hasLeft = world.scenario.orders?.some((one) => one.kind === 'leave' && one.nodes.includes(caller));
-    if (!isOfCluster || hasLeft === true || !isMemberOnDisk(world, other)) return;
+    if (!isOfCluster || hadOrder(world, other, ['leave']) || !isMemberOnDisk(world, other)) return;
     this.checked++;
     const [{ warmUs, forgetUs }] = parameterRangesOf(world);
     // A node that has lost its member list and hears nothing during warm-up assumes that it is alone.
@@ -206,11 +207,6 @@ function hasExpired({ operators }: World, machine: Machine): boolean {
 
 function whyNot({ operators }: World, { index }: Machine): string {
   return operators.hasAdmitted(index) ? 'whose admission has expired' : 'which was never admitted';
-}
-
-/** Returns true if the node's wall clock is off by more than the allowed skew. */
-function isWrong({ clock }: Machine): boolean {
-  return Math.abs(clock.wallOffsetUs) > SKEW_US;
 }
 
 /** Returns true if all the node's admissions have expired by its own clock. */

@@ -5,12 +5,11 @@ import { kindOf } from '../../../core/schema/kinds.ts';
 import type { Term } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadWrongClock } from '../fault-model/history.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
-import { SKEW_US } from '../support/constants.ts';
 import { Guarantee, type Sent } from '../support/invariant.ts';
 import { worldPeerOf } from '../support/node-conditions.ts';
 import { termAt } from '../support/written-membership.ts';
+import { clockSlackUs } from '../fault-model/clock-jumps.ts';
 
 const DOCUMENTS = kindOf('ANNOUNCE', 23);
 /** A busy node may apply a change of operators this much late. */
@@ -127,7 +126,7 @@ function isQuorum({ operators, threshold }: Term, signers: ReadonlySet<string> |
 /** Returns the terms that the node may regard as current. After a clock jump, it may be early or late by the skew. */
 function currentTerms(world: World, machine: Machine): Term[] {
   const { wallUs } = world.stepper.clockOf(machine);
-  const skewUs = hadWrongClock(world, machine) ? SKEW_US : 0;
+  const skewUs = clockSlackUs(world, machine);
   const terms = [termAt(world, machine, wallUs + skewUs)];
   while (terms[0].sinceWallUs > wallUs - skewUs - LATE_US)
     terms.unshift(termAt(world, machine, terms[0].sinceWallUs - 1));

@@ -8,6 +8,7 @@ import { quietForUs } from '../fault-model/settled.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
 import { Guarantee, labelOf, type Sent, type Handled } from '../support/invariant.ts';
 import { OpenWork, WORK_WATCHES } from '../support/open-work.ts';
+import { losesMessages } from '../fault-model/impediments.ts';
 
 type Hop = readonly [caller: Machine, callee: Machine];
 
@@ -76,7 +77,7 @@ export class CancellationCheck extends Guarantee {
 
 function wasDisturbed(world: World, [caller, callee]: Hop, sinceUs: number): boolean {
   return (
-    world.scenario.network.lossPpm > 0 ||
+    losesMessages(world) ||
     quietForUs(world, [caller, callee]) < world.nowUs - sinceUs ||
     hadLinkFault(world, caller, callee, sinceUs - NEWS_US) ||
     hadLinkFault(world, callee, caller, sinceUs - NEWS_US)

@@ -6,7 +6,7 @@ import type { World } from '../../world/world.ts';
 import { withinModel } from '../fault-model/limits.ts';
 import { deleteKeysBelow, Guarantee, labelOf, OK, type Handled, type Sent } from '../support/invariant.ts';
 import { DEADLINE_EXCEEDED, SKEW_US } from '../support/constants.ts';
-import { timerUs } from '../fault-model/clock-jumps.ts';
+import { timerUs, exceedsSkew } from '../fault-model/clock-jumps.ts';
 
 /** A request that a gateway has accepted and not answered. */
 interface Taken {
@@ -87,7 +87,7 @@ export class DeadlinesCheck extends Guarantee {
     this.given.set(key, { ...given, soonestUs: 0 });
     // A clock that is off by more than the assumed skew may see any request as late.
     const isLate = world.stepper.clockOf(machine).wallUs >= notAfterWallUs;
-    if (isLate || Math.abs(machine.clock.wallOffsetUs) > SKEW_US) return;
+    if (isLate || exceedsSkew(machine)) return;
     this.checked++;
     const earlyUs = soonestUs - timerUs(world, machine);
     if (earlyUs > 0)

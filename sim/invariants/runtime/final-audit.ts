@@ -9,14 +9,14 @@ import { mayLackMajority } from '../fault-model/pod-hosts.ts';
 import { isSettled } from '../fault-model/settled.ts';
 import { hasConsentRoom, isDue } from '../pods/replication/expected-service.ts';
 import { allows, applicablePolicies } from '../support/pod-policies.ts';
-import { mayBeExpired } from '../pods/support/retention-period.ts';
-import { podHostsOf } from '../pods/support/record-order.ts';
-import { canRead, hasLostChunk } from '../pods/support/stored-data.ts';
 import { COMMUNITY, PEER } from '../support/constants.ts';
 import { Guarantee, isCovered, OK } from '../support/invariant.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
 import { surelyHasTrust } from '../trust/attested-trust.ts';
 import { mayBeSuspended } from '../fault-model/restrictions.ts';
+import { podHostsOf, canRead, hasLostChunk } from '../support/stored-data.ts';
+import { mayBeExpired } from '../fault-model/replicas.ts';
+import { isDrained } from '../fault-model/orders.ts';
 
 /** The reason for rejecting a candidate that was tried and failed. */
 const REJECTED_REFUSED = 8;
@@ -61,13 +61,6 @@ function isAble(world: World, machine: Machine, trust: number): boolean {
     isMemberOnDisk(world, machine) &&
     !isDrained(world, machine) &&
     surelyHasTrust(world, machine.peer, trust)
-  );
-}
-
-/** Only a restart ends a drain. */
-function isDrained({ scenario }: World, { spec, anchorUs }: Machine): boolean {
-  return (scenario.orders ?? []).some(
-    (order) => order.kind === 'drain' && order.atUs >= anchorUs && order.nodes.includes(spec.name),
   );
 }
 

@@ -1,8 +1,9 @@
 import type { OwnedPod, OwnedPolicy } from '../../people/pods/owned-pod.ts';
 import type { World } from '../../world/world.ts';
 import { isCovered } from './invariant.ts';
-import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from './constants.ts';
+import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME, DAY_US } from './constants.ts';
 import { CLOCKS_APART_US } from './node-conditions.ts';
+import type { PodPolicy } from '../../../core/schema/pod-terms.ts';
 
 /**
  * Returns the policies that nodes may act on: the last policy confirmed to the owner, any policy requested since, and
@@ -47,4 +48,10 @@ export function nameOf({ name }: OwnedPod): string {
 /** Returns the name of the cluster that stores a pod. */
 export function homeOf({ scenario, podOwners }: World, { owner }: OwnedPod): string {
   return scenario.clusters[podOwners.clusterOf(owner)].name;
+}
+
+/** Returns the wall time at which a policy's retention ends, or Infinity. */
+export function endOf({ terms: { policy, sinceWallUs } }: PodPolicy): number {
+  const { maxDays, legalHold } = policy.retention;
+  return maxDays === null || legalHold ? Infinity : sinceWallUs + maxDays * DAY_US;
 }

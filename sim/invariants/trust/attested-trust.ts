@@ -4,6 +4,7 @@ import type { World } from '../../world/world.ts';
 import { mayLackAttestations } from '../fault-model/attestations.ts';
 import { VERIFIED, COMMUNITY } from '../support/constants.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
+import { hadOrder } from '../fault-model/orders.ts';
 
 /** For each world: the nodes involved in vouches or audits. Null if any node may be. */
 const spokenFor = new WeakMap<World, ReadonlySet<string> | null>();
@@ -90,17 +91,13 @@ export function latestVouchesOf(world: World, machine: Machine): readonly Vouch[
 }
 
 /** Returns true if an operator has demoted the node in this run. Other nodes may not have learned of a later promotion. */
-export function wasDemoted({ scenario, nowUs }: World, { spec }: Machine): boolean {
-  return (scenario.orders ?? []).some(
-    (order) => order.kind === 'demote' && order.atUs <= nowUs && order.nodes.includes(spec.name),
-  );
+export function wasDemoted(world: World, machine: Machine): boolean {
+  return hadOrder(world, machine, ['demote']);
 }
 
 /** Returns true if the node has been audited or attested as verified during this run. */
-export function wasVerified({ scenario, nowUs }: World, { spec }: Machine): boolean {
-  return (scenario.orders ?? []).some(
-    (order) => order.kind === 'verify' && order.atUs <= nowUs && order.nodes.includes(spec.name),
-  );
+export function wasVerified(world: World, machine: Machine): boolean {
+  return hadOrder(world, machine, ['verify']);
 }
 
 /** Returns true if a `verify` order may have raised the node from community to verified. `AuditCheck` checks that step. */

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { canRead, hasKey } from '../../../sim/invariants/pods/support/stored-data.ts';
 import type { InvariantName } from '../../../sim/invariants/all.ts';
 import type { MaliciousRole } from '../../../sim/scenario/adversaries/resolved-adversaries.ts';
 import type { ResolvedPods } from '../../../sim/scenario/pods/resolved-pods.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import { HOME, podScenario } from '../support/pod-scenario.ts';
+import { canRead, hasKey } from '../../../sim/invariants/support/stored-data.ts';
 
 const OK = 0;
 

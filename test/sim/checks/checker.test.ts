@@ -147,6 +147,7 @@ const IDLE = [
   'capacity-used',
   'shares-fair',
   'tester-isolated',
+  'pod-transfer-timeouts',
   'final-audit',
 ];
 

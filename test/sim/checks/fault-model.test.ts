@@ -10,6 +10,8 @@ import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import type { Watcher } from '../../../sim/world/watcher.ts';
 import { podScenario } from '../support/pod-scenario.ts';
 import { testSeed } from '../../support/seeds.ts';
+import { withChecks } from '../../../sim/checks/suspensions.ts';
+import { presentTimes } from '../../../sim/invariants/fault-model/written-rulings.ts';
 
 const S = 1_000_000;
 const HOSTS = ['host-1', 'host-2', 'host-3', 'abroad'].map((name) => `france/${name}`);
@@ -20,6 +22,11 @@ const wipe = (atS: number, ...hosts: number[]): ResolvedFault => ({
   untilUs: (atS + 1) * S,
   nodes: hosts.map((i) => HOSTS[i]),
 });
+const UPLINK = { atUs: S, untilUs: null, from: [HOSTS[2]], to: ['france'], bothWays: true };
+const HOME = [
+  { kind: 'delay', ...UPLINK, addUs: 75_000 },
+  { kind: 'bandwidth', ...UPLINK, bytesPerSecond: 625_000, queueBytes: 5_000_000 },
+] as const satisfies ResolvedFault[];
 const run = (faults: ResolvedFault[], seconds = 60) =>
   simulate(podScenario({}, { faults, durationUs: seconds * S }));
 const exceededBy = (faults: ResolvedFault[], seconds?: number): string[] =>
@@ -74,9 +81,76 @@ describe('the fault model', () => {
     expect(afterLeaving(HOSTS[0], HOSTS[1]).warnings!.join()).to.include('had no second host');
   });
 
-  it('does not count the time in which a fault blocks repair', () => {
-    const pause: ResolvedFault = { kind: 'pause', atUs: 22 * S, untilUs: 90 * S, nodes: [HOSTS[0]] };
+  it('counts a loss as repaired when the disks show it, however much time has passed', () => {
+    const pause: ResolvedFault = { kind: 'pause', atUs: 22 * S, untilUs: 101 * S, nodes: [HOSTS[0]] };
     expect(exceededBy([wipe(20, 0), pause, wipe(100, 1)], 110)).to.deep.equal(['pods']);
+    expect(exceededBy([wipe(20, 0), wipe(45, 1)])).to.deep.equal([]);
+  });
+
+  it('reports a repair that never comes, also on a home connection', () => {
+    const scenario = podScenario(
+      { untilUs: 18 * S },
+      { faults: [...HOME, wipe(20, 0)], durationUs: 100 * S },
+    );
+    const stopRepair: Watcher = {
+      onStep({ nowUs }, { node: { pods } }) {
+        if (pods !== null && nowUs > 20 * S) pods.unstoredBytes = 1e9;
+      },
+    };
+    const reasonsOf = (...watchers: Watcher[]): string =>
+      simulate(
+        withChecks({ ...scenario, pods: [{ ...scenario.pods![0], sizeBytes: 100_000 }] }, 'guarantees'),
+        { watchers },
+      )
+        .verdict()
+        .reasons.join();
+    expect(reasonsOf()).to.equal('');
+    expect(reasonsOf(stopRepair)).to.match(/writes-survive: .* on 2 disks instead of 3/);
+  });
+
+  it('demands pod service beside a home connection or a failing accelerator, but not beside a worse link', () => {
+    const steadyFor = (...faults: ResolvedFault[]): boolean[] => {
+      const { world } = run(faults, 20);
+      return (['pods', 'any'] as const).map((work) => isSteady(world, 0, world.nowUs, work));
+    };
+    const [delay, bandwidth] = HOME;
+    const failing: ResolvedFault = { kind: 'outOfMemory', atUs: S, untilUs: null, nodes: [HOSTS[0]] };
+    expect(steadyFor(delay, bandwidth)).to.deep.equal([true, false]);
+    expect(steadyFor(failing)).to.deep.equal([true, false]);
+    expect(steadyFor({ ...delay, addUs: 76_000 })).to.deep.equal([false, false]);
+    expect(steadyFor({ ...bandwidth, queueBytes: 0 }), 'the queue overflows').to.deep.equal([false, false]);
+  });
+
+  it('gives a node one grace period after its clock was corrected', () => {
+    const span = { atUs: 5 * S, untilUs: 45 * S, nodes: [HOSTS[0]] };
+    const behind: ResolvedFault = { kind: 'clock', ...span, offsetUs: -3_800_000, stepUs: 0, driftPpm: 0 };
+    const lagAt = (seconds: number): number => {
+      const { world } = run([behind], seconds);
+      const host = world.machines[1];
+      return world.stepper.clockOf(host).wallUs - Math.min(...presentTimes(world, host));
+    };
+    expect([40, 46, 80].map(lagAt)).to.deep.equal([2 * S, 32 * S, 2 * S]);
+  });
+
+  it('includes a lost disk beside a forging host, unless it had the only honest replica', () => {
+    const causesWith = (podCopies: number): string[] => {
+      const forger = {
+        node: HOSTS[0],
+        as: 'document-forger',
+        fromUs: 0,
+        untilUs: null,
+        sharePpm: 0,
+        region: '',
+      } as const;
+      const scenario = podScenario(
+        { people: 6, untilUs: 25 * S },
+        { faults: [wipe(30, 1)], malice: [forger], durationUs: 35 * S },
+      );
+      const { world } = simulate({ ...scenario, parameters: { ...scenario.parameters, podCopies } });
+      return world.faultModel.excesses.map(({ cause }) => cause);
+    };
+    expect(causesWith(3)).to.deep.equal([]);
+    expect(causesWith(2).join()).to.include('had become Byzantine');
   });
 
   it('holds policies and revocations until every host has lost its disk', () => {

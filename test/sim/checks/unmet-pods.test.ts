@@ -1,8 +1,11 @@
 import { expect } from 'chai';
 import { SECOND_US } from '../../../core/kernel/time.ts';
-import { misplacedReplicas } from '../../../sim/checks/unmet-pods.ts';
+import { misplacedReplicas, divergentReplicas } from '../../../sim/checks/unmet-pods.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import { HOME, podScenario } from '../support/pod-scenario.ts';
+import { mayLackLease } from '../../../sim/invariants/fault-model/recovery.ts';
+import { majorityOn } from '../../../sim/invariants/fault-model/pod-hosts.ts';
+import type { World } from '../../../sim/world/world.ts';
 
 describe('the recovery condition for the keys of pods', () => {
   it('expects keys on a trusted holder, but not on one that is still demoted', () => {
@@ -17,5 +20,41 @@ describe('the recovery condition for the keys of pods', () => {
     expect(misplacedReplicas(world, world.machines).join()).to.match(
       /host-2 holds .* but lacks some of its keys/,
     );
+  });
+});
+
+describe('the recovery conditions for replicas', () => {
+  it('expect no repair from hosts whose majority needs one that has not been healed', () => {
+    const { world } = simulate(podScenario({}, { durationUs: 20 * SECOND_US }));
+    const [, host] = world.machines;
+    const core = world.machines.filter(({ spec }) => spec.name !== 'france/abroad');
+    expect(mayLackLease(world, host, core)).to.equal(false);
+    // After a reset, every listed host is joining, so all of them are needed.
+    const stored = majorityOn(host)!;
+    stored.set = { ...stored.set!, disks: stored.set!.disks.map((one) => ({ ...one, stage: 0 })) };
+    expect([core, world.machines].map((healed) => mayLackLease(world, host, healed))).to.deep.equal([
+      true,
+      false,
+    ]);
+  });
+
+  it('accept a stale replica only on a surplus host with an unfinished upload', () => {
+    const scenario = podScenario({ people: 1, chunkBytes: 300, readsPpm: 0 });
+    const { world } = simulate(scenario);
+    const [{ id }] = world.podOwners.pods;
+    const [, host] = world.machines;
+    const record = host.disk.records.get(`pod/${id}`)!;
+    host.disk.records.set(`pod/${id}`, {
+      ...record,
+      pod: { ...record.pod!, copy: { ...record.pod!.copy, versions: [] } },
+    });
+    const linesWith = (podCopies: number): string[] => {
+      const parameters = { ...scenario.parameters, podCopies };
+      const changed = Object.assign(Object.create(world) as World, { scenario: { ...scenario, parameters } });
+      return divergentReplicas(changed, world.machines);
+    };
+    expect(linesWith(2)).to.have.length(1);
+    Object.assign(host.node.pods!.entries.get(id)!, { staged: { uploads: [{}] } });
+    expect([linesWith(2).length, linesWith(3).length]).to.deep.equal([0, 1]);
   });
 });

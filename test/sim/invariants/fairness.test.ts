@@ -7,10 +7,10 @@ import { MajorityRuleCheck } from '../../../sim/invariants/governance/majority-r
 import { UsagePrivacyCheck } from '../../../sim/invariants/pods/access/usage-privacy.ts';
 import { SlotSharesCheck } from '../../../sim/invariants/pods/replication/slot-shares.ts';
 import { StorageQuotaCheck } from '../../../sim/invariants/pods/replication/storage-quota.ts';
-import { copyOn } from '../../../sim/invariants/pods/support/record-order.ts';
 import { testEnvelope } from '../../support/test-envelope.ts';
 import { podScenario } from '../support/pod-scenario.ts';
 import { load } from '../support/scenario-text.ts';
+import { copyOn } from '../../../sim/invariants/support/stored-data.ts';
 
 const takeover = (setting: string) => `
 scenario: takeover

@@ -10,6 +10,7 @@ import { isHonest, ownPeerOf, SUSPECT, worldPeerOf } from '../../support/node-co
 import { InternalCheck, type Sent } from '../../support/invariant.ts';
 import { RECEIPT, usesAt } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
+import { hadOrder } from '../../fault-model/orders.ts';
 
 /** The message in which a node acknowledges that usage records are on its disk. */
 const USES_ACK = kindOf('REPLICATE', 8);
@@ -163,10 +164,8 @@ function partnerOf(world: World, { cluster, peer }: Machine, type: 'gateway' | '
   return all.find((one) => one.peer !== peer)!;
 }
 
-function isStaying({ scenario, operators }: World, machine: Machine): boolean {
-  const { name, joinsUs, leavesUs } = machine.spec;
-  const isOrdered = (scenario.orders ?? []).some(
-    (order) => (order.kind === 'join' || order.kind === 'leave') && order.nodes.includes(name),
-  );
-  return !isOrdered && joinsUs === undefined && leavesUs === undefined && operators.isMember(machine);
+function isStaying(world: World, machine: Machine): boolean {
+  const { joinsUs, leavesUs } = machine.spec;
+  const isOrdered = hadOrder(world, machine, ['join', 'leave']);
+  return !isOrdered && joinsUs === undefined && leavesUs === undefined && world.operators.isMember(machine);
 }

@@ -2,7 +2,6 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, NOTE_LIMITED, REFUSED, type NOTED } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hadWrongClock } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { LONGEST_US } from '../support/accounts.ts';
@@ -12,6 +11,7 @@ import { writtenBy } from '../../support/written-records.ts';
 import { pricesOf } from './agreed-prices.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import { LIFELINE } from '../../support/constants.ts';
+import { hadWrongClock } from '../../fault-model/clock-jumps.ts';
 
 /** Checks that a bridge throttles a debtor cluster only after the notice period (R2-9). */
 export class DebtNoticeCheck extends Guarantee {

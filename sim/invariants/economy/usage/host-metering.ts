@@ -3,7 +3,6 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { NOTE_POD_GONE, SIGN, type NOTED } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hadWrongClock } from '../../fault-model/history.ts';
 import { onceSettled } from '../../fault-model/limits.ts';
 import { healthyForUs } from '../../fault-model/settled.ts';
 import { isHonest, ownPeerOf } from '../../support/node-conditions.ts';
@@ -11,6 +10,7 @@ import { InternalCheck } from '../../support/invariant.ts';
 import { KnownAccounts } from '../support/accounts.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { bytesIn, hasStoragePrice, mibHoursOf, podsOf } from './storage-metering.ts';
+import { hadWrongClock } from '../../fault-model/clock-jumps.ts';
 
 /** Time for a host to meter its pods after the day ends. */
 const COUNTED_US = 100_000;

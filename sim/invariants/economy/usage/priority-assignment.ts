@@ -4,13 +4,13 @@ import { AGENT, ASK, CROSS, REFUSED, RUN } from '../../../../core/schema/kinds.t
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hadWrongClock } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
 import { INDEFINITE, InternalCheck, labelOf, type Handled, type Sent } from '../../support/invariant.ts';
 import { dayOf, KnownAccounts, tokensOf, usesAt, type Terms, ALL_KEEP, debtOf } from '../support/accounts.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID, PRIORITIES } from '../../support/constants.ts';
+import { hadWrongClock } from '../../fault-model/clock-jumps.ts';
 
 /** What a gateway knew about the user when it received the request. */
 interface Known {

@@ -12,8 +12,7 @@ import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
 import { HOUR_US } from '../../support/constants.ts';
 import type { PodCopy } from '../../../../core/schema/pod-records.ts';
-import { copyOn } from '../../pods/support/record-order.ts';
-import { sizeOf } from '../../pods/support/chunks.ts';
+import { copyOn, sizeOf } from '../../support/stored-data.ts';
 
 /** Time for gateways to receive the pod hosts' end-of-day usage records. */
 const REPLICATION_US = 10_000_000;

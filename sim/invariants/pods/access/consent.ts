@@ -7,12 +7,12 @@ import { hasLostData } from '../../fault-model/history.ts';
 import { withinModel } from '../../fault-model/limits.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
-import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf, homeOf } from '../../support/pod-policies.ts';
 import type { Machine } from '../../../world/machine.ts';
 import { keyOf, isWithinNode, versionsIn } from '../support/envelopes.ts';
 import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
 import { mustBeVoid } from '../../fault-model/salvages.ts';
+import { podHostsOf, policiesOn } from '../../support/stored-data.ts';
 
 /** Slack for one tick, plus the 0.1 % margin that a node adds when it waits for a lease to expire. */
 const MARGIN_US = 1_100_000;

@@ -3,14 +3,15 @@ import { expectBody } from '../../../../core/kernel/payload.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { hadClusterFault, hadAdversary, hasLostData } from '../../fault-model/history.ts';
+import { hadAdversary, hasLostData } from '../../fault-model/history.ts';
 import { withinModel, NEWS_US } from '../../fault-model/limits.ts';
 import { Guarantee, OK, type Handled } from '../../support/invariant.ts';
 import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
 import { versionsIn } from '../support/envelopes.ts';
 import { nameOf, homeOf } from '../../support/pod-policies.ts';
-import { podHostsOf } from '../support/record-order.ts';
 import { mayBeRemoved } from '../support/removed-hosts.ts';
+import { podHostsOf } from '../../support/stored-data.ts';
+import { hadPodImpediment } from '../../fault-model/impediments.ts';
 
 /** Each read is compared with this many of the latest acknowledged writes. */
 const WRITES = 8;
@@ -54,7 +55,7 @@ export class FreshReadsCheck extends Guarantee {
 
 /** The one host with a fragile write may be unreachable during a fault, or still regarded as dead soon after. */
 function mayBeCutOff(world: World, { pod, askedUs }: PodRequest): boolean {
-  return hadClusterFault(world, world.podOwners.clusterOf(pod.owner), askedUs - NEWS_US);
+  return hadPodImpediment(world, world.podOwners.clusterOf(pod.owner), askedUs - NEWS_US);
 }
 
 /** Returns true if a host may have lost or hidden the write, so that fewer hosts know it than acknowledged it. */

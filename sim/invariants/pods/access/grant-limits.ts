@@ -2,14 +2,15 @@ import { POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { ConsentFlow, ConsentRound } from '../../../people/consent/consent-flow.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hasLostData, lastFaultUs } from '../../fault-model/history.ts';
+import { hasLostData } from '../../fault-model/history.ts';
 import { ALWAYS, REPAIR_US } from '../../fault-model/limits.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
-import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { knownHostsOn } from '../../support/host-views.ts';
 import { hasSignedDeparture } from '../support/removed-hosts.ts';
+import { podHostsOf, policiesOn } from '../../support/stored-data.ts';
+import { lastImpedimentUs } from '../../fault-model/impediments.ts';
 
 /** The consent on which a read relies. */
 interface UsedConsent {
@@ -138,6 +139,6 @@ function divisionAt(world: World, host: Machine, version: number | undefined): s
   ];
   const changedUs = Math.max(0, ...changes.filter((atUs) => atUs <= nowUs));
   // Until the news has spread, each host may have its own division.
-  const isSpread = nowUs > Math.max(changedUs, lastFaultUs(world)) + REPAIR_US;
+  const isSpread = nowUs > Math.max(changedUs, lastImpedimentUs(world, 'repair', host.cluster)) + REPAIR_US;
   return `${version} ${knownHosts.length} ${changedUs} ${isSpread ? '' : host.index}`;
 }

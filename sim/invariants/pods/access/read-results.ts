@@ -9,9 +9,10 @@ import { wasRolledBack } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { isWithinNode, versionsIn } from '../support/envelopes.ts';
 import { InternalCheck, type Sent } from '../../support/invariant.ts';
-import { copyOn, findLostFromPolicies, isSameDot, latestOf, policiesOn } from '../support/record-order.ts';
+import { findLostFromPolicies, latestOf } from '../support/record-order.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { mayBeVoid } from '../../fault-model/salvages.ts';
+import { copyOn, policiesOn, isSameDot } from '../../support/stored-data.ts';
 
 /** Checks read results against the disk of the serving host (R6.1-6, R6.2-1). */
 export class ReadResultsCheck extends InternalCheck {

@@ -11,12 +11,14 @@ import { isWithinNode, keyOf, versionsIn } from '../support/envelopes.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
-import { copyOn, isSameDot, isSeenBy } from '../support/record-order.ts';
+import { isSeenBy } from '../support/record-order.ts';
 import { nameOf, applicablePolicies } from '../../support/pod-policies.ts';
-import { mayBeExpired } from '../support/retention-period.ts';
 import { OVERLOADED } from '../../support/constants.ts';
 import { isLeaving, knowsAlive, viewOf } from '../../support/host-views.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
+import { copyOn, isSameDot } from '../../support/stored-data.ts';
+import { mayBeExpired } from '../../fault-model/replicas.ts';
+import { wereApart } from '../../fault-model/paths.ts';
 
 const EXPLICIT = 0;
 const EMERGENCY = 3;
@@ -205,6 +207,7 @@ export class PodReceiptsCheck extends Guarantee {
         one.pauses === 0 &&
         one.adversary === null &&
         !this.doubted.has(one.index) &&
+        !wereApart(world, host, one) &&
         !joinsOrLeaves(one.spec) &&
         !isLeaving(one) &&
         !wasDemoted(world, one) &&

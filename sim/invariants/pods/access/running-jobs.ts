@@ -16,13 +16,13 @@ import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { LATE_US, parameterRangesOf, isHonest, SECOND_US } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
-import { nameOf } from '../../support/pod-policies.ts';
-import { podHostsOf, policiesOn } from '../support/record-order.ts';
-import { endOf, mayBeExpired } from '../support/retention-period.ts';
+import { nameOf, endOf } from '../../support/pod-policies.ts';
 import { storesWithdrawal } from './consent.ts';
 import { knowsAlive } from '../../support/host-views.ts';
 import { mayBeVoid } from '../../fault-model/salvages.ts';
 import { mayBeSuspended } from '../../fault-model/restrictions.ts';
+import { podHostsOf, policiesOn } from '../../support/stored-data.ts';
+import { mayBeExpired } from '../../fault-model/replicas.ts';
 
 /** When the consent for one pod of a running job was last queried and confirmed, on the node's monotonic clock. */
 interface PodUse {

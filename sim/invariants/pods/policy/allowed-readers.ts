@@ -5,9 +5,9 @@ import { ALWAYS } from '../../fault-model/limits.ts';
 import { keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { allows, nameOf } from '../../support/pod-policies.ts';
-import { mayBeExpired } from '../support/retention-period.ts';
 import { NO_ELIGIBLE_NODE } from '../../support/constants.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
+import { mayBeExpired } from '../../fault-model/replicas.ts';
 
 /** The reasons for which a reader is rejected wherever it is. */
 const IN_EVERY_REGION: readonly unknown[] = ['no-pod-host', 'version-too-large', 'version-overwritten'];

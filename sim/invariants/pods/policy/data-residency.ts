@@ -9,9 +9,9 @@ import { withinModel } from '../../fault-model/limits.ts';
 import { healthyForUs } from '../../fault-model/settled.ts';
 import { isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
-import { policiesOn, copyOn } from '../support/record-order.ts';
 import { versionsIn } from '../support/envelopes.ts';
 import { nameOf, allows, applicablePolicies } from '../../support/pod-policies.ts';
+import { policiesOn, copyOn } from '../../support/stored-data.ts';
 /** Time for a running node to drop a replica that a new policy forbids (R6.1-6). */
 const MOVE_US = 600_000_000;
 

@@ -5,10 +5,9 @@ import type { World } from '../../../world/world.ts';
 import { wasRolledBack, findExemptRole, hasLostData } from '../../fault-model/history.ts';
 import { withinModel } from '../../fault-model/limits.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
-import { hasCopy, hasKey } from '../support/stored-data.ts';
 import { isQualified, mayBeRemoved } from '../support/removed-hosts.ts';
 import { nameOf } from '../../support/pod-policies.ts';
-import { chunksOf } from '../support/chunks.ts';
+import { chunksOf, hasCopy, hasKey } from '../../support/stored-data.ts';
 
 /** Lost writes or a restored backup can bring back erased data. A running host must erase it again within this time. */
 const AGAIN_US = 60_000_000;

@@ -7,9 +7,9 @@ import { hasLostPart } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
-import { podHostsOf } from '../support/record-order.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { nameOf } from '../../support/pod-policies.ts';
+import { podHostsOf } from '../../support/stored-data.ts';
 
 /** The disk key of a node's list of known pod hosts. */
 const KNOWN_HOSTS = 'pods';

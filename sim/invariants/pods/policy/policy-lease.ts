@@ -25,11 +25,12 @@ import { isWithinNode } from '../support/envelopes.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { InternalCheck, OK, type Handled, type Sent } from '../../support/invariant.ts';
-import { OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { KEPT } from '../../support/constants.ts';
 import { isCounted, isRetired } from '../../support/host-sets.ts';
 import { earlyConfirmationUs } from '../../fault-model/clock-jumps.ts';
+import { podHostsOf } from '../../support/stored-data.ts';
+import { OLD_REQUESTS_US } from '../../fault-model/pod-hosts.ts';
 
 /** Maximum drift between monotonic clocks over the longest lease. */
 const LATE_US = 10_000;
@@ -223,6 +224,19 @@ export class PolicyLeaseCheck extends InternalCheck {
         world,
         `${machine.spec.name} ${what} with a lease from only ${granters.length} of ${known - 1} other hosts`,
       );
+    else this.checkInformed(world, machine, what);
+  }
+
+  /** A host that uses its lease must know every confirmed policy, also those of other pods (R6.1-11). */
+  private checkInformed(world: World, { node, spec }: Machine, what: string): void {
+    for (const [pod, version] of this.inForce) {
+      const { policy = null, deletion = null } = node.pods!.entries.get(pod)?.law ?? {};
+      if (policy !== null && deletion === null && policy.terms.version < version)
+        this.violate(
+          world,
+          `${spec.name} ${what} under a lease, but lacks the confirmed policy ${version} of ${nameOf(world.podOwners.podOf(pod)!)}`,
+        );
+    }
   }
 
   /** Checks that the validity period of served data ends within the host's lease. */

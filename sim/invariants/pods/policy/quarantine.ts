@@ -13,15 +13,16 @@ import {
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hasLostPart, firstClockFaultUs, hadWrongClock } from '../../fault-model/history.ts';
+import { hasLostPart } from '../../fault-model/history.ts';
 import { onceSettled } from '../../fault-model/limits.ts';
 import { healthyForUs } from '../../fault-model/settled.ts';
 import { isHonest, parameterRangesOf, READY, SECOND_US } from '../../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { isEmptyChunk } from '../../support/pod-transfers.ts';
-import { copyOn, podHostsOf, policiesOn } from '../support/record-order.ts';
 import { mayBeRemoved } from '../support/removed-hosts.ts';
-import { endOf } from '../support/retention-period.ts';
+import { copyOn, podHostsOf, policiesOn } from '../../support/stored-data.ts';
+import { endOf } from '../../support/pod-policies.ts';
+import { firstClockFaultUs, hadWrongClock } from '../../fault-model/clock-jumps.ts';
 
 /** A host that can reach all other hosts leaves quarantine within this time. */
 const RECONCILED_US = 20 * SECOND_US;
@@ -89,7 +90,8 @@ export class PodQuarantineCheck extends InternalCheck {
 
   override onTick(world: World): void {
     for (const machine of world.machines) {
-      const watch = this.watch(world, machine);
+      // A suspended host notices its absence only in its next step.
+      const watch = machine.pauses > 0 ? null : this.watch(world, machine);
       if (watch === null) continue;
       const { isQuarantined, readyUs, unheard: seeds, peerHosts } = machine.node.pods!;
       const isReceived = ({ peer }: Machine): boolean =>
@@ -143,10 +145,10 @@ export class PodQuarantineCheck extends InternalCheck {
       };
       this.hosts.set(machine, watch);
     }
-    if (watch.startCount !== startCount) {
+    // A host may have run unobserved for up to one tick. Without a restart, it was suspended or its clock has jumped.
+    const isLong = wallUs - watch.wallUs > parameterRangesOf(world)[1].podAwayUs + 2 * SECOND_US;
+    if (isLong || watch.startCount !== startCount) {
       const knownHosts = disk.records.get('pods')?.circle ?? null;
-      // A host may have run unobserved for up to one tick.
-      const isLong = wallUs - watch.wallUs > parameterRangesOf(world)[1].podAwayUs + 2 * SECOND_US;
       // A host whose disk has lost the recorded time cannot know how long it was away.
       if (knownHosts === null || hasLostPart(machine)) watch.awaited = [];
       else if (isLong && knownHosts.seenWallUs > 0)

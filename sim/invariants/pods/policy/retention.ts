@@ -9,10 +9,11 @@ import { healthyForUs } from '../../fault-model/settled.ts';
 import { isWithinNode } from '../support/envelopes.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
-import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../support/record-order.ts';
-import { nameOf } from '../../support/pod-policies.ts';
-import { endOf } from '../support/retention-period.ts';
+import { isSeenBy } from '../support/record-order.ts';
+import { nameOf, endOf } from '../../support/pod-policies.ts';
 import { knownHostsOn, viewOf } from '../../support/host-views.ts';
+import { copyOn, policiesOn } from '../../support/stored-data.ts';
+import { OLD_REQUESTS_US } from '../../fault-model/pod-hosts.ts';
 
 /** A healthy host erases expired data within this time. */
 const ERASED_US = 60_000_000;

@@ -12,26 +12,22 @@ import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { keyOf, versionsIn } from '../support/envelopes.ts';
 import { Guarantee, isCovered, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import {
-  copyOn,
   findLostFromCopy,
   findLostFromPolicies,
   holdsWrite,
-  isSameDot,
   isSeenBy,
   latestOf,
-  podHostsOf,
-  policiesOn,
 } from '../support/record-order.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
 import { nameOf, applicablePolicies } from '../../support/pod-policies.ts';
 import { countCountedHosts } from '../support/removed-hosts.ts';
-import { mayBeExpired } from '../support/retention-period.ts';
 import { DRIFT_US, KEPT } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
 import { knownHostsOn, isLeaving, knowsGone, viewOf } from '../../support/host-views.ts';
 import { PerBoot } from '../../support/per-boot.ts';
-import { chunksOf } from '../support/chunks.ts';
 import { countedSinceUs } from '../../fault-model/clock-jumps.ts';
+import { copyOn, podHostsOf, policiesOn, chunksOf, isSameDot } from '../../support/stored-data.ts';
+import { mayBeExpired } from '../../fault-model/replicas.ts';
 
 /** Marks a withdrawal of all consents, which is identified by its time. Other withdrawals are identified by their target. */
 const EVERYTHING = 'everything';

@@ -7,7 +7,6 @@ import { isWithinNode, keyOf, POD_REPLIES } from '../support/envelopes.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
-import { damagedUsOn } from '../support/stored-data.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { canReachHosts, findStableHosts, type StableHosts } from './stable-hosts.ts';
 import {
@@ -16,17 +15,24 @@ import {
   OVERLOADED,
   TRUST_TOO_LOW,
   UNKNOWN_OUTCOME,
+  NOT_READY,
+  NO_CAPABLE_NODE,
 } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
+import { damagedUsOn, bytesOf } from '../../support/stored-data.ts';
+import { congestedUntilUs, losesMessages, transferAllowanceUs } from '../../fault-model/impediments.ts';
+import { handoverDueUs } from '../../fault-model/replicas.ts';
 
-/** With all nodes up and no packet loss, a call on a pod of up to `SMALL_BYTES` takes less than `PROMPT_US`. */
+/** With all nodes up and no packet loss, a call takes less than this, plus the time that its data needs to move. */
 const PROMPT_US = 3 * SECOND_US;
-const SMALL_BYTES = 1_000_000;
 /** A request with a shorter deadline may legitimately time out. */
 const ENOUGH_US = 9 * SECOND_US;
 /** A limit on open requests at or below this number may really be reached, which excuses a rejection. */
 const FEW_REQUESTS = 64;
+
+/** The errors of a request that has reached its deadline. It may end with the last refusal of a host. */
+const TIMEOUTS: readonly number[] = [DEADLINE_EXCEEDED, UNKNOWN_OUTCOME, NOT_READY, NO_CAPABLE_NODE];
 
 const DOES: Readonly<Record<number, string>> = {
   [kinds.POD_WRITE]: 'a write',
@@ -124,6 +130,7 @@ export class PodAvailabilityCheck extends Guarantee {
     const calls = 1 + (this.transfers.get(key)?.transfer?.calls ?? 0);
     const stable = this.stable.get(operation.gateway.cluster);
     if ((code === OK && tookUs < calls * PROMPT_US) || stable === undefined) return;
+    if (wasUnderWay(world, operation, { code, calls, endedUs })) return;
     if (isExcused(world, operation, stable, code) || !isDue(world, operation, stable)) return;
     const what =
       code === OK
@@ -173,20 +180,39 @@ function causeOf({ code, detail }: kinds.Refused): number {
   return codeOf(detail) === 'pod-request-displaced' ? OVERLOADED : code;
 }
 
+/**
+ * Returns true if moving the pod's data explains a delay or a timeout. A transfer may fail for silence, but not for its
+ * duration (R5.2-5), so only the time in which nothing had to move counts against it.
+ */
+function wasUnderWay(
+  world: World,
+  { gateway: { cluster }, pod, kind, atUs }: PodOperation,
+  { code, calls, endedUs }: { readonly code: number; readonly calls: number; readonly endedUs: number },
+): boolean {
+  const handoverUs = kind === kinds.POD_READ ? handoverDueUs(world, pod) : -Infinity;
+  const freeUs = Math.max(atUs, congestedUntilUs(world, cluster), handoverUs);
+  const bytes = Math.max(bytesOf(world, pod), world.scenario.pods![pod.group].sizeBytes);
+  const idleUs = endedUs - freeUs - transferAllowanceUs(world, cluster, { calls, bytes, sinceUs: atUs });
+  if (code === OK) return idleUs < calls * PROMPT_US;
+  const hasWaited = freeUs > atUs || endedUs - atUs >= PROMPT_US;
+  return hasWaited && idleUs < PROMPT_US && TIMEOUTS.includes(code);
+}
+
 /** Returns true if the run's parameters, network or demotions explain the failure or delay. */
 function isExcused(world: World, operation: PodOperation, stable: StableHosts, code: number): boolean {
-  const { network, pods } = world.scenario;
   const [{ maxPodRequests }, { podLeaseUs, podSilenceUs }] = parameterRangesOf(world);
   if (maxPodRequests <= FEW_REQUESTS && (code === OVERLOADED || code === OK)) return true;
   if (code === TRUST_TOO_LOW) return [operation.gateway, ...stable.up].some((one) => wasDemoted(world, one));
-  const isSlow = network.lossPpm > 0 || pods![operation.pod.group].sizeBytes > SMALL_BYTES;
+  const isLossy = losesMessages(world);
   // A reply with a damaged chunk is dropped, which costs a timeout.
   const wasDamaged = stable.up.some((host) => damagedUsOn(host, operation.pod) >= 0);
   if (code === OK)
-    return isSlow || wasDamaged || !stable.isWhole || mayWaitForLeases(world, operation, stable);
+    return isLossy || wasDamaged || !stable.isWhole || mayWaitForLeases(world, operation, stable);
   if (code !== UNKNOWN_OUTCOME && code !== DEADLINE_EXCEEDED) return false;
   const isInUse = mayWaitForLeases(world, operation, { ...stable, isWhole: true });
   return (
-    isSlow || isInUse || (mayWaitForLeases(world, operation, stable) && podLeaseUs + podSilenceUs > ENOUGH_US)
+    isLossy ||
+    isInUse ||
+    (mayWaitForLeases(world, operation, stable) && podLeaseUs + podSilenceUs > ENOUGH_US)
   );
 }

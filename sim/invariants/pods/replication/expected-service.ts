@@ -5,19 +5,29 @@ import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
-import { hasLostData, hadClusterFault } from '../../fault-model/history.ts';
+import { hasLostData } from '../../fault-model/history.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
 import { CLOCKS_APART_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { OK } from '../../support/invariant.ts';
-import { bytesOf, isDurable, isKnown, mayFillUp, mayBePrimary } from '../support/replica-counts.ts';
-import { copyOn, isSameDot, isSeenBy, latestOf, policiesOn } from '../support/record-order.ts';
+import { isDurable, isKnown, mayBePrimary } from '../support/replica-counts.ts';
+import { isSeenBy, latestOf } from '../support/record-order.ts';
 import { allows, isHold, applicablePolicies } from '../../support/pod-policies.ts';
-import { mayBeExpired } from '../support/retention-period.ts';
-import { hasLostChunk, isBeyondRepair, storesIntact } from '../support/stored-data.ts';
 import type { StableHosts } from './stable-hosts.ts';
 import { COMMUNITY } from '../../support/constants.ts';
 import { mayBeLocked, mayBeSuspended } from '../../fault-model/restrictions.ts';
 import { mayExceedPodLimit } from '../../fault-model/pod-hosts.ts';
+import {
+  copyOn,
+  policiesOn,
+  hasLostChunk,
+  isBeyondRepair,
+  storesIntact,
+  bytesOf,
+  isSameDot,
+} from '../../support/stored-data.ts';
+import { mayBeExpired, mayFillUp } from '../../fault-model/replicas.ts';
+import { hadPodImpediment } from '../../fault-model/impediments.ts';
+import { hadOrder } from '../../fault-model/orders.ts';
 
 const AGENT_USE = 1;
 /** Below these counts, a host has room for one more concurrent version, version or receipt. */
@@ -176,10 +186,7 @@ function isFirstUse(world: World, pod: OwnedPod, reader: number, up: readonly Ma
     ({ cluster, spec }) => cluster === up[0].cluster && spec.podStorage !== null,
   );
   if (pod.policies.length > 1 || up.length < hosts.length) return false;
-  if (
-    hadClusterFault(world, up[0].cluster, 0) ||
-    (world.scenario.orders ?? []).some(({ kind }) => kind === 'leave')
-  )
+  if (hadPodImpediment(world, up[0].cluster, 0) || hosts.some((host) => hadOrder(world, host, ['leave'])))
     return false;
   const receipts = [...pod.log, ...hosts.flatMap((host) => copyOn(host, pod.id)?.receipts ?? [])];
   return receipts.every((receipt) => receipt.reader !== reader);

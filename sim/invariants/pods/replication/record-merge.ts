@@ -12,20 +12,11 @@ import type { World } from '../../../world/world.ts';
 import { wasRolledBack, hasUnnoticedLoss } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
-import {
-  copyOn,
-  findLostFromCopy,
-  findLostFromPolicies,
-  holdsWrite,
-  isSameDot,
-  knowsWrite,
-  podHostsOf,
-  policiesOn,
-} from '../support/record-order.ts';
+import { findLostFromCopy, findLostFromPolicies, holdsWrite, knowsWrite } from '../support/record-order.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
 import { versionsIn } from '../support/envelopes.ts';
-import { allows, nameOf } from '../../support/pod-policies.ts';
-import { endOf } from '../support/retention-period.ts';
+import { allows, nameOf, endOf } from '../../support/pod-policies.ts';
+import { copyOn, podHostsOf, policiesOn, isSameDot } from '../../support/stored-data.ts';
 
 const COPY = 'pod/';
 const POLICIES = 'pod-law/';

@@ -5,9 +5,9 @@ import type { World } from '../../../world/world.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
-import { hasCopy } from '../support/stored-data.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { UNKNOWN_OUTCOME } from '../../support/constants.ts';
+import { hasCopy } from '../../support/stored-data.ts';
 
 const INDEFINITE: readonly number[] = [UNKNOWN_OUTCOME, 12];
 /** Time for delayed messages to reach a host after the owner got the error. */

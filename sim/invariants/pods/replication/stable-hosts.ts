@@ -4,6 +4,8 @@ import { mayLackMajority } from '../../fault-model/pod-hosts.ts';
 import { isSteady, isSettled, isInService, healthyForUs } from '../../fault-model/settled.ts';
 import { parameterRangesOf, READY } from '../../support/node-conditions.ts';
 import { isLeaving, knowsAlive, refusesRequests, viewOf } from '../../support/host-views.ts';
+import { congestedUntilUs } from '../../fault-model/impediments.ts';
+import { NEWS_US } from '../../fault-model/limits.ts';
 
 /** The running pod hosts of an otherwise healthy cluster. */
 export interface StableHosts {
@@ -23,7 +25,7 @@ export function findStableHosts(
   before: StableHosts | null,
 ): StableHosts | null {
   const own = world.machines.filter((machine) => machine.cluster === cluster);
-  if (!isSteady(world, cluster, world.nowUs)) return null;
+  if (!isSteady(world, cluster, world.nowUs, 'pods')) return null;
   const hosts = own.filter(({ spec }) => spec.podStorage !== null);
   const up = hosts.filter(({ isUp }) => isUp);
   if (2 * up.length <= hosts.length || mayLackMajority(world, cluster)) return null;
@@ -46,7 +48,8 @@ export function canReachHosts(world: World, gateway: Machine): boolean {
   );
   if (hosts.every((host) => knowsState(gateway, host))) return true;
   return (
-    isSettled(world, gateway.cluster, world.nowUs) &&
+    isSettled(world, gateway.cluster, world.nowUs, 'pods') &&
+    congestedUntilUs(world, gateway.cluster) < world.nowUs - NEWS_US &&
     [gateway, ...hosts].every((one) => isInService(world, one) && viewOf(gateway, one.peer).doubt === null)
   );
 }

@@ -1,10 +1,10 @@
 import type { World } from '../../../world/world.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { copyOn, latestOf } from '../support/record-order.ts';
-import { OWNER_SHARE } from '../support/replica-counts.ts';
+import { latestOf } from '../support/record-order.ts';
 import { nameOf } from '../../support/pod-policies.ts';
-import { sizeOf } from '../support/chunks.ts';
+import { copyOn, sizeOf } from '../../support/stored-data.ts';
+import { OWNER_SHARE } from '../../fault-model/replicas.ts';
 
 /** Checks storage limits. Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
 export class StorageQuotaCheck extends Guarantee {

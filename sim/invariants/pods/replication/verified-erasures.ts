@@ -7,9 +7,9 @@ import { hasTwoHeirs, policiesKnownTo } from '../../fault-model/pod-hosts.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { allows, nameOf } from '../../support/pod-policies.ts';
-import { copyOn, isSeenBy, podHostsOf } from '../support/record-order.ts';
-import { mayBeExpired } from '../support/retention-period.ts';
-import { partsOf, storesIntact } from '../support/stored-data.ts';
+import { isSeenBy } from '../support/record-order.ts';
+import { copyOn, podHostsOf, partsOf, storesIntact } from '../../support/stored-data.ts';
+import { mayBeExpired } from '../../fault-model/replicas.ts';
 
 /** Compares the disks whenever a host erases a replica or its keys (R6.1-9). */
 export class VerifiedErasuresCheck extends Guarantee {

@@ -8,7 +8,7 @@ import { healthyForUs } from '../../fault-model/settled.ts';
 import { Guarantee, type Sent, type Handled } from '../../support/invariant.ts';
 import { LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { versionsIn } from '../support/envelopes.ts';
-import { chunksOf } from '../support/chunks.ts';
+import { chunksOf } from '../../support/stored-data.ts';
 
 /** Compares the versions that hosts store and readers get with the chunks that their owners sent (R6.1-6). */
 export class WholeVersionsCheck extends Guarantee {

@@ -8,11 +8,12 @@ import { isHandingOver } from '../../fault-model/pod-hosts.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
-import { copyOn, podHostsOf, isErasedByOrder, policiesOn } from '../support/record-order.ts';
-import { canRead } from '../support/stored-data.ts';
-import { isHold, nameOf, homeOf } from '../../support/pod-policies.ts';
-import { endOf, isErasedEarly, mayBeExpired } from '../support/retention-period.ts';
+import { isErasedByOrder } from '../support/record-order.ts';
+import { isHold, nameOf, homeOf, endOf } from '../../support/pod-policies.ts';
+import { isErasedEarly } from '../support/retention-period.ts';
 import { isMemberOnDisk } from '../../support/written-membership.ts';
+import { copyOn, podHostsOf, policiesOn, canRead } from '../../support/stored-data.ts';
+import { mayBeExpired } from '../../fault-model/replicas.ts';
 
 const COPY = 'pod/';
 
@@ -148,7 +149,7 @@ export class WriteDurabilityCheck extends Guarantee {
       this.hostsSinceUs,
       ...pod.policies.map(({ askedUs }) => askedUs),
     );
-    if (!world.faultModel.isRepaired('pods', homeOf(world, pod)) || world.nowUs - changedUs < REPAIR_US)
+    if (!world.faultModel.isRepairDue('pods', homeOf(world, pod)) || world.nowUs - changedUs < REPAIR_US)
       return;
     const copies = countCopies(world, this.hosts, pod, last);
     if (copies === null) return;

@@ -4,14 +4,10 @@ import type { PodCopy, PodMetadata } from '../../../../core/schema/pod-records.t
 import type { Dot, Vector, Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { hasLostData } from '../../fault-model/history.ts';
 import { mayBeVoid } from '../../fault-model/salvages.ts';
+import { copyOn, isSameDot } from '../../support/stored-data.ts';
 
 type Copy = Pick<PodCopy, 'versions' | 'receipts' | 'taken' | 'spent'>;
-
-export function isSameDot(left: Dot, right: Dot): boolean {
-  return left.host === right.host && left.epoch === right.epoch && left.n === right.n;
-}
 
 export function isSeenBy(vector: Vector, { host, epoch, n }: Dot): boolean {
   return vector.some((seen) => seen.host === host && seen.epoch === epoch && seen.n >= n);
@@ -94,47 +90,12 @@ function isDecisionLost(owner: number, before: ConsentReply | null, after: Conse
   return after.by === before.by ? after.version < before.version : before.by === owner;
 }
 
-export function copyOn({ disk }: Machine, pod: string): PodCopy | null {
-  return disk.records.under('pod', pod)?.pod?.copy ?? null;
-}
-
-export function policiesOn({ disk }: Machine, pod: string): PodMetadata | null {
-  return disk.records.under('pod-law', pod)?.podLaw ?? null;
-}
-
-export function podHostsOf({ machines }: World, cluster: number): Machine[] {
-  return machines.filter(
-    (machine) =>
-      machine.cluster === cluster && machine.startCount > 0 && machine.spec.types.includes('pod-host'),
-  );
-}
-
 /** Returns true if the disk has the write and its key, or a version that supersedes it. */
 export function holdsWrite(machine: Machine, pod: string, { dot, content }: Version): boolean {
   const copy = copyOn(machine, pod);
   if (copy === null || !knowsWrite(copy, dot)) return false;
   const isThere = copy.versions.some((version) => isSameDot(version.dot, dot));
   return !isThere || content.keyId === 0 || machine.disk.keys.has(content.keyId);
-}
-
-/** After this time, every node rejects requests from before a disk loss as expired. */
-export const OLD_REQUESTS_US = 91_000_000;
-
-/** Returns true if a wiped host may be waiting for an absent host's policies, and so accepts no data and grants no leases. */
-export function mayLackPolicies(world: World, cluster: number, there: readonly Machine[]): boolean {
-  const hosts = podHostsOf(world, cluster);
-  return (
-    hosts.some((host) => !there.includes(host)) &&
-    hosts.some((host) => hasLostData(host, world.nowUs - OLD_REQUESTS_US))
-  );
-}
-
-/** Returns true if the host cannot reach a majority. It then has no lease and does not check other hosts' replicas. */
-export function isInMinority({ stepper }: World, machine: Machine): boolean {
-  const { pods, config } = machine.node;
-  const sinceUs = stepper.clockOf(machine).monoUs - config.parameters.podLeaseUs;
-  const received = [...pods!.peerHosts.values()].filter(({ heardUs }) => heardUs > sinceUs);
-  return 2 * (received.length + 1) <= pods!.peerHosts.size + 1;
 }
 
 /** Returns true if a pod's tombstone carries an order of the operators instead of its owner's signature. */

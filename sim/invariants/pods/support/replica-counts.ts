@@ -9,17 +9,11 @@ import { isHandingOver } from '../../fault-model/pod-hosts.ts';
 import { ceilingKnownTo, wasDemoted, hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { isCovered, OK } from '../../support/invariant.ts';
-import { copyOn, isSameDot } from './record-order.ts';
-import { canRead, isBeyondRepair, stores } from './stored-data.ts';
-import { allows, applicablePolicies, isHold } from '../../support/pod-policies.ts';
-import type { Version } from '../../../../core/schema/pod-version.ts';
+import { allows, applicablePolicies } from '../../support/pod-policies.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
 import { knowsAlive, viewOf } from '../../support/host-views.ts';
-import { sizeOf } from './chunks.ts';
-
-const FEW_VERSIONS = 4;
-/** The largest share of a host's space that one owner can use. */
-export const OWNER_SHARE = 0.8;
+import { copyOn, canRead, isBeyondRepair, stores, neededLimitOf } from '../../support/stored-data.ts';
+import { mayFillUp } from '../../fault-model/replicas.ts';
 
 /** Returns the last write if it was acknowledged as safe. Definitely rejected writes are ignored. */
 export function lastSafeWrite({ requests }: OwnedPod): PodRequest | null {
@@ -33,29 +27,6 @@ export function lastSafeWrite({ requests }: OwnedPod): PodRequest | null {
 /** Returns true for a definite error, i.e. any error except UNKNOWN_OUTCOME (11) and INTERNAL (12). */
 export function isRefused({ code }: PodRequest): boolean {
   return code > OK && code !== 11 && code !== 12;
-}
-
-/** Returns the size of the merge of all replicas on disk, including concurrent versions and versions under legal hold. */
-export function bytesOf(world: World, pod: OwnedPod): number {
-  return storedVersionsOf(world, pod).reduce((sum, version) => sum + sizeOf(version), 0);
-}
-
-/** Returns a `maxPod` that suffices for the merged replica. Only under a legal hold must all versions fit in it together. */
-export function neededLimitOf(world: World, pod: OwnedPod): number {
-  if (pod.policies.some(isHold)) return bytesOf(world, pod);
-  return Math.max(0, ...storedVersionsOf(world, pod).map(sizeOf));
-}
-
-export function storedVersionsOf({ machines }: World, { id }: OwnedPod): Version[] {
-  const all: Version[] = [];
-  // Two partitioned hosts may each have created a version for one write. Both take space.
-  for (const host of machines)
-    for (const version of copyOn(host, id)?.versions ?? [])
-      if (
-        !all.some(({ dot, content }) => isSameDot(dot, version.dot) && content.hash === version.content.hash)
-      )
-        all.push(version);
-  return all;
 }
 
 interface Copies {
@@ -173,17 +144,4 @@ export function mayBePrimary(policy: OwnedPolicy, host: Machine): boolean {
   const { podStorage, claimedTrust, attestedTrust } = host.spec;
   const isSealing = !policy.document.terms.policy.encryptionRequired || podStorage?.encryption === true;
   return isDurable(policy, host) && isSealing && Math.min(claimedTrust, attestedTrust) >= VERIFIED;
-}
-
-/** Returns true if the host may fill up at any time, because it offers less space than a few versions of every pod. */
-export function mayFillUp({ scenario }: World, { spec }: Machine): boolean {
-  let bytes = 0;
-  for (const { cluster, people, each, sizeBytes } of scenario.pods ?? [])
-    if (cluster === spec.cluster) bytes += people * each * sizeBytes;
-  // Where there is a tariff, owners without an account can use only a share of the space.
-  const isBilled = scenario.clusters.some(
-    ({ name, economy }) => name === spec.cluster && economy !== undefined,
-  );
-  const share = isBilled ? scenario.parameters.strangerStoragePpm / 1_000_000 : 1;
-  return Math.min(share, OWNER_SHARE) * spec.podStorage!.availableBytes < FEW_VERSIONS * bytes;
 }

@@ -9,11 +9,11 @@ import { DataResidencyCheck } from '../../../../sim/invariants/pods/policy/data-
 import { RepairMemoryCheck } from '../../../../sim/invariants/pods/replication/repair-memory.ts';
 import { VerifiedErasuresCheck } from '../../../../sim/invariants/pods/replication/verified-erasures.ts';
 import { WholeVersionsCheck } from '../../../../sim/invariants/pods/replication/whole-versions.ts';
-import { copyOn } from '../../../../sim/invariants/pods/support/record-order.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
+import { copyOn } from '../../../../sim/invariants/support/stored-data.ts';
 
 const FRONT = 0;
 const HOST = 1;

@@ -366,11 +366,12 @@ describe('local invariants of pod hosts', () => {
     invariant.violated = 1;
     invariant.onSent(world, say(POD_RULED, 2, FRONT, { pod: pod.id, version: 2 }));
     expect(reported(invariant)).to.match(/confirms a policy while france\/host-1 has a lease without it/);
-    expect(give()).to.equal(3);
+    expect(give()).to.equal(4);
+    expect(invariant.breaches.at(-2)!.what).to.match(/under a lease, but lacks the confirmed policy 2/);
     expect(reported(invariant)).to.match(/replicates it under policy version 1, but 2 is in force/);
     world.nowUs += 5_000_000;
     invariant.onSent(world, say(POD_FOUND, 1, FRONT, { policy }, { origin: pod.owner }));
-    expect(invariant.violated, 'its owner needs no lease').to.equal(3);
+    expect(invariant.violated, 'its owner needs no lease').to.equal(4);
     invariant.onSent(world, say(POD_FOUND, 1, FRONT, { policy }, { origin: pod.owner + 1 }));
     expect(reported(invariant)).to.match(/host-1 serves a pod to a non-owner with a lease from only 0 of 3/);
     const before = invariant.violated;

@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { NOTED, POD_CONSENTED, POD_COPY, POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../../core/schema/consent-documents.ts';
-import { copyOn, podHostsOf, policiesOn } from '../../../../sim/invariants/pods/support/record-order.ts';
 import { DataResidencyCheck } from '../../../../sim/invariants/pods/policy/data-residency.ts';
 import { StorageQuotaCheck } from '../../../../sim/invariants/pods/replication/storage-quota.ts';
 import { PodRetentionCheck } from '../../../../sim/invariants/pods/policy/retention.ts';
@@ -14,6 +13,7 @@ import { simulate } from '../../../../sim/run/simulate.ts';
 import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { ALWAYS_CONSENTING, podScenario } from '../../support/pod-scenario.ts';
 import { viewOf } from '../../../../sim/invariants/support/host-views.ts';
+import { copyOn, podHostsOf, policiesOn } from '../../../../sim/invariants/support/stored-data.ts';
 
 const FRONT = 0;
 const HOST = 1;

@@ -21,11 +21,11 @@ import {
   divergentReplicas,
 } from '../../../../sim/checks/unmet-pods.ts';
 import { DeletionProtocolCheck } from '../../../../sim/invariants/pods/policy/deletion-protocol.ts';
-import { copyOn, policiesOn } from '../../../../sim/invariants/pods/support/record-order.ts';
 import { PolicyEnforcementCheck } from '../../../../sim/invariants/pods/policy/policy-enforcement.ts';
 import { ReadResultsCheck } from '../../../../sim/invariants/pods/access/read-results.ts';
 import { UsagePrivacyCheck } from '../../../../sim/invariants/pods/access/usage-privacy.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
+import { copyOn, policiesOn } from '../../../../sim/invariants/support/stored-data.ts';
 
 const FRONT = 0;
 const HOSTS = [1, 2, 3];

@@ -4,10 +4,10 @@ import { REFUSED, STORE } from '../../../../core/schema/kinds.ts';
 import { because } from '../../../../core/wording/reason.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { PodLimitsCheck } from '../../../../sim/invariants/pods/replication/pod-limits.ts';
-import { policiesOn } from '../../../../sim/invariants/pods/support/record-order.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { testEnvelope } from '../../../support/test-envelope.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
+import { policiesOn } from '../../../../sim/invariants/support/stored-data.ts';
 
 describe('the invariant pod-limits', () => {
   it('detects a pod beyond the limit, a refusal below it, and the refusal of a stored pod', () => {

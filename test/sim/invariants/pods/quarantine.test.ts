@@ -34,6 +34,18 @@ describe('pods-quarantined', () => {
     expect(violationsOf(scenario, { isQuarantined: false })).to.match(/serves a pod after a long absence/);
   });
 
+  it('detects a suspended host that serves before it has heard from all others', () => {
+    const pause: ResolvedFault = {
+      kind: 'pause',
+      atUs: 15 * SECOND_US,
+      untilUs: 25 * SECOND_US,
+      nodes: HOSTS.slice(0, 3),
+    };
+    const scenario = podScenario({}, { faults: [pause, crash(HOSTS.slice(3), 45)] });
+    expect(violationsOf(scenario, {})).to.equal('');
+    expect(violationsOf(scenario, { isQuarantined: false })).to.match(/serves a pod after a long absence/);
+  });
+
   it('detects a quarantine that never ends', () => {
     // Peer 0 is the gateway, which never sends metadata.
     expect(violationsOf(podScenario(), { isQuarantined: true, absent: [0], readyUs: 0 })).to.match(

@@ -5,8 +5,8 @@ import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { loadScenario } from '../../../../sim/run/load.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { DeletionCertificatesCheck } from '../../../../sim/invariants/pods/policy/deletion-certificates.ts';
-import { hasCopy } from '../../../../sim/invariants/pods/support/stored-data.ts';
 import { envelopeOf } from '../../../support/rig.ts';
+import { hasCopy } from '../../../../sim/invariants/support/stored-data.ts';
 
 describe('deletions after a pod host was removed', () => {
   it('deletion-true accepts qualified certificates, and detects one that excludes too few or too many hosts', () => {

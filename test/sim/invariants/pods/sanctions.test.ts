@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import { recordsOf } from '../../../../core/economy/ledger/accounts.ts';
 import type { Node } from '../../../../core/node/node-state.ts';
 import { ORDERED } from '../../../../core/schema/pod-terms.ts';
-import { policiesOn } from '../../../../sim/invariants/pods/support/record-order.ts';
 import type { SanctionKind } from '../../../../sim/people/operators/sanctions.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
+import { policiesOn } from '../../../../sim/invariants/support/stored-data.ts';
 
 /** Runs sanctions against two pods. `mutate` changes every node ten times a second. */
 function run(kind: SanctionKind, mutate: (node: Node) => void = () => undefined) {

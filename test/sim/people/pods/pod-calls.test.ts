@@ -3,9 +3,9 @@ import { SECOND_US } from '../../../../core/kernel/time.ts';
 import { CANCELLED, OK } from '../../../../core/schema/outcomes.ts';
 import { chunksOf, sizeOf } from '../../../../core/schema/pod-version.ts';
 import { countChunks, findOversizedPods } from '../../../../sim/base/pod-sizes.ts';
-import { copyOn } from '../../../../sim/invariants/pods/support/record-order.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { HOME, podScenario, withPodUsers } from '../../support/pod-scenario.ts';
+import { copyOn } from '../../../../sim/invariants/support/stored-data.ts';
 
 const PASS = { verdict: 'pass', reasons: [] };
 const HOSTS = ['france/host-1', 'france/host-2', 'france/host-3'];

@@ -1,10 +1,35 @@
 /** Finds a pod's data on disks, using the simulator's own record of which key encrypts which blob. */
-import type { Version } from '../../../../core/schema/pod-version.ts';
-import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod, PodRequest } from '../../../people/pods/owned-pod.ts';
-import type { World } from '../../../world/world.ts';
-import { copyOn } from './record-order.ts';
-import { chunksOf } from './chunks.ts';
+import type { PodCopy, PodMetadata } from '../../../core/schema/pod-records.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import type { Ref } from '../../../core/kernel/shape.ts';
+import type { Version, Dot } from '../../../core/schema/pod-version.ts';
+import type { PodRequest, OwnedPod } from '../../people/pods/owned-pod.ts';
+import { isHold } from './pod-policies.ts';
+
+export function copyOn({ disk }: Machine, pod: string): PodCopy | null {
+  return disk.records.under('pod', pod)?.pod?.copy ?? null;
+}
+
+export function policiesOn({ disk }: Machine, pod: string): PodMetadata | null {
+  return disk.records.under('pod-law', pod)?.podLaw ?? null;
+}
+
+export function podHostsOf({ machines }: World, cluster: number): Machine[] {
+  return machines.filter(
+    (machine) =>
+      machine.cluster === cluster && machine.startCount > 0 && machine.spec.types.includes('pod-host'),
+  );
+}
+
+/** Returns all chunks of a version or a write, in order. Other requests have none. */
+export function chunksOf({ chunks, content }: Version | PodRequest): Ref[] {
+  return content === null ? [] : [...(chunks ?? []), content];
+}
+
+export function sizeOf(version: Version): number {
+  return chunksOf(version).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
 
 /** Returns true if the disk has the blob, in plaintext or encrypted, even if it is damaged. */
 export function hasCopy(
@@ -67,4 +92,31 @@ function lostPartsOf({ machines }: World, pod: OwnedPod, hosts: readonly Machine
   return partsOf(machines.flatMap((machine) => copyOn(machine, pod.id)?.versions ?? [])).filter(
     (part) => !hosts.some((host) => storesIntact(host, part) && !host.disk.isRotten(`pod/${pod.id}`)),
   );
+}
+
+/** Returns the size of the merge of all replicas on disk, including concurrent versions and versions under legal hold. */
+export function bytesOf(world: World, pod: OwnedPod): number {
+  return storedVersionsOf(world, pod).reduce((sum, version) => sum + sizeOf(version), 0);
+}
+
+/** Returns a `maxPod` that suffices for the merged replica. Only under a legal hold must all versions fit in it together. */
+export function neededLimitOf(world: World, pod: OwnedPod): number {
+  if (pod.policies.some(isHold)) return bytesOf(world, pod);
+  return Math.max(0, ...storedVersionsOf(world, pod).map(sizeOf));
+}
+
+export function storedVersionsOf({ machines }: World, { id }: OwnedPod): Version[] {
+  const all: Version[] = [];
+  // Two partitioned hosts may each have created a version for one write. Both take space.
+  for (const host of machines)
+    for (const version of copyOn(host, id)?.versions ?? [])
+      if (
+        !all.some(({ dot, content }) => isSameDot(dot, version.dot) && content.hash === version.content.hash)
+      )
+        all.push(version);
+  return all;
+}
+
+export function isSameDot(left: Dot, right: Dot): boolean {
+  return left.host === right.host && left.epoch === right.epoch && left.n === right.n;
 }
