@@ -23,14 +23,16 @@ export interface Registrar {
   sign(operator: Peer, hash: string): string;
   /** Wall-clock time at the start of the scenario. */
   readonly startWallUs: number;
+  /** The time after the start at which a peering without an end needs renewal. Default: `NO_EXPIRY_US`. */
+  readonly peeringUs?: number;
 }
 
-export function registrarOf({ identities, machines, operators }: World): Registrar {
+export function registrarOf({ identities, machines, operators, scenario }: World): Registrar {
   const geneses = new Map<string, Genesis>();
   for (const machine of machines)
     if (!geneses.has(machine.spec.cluster)) geneses.set(machine.spec.cluster, operators.genesisOf(machine));
   const sign = (operator: Peer, hash: string): string => identities.mint(operator, hash);
-  return { pure: identities, geneses, sign, startWallUs: WALL_EPOCH_US };
+  return { pure: identities, geneses, sign, startWallUs: WALL_EPOCH_US, peeringUs: peeringUsOf(scenario) };
 }
 
 export interface BridgeRegistrar extends Registrar {
@@ -40,6 +42,16 @@ export interface BridgeRegistrar extends Registrar {
 
 /** Ten years, which is longer than any scenario. */
 export const NO_EXPIRY_US = 10 * 365 * 24 * 3_600 * 1_000_000;
+/** Peerings are dated from wall time 0, so one that ends this long after the start is already past half its lifetime. */
+const RENEWED_PEERING_US = Math.floor(WALL_EPOCH_US * 0.9);
+
+/** Operators who renew admissions on a board also get peerings that are due for renewal, but that outlast the run. */
+function peeringUsOf({ hasBoards, clusters, durationUs }: ResolvedScenario): number {
+  const isRenewed =
+    hasBoards === true && clusters.some(({ operators }) => operators?.renewBeforeUs !== undefined);
+  return isRenewed && durationUs < RENEWED_PEERING_US ? RENEWED_PEERING_US : NO_EXPIRY_US;
+}
+
 /** Number of seed bridges per remote cluster. Two seeds keep the cluster reachable while one is down. */
 const SEEDS = 2;
 
@@ -48,7 +60,8 @@ export function configurePeerings(
   scenario: ResolvedScenario,
   registrar: BridgeRegistrar,
 ): Map<string, PeeringConfig> {
-  const peerings = scenario.peerings.map((peering) => mintPeering(peering, registrar));
+  const peeringUs = peeringUsOf(scenario);
+  const peerings = scenario.peerings.map((peering) => mintPeering(peering, { ...registrar, peeringUs }));
   const bridges = bridgesByCluster(scenario);
   return new Map(
     scenario.clusters.map((cluster): [string, PeeringConfig] => [
@@ -90,7 +103,7 @@ export function mintPeering(
   registrar: Registrar,
   version = 1,
 ): Peering {
-  const { pure, geneses, startWallUs } = registrar;
+  const { pure, geneses, startWallUs, peeringUs = NO_EXPIRY_US } = registrar;
   const left = geneses.get(between[0])!;
   const right = geneses.get(between[1])!;
   const terms: PeeringTerms = {
@@ -99,7 +112,7 @@ export function mintPeering(
     version,
     // An initial peering starts at wall time 0, so that it is valid even on nodes with slow clocks.
     fromWallUs: fromUs === 0 ? 0 : startWallUs + fromUs,
-    untilWallUs: startWallUs + (untilUs ?? NO_EXPIRY_US),
+    untilWallUs: startWallUs + (untilUs ?? peeringUs),
     maxInFlight: maxInFlight ?? 0,
     price:
       price === undefined

@@ -3,6 +3,7 @@ import type { Revocation } from '../../core/schema/border-documents.ts';
 import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
 import type { PeeringNews } from '../../core/schema/kinds.ts';
 import { mintPeering, signWith, type Registrar } from './agreements.ts';
+import { WALL_EPOCH_US } from './clocks.ts';
 import type { ResolvedPeering, ResolvedScenario } from '../scenario/resolved.ts';
 
 /** The ground truth about one version of a peering. */
@@ -48,6 +49,11 @@ function priceOf(before: ResolvedPeering | undefined, left: string): Pick<Resolv
 
 function isBetween({ between }: ResolvedPeering, left: string, right: string): boolean {
   return left !== right && between.includes(left) && between.includes(right);
+}
+
+/** Returns true for a version that operators drafted to extend a peering. It is their time in milliseconds, unlike a scenario's own. */
+export function isRenewal({ version }: Pick<SignedPeering, 'version'>): boolean {
+  return version > WALL_EPOCH_US / 2_000;
 }
 
 export class Peerings {

@@ -30,7 +30,7 @@ export interface MoneyReport {
   readonly chargedMicros: number;
   /** The fixed fees within that total. */
   readonly fixedMicros: number;
-  /** Total paid by subscribers. */
+  /** Total paid by subscribers, less refunds. */
   readonly incomeMicros: number;
   /** Payments received from other clusters for requests served here. */
   readonly fromOthersMicros: number;

@@ -1,5 +1,6 @@
 import { certificateOf } from '../../core/membership/affiliation.ts';
 import { presentSinceWallUs } from '../../core/trust/genesis.ts';
+import { isRenewal } from '../base/peerings.ts';
 import type { Replica } from '../people/boards/replica.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -111,7 +112,7 @@ function missingPeerings(
     );
     if (nowUs >= withdrawnUs)
       return held === undefined ? [] : [`${spec.name} keeps the ended peering with ${other}`];
-    return held?.peering.version === version
+    return held !== undefined && (held.peering.version === version || isRenewal(held.peering))
       ? []
       : [`${spec.name} lacks version ${version} of the peering with ${other}`];
   });

@@ -13,6 +13,7 @@ import type { Habits } from './workload/habits.ts';
 import { withForgers } from './adversaries/forgers.ts';
 import { drawHardware, type Hardware } from './hardware.ts';
 import { drawAccountKeepers, withGateways, type GatewayChanges } from './economy/account-keepers.ts';
+import { drawAccountChanges } from './economy/account-changes.ts';
 import { withAccomplices } from './adversaries/roles.ts';
 import { drawBilling, withBilling, type Economies } from './economy/billing.ts';
 import { drawHomeNetwork } from './faults/home-networks.ts';
@@ -85,6 +86,8 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Gateway
   readonly trade?: Trade;
   /** Runs the scenario with boards. */
   readonly hasBoards?: true;
+  /** Lets the same people chat, run agents and own pods. */
+  readonly hasSharedAccounts?: true;
   /** Faults and orders may refer to these pods and hosts. */
   readonly morePods?: ExtraPods;
   /** Applies to all groups of pod owners. */
@@ -193,6 +196,12 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   const billed = { ...varied, parameters: { ...scenario.parameters, ...money.parameters } };
   const trading = uses(profile, 'billing') ? addBillingEpisodes(billed, draft) : {};
   const voters = { ...varied, seed, clusters: withBilling(varied.clusters, money.economies) };
+  const sharing =
+    (scenario.pods ?? scenario.agents) === undefined ? {} : ({ hasSharedAccounts: true } as const);
+  if (uses(profile, 'billing', 'pods')) {
+    const changes = drawAccountChanges({ ...voters, ...sharing }, window, seed);
+    if (schedule.add({ orders: changes.orders }) && !staysSettled) schedule.add({ faults: changes.faults });
+  }
   const voting = addGovernance(voters, draft, releases.orders);
   const planned =
     isQuiet || replacesPodHost(profile, seed)
@@ -220,6 +229,7 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
     ...(catalogue === undefined ? {} : { catalogue }),
     ...(askHabits === undefined ? {} : { askHabits }),
     ...trading,
+    ...sharing,
     morePods,
     ...transfers,
     ...drawProfileHabits(withExtraPods(scenario, morePods), draft),

@@ -109,8 +109,6 @@ export class PodTraces {
 
   /** Returns the open pod request that an envelope belongs to, or null. */
   private requestOf({ podOwners }: World, envelope: Envelope): PodRequest | null {
-    // Fast path: most envelopes do not originate from a pod client.
-    if (envelope.origin < podOwners.firstPeer) return null;
     const request = podOwners.requestOf(envelope);
     return request === null || request.endedUs > 0 ? null : request;
   }

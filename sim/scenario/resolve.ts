@@ -104,6 +104,10 @@ export function resolveSections(
   const start = reader.required('start', shape.start);
   const startsWithinUs = reader.required('startsWithin', shape.startsWithin) ?? 0;
   const hasBoards = reader.required('boards', shape.boards) === true;
+  const sharing =
+    reader.required('sharedAccounts', shape.sharedAccounts) === true
+      ? ({ hasSharedAccounts: true } as const)
+      : {};
   reader.required('include', shape.include);
   const series = reader.named('series', seriesSchema, NAME, 'lower-case letters, digits and hyphens');
   problems.data.seriesNames = new Set(series.keys());
@@ -164,9 +168,6 @@ export function resolveSections(
   const rollouts = reader.dependent(reader.listed('rollouts', rolloutSchema), ['models'], (items) =>
     resolveRollouts(items, town),
   );
-  const orders = reader.dependent(reader.listed('orders', orderSchema), ['models', 'pods'], (items) =>
-    resolveOrders(items, { ...town, pods }),
-  );
   const faults = resolveFaults(reader.listed('faults', faultSchema), town);
   const billing = describeBilling(reader.main, parameters, economies);
   const logged = resolveLogs(reader, series, { ...town, billing });
@@ -174,6 +175,11 @@ export function resolveSections(
   workloads.push(...logged.workloads.toSorted((a, b) => Number('members' in a) - Number('members' in b)));
   if (problems.isAggregate)
     workloads.push(...resolveMembers(reader.listed('members', membersSchema), workloads, billing, town));
+  const orders = reader.dependent(
+    reader.listed('orders', orderSchema),
+    ['models', 'users', 'agents', 'pods'],
+    (items) => resolveOrders(items, { ...town, workloads, agents, pods, ...sharing }),
+  );
   faults.push(...logged.faults);
   faults.sort((left, right) => left.atUs - right.atUs);
   const adversaries = resolveAdversaries(reader.listed('malice', adversarySchema), town);
@@ -227,6 +233,7 @@ export function resolveSections(
     ...(computers.length > 0 ? { computers } : {}),
     ...(startsWithinUs > 0 ? { startsWithinUs } : {}),
     ...(hasBoards ? { hasBoards } : {}),
+    ...sharing,
     peerings,
     ...(rollouts.length > 0 ? { rollouts } : {}),
     workloads: dropEmptyGroups(workloads),

@@ -88,6 +88,8 @@ export interface ResolvedScenario {
   readonly startsWithinUs?: number;
   /** Set if admissions, renewals and peerings go through a board on every node, as in a pilot. */
   readonly hasBoards?: true;
+  /** Set if the same people chat, run agents and own pods. */
+  readonly hasSharedAccounts?: true;
   /** One agreement per pair of peered clusters. */
   readonly peerings: readonly ResolvedPeering[];
   /** Sorted by time. */

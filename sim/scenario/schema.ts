@@ -322,6 +322,9 @@ export const scenarioSchema = mapField(
     boards: flagField(
       'Whether operators sign admissions, renewals and peerings on a board that the nodes replicate, as in a pilot. Default false: nodes receive them already signed.',
     ).optional(),
+    sharedAccounts: flagField(
+      "Whether a cluster's first users also own its agents and pods, with one account for all. Default false: each group has its own people.",
+    ).optional(),
     startsWithin: durationField(
       'Spreads node starts over this duration, in random order. Default 0s.',
       0,

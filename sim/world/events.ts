@@ -94,6 +94,7 @@ function arrive(world: World, slot: number): void {
   world.client.exchanges?.onReceived(envelope, world.nowUs);
   world.billReaders.hear(envelope);
   world.finalAudit.hear(envelope);
+  world.orders.keyOwners.hear(envelope);
   world.roleOf(envelope.to, envelope).receive(envelope);
   world.transport.pool.release(slot);
 }

@@ -25,6 +25,7 @@ import { createRoots, type RootSeeds } from '../engine/seeds.ts';
 import { preinstallModels } from '../devices/disk.ts';
 import { ServingMeter } from '../devices/serving-meter.ts';
 import { Stepper } from './stepper.ts';
+import { Members } from '../people/members.ts';
 import { Operators } from '../people/operators/operators.ts';
 import { Orders } from '../people/operators/orders.ts';
 import { Owners } from '../people/agents/owners.ts';
@@ -89,6 +90,8 @@ export class World extends EventLoop {
   readonly retries: Retries;
   /** Applies the clusters' scaling policies. */
   readonly autoscaler: Autoscaler = new Autoscaler(this);
+  /** The people of each cluster, across their roles. */
+  readonly members = new Members(this);
   readonly owners: Owners;
   readonly podOwners: PodOwners;
   /** Records the simulated encryption of contents and keys. */
@@ -265,7 +268,11 @@ export class World extends EventLoop {
 
   /** Returns the population that handles a person's message or its reply. A person with several roles is in several. */
   roleOf(person: Peer, envelope: Envelope): Population {
-    return this.operators.isOfSuccessor(envelope) ? this.operators : this.people(person);
+    const { operators, owners, podOwners, scenario } = this;
+    if (operators.isOfSuccessor(envelope)) return operators;
+    if (scenario.hasSharedAccounts !== true) return this.people(person);
+    if (podOwners.requestOf(envelope) !== null) return podOwners;
+    return owners.agentOf(envelope) === null ? this.people(person) : owners;
   }
 
   /** Publishes an event to the watcher and to the faults that wait for it. */

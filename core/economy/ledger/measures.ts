@@ -44,10 +44,19 @@ export type Measure<Kind extends Action['kind'] = Action['kind']> = Extract<Acti
   readonly liftedWallUs: number | null;
 };
 
+/** Every kind of measure, and whether it needs the signing threshold instead of one operator. */
+export const NEEDS_THRESHOLD: Readonly<Record<Action['kind'], boolean>> = {
+  lock: false,
+  block: false,
+  revocation: false,
+  refund: true,
+  notice: true,
+  order: true,
+};
+
 /** A reversal's `sort` tells every release how many signatures it needs. */
 function sortOf({ kind }: Action): number {
-  const needsThreshold = kind === 'refund' || kind === 'notice' || kind === 'order';
-  return ENTRY_KINDS.indexOf(needsThreshold ? 'spending' : 'subscription');
+  return ENTRY_KINDS.indexOf(NEEDS_THRESHOLD[kind] ? 'spending' : 'subscription');
 }
 
 function encode(action: Action): string {

@@ -17,7 +17,8 @@ import type { Ids } from '../../kernel/peers.ts';
  * - `assignment`: the subject is the hash of an imported payment whose account an operator chose.
  * - `replacement`: the subject is the id of a member's new account, and the text is the id of the old one.
  */
-export type MemoTopic = 'name' | 'invitation' | 'withdrawal' | 'assignment' | 'replacement';
+export const MEMO_TOPICS = ['name', 'invitation', 'withdrawal', 'assignment', 'replacement'] as const;
+export type MemoTopic = (typeof MEMO_TOPICS)[number];
 
 export function memoTerms(
   topic: MemoTopic,

@@ -49,6 +49,7 @@ function* withoutSections(written: RawScenario): Generator<RawScenario> {
     'start',
     'startsWithin',
     'boards',
+    'sharedAccounts',
     'calm',
     'computers',
     'governance',

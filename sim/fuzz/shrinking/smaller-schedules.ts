@@ -13,6 +13,7 @@ export function* smallerSchedules(schedule: Storm): Generator<Storm> {
   for (const field of [
     'start',
     'hasBoards',
+    'hasSharedAccounts',
     'startsWithinUs',
     'computers',
     'costs',

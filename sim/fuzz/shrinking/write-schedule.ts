@@ -56,6 +56,7 @@ export function writeUnderSchedule(
   };
   delete raw['swarm'];
   if (schedule.hasBoards === true) raw['boards'] = true;
+  if (schedule.hasSharedAccounts === true) raw['sharedAccounts'] = true;
   if (schedule.variant !== undefined) Object.assign(raw, writeVariant(raw, schedule.variant));
   if (duplicatePpm !== undefined)
     raw['network'] = { ...(written['network'] as Entry), duplicate: writeShare(duplicatePpm) };

@@ -11,6 +11,8 @@ export const STREAM_KEYS = {
   mistakes: 506,
   apiKeys: 507,
   vouchers: 508,
+  accountChanges: 509,
+  fullLives: 552,
   lostHosts: 601,
   fewPlaces: 604,
   moreOwners: 611,

@@ -14,7 +14,7 @@ import { drawWorkloads } from './workloads.ts';
 
 export function drawFederation(seed: number): RawScenario {
   const dice = { draw: randomStream(seed, 'federations') };
-  const plan = drawPlan(dice);
+  const plan = drawPlan(dice, randomStream(seed, 'fullLives')(3) === 0);
   const founders = Object.fromEntries(plan.clusters.map((one) => [one.name, drawGroups(dice, plan, one)]));
   const { nodes, summaries, ...events } = drawOperations(dice, founders);
   const features = [...plan.features, ...(plan.council === null ? [] : [`an ${plan.council} council`])];
@@ -25,6 +25,7 @@ export function drawFederation(seed: number): RawScenario {
     seed,
     // Only the seeds with a long profile run for more than two minutes.
     duration: drawOne(dice, ['2min', '2min', '6min']),
+    sharedAccounts: true,
     ...GEOGRAPHY,
     models: drawModels(dice, plan),
     clusters: Object.fromEntries(

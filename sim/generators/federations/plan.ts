@@ -66,9 +66,12 @@ const SIZES = [
   ],
 ];
 
-export function drawPlan(dice: Dice): Plan {
+/** @param hasFullLives members who own pods or agents own both, and pay for them */
+export function drawPlan(dice: Dice, hasFullLives: boolean): Plan {
   // Federations without features matter, because only they get the membership event scripts.
   const features = new Set(drawSome(dice, FEATURES, drawOne(dice, [0, 0, 1, 1, 1, 2, 2, 2, 3, 5])));
+  if (hasFullLives && (features.has('pods') || features.has('agents')))
+    features.add('pods').add('agents').add('billing');
   const sizes = drawOne(dice, SIZES);
   const councils = [null, 'appointed', 'elected'] as const;
   const council = features.has('governance') ? drawOne(dice, councils.slice(0, sizes.length)) : null;

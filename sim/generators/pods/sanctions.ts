@@ -1,5 +1,5 @@
 import { SECOND_US } from '../../../core/kernel/time.ts';
-import { SANCTION_US } from '../../people/operators/sanctions.ts';
+import { SANCTION_US } from '../../people/operators/measures.ts';
 import type {
   ResolvedFault,
   ResolvedOrder,

@@ -288,6 +288,8 @@ const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   lockOwners: () => null,
   erasePods: () => null,
   sparePods: () => null,
+  // account-changes.ts generates this order.
+  changeAccount: () => null,
   // testers.ts generates this order.
   inviteTester: () => null,
   // maintenance.ts generates these two orders.

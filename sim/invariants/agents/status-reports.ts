@@ -11,7 +11,7 @@ import { keyOf, recordOn } from './plan-execution.ts';
 import { InternalCheck, labelOf, type Sent } from '../support/invariant.ts';
 import { BEGUN, CONSENT_REQUIRED, FAILED } from '../support/constants.ts';
 import { mayBeVoid } from '../fault-model/salvages.ts';
-import { mayBeSuspended } from '../fault-model/restrictions.ts';
+import { mayBeLocked, mayBeSuspended } from '../fault-model/restrictions.ts';
 
 /** Agent states, as encoded on the wire. */
 const DONE = 1;
@@ -174,13 +174,14 @@ function isSilent(world: World, machine: Machine, { owner, ownerBoot, n }: Agent
 /** Returns true if the pod owner's consent may have been withdrawn, vetoed, voided, suspended or limited, or may have expired. */
 export function mayHaveEnded(
   world: World,
-  { pod, withdrawAskedUs, rounds, pattern, wanted }: ConsentFlow,
+  { pod, proposer, withdrawAskedUs, rounds, pattern, wanted }: ConsentFlow,
   wallUs: number,
 ): boolean {
   const ends = [pattern?.terms.untilWallUs, ...rounds.map(({ decided }) => decided?.untilWallUs)];
   return (
     withdrawAskedUs < Infinity ||
     mayBeSuspended(world, pod) ||
+    mayBeLocked(world, proposer, 0) ||
     wanted.uses > 0 ||
     rounds.some(({ decided }) => mayBeVoid(world, (pattern?.terms ?? decided)?.wallUs ?? Infinity)) ||
     rounds.some(({ veto }) => veto !== null) ||

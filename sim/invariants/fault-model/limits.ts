@@ -85,7 +85,7 @@ export function keepersOf(scenario: ResolvedScenario): Keepers[] {
     owner: name,
     nodes: validators,
   }));
-  const hasKeys = orders.some(({ kind }) => kind === 'createApiKey');
+  const hasKeys = orders.some(({ kind }) => kind === 'createApiKey' || kind === 'changeAccount');
   const hasPrices = [...peerings, ...orders].some((one) => 'price' in one);
   for (const { name: owner, economy, governance } of clusters) {
     const members = scenario.nodes.filter(({ cluster }) => cluster === owner);

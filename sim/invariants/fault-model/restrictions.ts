@@ -1,21 +1,21 @@
 /** Operators' measures suspend the promise of service to the people and pods that they name (R2-14, R6.2-5). */
 import type { Peer } from '../../../core/kernel/peers.ts';
-import type { Sanction } from '../../people/operators/sanctions.ts';
+import type { Measures } from '../../people/operators/measures.ts';
 import type { OwnedPod } from '../../people/pods/owned-pod.ts';
 import type { World } from '../../world/world.ts';
 
 /** The interval at which a sanction updates `activeUs`. */
 const TURN_US = 1_000_000;
 
-function sanctionsSince({ orders }: World, owner: Peer, sinceUs: number): Sanction[] {
-  return [...orders.sanctions.values()].filter(
-    ({ pod, activeUs }) => pod.owner === owner && sinceUs <= activeUs + TURN_US,
-  );
+function sanctionsSince({ orders }: World, owner: Peer, sinceUs: number): Measures[] {
+  return orders.measuresOn(owner).filter(({ activeUs }) => sinceUs <= activeUs + TURN_US);
 }
 
 /** Returns true if some node may have held this person's account as locked since a time. */
 export function mayBeLocked(world: World, person: Peer, sinceUs: number): boolean {
-  return sanctionsSince(world, person, sinceUs).some(({ kind }) => kind === 'lockOwners');
+  return sanctionsSince(world, person, sinceUs).some(({ restrictions }) =>
+    restrictions.some(({ kind }) => kind === 'lock'),
+  );
 }
 
 /** Returns true if some node may have suspended a pod's sharing since a time, for a lock, a block or a closure. */

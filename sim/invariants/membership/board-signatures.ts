@@ -2,6 +2,8 @@ import type { BatchTerms } from '../../../core/board/shapes.ts';
 import type { SuppliedDocuments } from '../../../core/documents/documents.ts';
 import type { PeeringTerms } from '../../../core/schema/border-documents.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
+import { mintPeering, registrarOf } from '../../base/agreements.ts';
+import { isRenewal } from '../../base/peerings.ts';
 import type { Term } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -20,7 +22,7 @@ export class BoardSignaturesCheck extends Guarantee {
   readonly name = 'boards-signed';
   readonly holds = ALWAYS;
   readonly promise =
-    'an admission, a peering or its end takes effect on a node only if enough operators have signed it, not counting those whose removal the node knows';
+    'an admission, a peering or its end takes effect on a node only if enough operators have signed it, not counting those whose removal the node knows; a renewed peering keeps its terms and gets its full lifetime again';
   readonly watches = { sent: [DOCUMENTS] };
   /** The batches and offers that each node has accepted, and the batches that any node has. */
   private readonly accepted = new Map<Machine, Set<string>>();
@@ -107,8 +109,21 @@ export class BoardSignaturesCheck extends Guarantee {
       const isOurs = batches.some(({ peerings }) => peerings.some((one) => keyOf(one) === key));
       if (!isOurs || !this.accepted.get(machine)!.has(key))
         this.violate(world, `${name} applies a peering that only one side has signed`);
+      const change = isRenewal(peering) ? findChange(world, peering) : null;
+      if (change !== null) this.violate(world, `${name} applies the renewal of a peering, which ${change}`);
     }
   }
+}
+
+/** Compares a renewed peering with the one that the scenario's operators agreed on. */
+function findChange(world: World, renewed: PeeringTerms): string | null {
+  const final = world.peerings.latestOf(renewed.left.cluster, Infinity).get(renewed.right.cluster)!;
+  const agreed = mintPeering(final, registrarOf(world));
+  const lifetimeOf = ({ fromWallUs, untilWallUs }: PeeringTerms): number => untilWallUs - fromWallUs;
+  const termsOf = ({ left, right, maxInFlight, price }: PeeringTerms): string =>
+    JSON.stringify([left.exports, right.exports, maxInFlight, price?.leftMicros, price?.rightMicros]);
+  if (lifetimeOf(renewed) !== lifetimeOf(agreed)) return 'does not give it its full lifetime again';
+  return termsOf(renewed) === termsOf(agreed) ? null : 'changes its terms';
 }
 
 function latestDateOf(batches: readonly BatchTerms[]): number {

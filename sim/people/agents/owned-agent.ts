@@ -8,7 +8,7 @@ export interface OwnedAgent {
   /** Index in `agents`, in request order. */
   readonly index: number;
   readonly owner: Peer;
-  /** The owner's sequence number, from 1. Together with the owner it identifies the agent. */
+  /** The owner's sequence number. Together with the owner it identifies the agent. */
   readonly n: number;
   readonly group: number;
   /** The plan. Pod owners' permissions are added before it is sent. */

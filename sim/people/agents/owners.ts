@@ -31,6 +31,9 @@ const BEGIN_US = 20_000_000;
 const ASKING_US = 70_000_000;
 const LATEST_INTERRUPTION_US = 10_000_000;
 const BYTES_PER_TOKEN = 4;
+/** The first sampling key of the agents that start outside their group's arrivals. */
+const EXTRA_AGENTS = 2 ** 30;
+const NO_AGENTS: readonly OwnedAgent[] = [];
 
 /** Salts for an agent's random samples. */
 const GAP = 1;
@@ -49,19 +52,19 @@ export class Owners implements Population {
   readonly firstPeer: Peer;
   private readonly world: World;
   private readonly groups: readonly Group[];
-  private readonly groupOf: number[] = [];
-  private readonly ofOwner: OwnedAgent[][] = [];
+  private readonly byOwner = new Map<Peer, { readonly group: number; readonly agents: OwnedAgent[] }>();
+  private readonly offset: number;
 
   constructor(world: World) {
     this.world = world;
     this.firstPeer = world.identities.names.length;
+    this.offset = world.members.offsetOf('agents');
     this.groups = (world.scenario.agents ?? []).map((agents, i) => {
-      const owners = Array.from({ length: agents.people }, (_, k) => {
-        this.groupOf.push(i);
-        this.ofOwner.push([]);
-        return world.addPeer(`owner ${k} of ${agents.cluster}, agents ${i}`);
-      });
       const cluster = world.scenario.clusters.findIndex(({ name }) => name === agents.cluster);
+      const owners = Array.from({ length: agents.people }, (_, k) =>
+        world.members.enlist('agents', cluster, `owner ${k} of ${agents.cluster}, agents ${i}`),
+      );
+      for (const owner of owners) this.byOwner.set(owner, { group: i, agents: [] });
       const region = world.regionOf(world.scenario.clusters[cluster].region);
       const root = drawKeyed(world.roots.users, keyOfName(`agents of ${agents.cluster}`), i);
       return { agents, owners, cluster, region, root, asked: 0 };
@@ -79,11 +82,11 @@ export class Owners implements Population {
   }
 
   regionOf(owner: Peer): number {
-    return this.groups[this.groupOf[owner - this.firstPeer]].region;
+    return this.groups[this.byOwner.get(owner)!.group].region;
   }
 
   clusterOf(owner: Peer): number {
-    return this.groups[this.groupOf[owner - this.firstPeer]].cluster;
+    return this.groups[this.byOwner.get(owner)!.group].cluster;
   }
 
   gatewayOf({ owner, group, gateway }: OwnedAgent): Machine {
@@ -92,7 +95,17 @@ export class Owners implements Population {
 
   agentOf({ origin, originBoot, n }: Pick<Envelope, 'origin' | 'originBoot' | 'n'>): OwnedAgent | null {
     if (originBoot === CONSENT_FLOW_BOOT) return null;
-    return this.ofOwner[origin - this.firstPeer]?.[n - 1] ?? null;
+    return this.agentsOf(origin)[n - this.offset - 1] ?? null;
+  }
+
+  agentsOf(person: Peer): readonly OwnedAgent[] {
+    return this.byOwner.get(person)?.agents ?? NO_AGENTS;
+  }
+
+  /** Starts an extra agent for a person, if they are one of these owners. */
+  tryAgain(person: Peer): void {
+    const group = this.byOwner.get(person)?.group;
+    if (group !== undefined) this.launch(group, EXTRA_AGENTS + this.agents.length, person);
   }
 
   act(slot: number): void {
@@ -162,9 +175,15 @@ export class Owners implements Population {
   private begin(i: number): void {
     const group = this.groups[i];
     const n = group.asked++;
+    const who = Math.floor((drawKeyed(group.root, n, WHO) * group.owners.length) / 4294967296);
+    this.launch(i, n, group.owners[who]);
+    this.scheduleNext(group, i, n + 1, this.world.nowUs);
+  }
+
+  private launch(i: number, n: number, owner: Peer): void {
+    const group = this.groups[i];
     const draw = (what: number): number => drawKeyed(group.root, n, what);
-    const owner = group.owners[Math.floor((draw(WHO) * group.owners.length) / 4294967296)];
-    const earlier = this.ofOwner[owner - this.firstPeer];
+    const earlier = this.byOwner.get(owner)!.agents;
     const { stoppedPpm, revokedPpm, unaskedPpm, budgetUs } = group.agents;
     const fatePpm = (draw(FATE) * 1_000_000) / 4294967296;
     const isUnasked = fatePpm < unaskedPpm;
@@ -177,7 +196,7 @@ export class Owners implements Population {
     const agent: OwnedAgent = {
       index: this.agents.length,
       owner,
-      n: earlier.length + 1,
+      n: this.offset + earlier.length + 1,
       group: i,
       plan,
       isConsented: !isUnasked,
@@ -208,7 +227,6 @@ export class Owners implements Population {
     this.open++;
     if (!agent.isAsking) this.say(agent, kinds.AGENT, plan);
     this.scheduleLook(agent, RETRY_US);
-    this.scheduleNext(group, i, n + 1, this.world.nowUs);
   }
 
   /** Samples the non-empty pods that an agent will read. */

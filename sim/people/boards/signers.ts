@@ -13,6 +13,7 @@ import type { Genesis } from '../../../core/schema/admission-documents.ts';
 import type { PeeringTerms } from '../../../core/schema/border-documents.ts';
 import { presentSinceWallUs, termAt, termsOf } from '../../../core/trust/genesis.ts';
 import { mintPeering, registrarOf } from '../../base/agreements.ts';
+import { isRenewal } from '../../base/peerings.ts';
 import { hadLinkFault, hadNodeFault } from '../../invariants/fault-model/history.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -252,10 +253,16 @@ export class Signers implements Actor {
       {
         ...draft,
         admissions: draft.admissions.filter(isRenewed),
-        // The scenario sets when a peering ends, so the operators sign it again but never extend it.
-        peerings: draft.peerings.filter((one) => peerings.includes(one)),
+        peerings: draft.peerings.filter((one) => peerings.includes(one) || this.isRenewable(board, one)),
       },
     ];
+  }
+
+  /** Operators extend a peering once it has the scenario's final terms, unless the scenario sets when it ends. */
+  private isRenewable(board: Board, { left, right }: PeeringTerms): boolean {
+    const final = this.world.peerings.latestOf(left.cluster, Infinity).get(right.cluster)!;
+    const { peering } = relationsOf(board).find(({ name }) => final.between.includes(name))!;
+    return final.untilUs === null && final.withdrawnUs === Infinity && peering!.version >= final.version;
   }
 
   /** The first cluster of a peering offers it, and the second signs once the offer has arrived. */
@@ -280,6 +287,10 @@ export class Signers implements Actor {
         const isOn = relation.open !== null || (relation.peering !== null && relation.revocation === null);
         return isOn && wanted.withdrawnBy === own ? [agenda.draftEnding(relation)] : [];
       }
+      const { peering, open: offer } = relation;
+      if (offer?.isOurs === false && isRenewal(offer.terms))
+        return [agenda.draft({ peerings: [offer.terms] })];
+      if (peering !== null && isRenewal(peering)) return [];
       const [ours, theirs] = [relation.ownOffers, relation.partner.offers].map((offers) =>
         offers.find(({ terms }) => terms.version === wanted.version),
       );
@@ -330,7 +341,9 @@ function roguesOf(authority: Genesis): Peer[] {
 
 /** Returns a key that is equal for two drafts of the same item. */
 function topicOf({ admissions, peerings, revocations }: BatchTerms): string {
-  return [admissions.map(({ name }) => name), peerings.map(offerKeyOf), revocations].join(' ');
+  // Each draft of a renewal gives the peerings that it extends another version.
+  const offers = peerings.filter((one) => admissions.length === 0 || !isRenewal(one));
+  return [admissions.map(({ name }) => name), offers.map(offerKeyOf), revocations].join(' ');
 }
 
 /** Exchanges the first reports between a bridge of each cluster, as an invitation to peer does. Returns the bridges. */

@@ -2,7 +2,7 @@ import { balanceOf } from '../../../core/economy/billing/bill.ts';
 import { monthOf, startOfMonth } from '../../../core/economy/billing/calendar.ts';
 import type { Payment, Spending, Subscription, UsageRecord } from '../../../core/economy/ledger/documents.ts';
 import { LEDGER_QUERY } from '../../../core/economy/ledger.ts';
-import { mergeUses, type Records } from '../../../core/economy/ledger/records.ts';
+import { mergeUses, type Records, type Refund } from '../../../core/economy/ledger/records.ts';
 import { USES_QUERY, USES_PAGE, type UsesQuery } from '../../../core/economy/usage/queries.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
@@ -27,8 +27,13 @@ export interface Account {
   readonly subscriptions: readonly Subscription[];
   readonly payments: Payment[];
   readonly rebates: Spending[];
-  /** The latest bill and the number of rebates known at that time. Null before the first bill. */
-  bill: { readonly wallUs: number; readonly micros: number; readonly rebates: number } | null;
+  /** The latest bill and the numbers of rebates and refunds known at that time. Null before the first bill. */
+  bill: {
+    readonly wallUs: number;
+    readonly micros: number;
+    readonly rebates: number;
+    readonly refunds: number;
+  } | null;
   /** The unpaid part of the latest bill. */
   owesMicros: number;
   /** Deduplicated usage records from the gateways. */
@@ -38,7 +43,7 @@ export interface Account {
 }
 
 export function readAccount(
-  { payers }: World,
+  { payers, treasurers }: World,
   cluster: number,
   { payer: { user }, subscriptions, payments, rebates }: Account,
   uses: readonly UsageRecord[],
@@ -48,6 +53,7 @@ export function readAccount(
     subscriptions: new Map([[user, subscriptions]]),
     payments,
     spendings: rebates,
+    refunds: treasurers.list.find((one) => one.cluster === cluster)!.billing.refunds,
     uses: new Map([[user, uses]]),
   };
 }
@@ -59,6 +65,8 @@ export function readAccount(
  */
 export class Billing {
   readonly accounts: readonly Account[];
+  /** The refunds and transfers of credit that the operators have signed. */
+  readonly refunds: Refund[] = [];
   private readonly world: World;
   private readonly treasurer: Treasurer;
   /** Pending usage queries, by reply key. */
@@ -146,7 +154,12 @@ export class Billing {
     // On receiving a bill, the subscriber reads the ledger.
     const gateway = world.client.gatewayOf(user, treasurer.cluster, 0);
     world.client.sendTo(gateway, user, LEDGER_QUERY, NO_REQUEST, { after: '' });
-    account.bill = { wallUs: nowWallUs, micros: billedMicros, rebates: rebates.length };
+    account.bill = {
+      wallUs: nowWallUs,
+      micros: billedMicros,
+      rebates: rebates.length,
+      refunds: this.refunds.length,
+    };
     const micros = habit === 'never' ? 0 : Math.min(billedMicros, budgetMicros);
     account.owesMicros = billedMicros - micros;
     if (micros === 0) return;
@@ -154,7 +167,7 @@ export class Billing {
     payments.push(treasurer.enterPayment(user, micros, world.nowUs + inUs, `bill of month ${month}`));
   }
 
-  /** Sums the payments in the interval (afterUs, untilUs]. */
+  /** Sums the payments in the interval (afterUs, untilUs], less the credit that was paid back. */
   paidBetween(afterUs: number, untilUs: number): number {
     let sum = 0;
     for (const { payments } of this.accounts)
@@ -162,6 +175,10 @@ export class Billing {
         const atUs = wallUs - WALL_EPOCH_US;
         if (atUs > afterUs && atUs <= untilUs) sum += micros;
       }
+    for (const { wallUs, micros, to } of this.refunds) {
+      const atUs = wallUs - WALL_EPOCH_US;
+      if (to === null && atUs > afterUs && atUs <= untilUs) sum -= micros;
+    }
     return sum;
   }
 }

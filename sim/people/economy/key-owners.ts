@@ -3,11 +3,16 @@ import { idOfGrant, revocationHash, type Grant } from '../../../core/economy/api
 import { keyStatusOf, type KeyStatus } from '../../../core/economy/api-keys/key-status.ts';
 import { savedShape } from '../../../core/economy/api-keys/state.ts';
 import { readDocument } from '../../../core/kernel/document-codec.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { readClock, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import type { Listener } from '../operators/operators.ts';
+import { NUMBER_OFFSETS } from '../population.ts';
 
 const DAY_US = 24 * 3_600 * 1_000_000;
 /** Number of attempts at one gateway before an owner tries the next gateway. */
@@ -31,7 +36,7 @@ export interface OwnedKey {
   isRevoking: boolean;
   /** When a gateway confirmed that a majority has stored the revocation. */
   revokedUs: number | null;
-  /** The running gateways at which the revoked key was last tried, and those that accepted it. */
+  /** The running gateways at which the key was last tried, and those that accepted it. */
   triedAt: readonly Machine[];
   acceptedAt: readonly Machine[];
   tries: number;
@@ -40,16 +45,23 @@ export interface OwnedKey {
   dueUs: number;
 }
 
-/** Simulates the owners of API keys. The owner is the cluster's first operator, who needs no account. */
+/** Simulates the owners of API keys. An owner is a member, or the cluster's first operator, who needs no account. */
 export class KeyOwners {
   readonly keys: OwnedKey[] = [];
   private readonly world: World;
+  /** The members' submissions that await a reply, by request number. */
+  private readonly listeners = new Map<number, Listener>();
+  private lastN = NUMBER_OFFSETS.apiKeys;
 
   constructor(world: World) {
     this.world = world;
   }
 
-  create(cluster: number): void {
+  keysOf(owner: Peer): OwnedKey[] {
+    return this.keys.filter(({ grant }) => grant.owner === owner);
+  }
+
+  create(cluster: number, member?: Peer): void {
     const { identities, operators, nowUs } = this.world;
     const [gateway] = this.gatewaysOf(cluster);
     if (gateway === undefined) return;
@@ -58,7 +70,7 @@ export class KeyOwners {
     const { quotaTokens, lastsUs } = LIMITS[count % LIMITS.length];
     const terms = {
       genesis: genesisHash(identities, operators.genesisOf(gateway)),
-      owner: operators.operatorOf(gateway),
+      owner: member ?? operators.operatorOf(gateway),
       secretHash: '',
       label: `key ${count + 1}`,
       regions: [gateway.spec.region],
@@ -101,14 +113,15 @@ export class KeyOwners {
 
   /** Uses the keys, and submits each grant and revocation that has no final reply yet. Returns false once all is done. */
   submit(cluster: number): boolean {
-    const { identities, operators, nowUs } = this.world;
+    const { identities, nowUs } = this.world;
     const gateways = this.gatewaysOf(cluster);
     const open = this.keys.filter((key) => key.cluster === cluster && (!key.isSettled || key.uses < USES));
     for (const key of open.filter(({ dueUs }) => dueUs <= nowUs)) {
       const { id, grant, isRevoking } = key;
       key.dueUs = nowUs + SECOND_US;
       if (key.uses < USES)
-        operators.order(
+        this.send(
+          grant.owner,
           gateways[key.uses++ % gateways.length],
           KEY_SPEND,
           { id, tokens: TOKENS_PER_USE },
@@ -117,7 +130,7 @@ export class KeyOwners {
       if (key.isSettled) continue;
       const gateway = gateways[Math.floor(key.tries++ / TRIES_PER_GATEWAY) % gateways.length];
       const revocation = isRevoking ? identities.mint(grant.owner, revocationHash(identities, id)) : null;
-      operators.order(gateway, KEY_SUBMIT, { grant, revocation }, ({ kind, body }) => {
+      this.send(grant.owner, gateway, KEY_SUBMIT, { grant, revocation }, ({ kind, body }) => {
         if (kind !== KEY_SUBMITTED || key.isRevoking !== isRevoking) return;
         const { fault: error, stored, needed } = body;
         key.isSettled ||= stored >= needed;
@@ -127,10 +140,32 @@ export class KeyOwners {
     return open.length > 0;
   }
 
-  /** Tries each revoked or voided key at every running gateway, as a thief would. This sends no message and changes no node. */
+  private send<K extends Kind>(
+    owner: Peer,
+    to: Machine,
+    kind: K,
+    body: BodyFor<K>,
+    listener: Listener | null,
+  ): void {
+    const { operators, client } = this.world;
+    if (operators.holds(owner)) return operators.order(to, kind, body, listener);
+    const n = ++this.lastN;
+    if (listener !== null) this.listeners.set(n, listener);
+    client.sendTo(to, owner, kind, n, body);
+  }
+
+  /** Observes a message to a person. */
+  hear(envelope: Envelope): void {
+    if (envelope.kind !== KEY_SUBMITTED) return;
+    this.listeners.get(envelope.n)?.(envelope);
+    this.listeners.delete(envelope.n);
+  }
+
+  /** Tries each key that may be revoked or voided at every running gateway, as a thief would. This sends no message and changes no node. */
   tryRevoked(): void {
+    const { faults, orders } = this.world;
     for (const key of this.keys) {
-      if (key.revokedUs === null && this.world.faults.salvages.length === 0) continue;
+      if (key.revokedUs === null && faults.salvages.length === 0 && !orders.hasSanctions) continue;
       key.triedAt = this.gatewaysOf(key.cluster).filter(({ isUp }) => isUp);
       key.acceptedAt = key.triedAt.filter((gateway) => this.statusAt(gateway, key.id) === 'active');
     }

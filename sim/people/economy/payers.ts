@@ -52,14 +52,12 @@ export class Payers {
     world.scenario.clusters.forEach(({ economy }, cluster) => {
       if (economy === undefined) return;
       const arePodsPriced = economy.tariffs.some(({ storageMicros }) => storageMicros !== undefined);
-      this.add(
-        [
-          ...world.users.in(cluster),
-          ...world.owners.in(cluster),
-          ...(arePodsPriced ? world.podOwners.in(cluster) : []),
-        ],
-        economy,
-      );
+      const people = new Set([
+        ...world.users.in(cluster),
+        ...world.owners.in(cluster),
+        ...(arePodsPriced ? world.podOwners.in(cluster) : []),
+      ]);
+      this.add([...people], economy);
     });
   }
 
@@ -95,7 +93,11 @@ export class Payers {
   /** Returns true if a user needs an account but has none, or closes it during the run. */
   mayLackAccount(user: Peer, cluster: number): boolean {
     const { economy } = this.world.scenario.clusters[cluster];
-    return economy !== undefined && (!this.byUser.has(user) || this.closesUs(user, economy.people) !== null);
+    if (economy === undefined) return false;
+    const isClosed = this.world.members
+      .ordersFor(user, cluster)
+      .some(({ action }) => action === 'close' || action === 'replace');
+    return isClosed || !this.byUser.has(user) || this.closesUs(user, economy.people) !== null;
   }
 
   /** Returns a uniform sample in [0, 1,000,000). */
@@ -106,9 +108,8 @@ export class Payers {
 
   in(cluster: number): Payer[] {
     const { users, owners, podOwners } = this.world;
-    return [...users.in(cluster), ...owners.in(cluster), ...podOwners.in(cluster)].flatMap(
-      (user) => this.byUser.get(user) ?? [],
-    );
+    const people = new Set([...users.in(cluster), ...owners.in(cluster), ...podOwners.in(cluster)]);
+    return [...people].flatMap((user) => this.byUser.get(user) ?? []);
   }
 
   /** Decides whether a user sends a request. Both the budget and the request's sampled value to the user must cover the price. */

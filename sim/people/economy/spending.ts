@@ -93,7 +93,7 @@ export class SpendingPlan {
       return roundUp(addCost(NO_COST, this.tokensSince(sinceUs), microsPerThousand));
     const tariffs = world.payers.tariffsOf(treasurer.cluster, treasurer.speaker);
     const tariff = findTariff(tariffs, WALL_EPOCH_US + world.nowUs);
-    const paid = treasurer.billing.paidBetween(sinceUs, world.nowUs);
+    const paid = Math.max(0, treasurer.billing.paidBetween(sinceUs, world.nowUs));
     return shareOf(paid, sharePpm ?? (tariff === null ? 0 : sharePpmOf(tariff, purpose)));
   }
 

@@ -23,6 +23,7 @@ import type {
 } from '../../scenario/economy/resolved-economy.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { signClosure } from '../operators/account-changes.ts';
 import { Billing } from './billing.ts';
 import { signMistake } from './ledger-mistakes.ts';
 import { MoneyCourier } from './money-courier.ts';
@@ -65,7 +66,12 @@ export class Treasurer {
     this.genesis = genesisHash(world.identities, genesis);
     const accounts = world.payers.in(cluster).map((payer) => ({
       payer,
-      subscriptions: this.subscriptionsOf(payer.user),
+      subscriptions: [
+        ...this.subscriptionsOf(payer.user),
+        ...world.members
+          .ordersFor(payer.user, cluster)
+          .flatMap((order) => signClosure(world, cluster, payer.user, order)),
+      ].sort((left, right) => left.fromWallUs - right.fromWallUs),
       payments: [],
       rebates: [],
       bill: null,
@@ -136,6 +142,7 @@ export class Treasurer {
       subscriptions: new Map(billing.accounts.map(({ payer, subscriptions }) => [payer.user, subscriptions])),
       payments: billing.accounts.flatMap(({ payments }) => payments),
       spendings: [...outlays.taken],
+      refunds: [...billing.refunds],
       uses: new Map(billing.accounts.map(({ payer, uses }) => [payer.user, uses])),
     };
     const wallUs = WALL_EPOCH_US + world.nowUs;

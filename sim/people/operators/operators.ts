@@ -131,6 +131,17 @@ export class Operators implements Population {
     return this.world.identities.find(`operator 1 of ${spec.cluster}`)!;
   }
 
+  /** Lists a cluster's founders and every operator that a proposal would admit. What they all sign is valid in any term. */
+  everyoneOf(cluster: number): readonly Peer[] {
+    const { identities, scenario } = this.world;
+    const everyone: Peer[] = [];
+    for (;;) {
+      const next = identities.find(`operator ${everyone.length + 1} of ${scenario.clusters[cluster].name}`);
+      if (next === undefined) return everyone;
+      everyone.push(next);
+    }
+  }
+
   holds(peer: Peer): boolean {
     return this.clusters.has(peer);
   }

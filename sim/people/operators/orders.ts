@@ -1,6 +1,7 @@
 import type { Agreement } from '../../../core/peering/agreements.ts';
 import { DRAIN, POD_OVERRIDE, FIND_CLUSTERS, PEERING } from '../../../core/schema/kinds.ts';
 import { MODEL_ORDERS } from '../../../core/schema/model-bodies.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
 import { SET } from '../../../core/settings/settings.ts';
 import { registrarOf } from '../../base/agreements.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -18,6 +19,8 @@ import { VouchSubmitter } from './vouchers.ts';
 import { isStanding, receiptFrom, type Receipt } from '../base/receipt.ts';
 import { READY } from '../../../core/node/node-state.ts';
 import { MajorityResets } from './majority-resets.ts';
+import { AccountChange } from './account-changes.ts';
+import type { Measures } from './measures.ts';
 import { Sanction } from './sanctions.ts';
 
 /** Retry delay if an owner still has an open request. */
@@ -43,6 +46,8 @@ export class Orders implements Actor {
   readonly majorityResets: MajorityResets;
   /** The sanctions that have begun, by task. */
   readonly sanctions = new Map<number, Sanction>();
+  readonly accountChanges = new Map<number, AccountChange>();
+  /** True if operators take any measure on an account or a pod. */
   readonly hasSanctions: boolean;
   private readonly world: World;
   private readonly tasks: readonly Task[];
@@ -56,7 +61,9 @@ export class Orders implements Actor {
     this.keyOwners = new KeyOwners(world);
     this.majorityResets = new MajorityResets(world);
     const { orders = [], vouches = [] } = world.scenario;
-    this.hasSanctions = orders.some(({ kind }) => ['lockOwners', 'erasePods', 'sparePods'].includes(kind));
+    this.hasSanctions = orders.some(({ kind }) =>
+      ['lockOwners', 'erasePods', 'sparePods', 'changeAccount'].includes(kind),
+    );
     const submitted = vouches
       .filter(({ isSubmitted }) => isSubmitted)
       .map((vouch): Task => {
@@ -180,6 +187,11 @@ export class Orders implements Actor {
         this.sanctions.get(slot)!.act();
         this.schedule(slot, world.nowUs + BUSY_US);
         return;
+      case 'changeAccount':
+        if (isFirst) this.accountChanges.set(slot, new AccountChange(world, cluster, order));
+        this.accountChanges.get(slot)!.act();
+        this.schedule(slot, world.nowUs + BUSY_US);
+        return;
       case 'withdrawConsents':
         consentFlows.withdrawAll(podOwners.pods[pod]);
         return;
@@ -211,6 +223,13 @@ export class Orders implements Actor {
     }
   }
 
+  /** Returns the sanctions and changes that have begun on an account. */
+  measuresOn(person: Peer): Measures[] {
+    return [...this.sanctions.values(), ...this.accountChanges.values()].filter(
+      ({ account }) => account === person,
+    );
+  }
+
   private schedule(slot: number, atUs: number): void {
     const { world } = this;
     const cluster = Math.max(0, this.tasks[slot].cluster);
@@ -229,6 +248,7 @@ export class Orders implements Actor {
         machines.flatMap(({ spec }) => (order.nodes.includes(spec.name) ? [spec.cluster] : [])),
       );
     if ('between' in order) return inClusters(order.between);
+    if ('cluster' in order) return inClusters([order.cluster]);
     if ('clusters' in order) return inClusters(order.clusters);
     if (!('pods' in order)) return [{ order, cluster: -1, pod: -1 }];
     return order.pods.map((name) => {

@@ -27,7 +27,7 @@ import { timeoutCodeOf, type PodRequest } from './owned-pod.ts';
 import { deadlineOf, POD_TIMEOUT_US, withDecryptConsent } from './pod-actions.ts';
 import { earlyConfirmationUs } from '../../invariants/fault-model/clock-jumps.ts';
 
-/** The boot number in the ids of chunk calls. Their `n` is the request's `n` times `CALLS`, plus a counter. */
+/** The boot number in the ids of chunk calls. Their `n` is the request's position times `CALLS`, plus a counter. */
 export const CHUNK_BOOT = 2;
 export const CALLS = 2 ** 16;
 /** The retry interval, and the grace period after a deadline. */
@@ -183,7 +183,7 @@ function startCall(
   request.dueUs = world.nowUs + POD_TIMEOUT_US;
   transfer.sinceUs = world.nowUs;
   transfer.call = chunk && {
-    n: request.n * CALLS + transfer.calls++,
+    n: (request.n - world.podOwners.offset) * CALLS + transfer.calls++,
     index: chunk.index,
     version: chunk.version,
     body: { ...request.body!, ...chunk.fields },

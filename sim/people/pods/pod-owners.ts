@@ -70,22 +70,23 @@ export class PodOwners implements Population {
   open = 0;
   onEnded: ((request: PodRequest) => void) | null = null;
   readonly firstPeer: Peer;
+  /** The offset of the requests' numbers. */
+  readonly offset: number;
   private readonly world: World;
   private readonly groups: readonly Group[];
-  private readonly groupOf: number[] = [];
-  private readonly ofPerson: PodRequest[][] = [];
+  private readonly byPerson = new Map<Peer, { readonly group: number; readonly requests: PodRequest[] }>();
   private readonly byId = new Map<string, OwnedPod>();
 
   constructor(world: World) {
     this.world = world;
     this.firstPeer = world.identities.names.length;
+    this.offset = world.members.offsetOf('pods');
     this.groups = (world.scenario.pods ?? []).map((pods, i) => {
-      const owners = Array.from({ length: pods.people }, (_, k) => {
-        this.groupOf.push(i);
-        this.ofPerson.push([]);
-        return world.addPeer(`pod owner ${k} of ${pods.cluster}, pods ${i}`);
-      });
       const cluster = world.scenario.clusters.findIndex(({ name }) => name === pods.cluster);
+      const owners = Array.from({ length: pods.people }, (_, k) =>
+        world.members.enlist('pods', cluster, `pod owner ${k} of ${pods.cluster}, pods ${i}`),
+      );
+      for (const owner of owners) this.byPerson.set(owner, { group: i, requests: [] });
       const region = world.regionOf(world.scenario.clusters[cluster].region);
       const root = drawKeyed(world.roots.users, keyOfName(`pods of ${pods.cluster}`), i);
       const group: Group = {
@@ -109,7 +110,7 @@ export class PodOwners implements Population {
   }
 
   regionOf(person: Peer): number {
-    return this.groups[this.groupOf[person - this.firstPeer]].region;
+    return this.groups[this.byPerson.get(person)!.group].region;
   }
 
   in(cluster: number): Peer[] {
@@ -117,19 +118,19 @@ export class PodOwners implements Population {
   }
 
   clusterOf(person: Peer): number {
-    return this.groups[this.groupOf[person - this.firstPeer]].cluster;
+    return this.groups[this.byPerson.get(person)!.group].cluster;
   }
 
   /** Returns the request that a message belongs to. The calls of a transfer belong to their read or write. */
   requestOf({ origin, originBoot, n }: Pick<Envelope, 'origin' | 'originBoot' | 'n'>): PodRequest | null {
-    if (originBoot === CONSENT_FLOW_BOOT || origin < this.firstPeer) return null;
-    const number = originBoot === CHUNK_BOOT ? Math.floor(n / CALLS) : n;
-    return this.ofPerson[origin - this.firstPeer]?.[number - 1] ?? null;
+    if (originBoot === CONSENT_FLOW_BOOT) return null;
+    const number = originBoot === CHUNK_BOOT ? Math.floor(n / CALLS) : n - this.offset;
+    return this.byPerson.get(origin)?.requests[number - 1] ?? null;
   }
 
   /** Returns true for the messages that move one chunk of an upload or download. */
   isChunkCall({ origin, originBoot }: Envelope): boolean {
-    return originBoot === CHUNK_BOOT && origin >= this.firstPeer;
+    return originBoot === CHUNK_BOOT && this.byPerson.has(origin);
   }
 
   writeOf({ writer: origin, writerBoot: originBoot, n }: Version): PodRequest | null {
@@ -243,7 +244,9 @@ export class PodOwners implements Population {
   /** Reads the pod under an existing consent, or else requests consent. */
   private visit(pod: OwnedPod, visitor: Peer, consent: ResolvedConsent): void {
     const { consentFlows, nowUs } = this.world;
-    const last = consentFlows.all.findLast((one) => one.pod === pod && one.proposer === visitor);
+    const last = consentFlows.all.findLast(
+      (one) => one.pod === pod && one.proposer === visitor && one.wanted.use === READING_USE,
+    );
     if (last?.state === 'permitted') this.ask(pod, 'read', visitor, true, last);
     else if (last?.state !== 'open') {
       const untilWallUs = WALL_EPOCH_US + nowUs + CONSENT_US;
@@ -275,6 +278,13 @@ export class PodOwners implements Population {
     return request;
   }
 
+  /** Makes a person read or write each of their pods that is in use and has no open request. */
+  tryAgain(person: Peer, act: 'read' | 'write'): void {
+    for (const pod of this.pods)
+      if (pod.owner === person && pod.requests.length > 0 && pod.open === null)
+        this.ask(pod, act, person, true);
+  }
+
   private addPolicy(pod: OwnedPod, policy: DataLocationPolicy): void {
     const { homeRegion, ageUs } = this.groups[pod.group].pods;
     const document = signPolicy(this.world, pod, pod.policies.length + 1, homeRegion, policy, ageUs);
@@ -292,7 +302,7 @@ export class PodOwners implements Population {
   ): void {
     const { nowUs } = this.world;
     const group = this.groups[pod.group];
-    const own = this.ofPerson[person - this.firstPeer];
+    const own = this.byPerson.get(person)!.requests;
     const personKey = this.world.keyOf(person);
     const isProbe = gateway !== undefined;
     if (aim === 'rule' && pod.policies[pod.policies.length - 1].inForceUs < Infinity) {
@@ -306,7 +316,7 @@ export class PodOwners implements Population {
       act,
       kind: KIND_OF_ACTION[act],
       person,
-      n: own.length + 1,
+      n: this.offset + own.length + 1,
       isConsented,
       flow,
       // Policy changes always use the first device.

@@ -133,8 +133,13 @@ export class Users implements Population {
 
   /** Returns the gateway that the scenario names for a person, if they are one of these users. */
   gatewayNameOf(person: Peer): string | undefined {
-    const i = person - this.firstPeer;
-    return i < 0 || i >= this.groups.length ? undefined : this.workloads[this.groups[i]].workload.gateway;
+    const i = this.workloadOf(person);
+    return i === undefined ? undefined : this.workloads[i].workload.gateway;
+  }
+
+  /** Returns the index of a person's workload, if they are one of these users. */
+  workloadOf(person: Peer): number | undefined {
+    return person < this.firstPeer ? undefined : this.groups[person - this.firstPeer];
   }
 
   clusterOf(user: Peer): number {
@@ -235,6 +240,12 @@ export class Users implements Population {
     const want = createProbe(this.world, ask, this.sent);
     const plain = { cacheable: undefined, consentFlows: [], cancelAtUs: null, first: null, retries: 0 };
     return this.begin({ user, workload, want, ...plain }, gateway);
+  }
+
+  /** Sends an extra request for a person, if they are one of these users. */
+  tryAgain(person: Peer): void {
+    const i = this.workloadOf(person);
+    if (i !== undefined) this.probe(person, this.workloads[i].workload.asks[0], 0);
   }
 
   /** Sends a failed request again, with a new id and deadline. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import {
+  choiceField,
   countField,
   durationField,
   listField,
@@ -13,6 +14,7 @@ import { priceField } from '../places/peering-schema.ts';
 import { nodesField, pairField, placesField } from '../places/place-fields.ts';
 import { parametersSchema } from '../base/parameters-schema.ts';
 import { policyFields } from '../pods/pods-schema.ts';
+import { ACCOUNT_ACTIONS } from './resolved-orders.ts';
 import { modelName, trustLevel } from '../base/domain-fields.ts';
 
 const EXACT_PODS = "a pod, e.g. france/pod-3 or p3 for the scenario's third pod, or a list of pods";
@@ -116,6 +118,21 @@ const orderFields = {
   ).optional(),
   sparePods: podsField(
     'Operators try to erase these pods under a void notice and with too few signatures.',
+  ).optional(),
+  changeAccount: mapField(
+    "Changes a member's account. The member then tries each of its roles and API keys again.",
+    {
+      in: placesField('The clusters that each get one such change.'),
+      member: countField(
+        "The member's number. A cluster's users come first, then the owners of agents and of pods.",
+        1,
+        1_000_000,
+      ),
+      action: choiceField(
+        '`createKey`: the member creates an API key. `revokeKey`: operators revoke its latest key. `lock` and `close`: they lock or close the account for 8s. `refund`: the member pays 3 units in advance and gets 2 back. `reverseRefund`: that refund is reversed after 8s. `transfer`: the 2 units go to the next member. `replace`: the same, and the account is closed permanently.',
+        ACCOUNT_ACTIONS,
+      ),
+    },
   ).optional(),
   stopAgents: placesField('Owners stop all their agents in these clusters.').optional(),
   revokeAgents: placesField('Owners revoke the consent for all their agents in these clusters.').optional(),

@@ -1,6 +1,7 @@
 import { findPolicyError } from '../../../core/schema/location-policy.ts';
 import { podNamesOf } from '../../people/pods/pod-names.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
+import { countMembers, type People } from './member-count.ts';
 import { ORDER_KINDS, type WrittenOrder } from './order-schema.ts';
 import { readParameters } from '../base/parameters-schema.ts';
 import { resolveNodeNames } from '../places/resolve-node-names.ts';
@@ -17,7 +18,7 @@ import { formatDuration } from '../../../formats/units.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
 import { explain } from '../../../core/wording/reason.ts';
 
-interface OrderContext extends ResolveContext {
+interface OrderContext extends ResolveContext, People {
   readonly models: SectionEntries<Model>;
   readonly pods: readonly ResolvedPods[];
 }
@@ -190,6 +191,16 @@ const RESOLVE: Resolve = {
   lockOwners: ofPods,
   erasePods: ofPods,
   sparePods: ofPods,
+  changeAccount: ({ in: words, member, action }, place, stage) =>
+    resolvePlaces(words, place.at('in'), stage.clusters, stage.problems).map((cluster) => {
+      const count = countMembers(stage, cluster);
+      const members = `${cluster} has ${count} ${count === 1 ? 'member' : 'members'}`;
+      if (member > count)
+        stage.problems.add(place.at('member'), members, 'the number of one of its users or owners');
+      else if (count === 1 && (action === 'transfer' || action === 'replace'))
+        stage.problems.add(place.at('action'), members, 'a second member, to get the credit');
+      return { kind: 'changeAccount', cluster, member, action };
+    }),
   stopAgents: inClusters,
   revokeAgents: inClusters,
   askAgents: inClusters,

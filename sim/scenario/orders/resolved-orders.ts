@@ -64,6 +64,7 @@ export type ResolvedOrder =
     } & Timed)
   /** Operators lock the pods' owners, erase the pods after notice, or try to erase them without a valid order. */
   | ({ readonly kind: 'lockOwners' | 'erasePods' | 'sparePods'; readonly pods: readonly string[] } & Timed)
+  | AccountOrder
   /** All agent owners in these clusters stop their agents, revoke consent, or query their status. */
   | ({
       readonly kind: 'stopAgents' | 'revokeAgents' | 'askAgents';
@@ -73,6 +74,31 @@ export type ResolvedOrder =
   | ({ readonly kind: 'createApiKey' | 'revokeApiKeys'; readonly clusters: readonly string[] } & Timed)
   /** A client asks each of these clusters for the clusters that it has discovered. */
   | ({ readonly kind: 'listClusters'; readonly clusters: readonly string[] } & Timed);
+
+/** The things that can happen to an account. docs/reference/scenario.md describes them. */
+export const ACCOUNT_ACTIONS = [
+  'createKey',
+  'revokeKey',
+  'lock',
+  'close',
+  'refund',
+  'reverseRefund',
+  'transfer',
+  'replace',
+] as const;
+export type AccountAction = (typeof ACCOUNT_ACTIONS)[number];
+
+/** A change to the account of one member of a cluster. */
+export interface AccountOrder extends Timed {
+  /** The kind of order. */
+  readonly kind: 'changeAccount';
+  /** The member's cluster. */
+  readonly cluster: string;
+  /** The member's number, from 1. */
+  readonly member: number;
+  /** What happens to the account. */
+  readonly action: AccountAction;
+}
 
 interface Timed {
   readonly atUs: number;

@@ -88,6 +88,7 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
   lockOwners: ofPods,
   erasePods: ofPods,
   sparePods: ofPods,
+  changeAccount: ({ cluster, member, action }) => ({ in: cluster, member, action }),
   stopAgents: inClusters,
   revokeAgents: inClusters,
   askAgents: inClusters,

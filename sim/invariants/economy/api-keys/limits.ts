@@ -8,6 +8,7 @@ import { withinModel } from '../../fault-model/limits.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { isAlive, isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
+import { accountStateAt, mayRevoke } from '../support/standing.ts';
 import { keyHostsOf } from './revocation.ts';
 import { mayBeVoid } from '../../fault-model/salvages.ts';
 import { isCounted, UNKNOWN_DISK } from '../../support/host-sets.ts';
@@ -88,9 +89,10 @@ export class KeyLimitsCheck extends InternalCheck {
   private findError(
     world: World,
     gateway: Machine,
-    { id, grant, isRevoking }: OwnedKey,
+    key: OwnedKey,
     { spent, revocation }: KeyRecord,
   ): string | null {
+    const { id, grant, isRevoking } = key;
     const counted = spent.reduce((sum, { tokens }) => sum + tokens, 0);
     const least = this.least.of(gateway).get(id) ?? 0;
     const most = this.used.get(id) ?? 0;
@@ -102,11 +104,15 @@ export class KeyLimitsCheck extends InternalCheck {
     const refusals = {
       revoked: revocation !== null || (hasVoided && mayBeVoid(world, grant.issuedWallUs)),
       expired: world.stepper.clockOf(gateway).wallUs >= grant.untilWallUs,
-      'no-account': !gateway.node.config.genesis.operators.includes(ownPeerOf(world, gateway, grant.owner)),
+      'no-account':
+        !gateway.node.config.genesis.operators.includes(ownPeerOf(world, gateway, grant.owner)) &&
+        accountStateAt(world, gateway, grant.owner) !== 'open',
       'used-up': counted >= (grant.quotaTokens ?? Infinity),
     };
     const [due] = Object.entries(refusals).find(([, applies]) => applies) ?? ['active'];
     const status = world.orders.keyOwners.statusAt(gateway, id);
+    // `api-key-revocation` says when the operators' measures must revoke a key.
+    if (status === 'revoked' && mayRevoke(world, gateway, key)) return null;
     return status === due || status === 'unverified'
       ? null
       : `treats an API key as ${status} instead of ${due}`;

@@ -4,6 +4,7 @@ import type { World } from '../../../world/world.ts';
 import { withinModel } from '../../fault-model/limits.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { mustBeVoid } from '../../fault-model/salvages.ts';
+import { findKnownRevocation } from '../support/standing.ts';
 
 /** The promised 30 seconds, plus the drift of a monotonic clock. */
 const LIMIT_US = 30_010_000;
@@ -13,12 +14,13 @@ export class KeyRevocationCheck extends Guarantee {
   readonly name = 'api-key-revocation';
   readonly holds = withinModel('api-keys');
   readonly promise =
-    'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup, nor a key that a salvage has voided';
+    'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup, nor a key that a salvage has voided; a gateway that knows of an operator’s revocation, or of a lock or closure since the key was created, never accepts it again';
   readonly watches = { ticks: true } as const;
 
   override onTick(world: World): void {
     for (const key of world.orders.keyOwners.keys) {
       this.checkVoided(world, key);
+      if (world.orders.hasSanctions) this.checkMeasures(world, key);
       const { grant, revokedUs, triedAt, acceptedAt } = key;
       if (revokedUs === null || world.nowUs < revokedUs + LIMIT_US) continue;
       this.checked += triedAt.length;
@@ -27,6 +29,19 @@ export class KeyRevocationCheck extends Guarantee {
           { by: spec.cluster },
           world,
           `${spec.name} still accepts the revoked API key "${grant.label}"`,
+        );
+    }
+  }
+
+  private checkMeasures(world: World, key: OwnedKey): void {
+    for (const gateway of key.triedAt) {
+      const measure = gateway.adversary === null ? findKnownRevocation(world, gateway, key) : null;
+      if (measure === null) continue;
+      this.checked++;
+      if (key.acceptedAt.includes(gateway))
+        this.violateAlways(
+          world,
+          `${gateway.spec.name} accepts the API key "${key.grant.label}" after a ${measure}`,
         );
     }
   }

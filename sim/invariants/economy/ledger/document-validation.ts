@@ -11,7 +11,7 @@ import { InternalCheck, type Handled, type Sent } from '../../support/invariant.
 import { KnownAccounts, type EffectiveTariff } from '../support/accounts.ts';
 import { findBrokenRule } from '../support/tariff-rules.ts';
 import { indexOfLedger, signatureOf, indexOfWrittenLedger } from '../support/ledger-index.ts';
-import { SECOND_US, LATE_US } from '../../support/node-conditions.ts';
+import { SECOND_US, LATE_US, ownPeerOf } from '../../support/node-conditions.ts';
 import { HOUR_US } from '../../support/constants.ts';
 import { codeOf, explain } from '../../../../core/wording/reason.ts';
 
@@ -138,6 +138,11 @@ function check(
   if (signers.size < (isEntry ? 1 : threshold)) return 'too few operators have signed it';
   // These documents are valid only while their block or closure stands.
   if (/^(notice|order) /.test(reversal?.entry ?? '')) return null;
+  // Of two drafts that spend the same credit, a node that has one refuses the other.
+  const serial = Number(/^refund (\d+) /.exec(reversal?.entry ?? '')?.[1] ?? Infinity);
+  const account = ownPeerOf(world, machine, reversal?.subscriber ?? machine.peer);
+  if (serial < (indexOfLedger(machine)?.refunds.filter(({ from }) => from === account).length ?? 0))
+    return 'the account has had another refund since it was drafted';
   if (reversal?.sort === TARIFF && indexOfLedger(machine)?.tariffs.has(reversal.entry) !== true)
     return 'it names no known tariff';
   const error = spending === null ? '' : checkSpending(spending);

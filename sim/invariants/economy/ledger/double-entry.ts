@@ -68,7 +68,15 @@ const SPENT = ['operations', 'infrastructure', 'jobs', 'levy'];
 
 function balancesOf(
   { scenario, identities }: World,
-  { tariffs, subscriptions, payments, spendings, uses, wallUs }: NonNullable<Treasurer['papers']>,
+  {
+    tariffs,
+    subscriptions,
+    payments,
+    spendings,
+    refunds = [],
+    uses,
+    wallUs,
+  }: NonNullable<Treasurer['papers']>,
 ): Map<string, number> {
   // Subscribers' accounts are keyed by peer until the end, which is faster than building a name for each entry.
   const balances = new Map<string | Peer, { micros: number }>();
@@ -84,6 +92,10 @@ function balancesOf(
   for (const { purpose, subscriber, isImport, micros } of spendings.filter((one) => one.wallUs <= wallUs)) {
     add(subscriber ?? 'cash', -micros);
     add(subscriber !== null ? 'rebate' : isImport ? 'imports' : SPENT[purpose], micros);
+  }
+  for (const { from, to, micros } of refunds) {
+    add(from, micros);
+    add(to ?? 'cash', -micros);
   }
   for (const [user, terms] of subscriptions)
     for (const charge of chargesOf(scenario.parameters, tariffs, terms, uses.get(user) ?? [], wallUs)) {

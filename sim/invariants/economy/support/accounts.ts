@@ -8,7 +8,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { chargesOf, microsOf } from './charges.ts';
-import { indexOfWrittenLedger, type LedgerIndex, entriesInForce } from './ledger-index.ts';
+import { indexOfWrittenLedger, type LedgerIndex, entriesInForce, refundedOf } from './ledger-index.ts';
 import { DAY_US } from '../../support/constants.ts';
 import { writtenBy } from '../../support/written-records.ts';
 import type { DecisionLog } from '../../../people/governance/expected-settings.ts';
@@ -74,7 +74,7 @@ export class KnownAccounts {
   }
 }
 
-/** Returns a subscriber's charges up to the month of `dueWallUs`, less the credits up to `paidWallUs`. */
+/** Returns a subscriber's charges up to the month of `dueWallUs`, less the net credits up to `paidWallUs`. */
 export function debtOf(
   tariffs: readonly EffectiveTariff[],
   machine: Machine,
@@ -95,7 +95,9 @@ export function debtOf(
     .flatMap(({ payment, spending }) => payment ?? spending ?? [])
     .filter(({ wallUs }) => wallUs <= paidWallUs);
   return (
-    charges.reduce((sum, one) => sum + microsOf(one), 0) - credits.reduce((sum, one) => sum + one.micros, 0)
+    charges.reduce((sum, one) => sum + microsOf(one), 0) -
+    credits.reduce((sum, one) => sum + one.micros, 0) +
+    refundedOf(machine, subscriber, paidWallUs)
   );
 }
 

@@ -17,6 +17,17 @@ export interface LedgerIndex {
   readonly buckets: Map<number, string[]>;
   /** The entries that reversals refer to, as `"<name> <kind> <subscriber>"`. */
   readonly reversed: Set<string>;
+  /** The refunds and transfers of credit, including those that were reversed. */
+  readonly refunds: IndexedRefund[];
+}
+
+interface IndexedRefund {
+  readonly name: string;
+  readonly from: Peer;
+  /** The id of the account that gets the credit, or `cash`. */
+  readonly to: string;
+  readonly micros: number;
+  readonly wallUs: number;
 }
 
 interface Reading extends LedgerIndex {
@@ -24,6 +35,9 @@ interface Reading extends LedgerIndex {
   /** A map iterator that is never exhausted, so it also yields documents that are added later. */
   readonly unread: Iterator<[string, LedgerDocument]>;
 }
+
+/** The kind of entry that the reversal of a refund names. */
+const SPENDING = 3;
 
 const readings = new WeakMap<object, Reading>();
 
@@ -48,6 +62,7 @@ function indexOf(documents: ReadonlyMap<string, LedgerDocument> | undefined): Le
       bySubscriber: new Map(),
       buckets: new Map(),
       reversed: new Set(),
+      refunds: [],
       read: new Set(),
       unread: documents.entries(),
     };
@@ -63,7 +78,7 @@ function indexOf(documents: ReadonlyMap<string, LedgerDocument> | undefined): Le
 }
 
 function addDocument(
-  { tariffs, subscriptions, names, bySubscriber, buckets, reversed }: LedgerIndex,
+  { tariffs, subscriptions, names, bySubscriber, buckets, reversed, refunds }: LedgerIndex,
   document: LedgerDocument,
   name: string,
 ): void {
@@ -71,6 +86,10 @@ function addDocument(
   const subscriber = (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
   if (subscriber !== null) append(bySubscriber, subscriber, name);
   if (reversal) reversed.add(`${reversal.entry} ${reversal.sort} ${reversal.subscriber}`);
+  if (reversal?.entry.startsWith('refund ')) {
+    const [, , micros, to] = reversal.entry.split(' ');
+    refunds.push({ name, from: subscriber!, to, micros: Number(micros), wallUs: reversal.wallUs });
+  }
   append(buckets, bucketOf(name), name);
   names.set(signatureOf(document), name);
   if (tariff !== null) tariffs.set(name, tariff);
@@ -118,6 +137,18 @@ export function signatureOf({
   reversal,
 }: LedgerDocument): string | undefined {
   return (tariff ?? subscription ?? payment ?? spending ?? reversal)!.signatures[0]?.signature;
+}
+
+/** Returns the credit that refunds and transfers have taken from an account up to a date, less what they have brought it. */
+export function refundedOf(machine: Machine, subscriber: Peer, untilWallUs: number): number {
+  const { refunds, reversed } = indexOfLedger(machine)!;
+  const id = machine.node.pure.idOf(subscriber);
+  return refunds
+    .filter(({ name, from, wallUs }) => wallUs <= untilWallUs && !reversed.has(`${name} ${SPENDING} ${from}`))
+    .reduce(
+      (sum, { from, to, micros }) => sum + (from === subscriber ? micros : 0) - (to === id ? micros : 0),
+      0,
+    );
 }
 
 /** Returns a node's subscriptions, payments and spending that no reversal cancels, optionally for one subscriber. */

@@ -4,9 +4,9 @@ import type { World } from '../../../world/world.ts';
 import { hasLostData } from '../../fault-model/history.ts';
 import { onceSettled } from '../../fault-model/limits.ts';
 import { healthyForUs } from '../../fault-model/settled.ts';
-import { Guarantee, type Sent } from '../../support/invariant.ts';
+import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
-import { STEP_RESULT, STORE } from '../../../../core/schema/kinds.ts';
+import { ASK, STEP_RESULT, STORE } from '../../../../core/schema/kinds.ts';
 
 /** Time for a usage record to reach the gateways that store it. */
 const REPORTED_US = 15_000_000;
@@ -27,9 +27,11 @@ export class AgentMeteringCheck extends Guarantee {
   override readonly subject = 'agents';
   readonly promise =
     'each agent step of a subscriber is metered exactly once, however often its host restarts';
-  readonly watches = { sent: [STORE, STEP_RESULT], ticks: true } as const;
+  readonly watches = { handled: [ASK], sent: [STORE, STEP_RESULT], ticks: true } as const;
   private readonly accounts = new KnownAccounts();
   private readonly done = new Map<string, Done>();
+  /** The possible ids of the usage records of requests, which share an account with the steps. */
+  private readonly ofRequests = new Set<string>();
 
   override onTick(world: World): void {
     const { treasurers, machines, owners } = world;
@@ -40,6 +42,15 @@ export class AgentMeteringCheck extends Guarantee {
       if (members.some((one) => hasLostData(one) || healthyForUs(world, one) < REPORTED_US)) continue;
       for (const done of this.done.values()) if (done.cluster === cluster) this.check(world, members, done);
     }
+  }
+
+  override onHandled(
+    { treasurers, users, payers, scenario }: World,
+    envelope: Handled<AgentMeteringCheck>,
+  ): void {
+    if (treasurers.list.length === 0 || scenario.hasSharedAccounts !== true) return;
+    const request = users.requestOf(envelope);
+    if (request !== null) for (const id of payers.useIdsOf(request)) this.ofRequests.add(id);
   }
 
   override onSent(world: World, { kind, from, origin, originBoot, n, body }: Sent<AgentMeteringCheck>): void {
@@ -68,7 +79,9 @@ export class AgentMeteringCheck extends Guarantee {
     const ids = new Set(
       members.flatMap((machine) => {
         const uses = usesOnDisk(world, machine, owner);
-        return uses.flatMap(({ id, mibHours }) => (mibHours === null ? [id] : []));
+        return uses.flatMap(({ id, mibHours }) =>
+          mibHours === null && !this.ofRequests.has(id) ? [id] : [],
+        );
       }),
     );
     this.checked++;

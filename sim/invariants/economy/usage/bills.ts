@@ -86,7 +86,7 @@ export class BillAmountsCheck extends Guarantee {
 
   private check(
     world: World,
-    { cluster }: Treasurer,
+    { cluster, billing }: Treasurer,
     { payer, payments, rebates, uses, subscriptions }: Account,
     { wallUs: billedWallUs, micros, ...known }: NonNullable<Account['bill']>,
   ): void {
@@ -99,7 +99,11 @@ export class BillAmountsCheck extends Guarantee {
       ...payments.filter(({ wallUs }) => wallUs < billedWallUs),
       ...rebates.slice(0, known.rebates),
     ];
-    const paid = credits.reduce((sum, one) => sum + one.micros, 0);
+    let paid = credits.reduce((sum, one) => sum + one.micros, 0);
+    for (const refund of billing.refunds.slice(0, known.refunds)) {
+      if (refund.from === payer.user) paid -= refund.micros;
+      if (refund.to === payer.user) paid += refund.micros;
+    }
     // Operators may have used the tariffs of any of their nodes, or those that a gateway last showed.
     const now = this.viewsOf(world, members);
     const before = [...(this.views.get(cluster) ?? []), ...(this.shown.get(cluster) ?? [])];

@@ -1,9 +1,10 @@
 import { ASK, CROSS, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
+import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { UserRequest } from '../../../people/users/user-request.ts';
 import type { World } from '../../../world/world.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
-import { DEADLINE_EXCEEDED, LIFELINE } from '../../support/constants.ts';
+import { DEADLINE_EXCEEDED, LIFELINE, SKEW_US } from '../../support/constants.ts';
 import { Guarantee, INDEFINITE, labelOf, OK, type Handled, type Sent } from '../../support/invariant.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { ALL_KEEP, dayOf, KnownAccounts } from '../support/accounts.ts';
@@ -28,10 +29,12 @@ export class LifelineAllowanceCheck extends Guarantee {
     const machine = world.machines[envelope.to];
     const request = world.users.requestOf(envelope);
     if (world.treasurers.list.length === 0 || machine === undefined || request === null) return;
-    const day = `${request.user} ${dayOf(world, world.stepper.clockOf(machine).wallUs)}`;
+    const today = dayOf(world, world.stepper.clockOf(machine).wallUs);
+    const day = `${request.user} ${today}`;
     this.byDay.set(day, (this.byDay.get(day) ?? new Set<UserRequest>()).add(request));
     if (machine.adversary !== null || this.isDue.of(machine).has(request)) return;
     let left = this.accounts.termsOf(world, machine, request.user)?.tariff.lifelineRequests ?? 0;
+    left -= countSteps(world, request.user, today);
     // A gateway that gets only a count from the account's gateway cannot tell that it already includes a retry.
     const isReportedCounts = world.client.countGateways(machine.cluster) > ALL_KEEP;
     for (const other of this.byDay.get(day)!) {
@@ -62,4 +65,15 @@ export class LifelineAllowanceCheck extends Guarantee {
         request,
       );
   }
+}
+
+/** Counts the steps of a member's agents that a host may date to a day. Each uses up the allowance as a request does. */
+function countSteps(world: World, member: number, day: number): number {
+  return world.owners
+    .agentsOf(member)
+    .filter(
+      ({ askedUs, plan }) =>
+        dayOf(world, WALL_EPOCH_US + askedUs - SKEW_US) <= day && day <= dayOf(world, plan.beginByWallUs),
+    )
+    .reduce((sum, { plan }) => sum + plan.plan.steps.length, 0);
 }

@@ -118,7 +118,8 @@ export class StorageMeteringCheck extends Guarantee {
       members.every(
         (one) => (this.accounts.termsOf(world, one, payer.user)?.tariff.storageMicros ?? null) !== null,
       );
-    if (!isQuiet || subscriptions.at(-1)!.untilWallUs <= WALL_EPOCH_US + endUs) return;
+    if (!isQuiet || subscriptions.some(({ untilWallUs }) => untilWallUs <= WALL_EPOCH_US + world.nowUs))
+      return;
     const due = sizes.reduce((all, { bytes }) => all + mibHoursOf(world, bytes), 0);
     if (sum !== due)
       this.violate(world, `${who} is metered ${sum} MiB-hours for a day, but their pods used ${due}`);

@@ -1,32 +1,50 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
-import { POD_READ, POD_REQUESTS, REFUSED } from '../../../../core/schema/kinds.ts';
+import {
+  AGENT,
+  AGENT_STATE,
+  ANSWER,
+  ASK,
+  kindOf,
+  POD_READ,
+  POD_REQUESTS,
+  REFUSED,
+} from '../../../../core/schema/kinds.ts';
 import type { PodRead } from '../../../../core/schema/pod-records.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
-import type { Restriction } from '../../../people/operators/sanctions.ts';
+import type { Restriction } from '../../../people/operators/measures.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { accountStateAt } from '../../economy/support/standing.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { writtenBy } from '../../support/written-records.ts';
 import { keyOf, POD_REPLIES } from '../support/envelopes.ts';
 
+/** The requests other than those for pods, and the replies that serve them. */
+const OTHER_REQUESTS = [ASK, AGENT, kindOf('REQUEST', 30)] as const;
+const OTHER_REPLIES = [ANSWER, AGENT_STATE, kindOf('ANNOUNCE', 31)] as const;
+
 /** Checks that each node obeys the locks, blocks and closures that it has written to its disk (R2-14, R6.2-5). */
 export class LocksCheck extends Guarantee {
   readonly name = 'locks-enforced';
   readonly holds = ALWAYS;
-  override readonly subject = 'pods';
   readonly promise =
-    'a gateway that knows of a lock serves no new pod request of that account until it is unlocked, and no node that knows of a lock, a block or a closure gives the pod to another reader';
-  readonly watches = { handled: POD_REQUESTS, sent: POD_REPLIES } as const;
+    'a gateway that knows of a lock serves no new request, agent, API key or pod request of that account until it is unlocked, and no node that knows of a lock, a block or a closure gives the pod to another reader';
+  readonly watches = {
+    handled: [...POD_REQUESTS, ...OTHER_REQUESTS],
+    sent: [...POD_REPLIES, ...OTHER_REPLIES],
+  } as const;
   /** By node and request: the restriction that forbade it, or null if one of its attempts was allowed. */
   private readonly requests = new Map<string, Restriction | null>();
 
   override onHandled(world: World, envelope: Handled<LocksCheck>): void {
     const { kind, from, to, origin, body } = envelope;
+    if (!world.orders.hasSanctions) return;
     const machine = world.machines[to];
-    const key = `${to} ${keyOf(envelope)}`;
-    if (!world.orders.hasSanctions || machine.adversary !== null || this.requests.get(key) === null) return;
+    const isOther = OTHER_REQUESTS.some((one) => one === kind);
+    const key = `${to} ${keyOf(envelope)} ${isOther}`;
+    if (machine.adversary !== null || (isOther && from !== origin) || this.requests.get(key) === null) return;
     const lock = from === origin ? findLock(world, machine, origin) : undefined;
     // A compute node passes its own read on to a pod host.
     const isJudged = kind === POD_READ && from !== to;
@@ -39,14 +57,15 @@ export class LocksCheck extends Guarantee {
     const { name } = machine.spec;
     if (isLockRefusal(envelope) && findLock(world, machine, envelope.origin) === undefined)
       this.violate(world, `${name} refuses an account that is not locked`);
-    const restriction = this.requests.size > 0 && this.requests.get(`${envelope.from} ${keyOf(envelope)}`);
-    if (!restriction) return;
+    if (this.requests.size === 0) return;
+    const { kind, from, to, origin } = envelope;
+    const find = (isOther: boolean) => this.requests.get(`${from} ${keyOf(envelope)} ${isOther}`);
+    const isOther = OTHER_REPLIES.some((one) => one === kind);
+    const restriction = kind === REFUSED ? (find(false) ?? find(true)) : find(isOther);
+    if (!restriction || (isOther && to !== origin)) return;
     this.checked++;
-    if (envelope.kind !== REFUSED && isInForce(machine, restriction))
-      this.violate(
-        world,
-        `${name} serves ${world.identities.names[envelope.origin]} despite a ${restriction.kind}`,
-      );
+    if (kind !== REFUSED && isInForce(machine, restriction))
+      this.violate(world, `${name} serves ${world.identities.names[origin]} despite a ${restriction.kind}`);
   }
 }
 
@@ -60,18 +79,14 @@ function isInForce(machine: Machine, { name, lifting }: Restriction): boolean {
 }
 
 /** Returns the restrictions on an account, and on one of its pods, that a node knows to be in force. */
-function restrictionsOn(
-  { orders }: World,
-  machine: Machine,
-  owner: Peer,
-  number: number | null,
-): Restriction[] {
-  return [...orders.sanctions.values()]
-    .filter(({ pod }) => pod.owner === owner)
+function restrictionsOn(world: World, machine: Machine, owner: Peer, number: number | null): Restriction[] {
+  return world.orders
+    .measuresOn(owner)
     .flatMap(({ pod, restrictions }) =>
-      restrictions.filter(({ kind }) => kind !== 'block' || pod.number === number),
+      restrictions.filter(({ kind }) => kind !== 'block' || pod?.number === number),
     )
-    .filter((one) => isInForce(machine, one));
+    .filter((one) => isInForce(machine, one))
+    .filter(({ kind }) => kind !== 'closure' || accountStateAt(world, machine, owner) === 'closed');
 }
 
 function findLock(world: World, machine: Machine, person: Peer): Restriction | undefined {

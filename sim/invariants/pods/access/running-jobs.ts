@@ -20,7 +20,7 @@ import { nameOf, endOf } from '../../support/pod-policies.ts';
 import { storesWithdrawal } from './consent.ts';
 import { knowsAlive } from '../../support/host-views.ts';
 import { mayBeVoid } from '../../fault-model/salvages.ts';
-import { mayBeSuspended } from '../../fault-model/restrictions.ts';
+import { mayBeLocked, mayBeSuspended } from '../../fault-model/restrictions.ts';
 import { podHostsOf, policiesOn } from '../../support/stored-data.ts';
 import { mayBeExpired } from '../../fault-model/replicas.ts';
 
@@ -173,7 +173,7 @@ export class RunningJobsCheck extends Guarantee {
         report('confirms a running job’s consent after it has ended');
       return;
     }
-    if (mayBeSuspended(world, pod)) return;
+    if (mayBeSuspended(world, pod) || mayBeLocked(world, flow.proposer, 0)) return;
     const isWithdrawn = withdrawAskedUs < Infinity || round.veto !== null || pod.revokedTo > 0;
     const isVoid = mayBeVoid(world, (pattern?.terms ?? round.decided)?.wallUs ?? Infinity);
     if (!isExpired && !isWithdrawn && !isVoid && pod.deletedUs === Infinity && !mayBeExpired(world, pod))

@@ -1,0 +1,151 @@
+import { ENTRY_KINDS, type Subscription } from '../../../core/economy/ledger/documents.ts';
+import { memoTerms, type MemoTopic } from '../../../core/economy/ledger/memos.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
+import { genesisHash } from '../../../core/trust/genesis.ts';
+import { WALL_EPOCH_US } from '../../base/clocks.ts';
+import type { AccountAction, AccountOrder } from '../../scenario/orders/resolved-orders.ts';
+import type { World } from '../../world/world.ts';
+import type { OwnedKey } from '../economy/key-owners.ts';
+import { signMoney } from '../economy/signed-money.ts';
+import { Measures, RESTRICTION_US } from './measures.ts';
+
+/** A member pays this much in advance, and the operators then move a part of it. */
+const ADVANCE_MICROS = 3_000_000;
+const MOVED_MICROS = 2_000_000;
+/** A new key is created once the gateways know its owner's account, or know that it is unrestricted again. */
+const FIRST_KEY_US = SECOND_US;
+const NEXT_KEY_US = RESTRICTION_US + 2 * SECOND_US;
+
+/** Carries out one `changeAccount` order, after which the member tries everything again. */
+export class AccountChange extends Measures {
+  readonly pod = null;
+  /** The operators' revocation of one API key. */
+  revocation: { readonly name: string; readonly key: OwnedKey } | null = null;
+  protected readonly reason: AccountAction;
+  /** The member that gets transferred credit. After a replacement, it stands for the new key. */
+  private readonly next: Peer;
+
+  constructor(world: World, cluster: number, order: AccountOrder) {
+    const members = world.members.in(cluster);
+    super(world, cluster, members[order.member - 1]);
+    this.reason = order.action;
+    this.next = members[order.member % members.length];
+    switch (order.action) {
+      case 'createKey':
+        // Where the cluster bills, its treasurer opens the accounts.
+        if (world.scenario.clusters[cluster].economy === undefined)
+          this.add({ subscription: signSubscription(world, cluster, this.account, 0, NEVER_US) }, 0);
+        break;
+      case 'revokeKey':
+        this.revokeKey();
+        break;
+      case 'lock':
+        this.impose({ kind: 'lock' }, 0, RESTRICTION_US);
+        break;
+      case 'close':
+        this.close(order);
+        break;
+      case 'refund':
+      case 'reverseRefund':
+        this.moveCredit(null);
+        break;
+      case 'transfer':
+        this.moveCredit(this.next);
+        break;
+      case 'replace':
+        this.close(order);
+        this.moveCredit(this.next);
+        this.note('replacement', world.identities.idOf(this.next), world.identities.idOf(this.account));
+        this.note('name', world.identities.idOf(this.next), `Zoë ${order.member}`);
+    }
+  }
+
+  protected follow(elapsedUs: number): void {
+    const { world, cluster, account, reason } = this;
+    const { keyOwners } = world.orders;
+    const wantsKey =
+      reason === 'createKey'
+        ? elapsedUs === FIRST_KEY_US
+        : elapsedUs === NEXT_KEY_US && keyOwners.keysOf(account).length > 0;
+    if (wantsKey) keyOwners.create(cluster, account);
+    keyOwners.submit(cluster);
+    if (reason === 'createKey') return;
+    this.letRetry(account, elapsedUs);
+    if (reason === 'replace' || reason === 'transfer') this.letRetry(this.next, elapsedUs);
+  }
+
+  private revokeKey(): void {
+    const key = this.world.orders.keyOwners.keysOf(this.account).at(-1);
+    if (key === undefined) return;
+    this.revocation = { name: this.enter(this.termsOf({ kind: 'revocation', key: key.id }, 0), 0), key };
+  }
+
+  private close(order: AccountOrder): void {
+    const [closure, reopening] = signClosure(this.world, this.cluster, this.account, order);
+    this.restrictions.push({
+      kind: 'closure',
+      name: this.add({ subscription: closure }, 0, Infinity),
+      wallUs: closure.untilWallUs,
+      lifting: reopening === undefined ? '' : this.add({ subscription: reopening }, RESTRICTION_US, Infinity),
+      liftedWallUs: reopening?.fromWallUs ?? Infinity,
+    });
+  }
+
+  /** Enters an advance payment, and refunds or transfers a part of it. A reversed refund never enters the operators' books. */
+  private moveCredit(to: Peer | null): void {
+    const { world, cluster, account, genesis, reason } = this;
+    const { identities, operators, treasurers, orders } = world;
+    const serial = [...orders.accountChanges.values()].filter(
+      (one) => one.account === account && MOVES_CREDIT.includes(one.reason),
+    ).length;
+    const wallUs = this.wallUsAfter(0);
+    const reference = `advance ${serial + 1}`;
+    const terms = { genesis, subscriber: account, micros: ADVANCE_MICROS, wallUs, reference };
+    const payment = signMoney(identities, 'payment', terms, operators.everyoneOf(cluster));
+    this.note('assignment', this.add({ payment }, 0, Infinity), '');
+    const micros = MOVED_MICROS;
+    const action = { kind: 'refund', serial, micros, to: to === null ? null : identities.idOf(to) } as const;
+    const name = this.add({ reversal: this.sign(this.termsOf(action, 0)) }, 0, Infinity);
+    const billing = treasurers.list.find((one) => one.cluster === cluster)?.billing;
+    billing?.accounts.find(({ payer }) => payer.user === account)?.payments.push(payment);
+    if (reason === 'reverseRefund') this.reverse(name, ENTRY_KINDS.indexOf('spending'), RESTRICTION_US);
+    else billing?.refunds.push({ name, from: account, to, micros, wallUs, reference: reason });
+  }
+
+  private note(topic: MemoTopic, subject: string, text: string): void {
+    this.enter(memoTerms(topic, subject, this.wallUsAfter(0), text), 0);
+  }
+}
+
+const MOVES_CREDIT: readonly AccountAction[] = ['refund', 'reverseRefund', 'transfer', 'replace'];
+
+/** Returns the subscriptions with which an order closes an account and reopens it, if it does so. */
+export function signClosure(
+  world: World,
+  cluster: number,
+  subscriber: Peer,
+  { action, atUs }: AccountOrder,
+): Subscription[] {
+  if (action !== 'close' && action !== 'replace') return [];
+  const endWallUs = WALL_EPOCH_US + atUs;
+  const closure = signSubscription(world, cluster, subscriber, endWallUs - 1, endWallUs);
+  if (action === 'replace') return [closure];
+  return [closure, signSubscription(world, cluster, subscriber, endWallUs + RESTRICTION_US, NEVER_US)];
+}
+
+function signSubscription(
+  { identities, operators, machines, scenario }: World,
+  cluster: number,
+  subscriber: Peer,
+  fromWallUs: number,
+  untilWallUs: number,
+): Subscription {
+  const genesis = genesisHash(
+    identities,
+    operators.genesisOf(machines.find((one) => one.cluster === cluster)!),
+  );
+  const prepaidTokens = scenario.clusters[cluster].economy?.prepaidTokens ?? 0;
+  const terms = { genesis, subscriber, fromWallUs, untilWallUs, prepaidTokens };
+  return signMoney(identities, 'subscription', terms, operators.everyoneOf(cluster));
+}
