@@ -3,7 +3,6 @@ import type { SuppliedDocuments } from '../../../core/documents/documents.ts';
 import type { PeeringTerms } from '../../../core/schema/border-documents.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
 import { mintPeering, registrarOf } from '../../base/agreements.ts';
-import { isRenewal } from '../../base/peerings.ts';
 import type { Term } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -23,13 +22,23 @@ export class BoardSignaturesCheck extends Guarantee {
   readonly holds = ALWAYS;
   readonly promise =
     'an admission, a peering or its end takes effect on a node only if enough operators have signed it, not counting those whose removal the node knows; a renewed peering keeps its terms and gets its full lifetime again';
-  readonly watches = { sent: [DOCUMENTS] };
+  readonly watches = { sent: [DOCUMENTS], ticks: true } as const;
   /** The batches and offers that each node has accepted, and the batches that any node has. */
   private readonly accepted = new Map<Machine, Set<string>>();
   private readonly completed = new Set<string>();
   private readonly hashes = new WeakMap<BatchTerms, string>();
   /** The nodes whose boards are empty. They take the cluster's history from their sponsors. */
   private readonly applicants = new Set<Machine>();
+
+  override onTick(world: World): void {
+    for (const peering of world.boards?.signers.extensions.splice(0) ?? []) {
+      this.checked++;
+      const change = findChange(world, peering);
+      const { left, right } = peering;
+      if (change !== null)
+        this.violate(world, `the renewal of the peering of ${left.cluster} and ${right.cluster} ${change}`);
+    }
+  }
 
   override onSent(world: World, { from, to, body }: Sent<BoardSignaturesCheck>): void {
     if (world.boards === null || !world.operators.holds(from)) return;
@@ -109,8 +118,6 @@ export class BoardSignaturesCheck extends Guarantee {
       const isOurs = batches.some(({ peerings }) => peerings.some((one) => keyOf(one) === key));
       if (!isOurs || !this.accepted.get(machine)!.has(key))
         this.violate(world, `${name} applies a peering that only one side has signed`);
-      const change = isRenewal(peering) ? findChange(world, peering) : null;
-      if (change !== null) this.violate(world, `${name} applies the renewal of a peering, which ${change}`);
     }
   }
 }

@@ -20,7 +20,7 @@ const TRIES_PER_GATEWAY = 4;
 const TOKENS_PER_USE = 100;
 /** A key is used once per second, at each gateway in turn, this many times. */
 const USES = 12;
-/** A cluster's keys take these limits in turn: none, a quota that the uses reach, and a short lifetime with a larger quota. */
+/** An owner's keys take these limits in turn: none, a quota that the uses reach, and a short lifetime with a larger quota. */
 const LIMITS = [
   { quotaTokens: null, lastsUs: DAY_US },
   { quotaTokens: (USES / 2) * TOKENS_PER_USE, lastsUs: DAY_US },
@@ -67,10 +67,11 @@ export class KeyOwners {
     if (gateway === undefined) return;
     const count = this.keys.filter((key) => key.cluster === cluster).length;
     const issuedWallUs = WALL_EPOCH_US + nowUs;
-    const { quotaTokens, lastsUs } = LIMITS[count % LIMITS.length];
+    const owner = member ?? operators.operatorOf(gateway);
+    const { quotaTokens, lastsUs } = LIMITS[this.keysOf(owner).length % LIMITS.length];
     const terms = {
       genesis: genesisHash(identities, operators.genesisOf(gateway)),
-      owner: member ?? operators.operatorOf(gateway),
+      owner,
       secretHash: '',
       label: `key ${count + 1}`,
       regions: [gateway.spec.region],
@@ -98,17 +99,21 @@ export class KeyOwners {
     });
   }
 
+  /** Revokes the keys of the cluster's operator. */
   revokeAll(cluster: number): void {
-    for (const key of this.keys) {
-      if (key.cluster !== cluster || key.isRevoking) continue;
-      // Submit the revocation to a different gateway than the grant.
-      Object.assign(key, {
-        isRevoking: true,
-        isSettled: false,
-        tries: key.tries + TRIES_PER_GATEWAY,
-        dueUs: 0,
-      });
-    }
+    for (const key of this.keys)
+      if (key.cluster === cluster && this.world.operators.holds(key.grant.owner)) this.revoke(key);
+  }
+
+  revoke(key: OwnedKey): void {
+    if (key.isRevoking) return;
+    // Submit the revocation to a different gateway than the grant.
+    Object.assign(key, {
+      isRevoking: true,
+      isSettled: false,
+      tries: key.tries + TRIES_PER_GATEWAY,
+      dueUs: 0,
+    });
   }
 
   /** Uses the keys, and submits each grant and revocation that has no final reply yet. Returns false once all is done. */

@@ -37,6 +37,7 @@ export class AccountChange extends Measures {
         if (world.scenario.clusters[cluster].economy === undefined)
           this.add({ subscription: signSubscription(world, cluster, this.account, 0, NEVER_US) }, 0);
         break;
+      case 'dropKey':
       case 'revokeKey':
         this.revokeKey();
         break;
@@ -76,8 +77,10 @@ export class AccountChange extends Measures {
   }
 
   private revokeKey(): void {
-    const key = this.world.orders.keyOwners.keysOf(this.account).at(-1);
+    const { keyOwners } = this.world.orders;
+    const key = keyOwners.keysOf(this.account).at(-1);
     if (key === undefined) return;
+    if (this.reason === 'dropKey') return keyOwners.revoke(key);
     this.revocation = { name: this.enter(this.termsOf({ kind: 'revocation', key: key.id }, 0), 0), key };
   }
 

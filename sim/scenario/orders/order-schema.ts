@@ -129,7 +129,7 @@ const orderFields = {
         1_000_000,
       ),
       action: choiceField(
-        '`createKey`: the member creates an API key. `revokeKey`: operators revoke its latest key. `lock` and `close`: they lock or close the account for 8s. `refund`: the member pays 3 units in advance and gets 2 back. `reverseRefund`: that refund is reversed after 8s. `transfer`: the 2 units go to the next member. `replace`: the same, and the account is closed permanently.',
+        '`createKey`: the member creates an API key. `dropKey` and `revokeKey`: the member or the operators revoke its latest key. `lock` and `close`: they lock or close the account for 8s. `refund`: the member pays 3 units in advance and gets 2 back. `reverseRefund`: that refund is reversed after 8s. `transfer`: the 2 units go to the next member. `replace`: the same, and the account is closed permanently.',
         ACCOUNT_ACTIONS,
       ),
     },
@@ -140,7 +140,7 @@ const orderFields = {
     'Owners in these clusters query the status and first result of their agents.',
   ).optional(),
   createApiKey: placesField('An operator of each of these clusters creates an API key.').optional(),
-  revokeApiKeys: placesField('The API keys of these clusters are revoked by their owners.').optional(),
+  revokeApiKeys: placesField('The operators of these clusters revoke their own API keys.').optional(),
   listClusters: placesField(
     'A client asks each of these clusters which clusters it has discovered.',
   ).optional(),

@@ -70,7 +70,7 @@ export type ResolvedOrder =
       readonly kind: 'stopAgents' | 'revokeAgents' | 'askAgents';
       readonly clusters: readonly string[];
     } & Timed)
-  /** An operator of each of these clusters creates an API key, or revokes all keys. */
+  /** An operator of each of these clusters creates an API key, or revokes all its keys. */
   | ({ readonly kind: 'createApiKey' | 'revokeApiKeys'; readonly clusters: readonly string[] } & Timed)
   /** A client asks each of these clusters for the clusters that it has discovered. */
   | ({ readonly kind: 'listClusters'; readonly clusters: readonly string[] } & Timed);
@@ -78,6 +78,7 @@ export type ResolvedOrder =
 /** The things that can happen to an account. docs/reference/scenario.md describes them. */
 export const ACCOUNT_ACTIONS = [
   'createKey',
+  'dropKey',
   'revokeKey',
   'lock',
   'close',

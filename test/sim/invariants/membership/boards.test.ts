@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { mintPeering, registrarOf } from '../../../../sim/base/agreements.ts';
 import { unmetByBoards } from '../../../../sim/checks/unmet-boards.ts';
 import { loadScenario, loadScenarioText } from '../../../../sim/run/load.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
@@ -49,6 +50,17 @@ describe('simulated boards', () => {
       const watchers = [{ onStep: ({ boards }: World) => boards!.signers[record].clear() }];
       expect(simulate(scenario, { untilUs: 1e6, watchers }).verdict().reasons.join()).to.contain(violation);
     });
+
+  it('extend a peering with the admissions, and violate boards-signed if a renewal shortens it', () => {
+    const { world, checker } = simulate(scenario, { untilUs: 70e6 });
+    const [{ peering }] = world.machines.at(-1)!.node.bridge!.agreements.held.values();
+    const agreed = mintPeering(world.peerings.signed[1]!, registrarOf(world));
+    expect(peering.untilWallUs).to.be.above(agreed.untilWallUs);
+    expect(checker.breaches()).to.deep.equal([]);
+    world.boards!.signers.extensions.push({ ...peering, untilWallUs: agreed.untilWallUs });
+    checker.onTick(world);
+    expect(checker.breaches()[0]!.what).to.contain('does not give it its full lifetime again');
+  });
 
   it('violate signatures-spread if nodes stop exchanging them, and operators do not sign again', () => {
     const onStep = ({ boards, nowUs }: World): void => {
