@@ -16,7 +16,7 @@ const scenario = (action: string, member = 1): string => `
 scenario: accounts
 duration: 45s
 sharedAccounts: true
-${TOWN.replace('compute], count: 3,', 'compute, pod-host], count: 3, podStorage: 1GB,')}
+${TOWN.replace('compute], count: 3,', 'compute, pod-host], count: 3, podStorage: 1GB, trust: verified,')}
 economy: { fixed: 0EUR }
 parameters: { billingMonth: 1min, billingDay: 10s }
 users: [{ in: france, people: 2, rate: 1/h, from: 1s, until: 2s, demand: steady, asks: [{ model: lifeos/a-v1 }] }]
