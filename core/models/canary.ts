@@ -12,6 +12,7 @@ import { wouldFit } from './loading.ts';
 import { entryOf, MAX_POLLED, type ActiveVersion, type ModelHost } from './model-state.ts';
 import { lacksDiskSpace } from './next-pull.ts';
 import type { Node, Step } from './node.ts';
+import { sendVerdict } from './registry.ts';
 
 /** The time to wait for poll replies. */
 
@@ -42,6 +43,8 @@ export function isCanaryTurn(step: Step, model: string, current: ActiveVersion, 
 
 export function onFindCanary(step: Step, host: ModelHost, envelope: Envelope<typeof FIND_CANARY>): void {
   const { model, id } = envelope.body;
+  const verdict = host.registry.verdicts.get(id);
+  if (verdict !== undefined) sendVerdict(step, [envelope.from], verdict);
   const body: Canary = { model, id, isWilling: isWilling(step.node, host, model, id) };
   reply(step, envelope, CANARY, body);
   const current = host.currents.get(model);
@@ -54,7 +57,10 @@ function isWilling(node: Node, host: ModelHost, model: string, id: string): bool
   const current = host.currents.get(model);
   if (current === undefined || current.id === '') return false;
   // This node has finished the trial, so the caller only needs to wait for the verdict.
-  if (host.registry.verdicts.has(id) || host.signing?.terms.id === id) return true;
+  if (host.signing?.terms.id === id) return true;
+  // The caller must not wait for another node's verdict, which it rejects if that node has left the cluster.
+  const verdict = host.registry.verdicts.get(id);
+  if (verdict !== undefined) return verdict.judge === node.self;
   if (current.id === id) return current.isTrial;
   const entry = entryOf(host, id);
   if (entry === null) return true;

@@ -176,8 +176,12 @@ export function onModelRound(step: Step, host: ModelHost, envelope: Envelope<typ
 }
 
 export function spreadVerdict(step: Step, verdict: Verdict): void {
+  sendVerdict(step, sampleKeepers(step.node, step.node.config.parameters.gossipNodes), verdict);
+}
+
+export function sendVerdict(step: Step, to: readonly Peer[], verdict: Verdict): void {
   const news = { entries: [], channels: [], withdrawals: [], verdicts: [verdict], asks: false };
-  sendDocuments(step, sampleKeepers(step.node, step.node.config.parameters.gossipNodes), news, false);
+  sendDocuments(step, to, news, false);
 }
 
 function sendDocuments(step: Step, to: readonly Peer[], news: ModelNews, asks: boolean): void {

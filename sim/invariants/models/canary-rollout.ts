@@ -139,12 +139,13 @@ export class CanaryRolloutCheck extends InternalCheck {
     const { currents, registry, signing } = machine.node.models!;
     const { id: running = '', isTrial = false } = currents.get(model) ?? {};
     const entry = registry.entries.get(id);
-    const isJudged = isGoodAt(machine, id) !== undefined || signing?.terms.id === id;
+    const judge = signing?.terms.id === id ? machine.node.self : registry.verdicts.get(id)?.judge;
     const isUnfit =
       entry !== undefined &&
       (entry.requiredMemoryBytes > memoryFor(world, machine) ||
         !isCovered(machine.spec.region, entry.regions));
-    const willNever = running === '' || (!isJudged && (running === id ? !isTrial : isUnfit));
+    const isCandidate = running === id ? isTrial : !isUnfit;
+    const willNever = running === '' || (judge === undefined ? !isCandidate : judge !== machine.node.self);
     const isFalse = isWilling ? willNever : !willNever && (entry === undefined || hasRoomFor(machine, id));
     this.checked++;
     if (isFalse)

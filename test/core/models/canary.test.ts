@@ -75,6 +75,20 @@ describe('canary selection', () => {
     expect(otherUs).to.be.closeTo(SECOND_US, 1_000);
   });
 
+  it('R7.2-1: replaces a canary that has left, if a node knows neither it nor its verdict', () => {
+    const rig = releaseSecond({}, { parameters: { forgetUs: 20 * SECOND_US } });
+    rig.crash(THIRD);
+    rig.advance(90 * SECOND_US);
+    expect(NODES.map((name) => name !== THIRD && versionAt(rig, name))).to.deep.equal([2, 2, false, 2]);
+    rig.crash(FIRST);
+    rig.advance(60 * SECOND_US);
+    rig.boot(THIRD);
+    rig.advance(90 * SECOND_US);
+    expect(versionAt(rig, THIRD)).to.equal(2);
+    const judges = [...rig.node(THIRD).models!.registry.verdicts.values()].map(({ judge }) => judge);
+    expect(judges).to.deep.equal([rig.peer(THIRD)]);
+  });
+
   it('R7.2-1: adds one canary at a time when the first is stuck', () => {
     const rig = releaseSecond({}, { parameters: { canaryWaitUs: 20 * SECOND_US } });
     const stuck = [FIRST];
