@@ -9,6 +9,7 @@ import { drawAllGovernance } from './governance/governance.ts';
 import { drawAgendas, withAgenda } from './governance/agendas.ts';
 import { withAuthorityProposals } from './governance/authority.ts';
 import { drawFork } from './governance/forks.ts';
+import { drawInterruptedCount } from './governance/interrupted-counts.ts';
 import { drawLostValidators } from './governance/lost-validators.ts';
 import { drawLongPartition } from './membership/partitions.ts';
 import { drawHabits, type Habits } from './workload/habits.ts';
@@ -170,9 +171,13 @@ export function addGovernance(
   if (isOn && !profile.isQuiet) {
     const loss = drawLostValidators(scenario, deciding, window);
     if (loss !== null && schedule.add(loss)) Object.assign(deciding, loss.deciding);
+    const count = loss === null ? drawInterruptedCount(scenario, deciding, window) : null;
+    const isInterrupted = count !== null && schedule.add(count);
+    if (isInterrupted) Object.assign(deciding, count.deciding);
     const fork = drawFork(scenario, window);
     if (fork !== null && schedule.add(fork)) Object.assign(deciding, fork.deciding);
-    schedule.add({ faults: drawConsensusFaults(scenario, deciding, window) });
+    // Further faults in the same count would upset the sequence of rounds that the interruption needs.
+    if (!isInterrupted) schedule.add({ faults: drawConsensusFaults(scenario, deciding, window) });
   }
   return Object.keys(deciding).length === 0 ? {} : { deciding, ...reviewed };
 }

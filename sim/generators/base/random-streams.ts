@@ -88,6 +88,8 @@ export const STREAM_KEYS = {
   authority: 961,
   safeguards: 962,
   lostValidators: 8212,
+  interruptedCounts: 8251,
+  readmissions: 8231,
   linkCuts: 971,
   homeNetworks: 972,
   replacements: 981,

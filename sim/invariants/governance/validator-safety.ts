@@ -47,6 +47,14 @@ interface ValidatorState {
   readonly received: Map<string, number>;
 }
 
+/** The latest round in which a validator has voted at one height, in the current boot and in all earlier ones. */
+interface Progress {
+  readonly sinceUs: number;
+  boot: number;
+  round: number;
+  earlierRound: number;
+}
+
 /** Checks the rules that each validator must follow for consensus to be safe (R8.2-5). */
 export class ValidatorSafetyCheck extends InternalCheck {
   readonly name = 'validator-safety';
@@ -57,9 +65,11 @@ export class ValidatorSafetyCheck extends InternalCheck {
   readonly watches = { sent: [SIGN, STORE], handled: [GOVERNANCE_GOSSIP], ticks: true } as const;
   private readonly validators = new Map<string, ValidatorState>();
   /** Consensus states that validators have written, keyed by their serialised form. */
-  private readonly written = new Map<string, NonNullable<Governance['closing']>>();
+  private readonly written = new Map<string, StoredState>();
   /** The boot in which each vote was first written. A validator may always sign that vote again in later boots. */
   private readonly writtenIn = new Map<string, number>();
+  /** Keyed by the validator and the entry that the height follows, so it outlasts the loss of the validator's log. */
+  private readonly progress = new Map<string, Progress>();
 
   override onHandled(world: World, { to, body }: Handled<ValidatorSafetyCheck>): void {
     for (const { position } of body.documents)
@@ -210,31 +220,51 @@ export class ValidatorSafetyCheck extends InternalCheck {
     scope: Scope,
     vote: Vote,
   ): string | null {
-    if (!this.isOnDisk(machine, scope, vote)) return 'signs a vote that is not on its disk';
+    const stored = this.storedStateOf(machine, scope);
+    if (stored === undefined || !containsVote(stored, vote)) return 'signs a vote that is not on its disk';
+    if (!isBoundBy(stored, vote)) return 'signs a precommit that would not bind it after a restart';
     const validator = this.look(world, machine, held);
     // An entry has just been decided.
-    if (vote.entry === NONE || vote.height !== validator.height) return null;
+    if (vote.height !== validator.height) return null;
+    const progress = this.noteRound(world, machine, validator.head, vote.round);
+    const isSmall = held.archive.chain.electorate.length <= 3;
+    const mayForget = (fromUs: number): boolean =>
+      isSmall || exceedsValidatorLimit(world, scope.cluster ?? scope.name, fromUs);
+    // A recovered validator does not know how it voted in its earlier rounds, so it could equivocate there.
+    const isRevisited = (round: number): boolean =>
+      round <= progress.earlierRound && !mayForget(progress.sinceUs);
+    const revisited = 'for an entry in a round that it had reached before it restarted';
+    if (vote.entry === NONE)
+      return isRevisited(held.closing!.entriesFrom ?? Infinity) ? `is ready to vote ${revisited}` : null;
     if (this.writtenIn.get(nameOfVote(machine.peer, vote))! < machine.bootCount) return null;
     if (validator.isUnsure) return 'votes for an entry while it may have forgotten its earlier votes';
+    if (isRevisited(vote.round)) return `votes ${revisited}`;
     const { votes, forgotten, sinceUs } = validator;
-    const isSmall = held.archive.chain.electorate.length <= 3;
-    const known =
-      isSmall || exceedsValidatorLimit(world, scope.cluster ?? scope.name, sinceUs)
-        ? votes
-        : [...forgotten, ...votes];
+    const known = mayForget(sinceUs) ? votes : [...forgotten, ...votes];
     const isOther = (one: Vote): boolean => isOfStep(one, vote) && one.entry !== vote.entry;
     const error = known.some(isOther) ? 'votes for two entries at once' : findUnlocked(vote, votes, held);
     votes.push(vote);
     return error;
   }
 
-  private isOnDisk({ disk }: Machine, { key }: Scope, vote: Vote): boolean {
+  private noteRound(
+    { nowUs }: World,
+    { peer, bootCount: boot }: Machine,
+    head: string,
+    round: number,
+  ): Progress {
+    const key = `${peer} ${head}`;
+    const progress = this.progress.get(key) ?? { sinceUs: nowUs, boot, round, earlierRound: -1 };
+    this.progress.set(key, progress);
+    if (progress.boot !== boot) progress.earlierRound = progress.round;
+    progress.boot = boot;
+    progress.round = Math.max(progress.round, round);
+    return progress;
+  }
+
+  private storedStateOf({ disk }: Machine, { key }: Scope): StoredState | undefined {
     const text = disk.records.get(`governance/${key}/closing`)?.feature?.document;
-    const closing = text === undefined ? undefined : this.written.get(text);
-    return (
-      closing?.height === vote.height &&
-      closing.votes.some((one) => isOfStep(one, vote) && one.entry === vote.entry)
-    );
+    return text === undefined ? undefined : this.written.get(text);
   }
 
   /** Describes what is wrong with a ballot list, or returns null. */
@@ -290,11 +320,22 @@ function nameOfVote(peer: Peer, { chain, height, round, isPrecommit, entry }: Vo
   return `${peer} ${chain} ${height} ${round} ${isPrecommit} ${entry}`;
 }
 
-type VoteTerms = NonNullable<Governance['closing']>['votes'][number];
+type StoredState = NonNullable<Governance['closing']>;
+type VoteTerms = StoredState['votes'][number];
 type Step = Pick<Vote, 'round' | 'isPrecommit'>;
 
 function isOfStep(one: Step, other: Step): boolean {
   return one.round === other.round && one.isPrecommit === other.isPrecommit;
+}
+
+function containsVote({ height, votes }: StoredState, vote: Vote): boolean {
+  return height === vote.height && votes.some((one) => isOfStep(one, vote) && one.entry === vote.entry);
+}
+
+/** A precommit for an entry promises to prevote no other, until a later round has a quorum. The stored lock must say so. */
+function isBoundBy({ locked }: StoredState, { isPrecommit, entry, round }: Vote): boolean {
+  if (!isPrecommit || entry === NONE) return true;
+  return locked !== null && (locked.round > round || (locked.round === round && locked.entry === entry));
 }
 
 /** Describes how a vote breaks Tendermint's locking rules, or returns null. */

@@ -187,8 +187,9 @@ describe('governance invariants', () => {
       invariant.onSent(world, { from: machine!.index, n: 1 } as never);
       return invariant.breaches.splice(0)[0]?.what.replace(/^.* france, /, '');
     };
-    const vote = (one: Vote): string | undefined => {
-      held[0]!.closing = { ...beginHeight(one.height, 0), round: one.round, votes: [one] };
+    const vote = (one: Vote, lockRound = one.round): string | undefined => {
+      const locked = one.isPrecommit ? { entry: one.entry, round: lockRound } : null;
+      held[0]!.closing = { ...beginHeight(one.height, 0), round: one.round, locked, votes: [one] };
       const key = 'governance/cluster/closing';
       const record = recordOf({ feature: { feature: 'governance', document: JSON.stringify(one) } });
       const body = { writes: [{ key, record }] };
@@ -206,6 +207,9 @@ describe('governance invariants', () => {
         documentOf({ vote: { ...voteOf(1, false, 'a'), operator: seat.operator } }),
       ),
     );
+    expect(vote(voteOf(1, true, 'a'), 0)).to.equal(
+      'signs a precommit that would not bind it after a restart',
+    );
     expect(vote(voteOf(1, true, 'a'))).to.equal(undefined);
     expect(vote(voteOf(2, false, 'a'))).to.equal(undefined);
     expect(vote(voteOf(3, false, 'c'))).to.equal('votes for an entry other than the one that it has locked');
@@ -213,6 +217,14 @@ describe('governance invariants', () => {
     expect(vote(voteOf(4, false, 'a'))).to.equal(
       'votes for an entry while it may have forgotten its earlier votes',
     );
+    const answers = chain.electorate.map((seat) => ({
+      position: { ...seat, chain: chain.id, isQuestion: false, heard: [{ boot: machine!.bootCount }] },
+    }));
+    invariant.onHandled(world, { to: machine!.index, body: { documents: answers } } as never);
+    expect(vote(voteOf(3, false, 'a'))).to.equal(
+      'votes for an entry in a round that it had reached before it restarted',
+    );
+    expect(vote(voteOf(5, false, 'a'))).to.equal(undefined);
 
     invariant.onTick(world);
     const [{ entry }] = archive.decisions;
