@@ -5,10 +5,12 @@ import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Certificate, Seed } from '../schema/admission-documents.ts';
 import type { NodeConfig } from '../schema/config.ts';
+import { grantsOf } from './batches.ts';
 import type { Board } from './board.ts';
 import { relationsOf } from './relations.ts';
 import type { BoardContents, Card } from './shapes.ts';
 import { isStarted } from '../membership/members.ts';
+import { isFullySigned } from '../trust/admission.ts';
 import { isRemoved, presentSinceWallUs } from '../trust/genesis.ts';
 
 const SEEDS = 3;
@@ -30,6 +32,21 @@ export function isListedBridge({ record }: Board, node: Peer): boolean {
 export function validCertificateOf(board: Board, node: Peer | null): Certificate | null {
   const certificate = board.members.find(({ grant }) => grant.subject === node)?.grant.certificate;
   return certificate !== undefined && certificate.untilWallUs > board.wallUs ? certificate : null;
+}
+
+/**
+ * Returns a node's latest certificate. If operators signed that one at a node which had missed a decision, it may be
+ * void, and then an earlier renewal by the present operators takes its place.
+ */
+function ownCertificateOf(board: Board, self: Peer): Certificate | null {
+  const { ids, authority, wallUs } = board;
+  const latest = board.grants.get(self)?.certificate ?? null;
+  if (latest === null || isFullySigned(ids, authority, latest)) return latest;
+  const renewal = board.complete
+    .filter(({ terms }) => terms.fromWallUs >= presentSinceWallUs(authority) && terms.untilWallUs > wallUs)
+    .flatMap(grantsOf)
+    .findLast(({ subject, certificate }) => subject === self && isFullySigned(ids, authority, certificate));
+  return renewal?.certificate ?? latest;
 }
 
 /** Returns a text that changes whenever a node needs its documents again. */
@@ -86,7 +103,7 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
       seeds: grant === undefined ? [...given.seeds] : seeds,
       models: [...models.values()].slice(0, MAX_KNOWN_MODELS),
     },
-    certificate: grant?.certificate ?? null,
+    certificate: ownCertificateOf(board, self),
     partners: relations.filter(({ peering }) => peering !== null).map(({ record }) => record),
     departed: [...departedOf(board.contents)],
     keyHosts: admittedAs(HOST_TYPES),

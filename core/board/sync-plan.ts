@@ -2,9 +2,9 @@
 import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { SECOND_US } from '../kernel/time.ts';
+import { hasVoidCertificate } from '../membership/affiliation.ts';
 import { isStarted } from '../membership/members.ts';
 import type { Seed } from '../schema/admission-documents.ts';
-import { isRemoved } from '../trust/genesis.ts';
 import type { Board } from './board.ts';
 import { currentRecordOf } from './relations.ts';
 import { hasAddress, isListedBridge } from './supply.ts';
@@ -69,14 +69,14 @@ export class SyncPlan {
       rounds.push({ ...round, contacts: choose(isChanged) });
     };
 
-    if (!isStarted(node)) {
+    // A removed node polls too, because it gets no further decisions, and operators may readmit it.
+    if (!replica.hasLeft && (!isStarted(node) || hasVoidCertificate(node))) {
       const seeds = [...replica.sponsors, ...config.seeds].filter((one): one is Contact => one.peer !== null);
-      if (!replica.hasLeft)
-        plan({ route: 'admission', partner: '', periodUs: MAX_POLL_US }, `${board.revision}`, () =>
-          isRemoved(config.genesis, self) ? [] : sample(replica, seeds, 1),
-        );
-      return rounds;
+      plan({ route: 'admission', partner: '', periodUs: MAX_POLL_US }, `${board.revision}`, () =>
+        sample(replica, seeds, 1),
+      );
     }
+    if (!isStarted(node)) return rounds;
     const periodUs = hasAddress(board.cards.get(self) ?? config) ? PERIOD_US : OUTBOUND_PERIOD_US;
     const inputs = `${board.revision} ${node.membership?.table.liveCount} ${config.genesis.operators.join()}`;
     plan({ route: 'sync', partner: '', periodUs }, inputs, (isChanged) =>

@@ -43,6 +43,8 @@ export interface Feature<State = unknown, Saved = unknown> {
   onWake?(step: Step<State>): void;
   /** Called when a member presents an admission certificate (its own or this node's) signed by unknown operators. */
   onUnknownOperators?(step: Step<State>, sponsor: Peer): void;
+  /** Called when this node has refused to add a node that asked for the member table. */
+  onCertificateRejected?(step: Step<State>, sender: Peer): void;
   /** Called when a gateway joins or leaves this node's list of live members. */
   onGatewaysChanged?(step: Step<State>): void;
   /** Lists the stored state that other members must have before this node leaves. It must not change the node. */

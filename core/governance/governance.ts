@@ -7,11 +7,12 @@
  * - rules/ derives the rules and the node configuration in force, and councils/ adds decisions above the cluster level.
  * - consensus/ orders the results with Tendermint, which validator.ts runs on a node.
  * - log/ validates and stores documents, and verifies and applies each entry. gossip.ts spreads them.
+ * - catch-up.ts brings the log to nodes that are not members.
  * - log/continuation.ts lets operators replace lost validators, and log-health.ts reports forks and conflicts.
  */
 import type { Peer } from '../kernel/peers.ts';
 import { mark } from '../kernel/marks.ts';
-import { integer, trailingField, list, optional, record, shared, type Of } from '../kernel/shape.ts';
+import { list, record, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import type { Feature } from '../feature/feature.ts';
 import { expelRemoved } from '../membership/expiry.ts';
@@ -22,13 +23,7 @@ import { extendChain, findCharterError } from './log/chain.ts';
 import { beginHeight, resumeHeight } from './consensus/consensus.ts';
 import { acceptsComments } from './log/validation.ts';
 import { dropObsolete } from './log/decisions.ts';
-import {
-  CLUSTER,
-  documentId,
-  documentShape,
-  type Charter,
-  type GovernanceDocument,
-} from './documents/documents.ts';
+import { CLUSTER, type Charter, type GovernanceDocument } from './documents/documents.ts';
 import { findFollowedLogs, followedLogsOf } from './councils/following.ts';
 import {
   createGovernance,
@@ -69,36 +64,33 @@ import { because, type Reason } from '../wording/reason.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
 import { reportSeat } from './seat-reports.ts';
 import { isNonMember } from '../membership/members.ts';
+import {
+  clusterLogLength,
+  GOVERNANCE_PAGE,
+  GOVERNANCE_QUERY,
+  isLogOffer,
+  MAX_PAGE,
+  offerLog,
+  pageShape,
+  queryShape,
+  requestLog,
+  type GovernanceQuery,
+  type Page,
+} from './catch-up.ts';
 
-/** Anyone may submit signed documents, and may read all documents in pages. Each rejected document gets an error. */
+/** Anyone may submit signed documents. Each rejected document gets an error. */
 export const GOVERNANCE_SUBMIT = kindOf('REQUEST', 10);
 export const GOVERNANCE_SUBMITTED = kindOf('RESPONSE', 8);
-export const GOVERNANCE_QUERY = kindOf('DISCOVER', 6);
-export const GOVERNANCE_PAGE = kindOf('RESPONSE', 15);
 
 declare module '../kernel/payload.ts' {
   interface Bodies {
     [GOVERNANCE_SUBMIT]: DocumentBatch;
     [GOVERNANCE_SUBMITTED]: GovernanceSubmitted;
-    [GOVERNANCE_QUERY]: GovernanceQuery;
-    [GOVERNANCE_PAGE]: Page;
   }
 }
 
-/** Documents per page. Kept small because anyone may ask, and the reply is larger than the request. */
-const MAX_PAGE = 8;
 const submittedShape = record({ faults: list(reasonShape(256), MAX_PER_MESSAGE) });
 export type GovernanceSubmitted = Readonly<Of<typeof submittedShape>>;
-const queryShape = record({
-  /** Offset into the list that `documentsIn` returns. */
-  from: integer,
-  /** Hash of the log's charter, or null for the cluster's log. */
-  chain: trailingField(documentId),
-});
-type GovernanceQuery = Readonly<Of<typeof queryShape>>;
-const pageShape = record({ documents: list(shared(documentShape), MAX_PAGE), next: optional(integer) });
-export type Page = Readonly<Of<typeof pageShape>>;
-
 declare module '../feature/node.ts' {
   interface FeatureStates {
     governance: Scopes;
@@ -156,12 +148,11 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
       costUs: 10,
       sentBy: 'anybody',
       allowsStrangers: true,
-      on: (step, { documents, next }: Page, { from }) => {
-        // Ignore pages from members, which use gossip instead.
-        if ((step.node.membership?.table.find(from) ?? -1) >= 0) return;
-        const isNew = documents.map((document) => routeDocument(step, document)).includes(null);
+      on: (step, page: Page, { from }) => {
+        const isNew = page.documents.map((document) => routeDocument(step, document)).includes(null);
         runDueWork(step);
-        if (isNew && next !== null) requestLog(step, from);
+        const hasMore = isLogOffer(page) ? page.next! > clusterLogLength(step) : isNew && page.next !== null;
+        if (hasMore) requestLog(step, from);
       },
     },
     {
@@ -197,6 +188,7 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
   ],
   onRestored: restore,
   onUnknownOperators: requestLog,
+  onCertificateRejected: offerLog,
   onReady: resume,
   holdings: governanceHoldings,
   onWake: runDueWork,
@@ -376,12 +368,6 @@ function runDueWorkFor(step: GovernanceStep, state: Governance): void {
   }
   if (state.inForce.untilWallUs < NEVER_US)
     state.nextLookUs = Math.min(state.nextLookUs, now.monoUs + state.inForce.untilWallUs - now.wallUs);
-}
-
-/** While joining, asks a member for the cluster's log from the first missing entry. */
-function requestLog(step: GovernanceStep, member: Peer): void {
-  const known = step.state?.scopes.get(CLUSTER)?.archive.chain.names ?? [];
-  step.send(GOVERNANCE_QUERY, member, { from: known.length, chain: null });
 }
 
 function pageFrom(step: GovernanceStep, { from, chain }: GovernanceQuery): Page {

@@ -29,6 +29,7 @@ export const MARKS = {
   'member-write-failed': 'a write of the incarnation or the contacts fails',
   'probe-unknown': 'a node is asked to probe an unknown member',
   'members-unadmitted': 'a member list comes from a node that is not admitted',
+  'log-offered': 'a member rejects the certificate of a node that its board admits',
   'leaver-suspected': 'a member that has left is suspected',
   'node-isolated': 'a node loses its last live member',
   'retry-after-leaving': 'a retry reaches a gateway that is no longer a member',

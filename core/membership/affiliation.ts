@@ -40,6 +40,7 @@ import {
   type Certificate,
 } from '../schema/admission-documents.ts';
 import { replyAddressShape, type ReplyAddress, replyTo } from '../base/reply-address.ts';
+import { isFullySigned } from '../trust/admission.ts';
 import { isOperatorInOffice } from '../trust/authority.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
@@ -172,14 +173,19 @@ export function affiliationOf(node: Node): Affiliation {
   });
 }
 
-/** Returns the stored or the configured certificate, whichever expires later; null if the node has neither. */
-export function certificateOf({ affiliation, config }: Node): Certificate | null {
-  return laterOf(affiliation?.certificate ?? null, config.certificate);
+/** Returns the stored certificate, unless the configured one expires later and is fully signed; null if the node has neither. */
+export function certificateOf({ affiliation, config, pure }: Node): Certificate | null {
+  const stored = affiliation?.certificate ?? null;
+  const configured = config.certificate;
+  if (stored === null || configured === null) return stored ?? configured;
+  const isLater = configured.untilWallUs > stored.untilWallUs;
+  return isLater && isFullySigned(pure, config.genesis, configured) ? configured : stored;
 }
 
-function laterOf(left: Certificate | null, right: Certificate | null): Certificate | null {
-  if (left === null || right === null) return left ?? right;
-  return left.untilWallUs >= right.untilWallUs ? left : right;
+/** Returns true if the node's certificate lacks signatures under the decisions that the node knows. */
+export function hasVoidCertificate(node: Node): boolean {
+  const certificate = certificateOf(node);
+  return certificate !== null && !isFullySigned(node.pure, node.config.genesis, certificate);
 }
 
 export function isCertificateExpired({ untilWallUs }: Certificate, now: Now): boolean {

@@ -7,7 +7,7 @@ import { note } from '../base/send.ts';
 import { admit, isAdmitted } from '../trust/admission.ts';
 import type { Certificate } from '../schema/admission-documents.ts';
 import { dependsOnBackdating, isBackdated, isRemoved } from '../trust/genesis.ts';
-import { certificateOf, adoptCertificate } from './affiliation.ts';
+import { certificateOf, adoptCertificate, hasVoidCertificate } from './affiliation.ts';
 import { isLiveState, LEFT, memberShape, type Member } from './member.ts';
 import { notifyMemberChange, endSuspicion, forget, accuserOf, spread } from './updates.ts';
 import type { Membership } from './membership-state.ts';
@@ -93,7 +93,8 @@ export function mergeRenewal(step: Step, membership: Membership, { peer, certifi
 /** Adopts a valid renewal from the operator, and gossips it so that members learn of it before the old one expires. */
 export function renewOwn(step: Step, certificate: Certificate): void {
   const { node, now } = step;
-  if (certificate.untilWallUs <= (certificateOf(node)?.untilWallUs ?? 0)) return;
+  const isLater = certificate.untilWallUs > (certificateOf(node)?.untilWallUs ?? 0);
+  if (!isLater && !hasVoidCertificate(node)) return;
   adoptCertificate(step, certificate);
   if (node.membership !== null) takeRenewal(node, node.membership, now, 0, certificate);
 }

@@ -23,6 +23,8 @@ export interface MembershipHooks {
   onMemberChanged(step: Step, peer: Peer, types: number, before: number | null, state: number): void;
   /** Called when a certificate from `sponsor` is signed by operators that this node does not know. */
   onUnknownOperators(step: Step, sponsor: Peer): void;
+  /** Called when this node has refused to add a node that asked for the member table. */
+  onCertificateRejected(step: Step, sender: Peer): void;
   /** Called when another member reports a dead or departed member that this node never knew. */
   onAbsent(node: Node, peer: Peer, types: number): void;
   /** Called when this node starts to hand over its state. */

@@ -151,8 +151,11 @@ export function onFindMembers(
   mergeUpdate(step, membership, own, envelope.from);
   const row = table.find(own.peer);
   if (row >= 0) table.see(row, now.monoUs, envelope.originBoot);
-  // A sender that was not admitted gets no information.
-  if (row < 0) return;
+  // A sender that was not admitted gets no information about the members.
+  if (row < 0) {
+    node.hooks.onCertificateRejected(step, envelope.from);
+    return;
+  }
   // The checksum does not distinguish suspect from alive, so a suspected sender gets the table anyway.
   const isSame = table.liveHigh === liveHigh && table.liveLow === liveLow;
   if (isSame && !isSuspectOrDead(table, row)) return;

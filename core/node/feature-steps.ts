@@ -112,6 +112,10 @@ export function onUnknownOperators(step: Step, sponsor: Peer): void {
   for (const feature of FEATURES) feature.onUnknownOperators?.(new FeatureStep(feature, step), sponsor);
 }
 
+export function onCertificateRejected(step: Step, sender: Peer): void {
+  for (const feature of FEATURES) feature.onCertificateRejected?.(new FeatureStep(feature, step), sender);
+}
+
 export function onGatewaysChanged(step: Step): void {
   for (const feature of FEATURES) feature.onGatewaysChanged?.(new FeatureStep(feature, step));
 }

@@ -9,6 +9,7 @@ import {
   onLeaving,
   onStepDone,
   onUnknownOperators,
+  onCertificateRejected,
   rank,
 } from './feature-steps.ts';
 import { listHoldings } from './holdings.ts';
@@ -26,6 +27,7 @@ export const HOOKS: FeatureHooks = {
   onLeaving,
   listHoldings,
   onUnknownOperators,
+  onCertificateRejected,
   rank,
   holdsAnswer,
   onAnswer,

@@ -77,6 +77,15 @@ export function admit(
   return because('certificate-signatures', signers, needed);
 }
 
+/**
+ * Returns true if the operators at a certificate's start date have given it enough signatures. A renewal can lose this
+ * property, because a decision takes effect from the date of its count, which may be before the signers learn of it.
+ */
+export function isFullySigned(pure: Pure, genesis: Genesis, certificate: Certificate): boolean {
+  const { signers, needed } = check(pure, genesis, certificate, certificate.subject);
+  return signers >= needed;
+}
+
 export function isAdmitted(
   pure: Pure,
   genesis: Genesis,

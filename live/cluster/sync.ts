@@ -90,8 +90,8 @@ export class Sync {
     const { board, live, log } = this.replica;
     const { config, self } = live.driver.node;
     let note = 'the admission waits for the signatures of the operators: watershed cluster sign';
+    if (contact !== undefined) note = (await this.attempt(() => this.fetchAdmission(contact))) ?? note;
     if (isRemoved(config.genesis, self)) note = 'the operators have removed this node from the cluster';
-    else if (contact !== undefined) note = (await this.attempt(() => this.fetchAdmission(contact))) ?? note;
     const isAdmitted = (board.grants.get(self)?.certificate.untilWallUs ?? 0) > Date.now() * 1_000;
     if (!isAdmitted && note !== this.admissionNote) log.warn(note);
     this.admissionNote = isAdmitted ? null : note;
@@ -104,7 +104,7 @@ export class Sync {
     const answer = await callPeer(live.identity, contact, 'admission', { bootNumber: live.bootNumber });
     if (answer['certificate'] === undefined || !replica.isRunning) return;
     const contents = fromJson(boardShape, answer['board'], live.ids, 'board');
-    if (board.mergeFromSponsor(contents, live.ids.peerOf(contact.id)))
+    if (board.mergeFromSponsor(contents, live.ids.peerOf(contact.id)) && !replica.isMember)
       replica.join(fromJson(certificateShape, answer['certificate'], live.ids, 'certificate'));
   }
 

@@ -1,5 +1,5 @@
 /** Classifies the keys that connect to the peer listener, and decides which messages each class may send. */
-import { GOVERNANCE_QUERY } from '../../core/governance/governance.ts';
+import { GOVERNANCE_PAGE, GOVERNANCE_QUERY, isLogOffer } from '../../core/governance/catch-up.ts';
 import { LEFT } from '../../core/membership/member.ts';
 import { memberStateOf } from '../../core/membership/members.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
@@ -53,6 +53,7 @@ function memberIdsOf({ membership }: Node, ids: Ids): string[] {
 
 /** Returns true for a welcome: a message that is sent only to admitted or peered nodes. */
 export function isWelcome({ kind, body }: Envelope): boolean {
+  if (kind === GOVERNANCE_PAGE) return isLogOffer(body);
   return kind === kinds.JOINED ? !isForTester(body.certificate) : kind === kinds.PEERING;
 }
 

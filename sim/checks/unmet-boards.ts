@@ -1,5 +1,6 @@
+import { clusterArchiveOf } from '../../core/governance/state.ts';
 import { certificateOf } from '../../core/membership/affiliation.ts';
-import { presentSinceWallUs } from '../../core/trust/genesis.ts';
+import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
 import { isRenewal } from '../base/peerings.ts';
 import type { Replica } from '../people/boards/replica.ts';
 import type { Machine } from '../world/machine.ts';
@@ -7,13 +8,11 @@ import type { World } from '../world/world.ts';
 
 /** Checks that the boards of a cluster converge, and that the items that operators have signed take effect on the nodes. */
 export function unmetByBoards(world: World, machines: readonly Machine[]): string[] {
-  const { boards, settlements, nowUs } = world;
+  const { boards, nowUs } = world;
   if (boards === null) return [];
   const wanted = machines
     .map(({ index }) => boards.replicas[index])
-    .filter(
-      ({ isRunning, hasLeft, machine }) => isRunning && !hasLeft && !settlements.wasRemoved(machine, nowUs),
-    );
+    .filter(({ isRunning, hasLeft, machine }) => isRunning && !hasLeft && !staysRemoved(world, machine));
   const members = wanted.filter(({ machine }) => machine.node.membership !== null);
   const bridged = new Set(
     members.filter(({ machine }) => machine.node.bridge !== null).map(({ machine }) => machine.spec.cluster),
@@ -40,6 +39,16 @@ export function unmetByBoards(world: World, machines: readonly Machine[]): strin
       ? [`${spec.name} is not a member although its operators sign its admission`]
       : [];
   });
+}
+
+/** Goes by the cluster's longest log, because a removed node's own log may lack its readmission. */
+function staysRemoved({ machines, settlements, nowUs }: World, subject: Machine): boolean {
+  if (!settlements.wasRemoved(subject, nowUs)) return false;
+  const heightOf = ({ node }: Machine): number => clusterArchiveOf(node)?.chain.height ?? -1;
+  const { node } = machines
+    .filter(({ cluster, isUp }) => isUp && cluster === subject.cluster)
+    .reduce((best, one) => (heightOf(one) > heightOf(best) ? one : best));
+  return isRemoved(node.config.genesis, node.pure.peerOf(subject.node.pure.idOf(subject.node.self)));
 }
 
 /** Batches of earlier operators are exempt: a node that has missed one gets its contents with the next renewal. */

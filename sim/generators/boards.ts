@@ -3,6 +3,7 @@ import type { ResolvedCluster, ResolvedScenario, ResolvedSwarm } from '../scenar
 import { randomStream } from './base/random-streams.ts';
 import { drawMoment, drawOne, drawUs, type Sampler } from './base/sampling.ts';
 import { withOperatorRemoved } from './governance/authority.ts';
+import { drawReadmission } from './governance/readmissions.ts';
 import { mergeScripts, type ClusterChange, type EventScript } from './membership/variants.ts';
 import { uses, type Profile } from './profiles.ts';
 import type { Storm } from './fault-schedule.ts';
@@ -14,7 +15,7 @@ const TERM_US = 3_600 * SECOND_US;
 /**
  * Turns boards on in two thirds of the seeds. The others test admission by ticket. A third of the seeds with boards
  * that use membership or governance also get frequent renewals and, in half of the clusters that vote, the removal of an
- * operator. The rest of the fault schedule is unchanged.
+ * operator. Some of those clusters also readmit a node. The rest of the fault schedule is unchanged.
  */
 export function withBoards(
   scenario: ResolvedScenario,
@@ -33,6 +34,12 @@ export function withBoards(
   for (const cluster of clusters) {
     const { name, operators } = cluster;
     script = mergeScripts(script, { variant: { clusters: { [name]: drawRenewals(cluster, chance) } } });
+    const mayReadmit = name in deciding && !profile.isQuiet;
+    const readmission = mayReadmit ? drawReadmission(scenario, cluster, deciding[name], chance) : null;
+    if (readmission !== null) {
+      deciding[name] = readmission.governance;
+      script = mergeScripts(script, readmission.script);
+    }
     if (!(name in deciding) || (operators?.count ?? 1) < 2 || chance.draw(1) === 0) continue;
     const atUs = Math.max(deciding[name].fromUs + SECOND_US, drawMoment(chance));
     deciding[name] = withOperatorRemoved(deciding[name], operators!.count, atUs, untilUs, chance.draw);

@@ -1,7 +1,8 @@
 /** The orders, documents and queries that people send to a chosen node, each with its last reply. */
 import { LEDGER_SUBMIT } from '../../../core/economy/ledger.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
-import { GOVERNANCE_QUERY, GOVERNANCE_SUBMIT } from '../../../core/governance/governance.ts';
+import { GOVERNANCE_QUERY } from '../../../core/governance/catch-up.ts';
+import { GOVERNANCE_SUBMIT } from '../../../core/governance/governance.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';

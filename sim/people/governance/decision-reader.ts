@@ -8,7 +8,7 @@ import type {
   Proposal,
 } from '../../../core/governance/documents/documents.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
-import type { Page } from '../../../core/governance/governance.ts';
+import type { Page } from '../../../core/governance/catch-up.ts';
 import { isOfCluster } from '../../../core/governance/rules/scopes.ts';
 import type { Pure } from '../../../core/kernel/peers.ts';
 import type { Genesis } from '../../../core/schema/admission-documents.ts';

@@ -1,9 +1,5 @@
-import {
-  GOVERNANCE_QUERY,
-  GOVERNANCE_SUBMIT,
-  GOVERNANCE_PAGE,
-  GOVERNANCE_SUBMITTED,
-} from '../../../core/governance/governance.ts';
+import { GOVERNANCE_PAGE, GOVERNANCE_QUERY } from '../../../core/governance/catch-up.ts';
+import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../../core/governance/governance.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Payload } from '../../../core/kernel/payload.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';

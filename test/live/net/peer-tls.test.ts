@@ -10,6 +10,7 @@ import {
 import { connect, createServer as createTlsServer, type ConnectionOptions } from 'node:tls';
 import { expect } from 'chai';
 import { io } from 'socket.io-client';
+import { GOVERNANCE_PAGE, GOVERNANCE_QUERY } from '../../../core/governance/catch-up.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Kind } from '../../../core/kernel/payload.ts';
 import { Encoder } from '../../../core/node/codec.ts';
@@ -206,6 +207,20 @@ describe('mutual TLS between nodes', function () {
     await until(() => gateway.transport.refused.get('not a member') === 3, 5_000);
     expect(gateway.transport.refused.get('not a member')).to.equal(3);
     expect(gateway.received.map(({ kind }) => kind)).to.have.members([REFUSED, REFUSED, AGENTS]);
+  });
+
+  it('lets a stranger read the decision log only once it has been offered the log', async () => {
+    const member = await startNode();
+    const readmitted = await startNode('stranger');
+    const query = { from: 1, chain: null };
+    member.send(readmitted, GOVERNANCE_PAGE, { documents: [], next: null });
+    await expectReceived(readmitted, 1);
+    readmitted.send(member, GOVERNANCE_QUERY, query);
+    await expectRefusal(member, 'not a member');
+    member.send(readmitted, GOVERNANCE_PAGE, { documents: [], next: 3 });
+    await expectReceived(readmitted, 2);
+    readmitted.send(member, GOVERNANCE_QUERY, query);
+    await expectReceived(member, 1);
   });
 
   it("limits strangers' messages and bytes, but not a member's", async () => {
