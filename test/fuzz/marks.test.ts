@@ -83,12 +83,12 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
   serving: {
     'leaver-suspected': 72201,
   },
-  'signed-boards': {
-    'log-offered': 1,
-  },
   'small-world': {
     'agent-late-reply': 70086,
     'deletion-races-write': 70091,
+  },
+  'split-decision': {
+    'log-offered': 9910079,
   },
 };
 
