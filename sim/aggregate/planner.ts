@@ -63,7 +63,7 @@ export class Planner {
       const i = (current.index = from + row);
       const income = people.incomeMicros[i] / MICROS;
       return new Habit(
-        today,
+        { ...today, prepaidTokens: today.prepaidTokens + extraPrepaidOf(span, i) },
         useOf(row),
         income * worthPerIncome(span),
         people.draw(i, ATTACHMENT),
@@ -110,6 +110,11 @@ export class Planner {
     });
   }
 
+  /** Returns the tokens that a person's fixed charge includes. */
+  prepaidOf(span: Span, i: number): number {
+    return this.economy.prepaidTokens + extraPrepaidOf(span, i);
+  }
+
   /** Returns the least that a person can spend in a month, whatever their income: today's bill, or without limit. */
   leastBudgetMicros(i: number): number {
     return this.people.hasBudget[i] === 0 ? Infinity : (this.habits[i]?.billMicros ?? 0);
@@ -139,7 +144,7 @@ export class Planner {
       const wants =
         habit?.wantsUnder(tariff.lifelineRequests, growth, activeUs / monthUs) ?? byLevel[people.level[i]];
       const steps =
-        habit === undefined ? usualSteps : priceSteps(tariff, economy.prepaidTokens, wants.tokens);
+        habit === undefined ? usualSteps : priceSteps(tariff, this.prepaidOf(span, i), wants.tokens);
       const leastMicros = options.ignoresBudgets === true ? Infinity : this.leastBudgetMicros(i);
       const buyer: Buyer = {
         key: people.keys[i],
@@ -151,6 +156,10 @@ export class Planner {
       visit(i, wants, planMonth(context, group.use, steps, buyer, wants, this.current));
     }
   }
+}
+
+function extraPrepaidOf({ group, from }: Span, i: number): number {
+  return group.workload.members?.extraPrepaidTokens?.[i - from] ?? 0;
 }
 
 function worthPerIncome({ worthMicros, averageIncomeMicros }: Span): number {

@@ -33,9 +33,9 @@ export function checkStart(
       planner.planSpan(
         span,
         tariff,
-        (_, { tokens }, plan) => {
+        (i, { tokens }, plan) => {
           const bill =
-            billTotal(tariff, economy.prepaidTokens, Math.round(plan.others * tokens)).micros / MICROS;
+            billTotal(tariff, planner.prepaidOf(span, i), Math.round(plan.others * tokens)).micros / MICROS;
           sums.people += stride;
           sums.requests += stride * (plan.lifeline + plan.others);
           if (leavesAtLoss(span) && plan.lifelineValue + plan.othersValue < bill) sums.losing += stride;
@@ -45,18 +45,20 @@ export function checkStart(
     }
     return sums;
   };
+  // A price that `equalRevenue` sets is not known yet.
+  const tariffs = economy.tariffs.filter(({ equalRevenue }) => equalRevenue === undefined);
   const percent = (share: number): string => `${Math.round(100 * share)} %`;
   for (const name of new Set(spans.map(({ group }) => group.name))) {
     const own = spans.filter(({ group }) => group.name === name);
     const subject = (topic: string): string => `${planner.current.cluster}, ${topic}${name && ` of ${name}`}`;
-    const outlooks = economy.tariffs.map((tariff) => forecast(own, tariff, false));
+    const outlooks = tariffs.map((tariff) => forecast(own, tariff, false));
     const leaving = outlooks[0].losing / outlooks[0].people;
     if (leaving >= MANY_LEAVING)
       context.warn(
         subject('baseline'),
         `${percent(leaving)} would leave although nothing changes, because their bill exceeds the assumed worth of their answers; if they are members today, set "aggregate.baseline: today"`,
       );
-    economy.tariffs.forEach((tariff, i) => {
+    tariffs.forEach((tariff, i) => {
       const suppressed = 1 - outlooks[i].requests / forecast(own, tariff, true).requests;
       if (suppressed >= MUCH_SUPPRESSED)
         context.warn(

@@ -64,7 +64,6 @@ const expectProbability = expectNumber(0, 1);
 /** The people of one cluster. Every sample is keyed by the person, so variants of a scenario share their random numbers. */
 export class Subscribers {
   private readonly context: RunContext;
-  private readonly economy: ResolvedEconomy;
   private readonly people: Population;
   private readonly planner: Planner;
   private cohorts: readonly Cohort[] = [];
@@ -78,7 +77,6 @@ export class Subscribers {
 
   constructor(context: RunContext, cluster: string, economy: ResolvedEconomy, groups: readonly UserGroup[]) {
     this.context = context;
-    this.economy = economy;
     this.coinMicros = minorUnitOf(economy.currency);
     this.people = new Population(context, cluster, economy.people, groups);
     this.planner = new Planner(context, cluster, economy, this.people);
@@ -151,7 +149,7 @@ export class Subscribers {
       this.planner.planSpan(span, tariff, (i, wants, plan) => {
         if (this.status[i] !== SUBSCRIBED) return;
         const tokens = Math.round(plan.others * wants.tokens);
-        const { micros } = billTotal(tariff, this.economy.prepaidTokens, tokens);
+        const { micros } = billTotal(tariff, this.planner.prepaidOf(span, i), tokens);
         visit(micros, plan.lifelineValue + plan.othersValue, this.paymentOf(i, span.spendsPpm, micros));
       });
   }
@@ -201,7 +199,7 @@ export class Subscribers {
     const sent = plans[FIELDS * i + 1] + plans[FIELDS * i + 3];
     const others = plans[FIELDS * i + 3] * othersShare;
     const answered = plans[FIELDS * i + 1] * lifelineShare + others;
-    const total = billTotal(tariff, this.economy.prepaidTokens, Math.round(others * plans[FIELDS * i + 5]));
+    const total = billTotal(tariff, planner.prepaidOf(span, i), Math.round(others * plans[FIELDS * i + 5]));
     const bill = total.micros / MICROS;
     const failed = sent === 0 ? 0 : Math.max(0, 1 - answered / sent);
     const attachment = (planner.habits.at(i)?.attachment ?? 0) * (1 - failed);

@@ -24,6 +24,7 @@ const COLUMNS = {
   tokens: monthly(['tokens']),
   lifelineRequests: ['lifeline requests', 'free requests'],
   lifelineTokens: ['lifeline tokens', 'free tokens'],
+  extraPrepaidTokens: ['extra prepaid tokens'],
   income: [...monthly(['income', 'household income']), 'annual income', 'yearly income', 'income per year'],
   group: ['group', 'group name', 'member group'],
   cluster: ['cluster'],
@@ -76,6 +77,9 @@ export class MemberTable {
       requests: this.readUse('requests')!,
       ...this.readTokens(),
       ...this.readLifelines(),
+      ...(this.at.extraPrepaidTokens < 0
+        ? {}
+        : { extraPrepaidTokens: this.readUse('extraPrepaidTokens')!.map(Math.round) }),
       ...(this.at.income < 0 ? {} : { incomeMicros: this.readIncomes() }),
     };
     this.checkTotals();

@@ -25,6 +25,7 @@ export const membersSchema = mapField(
       tokens: columnField('the sum of both, if they are not given separately'),
       lifelineRequests: columnField("the requests that today's lifeline made free"),
       lifelineTokens: columnField('the tokens of those requests'),
+      extraPrepaidTokens: columnField("the member's prepaid tokens a month beyond economy.prepaid"),
       income: columnField('the income'),
       group: columnField('the name of the group'),
       cluster: columnField("the member's cluster"),

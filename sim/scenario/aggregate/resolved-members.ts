@@ -12,6 +12,8 @@ export interface ResolvedMembers {
   /** The requests that today's lifeline made free, and their tokens. If absent, they are estimated. */
   readonly lifelineRequests?: readonly number[];
   readonly lifelineTokens?: readonly number[];
+  /** Prepaid tokens a month, in addition to `economy.prepaid`. */
+  readonly extraPrepaidTokens?: readonly number[];
   /** Monthly incomes. Null means unknown. */
   readonly incomeMicros?: readonly (number | null)[];
 }

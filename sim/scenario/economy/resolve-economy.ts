@@ -84,10 +84,14 @@ function resolveOne(all: readonly Written[], operators: number, ground: TariffCo
   const people = Object.assign({}, ...all.map(({ value }) => value.people)) as NonNullable<Economy['people']>;
   const tariffs = resolveTariffs(all, merged, ground);
   const currency = resolveCurrency(all, ground.problems);
+  // Members from a table have their own incomes or none, unless the scenario states a distribution or a budget.
+  const { members, users, traces } = all[all.length - 1].place.source.data;
+  const needsIncome =
+    members === undefined || (users ?? traces ?? people.inequality ?? people.spends) !== undefined;
   const amounts = {
     fixed: merged.fixed,
     blocks: merged.blocks,
-    'people.income': people.income,
+    ...(needsIncome ? { 'people.income': people.income } : {}),
     'people.worth': people.worth,
   };
   const missing = Object.entries(amounts).flatMap(([key, value]) => (value === undefined ? [key] : []));
