@@ -1,6 +1,6 @@
 import { operatorAction, withOperatorKey, scopeOption } from '../connection/operator-command.ts';
 import { FORCE_HELP, JOBS_HELP, positiveNumber, type CliCommand } from '../terminal/command.ts';
-import type { ObserveOptions } from './observe.ts';
+import type { ExportOptions, ObserveOptions } from './observe.ts';
 
 /** Adds `dashboard`, `export` and `simulate` to the `cluster` command. */
 export function addObserveCommands(cluster: CliCommand): void {
@@ -23,16 +23,25 @@ export function addObserveCommands(cluster: CliCommand): void {
     cluster.add(
       'export',
       'Export the running cluster as a scenario',
-      'The scenario contains measured round-trip times, service times and demand. It identifies no user or pod.',
+      'The scenario contains measured round-trip times, service times and demand. It identifies no user or pod. With --members, it reads a table with a row per member instead, which is personal data.',
     ),
   )
     .argument('<file>', 'scenario file to write')
+    .option('--members', "export each member's use in one month, and the tariff, for aggregate mode")
+    .option('--month <month>', 'with --members: e.g. 2027-01 (default: the last month that has ended)')
     .option('--force', FORCE_HELP)
     .idempotent()
-    .examples('cluster export pilot.yaml --gateway https://a.example.org:7443', 'run pilot.yaml')
-    .action(async (file: string, options: ObserveOptions) => {
-      const { exportCluster } = await import('./observe.ts');
-      process.exitCode = await exportCluster(file, options);
+    .examples(
+      'cluster export pilot.yaml --gateway https://a.example.org:7443',
+      'cluster export coop.yaml --members',
+      'run pilot.yaml',
+    )
+    .action(async (file: string, options: ExportOptions) => {
+      const write =
+        options.members === true
+          ? (await import('./export-members.ts')).exportMembers
+          : (await import('./observe.ts')).exportCluster;
+      process.exitCode = await write(file, options);
     });
 
   withOperatorKey(

@@ -18,6 +18,11 @@ export interface ObserveOptions extends ClusterOptions {
   readonly force?: boolean;
 }
 
+export interface ExportOptions extends ObserveOptions {
+  readonly members?: boolean;
+  readonly month?: string;
+}
+
 export function dashboard(options: ObserveOptions): Promise<number> {
   return asOperator(options, async (url, operator) => {
     if (options.logout === true)
@@ -35,7 +40,8 @@ export function dashboard(options: ObserveOptions): Promise<number> {
   });
 }
 
-export function exportCluster(file: string, options: ObserveOptions): Promise<number> {
+export function exportCluster(file: string, options: ExportOptions): Promise<number> {
+  if (options.month !== undefined) throw new UsageError('--month requires --members');
   checkOutput(file, options.force);
   return asOperator(options, async (url, operator) => {
     const survey = await fetchSurvey(url, operator);

@@ -1,4 +1,5 @@
 /** Writes the values, sections and comments of an exported scenario. */
+import type { Tariff } from '../../core/economy/ledger/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
 import { writeAmount, writeDuration, writeShare } from '../../formats/write-quantities.ts';
@@ -9,20 +10,27 @@ const COLUMNS = 98;
 
 export function writeBills({ tariff, accounts }: WhatIf): string[] {
   if (tariff === undefined || accounts === undefined) return [];
-  // Scenarios accept only three letters, so a cluster's own currency name becomes OWN.
-  const currency = /^[A-Z]{3}$/.test(tariff.currency) ? tariff.currency : 'OWN';
-  const tiers = tariff.blocks.length > 0 ? tariff.blocks : [{ upToTokens: NEVER_US, microsPerThousand: 0 }];
-  const blocks = tiers.map(({ upToTokens, microsPerThousand }, i) => {
-    const limit = i === tiers.length - 1 ? '' : `upTo: ${upToTokens}, `;
-    return `- { ${limit}price: ${writeAmount(microsPerThousand, currency)} }`;
-  });
   return section('bills', [
     `accounts: ${accounts.count}`,
     `prepaid: ${clamp(accounts.prepaidTokens, 0, 1e9)}`,
-    `fixed: ${writeAmount(tariff.fixedMicros, currency)}`,
+    `fixed: ${writeAmount(tariff.fixedMicros, currencyCodeOf(tariff))}`,
     `lifeline: ${tariff.lifelineRequests}`,
-    ...section('blocks', blocks),
+    ...writeBlocks(tariff),
   ]);
+}
+
+/** Scenarios accept only three letters, so a cluster's own currency name becomes OWN. */
+export function currencyCodeOf({ currency }: Pick<Tariff, 'currency'>): string {
+  return /^[A-Z]{3}$/.test(currency) ? currency : 'OWN';
+}
+
+export function writeBlocks(tariff: Pick<Tariff, 'blocks' | 'currency'>): string[] {
+  const tiers = tariff.blocks.length > 0 ? tariff.blocks : [{ upToTokens: NEVER_US, microsPerThousand: 0 }];
+  const blocks = tiers.map(({ upToTokens, microsPerThousand }, i) => {
+    const limit = i === tiers.length - 1 ? '' : `upTo: ${upToTokens}, `;
+    return `- { ${limit}price: ${writeAmount(microsPerThousand, currencyCodeOf(tariff))} }`;
+  });
+  return section('blocks', blocks);
 }
 
 export function writeParameter(name: ParameterName, value: number): string {
@@ -72,6 +80,6 @@ export function comment(...paragraphs: readonly string[]): string[] {
   return paragraphs.flatMap((text) => wrap(text, COLUMNS - 2)).map((line) => `# ${line}`);
 }
 
-function wrap(text: string, width: number): string[] {
+export function wrap(text: string, width: number): string[] {
   return text.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, 'g')) ?? [];
 }
