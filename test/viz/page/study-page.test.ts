@@ -104,6 +104,25 @@ describe('the page of a study @browser', function () {
     rmSync(folder, { recursive: true });
   });
 
+  it('fits its tables on a desktop screen, and its first result on a phone', async () => {
+    const fees = Array.from({ length: 12 }, (_, i) => `${i + 1}EUR`).join();
+    study('wide', 'co-op.yaml', '--set', `economy.fixed=${fees}`, '--seeds', '1..2');
+    const url = pathToFileURL(join(folder, 'wide', 'report.html')).href;
+    const size = page.viewportSize()!;
+    await open(url);
+    const hidden = await page.$$eval('.scroller', (all) =>
+      all.map((one) => one.scrollWidth - one.clientWidth),
+    );
+    expect(hidden).to.deep.equal([0, 0, 0]);
+    expect(await page.textContent('header')).not.to.contain('Holm');
+    await page.setViewportSize({ width: 390, height: 844 });
+    await open(url);
+    expect((await page.locator('#results').boundingBox())!.y).to.be.below(600);
+    await page.click('header summary');
+    expect(await page.innerText('header details')).to.contain('too few seeds');
+    await page.setViewportSize(size);
+  });
+
   it('is a report that works offline, with charts, tables, assumptions and its command', async () => {
     const url = pathToFileURL(join(folder, 'grid', 'report.html')).href;
     await page.context().setOffline(true);
