@@ -13,7 +13,9 @@ export interface DecisionHashes {
 export interface ChangedDecisions {
   /** The seeds that both variants have finished. */
   readonly seeds: number;
+  /** The seeds with another outcome of some proposal, or with other winners or another order of them. */
   readonly outcomes: number;
+  /** The seeds with other winners. */
   readonly winners: number;
 }
 

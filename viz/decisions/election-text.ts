@@ -4,7 +4,7 @@ import { listOf } from '../words/lists.ts';
 
 type SeatChanges = Pick<EntryRecord, 'elected' | 'recalled' | 'method'>;
 
-export interface Ranking {
+interface Ranking {
   readonly ranking: readonly string[];
   readonly votes: number;
 }

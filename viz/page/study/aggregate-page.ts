@@ -159,15 +159,17 @@ function sentenceOf({ text, section, quantity }: Sentence, { select }: Picker): 
 
 function showVotes(root: HTMLElement, run: AggregateRun, origin: Origin): void {
   if (run.votes.length === 0) return root.append(element('p', 'muted', 'No proposal came to a vote.'));
-  const rows = run.votes.map(({ body, proposal, month, outcome, yes, no, turnout, electorate, note }) => [
-    `${body}: ${proposal}`,
-    String(month),
-    outcome,
-    formatNumber(yes),
-    formatNumber(no),
-    electorate === 0 ? '' : `${formatNumber((100 * turnout) / electorate)} %`,
-    note,
-  ]);
+  const rows = run.votes.map(
+    ({ body, proposal, month, outcome, yes, no, wantedBy, turnout, electorate, note }) => [
+      `${body}: ${proposal}`,
+      String(month),
+      outcome,
+      // An election has neither yes nor no votes, and its effect names the winners.
+      ...(wantedBy === null ? ['–', '–'] : [formatNumber(yes), formatNumber(no)]),
+      electorate === 0 ? '' : `${formatNumber((100 * turnout) / electorate)} %`,
+      note,
+    ],
+  );
   const charts = element('div', 'cards');
   const header = ['Proposal', 'Month', 'Outcome', 'Yes', 'No', 'Turnout', 'Effect'];
   root.append(charts, tableOf('All proposals', header, rows), ...assemblyCards(run));
