@@ -90,6 +90,7 @@ export const STREAM_KEYS = {
   lostValidators: 8212,
   interruptedCounts: 8251,
   readmissions: 8231,
+  countsOrReadmissions: 8232,
   linkCuts: 971,
   homeNetworks: 972,
   replacements: 981,

@@ -10,6 +10,11 @@ import type { GovernanceByScope } from './governance.ts';
 /** The time needed for a ballot, three rounds of consensus and a recovery. */
 const NEEDED_US = 35 * SECOND_US;
 
+/** Returns true for half of the seeds. The others may readmit a node, which needs counts that end in time. */
+export function interruptsCount(seed: number): boolean {
+  return randomStream(seed, 'countsOrReadmissions')(1) === 0;
+}
+
 /**
  * In half of the seeds, keeps a count among four or five validators open for several rounds, and then takes one
  * validator's state.
@@ -26,7 +31,7 @@ export function drawInterruptedCount(
 ): { readonly deciding: GovernanceByScope; readonly faults: readonly ResolvedFault[] } | null {
   const draw = randomStream(seed, 'interruptedCounts');
   const eligible = Object.keys(deciding).filter((name) => [4, 5].includes(deciding[name].tellers.length));
-  if (eligible.length === 0 || assemblies.length > 0 || draw(1) > 0) return null;
+  if (eligible.length === 0 || assemblies.length > 0 || !interruptsCount(seed)) return null;
   const cluster = eligible[draw(eligible.length - 1)];
   const usual = deciding[cluster];
   const startUs = Math.max(fromUs, usual.fromUs + 3 * SECOND_US);

@@ -8,6 +8,7 @@ import type { ResolvedCluster, ResolvedScenario, ResolvedSwarm } from '../../sce
 import { randomStream } from '../base/random-streams.ts';
 import type { EventScript } from '../membership/variants.ts';
 import { changeOf, withAgenda, type AgendaItem } from './agendas.ts';
+import { interruptsCount } from './interrupted-counts.ts';
 
 const TERM_US = 3_600 * SECOND_US;
 const RENEWAL_US = 10 * SECOND_US;
@@ -17,7 +18,7 @@ const VOIDING_S = 40;
 const DECISION_S = 6;
 
 /**
- * In a third of the seeds, raises the admission threshold, removes a node and readmits it. Operators meanwhile sign
+ * In half of the seeds, raises the admission threshold, removes a node and readmits it. Operators meanwhile sign
  * renewals under the old threshold, which are void: at all nodes if the first count is late, and at the removed node if
  * it has missed that count.
  */
@@ -31,7 +32,7 @@ export function drawReadmission(
   const others = nodes.filter(
     (one) => one.cluster === cluster && one.joinsUs === undefined && !usual.tellers.includes(one.name),
   );
-  if (operators === undefined || others.length === 0 || assemblies.length > 0 || draw(2) > 0) return null;
+  if (operators === undefined || others.length === 0 || assemblies.length > 0 || interruptsCount(seed)) return null;
   const firstS = Math.ceil(Math.max(fromUs - usual.fromUs, SECOND_US) / SECOND_US);
   const timeOf = (afterS: number): number => usual.fromUs + (firstS + afterS) * SECOND_US;
   if (timeOf(VOIDING_S) > untilUs) return null;
