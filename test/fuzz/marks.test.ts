@@ -88,7 +88,7 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
     'deletion-races-write': 70091,
   },
   'split-decision': {
-    'log-offered': 9910079,
+    'log-offered': 96,
   },
 };
 
