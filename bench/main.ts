@@ -16,6 +16,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'five years in aggregate mode, compared with Mesa  [--python PATH] [--seeds N] [--service] [--requests N]',
     load: () => import('./aggregate.ts'),
   },
+  members: {
+    summary: 'CPU time to read and run a table of 200,000 members, compared with 20,000',
+    load: () => import('./members.ts'),
+  },
   scale: {
     summary: 'CPU time and memory of a run, by the number of nodes  [--nodes LIST] [--fast]',
     load: () => import('./scale.ts'),

@@ -4,7 +4,7 @@ import { numberOptions } from '../data/csv-times.ts';
 import { isTotal, plainText, readCsv, type CsvTable, type Texts } from '../data/csv.ts';
 import { Range } from '../data/column-range.ts';
 import { DataError, listed, quoted } from '../data/data-error.ts';
-import { Columns, countUnusedNotes, footerNotes } from '../data/names.ts';
+import { Columns, countUnusedNotes, describeUnused, footerNotes } from '../data/names.ts';
 import type { WrittenMembers } from './members-schema.ts';
 import type { ResolvedMembers } from './resolved-members.ts';
 
@@ -123,7 +123,7 @@ export class MemberTable {
       ...(Object.keys(at) as Key[])
         .filter((key) => at[key] >= 0)
         .map((key) => `${key}: column ${quoted(table.columns[at[key]])}, ${describe(key)}`),
-      ...(unusedColumns.length === 0 ? [] : [`not used: ${listed(unusedColumns)}`]),
+      ...describeUnused(unusedColumns),
     ];
   }
 

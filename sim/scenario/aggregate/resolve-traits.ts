@@ -62,7 +62,10 @@ export function withTraits(
       worthMicros: worth?.micros,
       neverPpm: never,
       closesPpm: close,
-      use: group?.value.use === undefined ? undefined : resolveBehaviour('use', group.value, group.place, problems),
+      use:
+        group?.value.use === undefined
+          ? undefined
+          : resolveBehaviour('use', group.value, group.place, problems),
       churn: resolveChurn(group?.value.churn ? group : { value: written, place }, keepsToday, problems),
     };
     const given = Object.entries(traits).filter(([, value]) => value !== undefined);
@@ -97,9 +100,15 @@ function resolveGroups(
   return groups;
 }
 
-/** Returns the mean of the incomes that the tables give, or undefined if they give none. */
+/**
+ * Returns the mean income of the group for which the tables give the most incomes, or undefined if they give none. The
+ * mean of all groups would make every household look poor beside a few schools.
+ */
 function meanIncomeOf(workloads: readonly ResolvedWorkload[]): number | undefined {
-  const known = workloads.flatMap(({ members }) => members?.incomeMicros ?? []).filter((one) => one !== null);
+  const [known = []] = [...new Set(workloads.map(({ group }) => group))]
+    .map((name) => workloads.filter(({ group }) => group === name))
+    .map((own) => own.flatMap(({ members }) => members?.incomeMicros ?? []).filter((one) => one !== null))
+    .sort((a, b) => b.length - a.length);
   return known.length === 0 ? undefined : Math.round(sumOf(known, (one) => one) / known.length);
 }
 

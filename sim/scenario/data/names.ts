@@ -180,11 +180,16 @@ export class Columns<K extends string> {
   }
 }
 
+/** Names the unused columns for `watershed validate`. */
+export function describeUnused(columns: readonly string[]): string[] {
+  return columns.length === 0 ? [] : [`not used: ${listed(columns)}`];
+}
+
 /** Counts the unused columns of a file with personal data, whose headers stay out of the results. */
 export function countUnusedNotes(count: number, name: string): string[] {
   if (count === 0) return [];
-  const cause = count === 1 ? '1 column is' : `${count} columns are`;
-  return [`${name}: ${cause} not used; "watershed validate" shows the columns that are`];
+  const [cause, them] = count === 1 ? ['1 column is', 'it'] : [`${count} columns are`, 'them'];
+  return [`${name}: ${cause} not used; "watershed validate" names ${them}`];
 }
 
 /** Describes the rows below a table that were not read, if there are any. */

@@ -17,7 +17,7 @@ import type { Texts } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
 import type { Trace } from './data-schema.ts';
 import { demandOfMembers } from './member-demand.ts';
-import { Names } from './names.ts';
+import { describeUnused, Names } from './names.ts';
 import { DAY_US } from './timestamps.ts';
 import { LogSpan, sumByUser, type Billing } from './usage-log.ts';
 import { TraceBuilder } from './trace-builder.ts';
@@ -205,7 +205,7 @@ function resolveTrace(
         : withResampling(workloads, value.resample, place.at('resample'), problems),
       timeline: file.timeline,
       ownStartUs: file.ownStartUs(),
-      columns: file.describeColumns(),
+      columns: [...file.describeColumns(), ...(isAggregate ? describeUnused(file.unusedColumns) : [])],
     };
   });
 }

@@ -192,16 +192,17 @@ export class TraceFile {
     return [...columns, describeSpan(this.timeline, this.span)];
   }
 
+  get unusedColumns(): string[] {
+    return this.columns.listUnused(this.table);
+  }
+
   get hasUsers(): boolean {
     return this.numbers.user.size > 0;
   }
 
   /** The notes for aggregate mode, in which the times of single requests do not matter. */
   listLogNotes(name: string): string[] {
-    return [
-      ...footerNotes(this.table, name),
-      ...countUnusedNotes(this.columns.listUnused(this.table).length, name),
-    ];
+    return [...footerNotes(this.table, name), ...countUnusedNotes(this.unusedColumns.length, name)];
   }
 
   listNotes(name: string): string[] {

@@ -197,6 +197,15 @@ governance: { assembly: { limitsRises: false, groups: { ménages: { turnout: 0% 
     expect(sumsOver(assembly!.filter(({ group }) => group === 'Écoles'))('yes')).to.be.above(0);
   });
 
+  it("does not make households more sensitive to prices when a school's income joins the table", () => {
+    const homes = `requests,tokens,income,group\n${'100,900000,1000,homes\n100,900000,3000,homes\n'.repeat(5)}`;
+    const billsOfHomes = (csv: string): number =>
+      sumsOver(runCoop(csv, TABLE + VOTE, METERED).assembly!.filter(({ group }) => group === 'homes'))(
+        'billsAfter',
+      );
+    expect(billsOfHomes(`${homes}900,800000,90000,schools`)).to.be.closeTo(billsOfHomes(homes), 1e-6);
+  });
+
   it('refuses a group that nobody belongs to', () => {
     expect(() => loadCoop('', SCHOOLS, 'aggregate={ groups: { scools: { spends: 5% } } }')).to.throw(
       /scools[^]*schools/,
