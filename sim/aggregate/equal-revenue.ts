@@ -55,8 +55,11 @@ export class EqualRevenue {
     const { name, equalRevenue } = tariff;
     if (equalRevenue === undefined) return tariff;
     const { month } = this.context;
-    if (this.found.get(name)?.month !== month)
-      this.found.set(name, { month, terms: this.search(tariff, equalRevenue) });
+    if (this.found.get(name)?.month !== month) {
+      const terms = this.search(tariff, equalRevenue);
+      this.found.set(name, { month, terms });
+      this.cluster.subscribers.startChecks.check(terms);
+    }
     return this.found.get(name)!.terms as Tariff;
   }
 

@@ -20,53 +20,71 @@ interface Outlook {
   readonly losing: number;
 }
 
-export function checkStart(
-  context: RunContext,
-  economy: ResolvedEconomy,
-  planner: Planner,
-  spans: readonly Span[],
-): void {
-  const forecast = (own: readonly Span[], tariff: NamedTariff, ignoresBudgets: boolean): Outlook => {
+export class StartChecks {
+  private readonly context: RunContext;
+  private readonly planner: Planner;
+  /** The spans of each group, by its name. */
+  private readonly groups = new Map<string, Span[]>();
+
+  constructor(context: RunContext, planner: Planner, spans: readonly Span[]) {
+    this.context = context;
+    this.planner = planner;
+    for (const name of new Set(spans.map(({ group }) => group.name)))
+      this.groups.set(
+        name,
+        spans.filter(({ group }) => group.name === name),
+      );
+  }
+
+  /** A tariff with `equalRevenue` is checked later, when its price is known. */
+  checkTariffs({ tariffs }: ResolvedEconomy): void {
+    for (const tariff of tariffs)
+      if (tariff.equalRevenue === undefined) this.check(tariff, tariff === tariffs[0]);
+  }
+
+  check(tariff: NamedTariff, isFirst = false): void {
+    for (const [name, spans] of this.groups) {
+      const { people, losing, requests } = this.forecast(spans, tariff, false);
+      const suppressed = 1 - requests / this.forecast(spans, tariff, true).requests;
+      const warn = (topic: string, text: string): void =>
+        this.context.warn(`${this.planner.current.cluster}, ${topic}${name && ` of ${name}`}`, text);
+      if (isFirst && losing / people >= MANY_LEAVING)
+        warn(
+          'baseline',
+          `${percent(losing / people)} would leave although nothing changes, because their bill exceeds the assumed worth of their answers; if they are members today, set "aggregate.baseline: today"`,
+        );
+      if (suppressed >= MUCH_SUPPRESSED)
+        warn(
+          'budgets',
+          `they suppress ${percent(suppressed)} of the requests under the tariff ${tariff.name}; check "income" and "spends" in ${name === '' ? 'economy.people' : 'aggregate.groups'}`,
+        );
+    }
+  }
+
+  private forecast(spans: readonly Span[], tariff: NamedTariff, ignoresBudgets: boolean): Outlook {
+    const { context, planner } = this;
     const sums = { people: 0, requests: 0, losing: 0 };
-    for (const span of own) {
+    for (const span of spans) {
       const stride = Math.ceil((span.until - span.from) / SAMPLE);
       planner.planSpan(
         span,
         tariff,
         (i, { tokens }, plan) => {
-          const bill =
-            billTotal(tariff, planner.prepaidOf(span, i), Math.round(plan.others * tokens)).micros / MICROS;
+          const { micros } = billTotal(tariff, planner.prepaidOf(span, i), Math.round(plan.others * tokens));
           sums.people += stride;
           sums.requests += stride * (plan.lifeline + plan.others);
-          if (leavesAtLoss(span) && plan.lifelineValue + plan.othersValue < bill) sums.losing += stride;
+          if (leavesAtLoss(span) && plan.lifelineValue + plan.othersValue < micros / MICROS)
+            sums.losing += stride;
         },
         { activeUs: context.settings.monthUs, stride, ignoresBudgets },
       );
     }
     return sums;
-  };
-  // A price that `equalRevenue` sets is not known yet.
-  const tariffs = economy.tariffs.filter(({ equalRevenue }) => equalRevenue === undefined);
-  const percent = (share: number): string => `${Math.round(100 * share)} %`;
-  for (const name of new Set(spans.map(({ group }) => group.name))) {
-    const own = spans.filter(({ group }) => group.name === name);
-    const subject = (topic: string): string => `${planner.current.cluster}, ${topic}${name && ` of ${name}`}`;
-    const outlooks = tariffs.map((tariff) => forecast(own, tariff, false));
-    const leaving = outlooks[0].losing / outlooks[0].people;
-    if (leaving >= MANY_LEAVING)
-      context.warn(
-        subject('baseline'),
-        `${percent(leaving)} would leave although nothing changes, because their bill exceeds the assumed worth of their answers; if they are members today, set "aggregate.baseline: today"`,
-      );
-    tariffs.forEach((tariff, i) => {
-      const suppressed = 1 - outlooks[i].requests / forecast(own, tariff, true).requests;
-      if (suppressed >= MUCH_SUPPRESSED)
-        context.warn(
-          subject('budgets'),
-          `they suppress ${percent(suppressed)} of the requests under the tariff ${tariff.name}; check "income" and "spends" in ${name === '' ? 'economy.people' : 'aggregate.groups'}`,
-        );
-    });
   }
+}
+
+function percent(share: number): string {
+  return `${Math.round(100 * share)} %`;
 }
 
 /** An extension's churn may depend on its state or on the month, so only the built-in one is examined. */

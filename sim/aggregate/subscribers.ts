@@ -13,7 +13,7 @@ import { billTotal, checkMeanSize } from './demand.ts';
 import { Planner } from './planner.ts';
 import { CHURN, Population, type Span } from './population.ts';
 import type { IncomeRecord } from './records.ts';
-import { checkStart } from './start-checks.ts';
+import { StartChecks } from './start-checks.ts';
 import { ARREARS, LIFELINE, PAID, type UserGroup } from './user-group.ts';
 
 /** The numbers in one person's plan. */
@@ -63,6 +63,7 @@ const expectProbability = expectNumber(0, 1);
 
 /** The people of one cluster. Every sample is keyed by the person, so variants of a scenario share their random numbers. */
 export class Subscribers {
+  readonly startChecks: StartChecks;
   private readonly context: RunContext;
   private readonly people: Population;
   private readonly planner: Planner;
@@ -88,7 +89,8 @@ export class Subscribers {
       (_, i) => (this.planner.habits.at(i)?.billMicros ?? NaN) / MICROS,
     );
     this.plans = new Float64Array(FIELDS * count);
-    checkStart(context, economy, this.planner, spans);
+    this.startChecks = new StartChecks(context, this.planner, spans);
+    this.startChecks.checkTariffs(economy);
   }
 
   get incomes(): IncomeRecord {

@@ -179,6 +179,11 @@ describe('groups of members', () => {
     ).to.deep.equal([5]);
   });
 
+  it('also warns of budgets under a tariff whose price the run sets', () => {
+    const equal = 'economy.tariffs={ equal: { from: 3mo, fixed: 2EUR, equalRevenue: blocks } }';
+    expect(runCoop('', SCHOOLS, equal).warnings.join()).to.match(/budgets of schools: .* tariff equal/);
+  });
+
   it("gives a table's group its own behaviour and votes, whatever the accents and case of its name", () => {
     const rows = Array.from(
       { length: 100 },
