@@ -2,19 +2,23 @@
 import express from 'express';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Plan } from './explorer/plan.ts';
 import { findPageFolder } from './page-folder.ts';
 import type { OpenedScenario } from './playground-start.ts';
 import { serveView, type ServedView } from './server.ts';
 import { standaloneHtml } from './standalone.ts';
 
 /** Throws ViewError if the page is not built. */
-export function explorerHtml(title: string, scenario: OpenedScenario): string {
+export function explorerHtml(plan: Plan, scenario: OpenedScenario): string {
   const pageFolder = findPageFolder('explorer', join(findPageFolder('main'), '../../playground'));
   const files = {
     'start.json': JSON.stringify(scenario),
+    // With the plan, the page need not check every slider position again. The file's folder stays private.
+    'plan.json': JSON.stringify({ ...plan, file: scenario.name }),
     'worker.js': readFileSync(join(pageFolder, 'explorer-worker.js')),
   };
-  return standaloneHtml({ page: 'explorer', title, files, pageFolder, hasWorker: true });
+  const { question: title, isPersonal } = plan;
+  return standaloneHtml({ page: 'explorer', title, isPersonal, files, pageFolder, hasWorker: true });
 }
 
 /** Throws ViewError if the port is unavailable. */

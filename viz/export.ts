@@ -2,11 +2,15 @@
 import { statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { RUN_FILES } from '../sim/record/files.ts';
+import { holdsPersonalRows } from '../sim/scenario/personal-rows.ts';
+import { readResolved } from '../sim/scenario/resolved-file.ts';
+import { ScenarioError } from '../sim/scenario/scenario-error.ts';
 import { readBytes } from './data/line-file.ts';
 import { checkFolder, openRun } from './data/run-folder.ts';
 import { ViewError } from './data/view.ts';
 import type { Comparison } from './data/comparison.ts';
 import { standaloneHtml } from './standalone.ts';
+import { PERSONAL_DATA } from './words/personal-data.ts';
 
 /** The browser holds all files of an export in memory. */
 const MAX_BYTES = 200e6;
@@ -22,9 +26,9 @@ export interface ExportedRun {
  * @throws ViewError if the run is unreadable or too large, or the dashboard is not built
  */
 export async function exportRun(folder: string, pageFolder?: string): Promise<ExportedRun> {
-  const { name, files, warnings } = await readForExport(folder, MAX_BYTES);
+  const { name, files, warnings, isPersonal } = await readForExport(folder, MAX_BYTES);
   return {
-    html: standaloneHtml({ page: 'export', title: `${name} – Watershed`, files, pageFolder }),
+    html: standaloneHtml({ page: 'export', title: `${name} – Watershed`, files, pageFolder, isPersonal }),
     warnings,
   };
 }
@@ -51,6 +55,7 @@ export async function exportPair(
     title: `${labels.join(' and ')} – Watershed`,
     files,
     pageFolder,
+    isPersonal: runs.some(({ isPersonal }) => isPersonal),
   });
   return {
     html,
@@ -61,7 +66,7 @@ export async function exportPair(
 async function readForExport(
   folder: string,
   maxBytes: number,
-): Promise<{ name: string; files: Record<string, Uint8Array>; warnings: string[] }> {
+): Promise<{ name: string; files: Record<string, Uint8Array>; warnings: string[]; isPersonal: boolean }> {
   checkFolder(folder);
   const sizeOf = (name: string): number => statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
   // Check the size before opening the run, because indexing a huge run is slow.
@@ -78,9 +83,24 @@ async function readForExport(
     for (const name of [...needed, 'money.json', ...(hasRoom ? [TRACE] : [])])
       if (view.files.has(name)) files[name] = await readBytes(view.files, name);
     const omitted = `${TRACE} (${megabytes(sizeOf(TRACE))}) was left out, because an export holds at most ${megabytes(maxBytes)} of data`;
-    return { name: view.header.name, files, warnings: hasRoom ? [] : [omitted] };
+    const isPersonal = hasUserRows(files['scenario.json']);
+    const warnings = [...(hasRoom ? [] : [omitted]), ...(isPersonal ? [PERSONAL_DATA] : [])];
+    return { name: view.header.name, files, warnings, isPersonal };
   } finally {
     await view.close();
+  }
+}
+
+/** Returns true if a run's resolved scenario replays a log that tells its users apart. A live recording has none. */
+function hasUserRows(file: Uint8Array | undefined): boolean {
+  if (file === undefined) return false;
+  try {
+    const scenario = readResolved(new TextDecoder().decode(file), 'scenario.json');
+    return scenario !== null && holdsPersonalRows(scenario);
+  } catch (error) {
+    // The dashboard can show a run whose scenario was edited.
+    if (error instanceof ScenarioError) return false;
+    throw error;
   }
 }
 

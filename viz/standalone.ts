@@ -5,6 +5,7 @@ import { gzipSync } from 'node:zlib';
 import type { FileContents } from './data/run-files.ts';
 import { escapeHtml, htmlDocument } from './html.ts';
 import { findPageFolder } from './page-folder.ts';
+import { PERSONAL_DATA } from './words/personal-data.ts';
 
 export interface StandalonePage {
   /** The entry point in page/entries/. */
@@ -16,6 +17,8 @@ export interface StandalonePage {
   readonly pageFolder?: string | undefined;
   /** Lets the page start a worker from embedded code. The worker inherits the page's policy. */
   readonly hasWorker?: boolean;
+  /** Says in plain text, at the top of the file, that it holds personal data. */
+  readonly isPersonal?: boolean;
 }
 
 /**
@@ -23,7 +26,14 @@ export interface StandalonePage {
  * that script to run, and forbids all network requests.
  * @throws ViewError if the page is not built
  */
-export function standaloneHtml({ page, title, files, pageFolder, hasWorker }: StandalonePage): string {
+export function standaloneHtml({
+  page,
+  title,
+  files,
+  pageFolder,
+  hasWorker,
+  isPersonal,
+}: StandalonePage): string {
   const folder = findPageFolder(page, pageFolder);
   // esbuild escapes `</script`. An HTML comment opener would also change how the script element is parsed.
   const script = readFileSync(join(folder, `${page}.js`), 'utf8').replaceAll('<!--', '\\x3C!--');
@@ -42,6 +52,7 @@ export function standaloneHtml({ page, title, files, pageFolder, hasWorker }: St
       `<script type="application/gzip" data-file="${escapeHtml(name)}">${gzipSync(content).toString('base64')}</script>`,
   );
   return htmlDocument(title, [
+    ...(isPersonal === true ? [`<meta name="description" content="${escapeHtml(PERSONAL_DATA)}">`] : []),
     `<meta http-equiv="Content-Security-Policy" content="${policy}">`,
     `<style>${style}</style>`,
     `<script type="module">${script}</script>`,

@@ -1,10 +1,11 @@
 import { groups } from 'd3-array';
 import { countWarmUpMonths } from '../../sim/aggregate/calendar.ts';
 import { sumOf } from '../../sim/base/arithmetic.ts';
-import { describeIncomes } from '../../sim/aggregate/income-sources.ts';
 import { hasUnequalUse } from '../../sim/aggregate/measurements.ts';
 import { sumsOver, type QuintileRecord, type VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
+import { labelOfTariff, FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
+import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { withDecisionsBeforeWelfare } from '../../sim/study/decision-metrics.ts';
 import { labelOf } from '../../sim/study/metric.ts';
@@ -14,8 +15,11 @@ import {
   explainAssemblyTables,
   listAssemblyTables,
 } from '../../viz/figures/assembly-tables.ts';
+import { explainIncomes, hasIncomes, isShown } from '../../viz/figures/incomes.ts';
 import { alignColumns, clip, COLUMNS, counted, formatNumber, printLine, wrap } from '../terminal/lines.ts';
+import { printBills, printDecisions } from './decision-report.ts';
 import { isSurplus, SURPLUS_BASIS } from './surplus.ts';
+import { printParagraph, printTable } from './table.ts';
 
 /** The most rows of a table, and the most warnings, that the report prints. The run folder has all of them. */
 const MOST_ROWS = 12;
@@ -44,12 +48,14 @@ export function printAggregate(
 ): void {
   printLine(`\n${scenario.name}, seed ${scenario.seed}: ${describeAggregate(scenario)}\n`);
   if (scenario.about !== '') printLine(`${wrap(scenario.about, COLUMNS).join('\n')}\n`);
+  printDecisions(result);
   const { reasons } = result;
   const warnings = mergeSimilar(result.warnings);
   for (const warning of warnings.slice(0, MOST_ROWS)) printLine(`warning  ${warning}`);
   if (warnings.length > MOST_ROWS)
     printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
   if (warnings.length > 0) printLine('');
+  printBills(result);
   const warmUp = countWarmUpMonths(scenario);
   printFoundPrices(result);
   if (warmUp > 0) printLine(`Metrics, quintiles and groups omit a warm-up of ${counted(warmUp, 'month')}.\n`);
@@ -69,6 +75,8 @@ export function printAggregate(
   const assembly = result.assembly === undefined ? '' : ', assembly.csv';
   const ballots = result.ballots === undefined ? '' : ', ballots.csv';
   printLine(`results  ${path}/ (months.csv, votes.csv, quintiles.csv, cohorts.csv${assembly}${ballots})`);
+  if (!hasMemberRows(scenario)) return;
+  printLine('privacy  The folder holds personal data. watershed view --board shows only totals.');
 }
 
 /** Keeps one of the warnings that differ only in their figures and in the body or proposal that they concern. */
@@ -87,13 +95,6 @@ function figure(value: number): string {
 
 function percent(part: number, whole: number, digits = 1): string {
   return whole === 0 ? '-' : `${((100 * part) / whole).toFixed(digits)} %`;
-}
-
-function printTable(title: string, rows: readonly (readonly string[])[]): void {
-  if (rows.length === 0) return;
-  printLine(title);
-  for (const line of alignColumns(rows, COLUMNS - 2)) console.log(`  ${line}`);
-  printLine();
 }
 
 /** Prints the whole federation by month, by year, or by several years if the run is long. */
@@ -163,10 +164,8 @@ function printEvents({ events }: AggregateResult): void {
   printLine();
 }
 
-function printPeople(
-  { quintiles, cohorts, currency, incomes = [] }: AggregateResult,
-  scenario: ResolvedScenario,
-): void {
+function printPeople(result: AggregateResult, scenario: ResolvedScenario): void {
+  const { quintiles, cohorts, currency } = result;
   const print = (
     title: string,
     labels: readonly string[],
@@ -182,15 +181,19 @@ function printPeople(
         per(sum('surplus'), sum('personMonths')),
         percent(sum('subscriberMonths'), sum('personMonths')),
         per(sum('charged'), sum('subscriberMonths')),
-        percent(withIncome('paid'), sum('income'), 2),
+        ...(hasIncomes(result) ? [percent(withIncome('paid'), sum('income'), 2)] : []),
       ];
     });
-    const header = ['', 'demand met', 'surplus', 'subscribed', 'bill', 'income paid'];
-    printTable(`${title} (${currency} a month; bill and income paid while subscribed)`, [header, ...rows]);
+    const header = ['', 'demand met', 'surplus', 'subscribed', 'bill'];
+    if (hasIncomes(result)) header.push('income paid');
+    printTable(
+      `${title} (${currency} a month; bill${hasIncomes(result) ? ' and income paid' : ''} while subscribed)`,
+      [header, ...rows],
+    );
   };
   const ranks = (low: string, high: string): string[] => [`1 (${low})`, '2', '3', '4', `5 (${high})`];
-  printLine(`${describeIncomes(incomes)}\n`);
-  if (quintiles.length > 0)
+  printParagraph(explainIncomes(result));
+  if (hasIncomes(result))
     print('Income quintiles', ranks('poorest', 'richest'), (i) =>
       quintiles.filter((one) => one.quintile === i + 1),
     );
@@ -202,14 +205,20 @@ function printPeople(
   if (names.length > 0) print('Groups', names, (i) => cohorts.filter(({ group }) => group === names[i]));
 }
 
-function printMetrics({ measurements }: AggregateResult): void {
+function printMetrics(result: AggregateResult): void {
+  const { measurements } = result;
   const whole: string[][] = [];
   const partial: string[][] = [];
   const values = new Map(measurements.map(({ metric, value }) => [metric, value]));
-  for (const metric of withDecisionsBeforeWelfare([...values.keys()].filter(({ isDetail }) => !isDetail))) {
+  for (const metric of withDecisionsBeforeWelfare(
+    [...values.keys()].filter((one) => !one.isDetail && isShown(result, one)),
+  )) {
     const value = values.get(metric) ?? null;
     const label = isSurplus(metric) ? `${labelOf(metric)} ${SURPLUS_BASIS}` : labelOf(metric);
-    const row = [label, value === null ? '-' : figure(value)];
+    const note = metric.name.startsWith(`adopted ${FIRST_TARIFF},`)
+      ? ` (${labelOfTariff(FIRST_TARIFF)})`
+      : '';
+    const row = [label + note, value === null ? '-' : figure(value)];
     const share = measurements.find((one) => one.metric.name === metric.coverage);
     if (share === undefined) whole.push(row);
     else partial.push([...row, `covers ${percent(share.numerator!, share.denominator!)}`]);
@@ -218,16 +227,16 @@ function printMetrics({ measurements }: AggregateResult): void {
   printTable('Metrics that omit former subscribers or unsent requests', partial);
 }
 
-function printAssemblies({ assembly = [], months, currency }: AggregateResult): void {
-  const tables = listAssemblyTables(assembly);
+function printAssemblies(result: AggregateResult): void {
+  const tables = listAssemblyTables(result);
   if (tables.length === 0) return;
-  printLine(`How the members voted. ${explainAssemblyTables(currency)}\n`);
+  printParagraph(`How the members voted. ${explainAssemblyTables(result)}`);
   for (const { title, rows } of tables.slice(0, MOST_ASSEMBLY_VOTES))
     printTable(title, [ASSEMBLY_HEADER, ...rows]);
   if (tables.length > MOST_ASSEMBLY_VOTES)
     printLine(`and ${formatNumber(tables.length - MOST_ASSEMBLY_VOTES)} more, in assembly.csv\n`);
   printTable('Tariff in the last month', [
-    ...new Map(months.map(({ cluster, tariff }) => [cluster, tariff])),
+    ...new Map(result.months.map(({ cluster, tariff }) => [cluster, labelOfTariff(tariff)])),
   ]);
 }
 

@@ -4,6 +4,7 @@ import { VERSION } from '../../core/node/version.ts';
 import { AggregateSimulation, type AggregateResult } from '../../sim/aggregate/simulation.ts';
 import { omitFields } from '../../sim/aggregate/omit-fields.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
+import { holdsPersonalRows, PERSONAL_ROWS } from '../../sim/scenario/personal-rows.ts';
 import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { storedAggregateRun } from '../../sim/study/aggregate-run.ts';
@@ -62,7 +63,8 @@ function writeFolder(
   result: AggregateResult,
   summary: object,
 ): void {
-  const resolved = { hash: wrapResolved(scenario).hash, version: VERSION, scenario };
+  const notice = holdsPersonalRows(scenario) ? PERSONAL_ROWS : undefined;
+  const resolved = { hash: wrapResolved(scenario).hash, notice, version: VERSION, scenario };
   writeFileSync(join(path, 'scenario.json'), `${JSON.stringify(resolved, null, 1)}\n`);
   for (const { name, columns, csv } of storedAggregateRun(scenario, result).tables)
     if (columns !== undefined)

@@ -11,6 +11,10 @@ export function addAnalysisCommands(program: CliCommand): void {
     .argument('[other]', 'folder of a second run, to show beside the first')
     .option('--port <n>', 'port to listen on', portNumber, 4173)
     .option('--export <file>', 'write one HTML file that works offline, and exit')
+    .option(
+      '--board',
+      "show an aggregate run's tariffs for a board, with only totals of five or more members",
+    )
     .option('--figures <dir>', 'write the charts of a study or an aggregate run as SVG and CSV, and exit')
     .option('--metrics <words>', 'with --figures: only metrics whose names contain one of these words')
     .option(
@@ -22,6 +26,7 @@ export function addAnalysisCommands(program: CliCommand): void {
       'view',
       'view runs/quickstart-1 --port 8080',
       'view runs/quickstart-1 --export run.html',
+      'view runs/metering-1 --board --export board.html',
       'view runs/quickstart-1 runs/quickstart-2',
       'view runs/my-study --figures figures --metrics answered',
     )

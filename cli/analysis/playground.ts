@@ -54,6 +54,11 @@ export function readPlaygroundScenario(path: string, searchRoot = '.'): OpenedSc
   }
 }
 
+/** Returns a scenario's text with the files that it names. */
+export function openScenarioText(path: string, text: string): OpenedScenario {
+  return load(path, text).opened;
+}
+
 /** Resolves a scenario to learn which files it names. The playground reports its errors, so they are ignored here. */
 function load(path: string, text: string): { opened: OpenedScenario; scenario: ResolvedScenario | null } {
   const own: Record<string, string> = {};

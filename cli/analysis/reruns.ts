@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts';
 import { AggregateSimulation } from '../../sim/aggregate/simulation.ts';
 import { Simulation } from '../../sim/run/simulate.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
@@ -120,7 +121,13 @@ async function simulateMonths(scenario: ResolvedScenario, pause: Pause): Promise
     if (!(await pause(simulation.month / scenario.aggregate!.months))) return null;
   }
   const result = simulation.result();
-  return { ...result, kind: 'aggregate', about: scenario.about, marks: marksOf(result, scenario) };
+  return {
+    ...result,
+    kind: 'aggregate',
+    about: scenario.about,
+    marks: marksOf(result, scenario),
+    isPersonal: hasMemberRows(scenario),
+  };
 }
 
 /** Records a run in a folder. Returns its digest, or null if it was stopped. */

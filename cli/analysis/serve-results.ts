@@ -5,6 +5,7 @@ import { buildIdOf } from '../../sim/study/build.ts';
 import type { StudyFile } from '../../sim/study/study-folder.ts';
 import type { AggregatePair } from '../../viz/figures/aggregate-pair.ts';
 import type { AggregateRun } from '../../viz/figures/aggregate-charts.ts';
+import type { Board } from '../../viz/figures/board.ts';
 import type { Viewer } from '../../viz/figures/rerun-state.ts';
 import type { StudyData } from '../../viz/figures/study-data.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
@@ -27,7 +28,7 @@ export function findObstacle({ scenario: { extensions = [] } }: StudyFile): stri
 
 /** `study` is null for an aggregate run, and for a study that does not store its scenarios. */
 export async function serveResults(
-  data: StudyData | AggregateRun | AggregatePair,
+  data: StudyData | AggregateRun | AggregatePair | Board,
   study: StudyFile | null,
   port: number,
 ): Promise<ServedView> {

@@ -16,7 +16,8 @@ import { clearProgressLine, showProgressLine } from '../terminal/progress-line.t
 
 /** `watershed view A B`: shows two runs side by side. Returns the exit code. */
 export async function viewPair(folders: Pair<string>, options: ViewRunOptions): Promise<number> {
-  const misuse = findMismatch(folders) ?? findMisusedOption(folders[0], options);
+  const board = options.board === true ? '--board shows one run; put all tariffs into one scenario' : null;
+  const misuse = board ?? findMismatch(folders) ?? findMisusedOption(folders[0], options);
   if (misuse !== null) {
     printError(misuse);
     return USAGE;

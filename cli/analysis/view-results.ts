@@ -12,8 +12,9 @@ import type { StudyData } from '../../viz/figures/study-data.ts';
 import type { ServedView } from '../../viz/server.ts';
 import { readAggregatePair, readAggregateRun } from '../../viz/study/aggregate-reader.ts';
 import { writeFigures } from '../../viz/study/figure-files.ts';
-import { resultsHtml } from '../../viz/study/report-file.ts';
+import { holdsPersonalData, resultsHtml } from '../../viz/study/report-file.ts';
 import { openStudy, readStudyData, VIEW_LIMITS } from '../../viz/study/study-reader.ts';
+import { PERSONAL_DATA } from '../../viz/words/personal-data.ts';
 import { parseMetricFilter } from '../experiments/study-options.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { isSystemError, USAGE } from '../terminal/usage.ts';
@@ -109,6 +110,7 @@ export async function writeResults(folder: string | Pair<string>, options: Resul
       writeFileSync(options.export, resultsHtml(data));
       printLine(`written  ${options.export}`);
     }
+    if (holdsPersonalData(data)) printError(`warning: ${PERSONAL_DATA} For a board, use --board.`);
     return 0;
   } catch (error) {
     if (!(error instanceof ViewError) && !isSystemError(error)) throw error;

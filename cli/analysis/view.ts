@@ -4,6 +4,7 @@ import { serveView } from '../../viz/server.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { serveUntilStopped } from './serve.ts';
+import { viewBoard } from './view-board.ts';
 import { exportView } from './view-export.ts';
 import {
   findMisusedOption,
@@ -17,6 +18,7 @@ const RUNS = 'runs';
 
 export interface ViewRunOptions extends ResultsOptions {
   readonly open?: boolean;
+  readonly board?: boolean;
 }
 
 /** `watershed view`: serves a run or a study until Ctrl-C. Returns the exit code. */
@@ -31,6 +33,7 @@ export async function viewRun(run: string | undefined, options: ViewRunOptions):
     printError(misuse);
     return USAGE;
   }
+  if (options.board === true) return await viewBoard(folder, options);
   const isResults = hasResults(folder);
   if (isResults && (options.export ?? options.figures) !== undefined)
     return await writeResults(folder, options);

@@ -4,6 +4,7 @@ import { isForMembers } from '../scenario/aggregate/resolved-assembly.ts';
 import type { ResolvedCluster } from '../scenario/resolved.ts';
 import { ratio } from './people-measurements.ts';
 import { sumsOver, type MonthRecord } from './records.ts';
+import { FIRST_TARIFF } from './tariff-name.ts';
 import type { DecidedProposal } from './voting-body.ts';
 
 /** Measures the assemblies of some clusters. The names depend only on the scenario, so all seeds have the same metrics. */
@@ -21,7 +22,7 @@ export function measureAssemblies(
   return [
     ...[...tariffs].map((name) =>
       proportion(`adopted ${name}, %`, inForce.filter((one) => one === name).length, clusters.length, {
-        meaning: `Assemblies whose cluster ${name === 'first' ? 'still has its current tariff' : `has the tariff ${name}`} in the last month`,
+        meaning: `Assemblies whose cluster ${name === FIRST_TARIFF ? 'still has its current tariff' : `has the tariff ${name}`} in the last month`,
         per: 'assemblies',
       }),
     ),

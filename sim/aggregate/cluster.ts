@@ -16,6 +16,7 @@ import { Hardware } from './hardware.ts';
 import type { PeerAccount } from './peer-account.ts';
 import type { MonthRecord } from './records.ts';
 import { MonthTotals, Subscribers } from './subscribers.ts';
+import { TARIFF_STARTS } from './tariff-name.ts';
 import { TariffSchedule, type NamedTariff } from './tariff-schedule.ts';
 import { Treasury } from './treasury.ts';
 import { UserGroup } from './user-group.ts';
@@ -129,7 +130,7 @@ export class Cluster {
     const error = this.tariffs.adopt(tariff, month, limits);
     const note =
       error === null
-        ? `tariff starts in month ${month + 1}${replaced === null ? '' : `, instead of ${replaced.name}`}`
+        ? `${TARIFF_STARTS} ${month + 1}${replaced === null ? '' : `, instead of ${replaced.name}`}`
         : `the tariff breaks the protocol's limits and is not applied: ${error}`;
     if (error !== null) context.warn(`${this.name}, ${proposal}`, note);
     else if (month >= context.settings.months)

@@ -14,6 +14,7 @@ import { countMembers, type MemberCount } from './member-poll.ts';
 import { callRoll, type Roll } from './member-roll.ts';
 import type { PollResult } from './poll.ts';
 import type { AssemblyRecord } from './records.ts';
+import { labelOfTariff } from './tariff-name.ts';
 import type { NamedTariff } from './tariff-schedule.ts';
 
 /** A meeting that cuts the charges by more than this share gets a warning, if its members ignore the lost revenue. */
@@ -70,7 +71,7 @@ export class Meeting {
     if (result.outcome === 'no quorum')
       this.warn(
         'turnout',
-        `the vote on ${motion.proposal} missed the quorum, so ${rival.name} stays whatever the members prefer; see governance.quorum`,
+        `the vote on ${motion.proposal} missed the quorum, so ${labelOfTariff(rival.name)} stays whatever the members prefer; see governance.quorum`,
       );
     if (lostProxies > 0)
       this.warn(
@@ -90,7 +91,7 @@ export class Meeting {
     if (stronger !== undefined)
       this.warn(
         'order of votes',
-        `the assembly adopted ${winner.name}, but ${stronger.name} would beat it in a direct vote, so the result depends on the order of the proposals`,
+        `the assembly adopted ${winner.name}, but ${labelOfTariff(stronger.name)} would beat it in a direct vote, so the result depends on the order of the proposals`,
       );
     const cut = 1 - this.prospectsUnder(winner).meanBill / this.prospectsUnder(this.opening).meanBill;
     if (cut > LARGE_CUT && !this.assembly.sharesRevenue)

@@ -19,6 +19,7 @@ import { Hook } from './hook.ts';
 import { measureAggregate } from './measurements.ts';
 import type { ClusterEvent, IncomeRecord, MonthRecord, RunRecords } from './records.ts';
 import { serveMonth, type Period } from './serving.ts';
+import { listTariffChoices, type TariffChoice } from './tariff-choices.ts';
 import { findLostMoney } from './conservation.ts';
 import { listEvents } from './events.ts';
 import { PeerAccount } from './peer-account.ts';
@@ -46,6 +47,8 @@ export interface AggregateResult extends RunRecords {
   readonly equalRevenue?: readonly EqualRevenueRecord[];
   /** The sources of the incomes, for each cluster that has people. Absent in runs of 0.5.0 and earlier. */
   readonly incomes?: readonly IncomeRecord[];
+  /** The tariffs of each cluster that has more than one, compared with today's. Absent if no cluster has. */
+  readonly tariffChoices?: readonly TariffChoice[];
   readonly simulatedUs: number;
   readonly currency: string;
   readonly measurements: readonly Measurement[];
@@ -199,6 +202,7 @@ export class AggregateSimulation {
     const digest = new Digest().text(JSON.stringify(records));
     for (const { subscribers } of clusters) subscribers.addTo(digest);
     const equalRevenue = clusters.flatMap((cluster) => cluster.equalRevenue.records);
+    const tariffChoices = listTariffChoices(context, clusters, this.decided);
     const isComplete = this.month === settings.months && !this.hasOverflowed;
     const unfinished = this.hasOverflowed
       ? `in month ${this.month}, an amount exceeded 9 billion ${settings.currency}, the limit of exact arithmetic; use a larger currency unit`
@@ -230,6 +234,7 @@ export class AggregateSimulation {
       events: clusters.flatMap(({ months }) => listEvents(months)).sort((a, b) => a.month - b.month),
       ...(equalRevenue.length === 0 ? {} : { equalRevenue }),
       incomes: clusters.map(({ subscribers }) => subscribers.incomes).filter((one) => one.people > 0),
+      ...(tariffChoices.length === 0 ? {} : { tariffChoices }),
       simulatedUs: Math.min(context.nowUs, scenario.durationUs),
       currency: settings.currency,
       measurements: [

@@ -55,6 +55,11 @@ export class TariffSchedule {
     return this.at(Infinity);
   }
 
+  /** Today's tariff and the adopted ones, each with its first month, counted from 0. */
+  get history(): { readonly tariff: NamedTariff; readonly month: number }[] {
+    return this.terms.map((tariff, i) => ({ tariff, month: this.adopted[i].fromWallUs / this.monthUs }));
+  }
+
   /** Returns the tariff that a new one for this month would replace. Only a members' assembly chooses between rivals. */
   findReplaced(month: number): NamedTariff | null {
     const isSameStart = this.adopted.at(-1)!.fromWallUs === month * this.monthUs;

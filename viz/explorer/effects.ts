@@ -3,6 +3,7 @@ import { extent, mean, sum } from 'd3-array';
 import type { CohortRecord } from '../../sim/aggregate/records.ts';
 import type { Metric } from '../../sim/record/measurement.ts';
 import { findShift, type Shift } from '../../sim/study/denominators.ts';
+import { hasIncomes } from '../figures/incomes.ts';
 import type { Band } from '../figures/months.ts';
 import type { ExploredRun, PairedRuns, Plan, RunOutline } from './plan.ts';
 
@@ -96,6 +97,7 @@ function gainOf(label: string, runs: PairedRuns, isMember: (cohort: CohortRecord
 
 /** Returns the gain of each income quintile, in one cluster or in all. */
 export function gainsByIncome(runs: PairedRuns, cluster?: string): Gain[] {
+  if (!hasIncomes(runs.baseline[0])) return [];
   return INCOME_GROUPS.map((label, i) =>
     gainOf(label, runs, (one) => one.quintile === i + 1 && one.cluster === (cluster ?? one.cluster)),
   );

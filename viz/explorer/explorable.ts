@@ -4,6 +4,7 @@ import { parseSource, problemOfFile, SourcePath, type Source } from '../../forma
 import { hasUnequalUse } from '../../sim/aggregate/measurements.ts';
 import { simulateAggregate, type AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { ResolvedUse } from '../../sim/extensions/definition.ts';
+import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts';
 import { Problems } from '../../sim/scenario/problems.ts';
 import { resolveExplore, type ExploreSection } from '../../sim/scenario/resolve-explore.ts';
 import { resolveScenarioText, type ScenarioFiles } from '../../sim/scenario/resolve-text.ts';
@@ -12,6 +13,7 @@ import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
 import type { Setting } from '../../sim/scenario/settings.ts';
 import { marksOf } from '../figures/marks.ts';
 import { QUANTITIES } from '../figures/months.ts';
+import { describePreferences } from './demand.ts';
 import { metricOf } from './effects.ts';
 import { settingsOf, type ExploredRun, type Plan, type Positions } from './plan.ts';
 
@@ -106,6 +108,7 @@ export class Explorable {
       headlines: [...new Set(headlines)].slice(0, MAX_HEADLINES),
       clusters,
       assumptions: section.assumptions ?? [],
+      isPersonal: hasMemberRows(scenario),
     };
   }
 
@@ -129,14 +132,15 @@ function findName(known: readonly string[], name: string): string | undefined {
   return known.find((one) => one === name || one.split(', ')[0] === name);
 }
 
-function listClusters({ clusters }: ResolvedScenario, { quintiles }: AggregateResult): Plan['clusters'] {
+function listClusters({ clusters }: ResolvedScenario, run: AggregateResult): Plan['clusters'] {
   return clusters
     .flatMap(({ name, label }) => {
-      const subscribed = sum(quintiles, (one) => (one.cluster === name ? one.subscriberMonths : 0));
-      const earned = sum(quintiles, (one) => (one.cluster === name ? one.income : 0));
-      return subscribed === 0 ? [] : [{ name, label, income: earned / subscribed }];
+      if (!run.cohorts.some((one) => one.cluster === name && one.subscriberMonths > 0)) return [];
+      const own = run.quintiles.filter(({ cluster }) => cluster === name);
+      const subscribed = sum(own, ({ subscriberMonths }) => subscriberMonths);
+      return { name, label, income: subscribed === 0 ? null : sum(own, ({ income }) => income) / subscribed };
     })
-    .sort((a, b) => b.income - a.income);
+    .sort((a, b) => (b.income ?? 0) - (a.income ?? 0));
 }
 
 export function describeRun(scenario: ResolvedScenario, result: AggregateResult): ExploredRun {
@@ -151,6 +155,7 @@ export function describeRun(scenario: ResolvedScenario, result: AggregateResult)
     warnings,
     marks: marksOf(result, scenario),
     hasUnequalUse: hasUnequalUse(scenario),
+    preferences: describePreferences(scenario),
     behaviours,
   };
 }

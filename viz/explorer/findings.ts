@@ -3,7 +3,9 @@ import { extent, groups, least, sort, sum } from 'd3-array';
 import type { Control } from '../../sim/scenario/resolve-explore.ts';
 import type { Shift } from '../../sim/study/denominators.ts';
 import { formatNumber } from '../figures/chart.ts';
+import { labelOfMetric } from '../figures/names.ts';
 import { leadWithShift } from '../figures/shifts.ts';
+import { explainChangedDemand } from './demand.ts';
 import {
   changeOf,
   directionOf,
@@ -61,13 +63,11 @@ function listEvents(
 
 function introduce(plan: Plan, name: string): string {
   const label = labelOfCluster(plan, name);
-  const own = plan.clusters.find((one) => one.name === name);
-  const others = plan.clusters.filter((one) => one !== own);
-  if (own === undefined || others.length === 0) return label;
-  if (others.every(({ income }) => own.income > INCOME_GAP * income)) return `${label}, the richest cluster,`;
-  return others.every(({ income }) => income > INCOME_GAP * own.income)
-    ? `${label}, the poorest cluster,`
-    : label;
+  const own = plan.clusters.find((one) => one.name === name)?.income ?? null;
+  const others = plan.clusters.filter((one) => one.name !== name).map(({ income }) => income ?? NaN);
+  if (own === null || others.length === 0) return label;
+  if (others.every((income) => own > INCOME_GAP * income)) return `${label}, the richest cluster,`;
+  return others.every((income) => income > INCOME_GAP * own) ? `${label}, the poorest cluster,` : label;
 }
 
 /** Joins neighbouring positions, e.g. `2 % and 10 % to 30 %`. */
@@ -80,7 +80,7 @@ function formatPositions(control: Control, positions: readonly number[]): string
 
 /** Returns a metric's name for the start of a sentence, and a function that formats a value with its unit. */
 export function nameMetric(name: string): { title: string; format: (value: number | undefined) => string } {
-  const [stem, ...unit] = name.split(', ');
+  const [stem, ...unit] = labelOfMetric(name).split(', ');
   return {
     title: stem[0].toUpperCase() + stem.slice(1),
     format: (value) => (value === undefined ? '–' : [formatNumber(value), ...unit].join('\u00a0')),
@@ -174,6 +174,8 @@ function describeLevy({ clusters, currency }: Plan, runs: readonly ExploredRun[]
 
 /** Names the groups with the largest gains and losses: clusters, or in a single cluster its quintiles of income and use. */
 function describeGains(plan: Plan, runs: PairedRuns): string[] {
+  const changedDemand = explainChangedDemand(runs);
+  if (changedDemand !== null) return [changedDemand];
   const byCluster = gainsByCluster(plan, runs);
   const byQuintile = [...gainsByIncome(runs), ...gainsByUse(runs)].map(({ label, band }) => ({
     label: `the ${label.toLowerCase()}`,

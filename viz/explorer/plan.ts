@@ -22,9 +22,15 @@ export interface Plan {
   readonly metrics: readonly string[];
   /** The full names of the headline figures. */
   readonly headlines: readonly string[];
-  /** The clusters with subscribers, by falling mean income. */
-  readonly clusters: readonly { readonly name: string; readonly label: string; readonly income: number }[];
+  /** The clusters with subscribers, by falling mean income. The income is null if it is unknown. */
+  readonly clusters: readonly {
+    readonly name: string;
+    readonly label: string;
+    readonly income: number | null;
+  }[];
   readonly assumptions: readonly string[];
+  /** Set if the scenario has a row for each real member. */
+  readonly isPersonal: boolean;
 }
 
 /** The part of a run that is kept for every position of a slider. */
@@ -34,6 +40,8 @@ export interface ExploredRun extends AggregateResult {
   readonly marks: readonly Mark[];
   /** False if there are no light or heavy users, because everyone in a cluster has the same demand. */
   readonly hasUnequalUse: boolean;
+  /** Equal for two runs whose people value answers alike. */
+  readonly preferences: string;
   /** The behaviours in force, each with its parameters. */
   readonly behaviours: readonly string[];
 }

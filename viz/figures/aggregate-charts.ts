@@ -14,6 +14,7 @@ import {
   type Chart,
   type Drawing,
 } from './chart.ts';
+import { explainIncomes, hasIncomes } from './incomes.ts';
 import { withMarkKey } from './mark-lanes.ts';
 import type { Mark } from './marks.ts';
 import {
@@ -32,13 +33,15 @@ export interface AggregateRun extends AggregateResult {
   readonly kind: 'aggregate';
   readonly about: string;
   readonly marks: readonly Mark[];
+  /** Set if the scenario has a row for each real member. Some cohorts then describe single members. */
+  readonly isPersonal: boolean;
 }
 
 export function captionOfRun({ scenario, seed, digest }: AggregateRun): string {
   return `${scenario}, seed ${seed}, digest ${digest}`;
 }
 
-export function hasSubscribers({ months }: AggregateRun): boolean {
+export function hasSubscribers({ months }: AggregateResult): boolean {
   return months.some(({ people }) => people > 0);
 }
 
@@ -98,7 +101,7 @@ const SPLITS = {
 
 /** Returns a ratio times `scale` for each quintile, over all clusters. It is null if the run lacks a field. */
 export function byQuintile(
-  { quintiles, cohorts }: AggregateRun,
+  { quintiles, cohorts }: AggregateResult,
   field: keyof Outcomes,
   per: keyof Outcomes,
   split: keyof typeof SPLITS = 'quintiles',
@@ -114,7 +117,7 @@ export function byQuintile(
   });
 }
 
-export function hasUseSplit({ measurements }: AggregateRun): boolean {
+export function hasUseSplit({ measurements }: AggregateResult): boolean {
   return measurements.some(({ metric }) => metric.name === 'light-use demand met, %');
 }
 
@@ -128,8 +131,12 @@ const QUINTILE_CHARTS = [
 ] as const;
 
 export function quintileCharts(run: AggregateRun): Chart[] {
+  const splitsAt = (at: number) => [
+    ...(hasIncomes(run) ? ['quintiles' as const] : []),
+    ...(at < 3 && hasUseSplit(run) ? ['use' as const] : []),
+  ];
   return QUINTILE_CHARTS.flatMap(([name, title, field, per, subtitle], at) =>
-    (['quintiles', 'use'] as const).slice(0, at < 3 && hasUseSplit(run) ? 2 : 1).flatMap((split): Chart[] => {
+    splitsAt(at).flatMap((split): Chart[] => {
       const { by, axis, column } = SPLITS[split];
       const isMoney = name === 'surplus';
       const values = byQuintile(run, field, per, split, isMoney ? 1 : 100);
@@ -137,7 +144,7 @@ export function quintileCharts(run: AggregateRun): Chart[] {
       const chart: Chart = {
         name: `${split}-${name}`,
         title: `${title}, by ${by}`,
-        subtitle,
+        subtitle: split === 'use' ? subtitle : `${subtitle} ${explainIncomes(run)}`,
         draw: (width) => drawBars(values, label, axis, width),
         columns: [column, isMoney ? name : `${name}_pct`],
         rows: values.map((value, i) => [i + 1, value]),

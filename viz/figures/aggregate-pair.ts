@@ -1,5 +1,6 @@
 /** The opening sentences and the charts of two aggregate runs. */
 import { greatest, sum } from 'd3-array';
+import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import type { Pair } from '../../sim/run/divergence.ts';
 import type { SettingDifference } from '../../sim/scenario/differences.ts';
 import type { Shift } from '../../sim/study/denominators.ts';
@@ -8,6 +9,7 @@ import { describeDepartures, type Sentence } from './aggregate-summary.ts';
 import { counted, formatNumber, type Chart } from './chart.ts';
 import { combineMarks } from './mark-lanes.ts';
 import { byMonth, denominatorOf, findMonthlyShift, QUANTITIES, type Quantity } from './months.ts';
+import { listSome, unnumbered } from './names.ts';
 import { leadWithShift, noteShift } from './shifts.ts';
 
 export interface AggregatePair {
@@ -87,6 +89,16 @@ function compare(runs: Pair<AggregateRun>, quantity: Quantity): (Sentence & { si
   ];
 }
 
+function describeLastTariffs({ months, votes }: AggregateRun): string {
+  const last = months.filter(({ month }) => month === months.at(-1)!.month);
+  const names = new Set(
+    last.map(({ tariff }) =>
+      tariff === FIRST_TARIFF ? 'the opening tariff' : `“${unnumbered(tariff, votes)}”`,
+    ),
+  );
+  return `the last month has ${listSome([...names].sort())}`;
+}
+
 /** Returns the differences between two runs, with the most important one first. */
 export function summarizePair({ runs }: AggregatePair): Sentence[] {
   const contrast = (section: Sentence['section'], describe: (run: AggregateRun) => string): Sentence[] => {
@@ -98,6 +110,7 @@ export function summarizePair({ runs }: AggregatePair): Sentence[] {
   );
   const sentences = [
     ...contrast('months', (run) => describeDepartures(run) || 'no cluster left or closed'),
+    ...(lengthOf(runs[0]) === lengthOf(runs[1]) ? contrast('months', describeLastTariffs) : []),
     ...effects.sort((a, b) => b.size - a.size).slice(0, MAX_EFFECTS),
     ...contrast('votes', ({ votes }) =>
       votes.length === 0

@@ -1,33 +1,74 @@
-/** The opening sentences of an aggregate run's page. */
+/** The opening sentences of an aggregate run's page and of its summary in the terminal. */
 import { greatest, groups, least, sum } from 'd3-array';
-import { byQuintile, hasSubscribers, hasUseSplit, type AggregateRun } from './aggregate-charts.ts';
+import type { VoteRecord } from '../../sim/aggregate/records.ts';
+import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
+import { byQuintile, hasSubscribers, hasUseSplit } from './aggregate-charts.ts';
 import { counted, formatNumber } from './chart.ts';
+import { explainIncomes, hasIncomes } from './incomes.ts';
+import { describeTariffDecision, type Decision } from './tariff-decision.ts';
+import { describeVoteDecision } from './vote-decision.ts';
 
 export interface Sentence {
   readonly text: string;
   /** The section with the evidence, and the monthly quantity to show there. */
-  readonly section: 'months' | 'quintiles' | 'votes' | 'metrics';
+  readonly section: 'bills' | 'months' | 'quintiles' | 'votes' | 'metrics';
   readonly quantity?: string;
   /** Sentences with a higher weight come first. Default: 0. */
   readonly weight?: number;
 }
+
+/** The sentences with which a page opens, in the form of the dashboard's overview. */
+export type Opening<Item = Sentence> = Readonly<Record<'what' | 'why' | 'also' | 'checks', readonly Item[]>>;
 
 function percent(part: number, whole = 100): string {
   const value = (100 * part) / whole;
   return `${formatNumber(value >= 10 && value < 99.9 ? Number(value.toFixed(1)) : value)}\u00a0%`;
 }
 
-/** Returns the findings of a run, with the most notable one first. */
-export function summarizeRun(run: AggregateRun): Sentence[] {
-  const votes = run.votes.length > 0 ? [describeVotes(run)] : [];
-  const sentences = hasSubscribers(run)
-    ? [...describeClusters(run), describeMoney(run), describeService(run), describeQuintiles(run), ...votes]
-    : [describeVotes(run), describeMajorities(run)];
-  return [...sentences, describeVerdict(run)].sort((a, b) => (b.weight ?? 0) - (a.weight ?? 0));
+/** Returns the decision on tariffs, and then that of the other votes. Each is absent if there was none. */
+export function listDecisions(run: AggregateResult): { decision: Decision; section: 'bills' | 'votes' }[] {
+  const onTariffs = new Set(run.tariffChoices?.flatMap(({ votes }) => votes.map(keyOfVote)));
+  const tariffs = describeTariffDecision(run);
+  const others = describeVoteDecision(run.votes.filter((vote) => !onTariffs.has(keyOfVote(vote))));
+  return [
+    ...(tariffs === null ? [] : [{ decision: tariffs, section: 'bills' as const }]),
+    ...(others === null ? [] : [{ decision: others, section: 'votes' as const }]),
+  ];
+}
+
+function keyOfVote({ body, proposal }: VoteRecord): string {
+  return `${body}: ${proposal}`;
+}
+
+/** Opens with the run's decision, or else with its most notable finding. Only a failed check comes before it. */
+export function summarizeRun(run: AggregateResult): Opening {
+  const [main, ...later] = listDecisions(run);
+  const findings = hasSubscribers(run)
+    ? [...describeClusters(run), describeMoney(run), describeService(run), ...describeQuintiles(run)]
+    : [];
+  findings.sort((a, b) => (b.weight ?? 0) - (a.weight ?? 0));
+  const linked = (texts: readonly string[], section: Sentence['section']): Sentence[] =>
+    texts.length === 0 ? [] : [{ text: texts.join(' '), section }];
+  const what = main === undefined ? findings.splice(0, 1) : linked(main.decision.what, main.section);
+  if (what.length === 0) what.push({ text: 'No proposal came to a vote.', section: 'metrics' });
+  const verdict = describeVerdict(run);
+  return {
+    what: run.verdict === 'pass' ? what : [verdict, ...what],
+    why: linked(main?.decision.why ?? [], run.votes.length > 0 ? 'votes' : 'bills'),
+    also: [...later.flatMap(({ decision, section }) => linked(decision.what, section)), ...findings],
+    checks: run.verdict === 'pass' ? [verdict] : [],
+  };
+}
+
+/** Returns the rows of an opening that have sentences, with the dashboard's labels. */
+export function labelOpening<Item>({ what, why, also, checks }: Opening<Item>): [string, readonly Item[]][] {
+  return Object.entries({ 'What happened': what, Why: why, Also: also, Checks: checks }).filter(
+    ([, items]) => items.length > 0,
+  );
 }
 
 /** Returns a clause about the clusters that left or closed, which is empty if there are none. */
-export function describeDepartures({ events }: AggregateRun): string {
+export function describeDepartures({ events }: AggregateResult): string {
   const clauses = events
     .filter(({ kind }) => kind === 'left' || kind === 'insolvent')
     .map(
@@ -40,7 +81,7 @@ export function describeDepartures({ events }: AggregateRun): string {
 }
 
 /** Describes departures, dependence on the levy, and debts between clusters. */
-function describeClusters(run: AggregateRun): Sentence[] {
+function describeClusters(run: AggregateResult): Sentence[] {
   const money = (amount: number): string => `${formatNumber(amount)}\u00a0${run.currency}`;
   const clusters = groups(run.months, ({ cluster }) => cluster).map(([name, own]) => ({
     name,
@@ -71,7 +112,7 @@ function describeClusters(run: AggregateRun): Sentence[] {
   return sentences;
 }
 
-function describeService({ months }: AggregateRun): Sentence {
+function describeService({ months }: AggregateResult): Sentence {
   const length = counted(months.at(-1)!.month, 'month');
   const worst = least(
     months.filter(({ sent }) => sent > 0),
@@ -105,7 +146,7 @@ function describeService({ months }: AggregateRun): Sentence {
   };
 }
 
-function describeMoney({ months, currency, measurements }: AggregateRun): Sentence {
+function describeMoney({ months, currency, measurements }: AggregateResult): Sentence {
   const byMonth = groups(months, ({ month }) => month).map(([, records]) => records);
   const [before, after] = [byMonth[0], byMonth.at(-1)!].map((records) =>
     sum(records, (one) => one.subscribers),
@@ -128,50 +169,33 @@ function describeMoney({ months, currency, measurements }: AggregateRun): Senten
   };
 }
 
-function describeQuintiles(run: AggregateRun): Sentence {
+function describeQuintiles(run: AggregateResult): Sentence[] {
   const ends = (values: readonly (number | null)[]): string[] =>
     [values[0], values[4]].map((one) => (one === null ? 'none' : percent(one)));
-  const met = byQuintile(run, 'answered', 'demand');
-  const byUse = byQuintile(run, 'answered', 'demand', 'use');
-  const [poorest, richest] = ends(byQuintile(run, 'subscribers', 'people'));
-  const stayed = `At the end, ${poorest} of the poorest quintile and ${richest} of the richest were subscribed.`;
-  if (met[0] === null || met[4] === null) return { text: stayed, section: 'quintiles' };
-  const use = hasUseSplit(run) ? `; the lightest and heaviest users had ${ends(byUse).join(' and ')}` : '';
-  const text = `The poorest quintile had ${percent(met[0])} of its demand met, and the richest ${percent(met[4])}${use}. ${stayed}`;
-  return { text, section: 'quintiles' };
+  const texts: string[] = [];
+  if (hasIncomes(run)) {
+    const met = byQuintile(run, 'answered', 'demand');
+    const [poorest, richest] = ends(byQuintile(run, 'subscribers', 'people'));
+    if (met[0] !== null && met[4] !== null)
+      texts.push(
+        `The poorest fifth had ${percent(met[0])} of its demand met, and the richest ${percent(met[4])}.`,
+      );
+    texts.push(`At the end, ${poorest} of the poorest fifth and ${richest} of the richest were subscribed.`);
+    texts.push(explainIncomes(run));
+  }
+  if (hasUseSplit(run)) {
+    const [lightest, heaviest] = ends(byQuintile(run, 'answered', 'demand', 'use'));
+    texts.push(`The lightest users had ${lightest} of their demand met, and the heaviest ${heaviest}.`);
+  }
+  return texts.length === 0 ? [] : [{ text: texts.join(' '), section: 'quintiles' }];
 }
 
-function describeVotes({ votes, assembly }: AggregateRun): Sentence {
-  if (votes.length === 0) return { text: 'No proposal came to a vote.', section: 'metrics' };
-  const outcomes = groups(votes, ({ outcome }) => outcome).map(
-    ([outcome, own]) => `${outcome}: ${formatNumber(own.length)}`,
-  );
-  const [name] = greatest(
-    groups(votes, ({ proposal }) => proposal.replace(/-\d+$/, '')),
-    ([, own]) => own.length,
-  )!;
-  const subject = votes.length === 1 ? `, “${name}”` : `, most often “${name}”`;
-  return {
-    text: `The ${assembly === undefined ? 'operators' : 'voters'} considered ${counted(votes.length, 'proposal')}${subject} (${outcomes.join('; ')}).`,
-    section: 'votes',
-  };
-}
-
-function describeMajorities({ votes }: AggregateRun): Sentence {
-  const known = votes.filter(({ wantedBy, operators }) => wantedBy !== null && 2 * wantedBy !== operators);
-  if (known.length === 0)
-    return { text: 'The run has no subscribers, so it has no requests or bills.', section: 'metrics' };
-  const against = known.filter((one) => (one.outcome === 'passed') !== 2 * one.wantedBy! > one.operators);
-  const text = `The result went against the operators' private majority in ${formatNumber(against.length)} of ${counted(known.length, 'vote')} that had one.`;
-  return { text, section: 'votes' };
-}
-
-function describeVerdict({ verdict, reasons }: AggregateRun): Sentence {
+function describeVerdict({ verdict, reasons }: AggregateResult): Sentence {
   const more = reasons.length > 1 ? ` (and ${formatNumber(reasons.length - 1)} more)` : '';
   const text = {
-    pass: 'No invariant of aggregate mode was violated; this mode models months, so it does not test the protocols.',
+    pass: 'No check failed. Aggregate mode models months, so it does not test the protocols.',
     violated: `An invariant was violated: ${reasons[0]}${more}.`,
     unknown: `The run has no verdict${reasons.length > 0 ? `: ${reasons[0]}` : ', because it stopped early'}.`,
   }[verdict];
-  return { text, section: 'metrics', weight: verdict === 'pass' ? 0 : 5 };
+  return { text, section: 'metrics' };
 }

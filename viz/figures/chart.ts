@@ -9,6 +9,8 @@ export interface Drawing {
   readonly width: number;
   readonly height: number;
   readonly nodes: readonly SvgNode[];
+  /** Descriptions of the marked events. A page folds them away, and a file lists them below the chart. */
+  readonly events?: readonly string[];
 }
 
 export interface Chart {
@@ -161,6 +163,7 @@ export function figureFile(chart: Chart, caption: string): string {
   write(chart.subtitle, FONT_SIZE, { fill: MUTED });
   nodes.push({ ...node('g', { transform: `translate(${MARGIN},${y + 4})` }), children: drawing.nodes });
   y += drawing.height + 10;
+  if (drawing.events !== undefined) write(`Events: ${drawing.events.join('; ')}.`, 11, { fill: MUTED });
   write(`Watershed: ${caption}`, 11, { fill: MUTED });
   const width = FILE_WIDTH + 2 * MARGIN;
   const height = y + MARGIN - 8;

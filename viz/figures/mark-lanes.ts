@@ -1,19 +1,27 @@
 /** Draws a monthly chart's marks: a lane for each kind above the plot, and a key below the legend. */
 import { groups } from 'd3-array';
-import { LINE_HEIGHT, wrap, type Drawing, type Scale } from './chart.ts';
+import { withLegend, type Drawing, type LegendEntry, type Scale } from './chart.ts';
 import type { Mark } from './marks.ts';
-import { FAULT_COLOUR, INK, MUTED, node, SERIES_COLOURS, SURFACE, text, type SvgNode } from './svg.ts';
+import { FAULT_COLOUR, INK, MUTED, node, SERIES_COLOURS, SURFACE, type SvgNode } from './svg.ts';
 
-const SYMBOLS: Readonly<Record<Mark['kind'], readonly [path: string, fill: string]>> = {
-  cluster: ['m0,-5l5,5l-5,5l-5,-5z', FAULT_COLOUR],
-  fault: ['m-4,-4h8v8h-8z', FAULT_COLOUR],
-  finance: ['m0,-4l4,4l-4,4l-4,-4z', MUTED],
-  tariff: ['m-5,-4h10l-5,9z', INK],
-  vote: ['m-4,0a4,4 0 1 0 8,0a4,4 0 1 0 -8,0', MUTED],
+const LANES: readonly Mark['kind'][] = ['cluster', 'fault', 'finance', 'tariff', 'vote'];
+
+type SymbolName = NonNullable<Mark['event']> | Exclude<Mark['kind'], 'cluster' | 'finance'>;
+
+/** No two symbols have the same shape, because colour tells the lines of a comparison apart. */
+const SYMBOLS: Readonly<Record<SymbolName, readonly [path: string, fill: string, meaning: string]>> = {
+  left: ['m-4,-5l9,5l-9,5z', FAULT_COLOUR, 'cluster leaves'],
+  insolvent: ['m-3,-5l3,3l3,-3l2,2l-3,3l3,3l-2,2l-3,-3l-3,3l-2,-2l3,-3l-3,-3z', FAULT_COLOUR, 'insolvency'],
+  fault: ['m-4,-4h8v8h-8z', FAULT_COLOUR, 'fault'],
+  sold: ['m-5,4h10l-5,-9z', MUTED, 'nodes sold'],
+  limited: ['m-2,-5h4v10h-4z', MUTED, 'peer limits service'],
+  restored: ['m-1.5,-5h3v3.5h3.5v3h-3.5v3.5h-3v-3.5h-3.5v-3h3.5z', MUTED, 'peer restores service'],
+  tariff: ['m-5,-4h10l-5,9z', INK, 'new tariff'],
+  vote: ['m-4,0a4,4 0 1 0 8,0a4,4 0 1 0 -8,0', MUTED, 'vote passes'],
+  failed: ['m-5,-2h10v4h-10z', MUTED, 'vote fails'],
 };
 export const LANE_HEIGHT = 13;
-/** Limits for each kind, so that frequent events do not hide the data. */
-const MAX_ENTRIES = 4;
+/** The limit for each kind, so that frequent events do not hide the data. */
 const MAX_RULES = 12;
 
 /** Merges the marks of a chart's lines. A mark that only some lines have is labelled with their names, and can take a line's colour. */
@@ -40,13 +48,19 @@ export function commonMarks(runs: readonly (readonly Mark[])[]): Mark[] {
 }
 
 export function lanesOf(marks: readonly Mark[]): Mark[][] {
-  return Object.keys(SYMBOLS)
-    .map((kind) => marks.filter((mark) => mark.kind === kind).sort((a, b) => a.month - b.month))
-    .filter(({ length }) => length > 0);
+  return LANES.map((kind) =>
+    marks.filter((mark) => mark.kind === kind).sort((a, b) => a.month - b.month),
+  ).filter(({ length }) => length > 0);
 }
 
-function symbolOf({ kind, line }: Mark, x: number, y: number, ...children: SvgNode[]): SvgNode {
-  const [path, fill] = SYMBOLS[kind];
+/** The marks of clusters and of their finances always have an `event`. */
+function nameOf({ kind, event }: Mark): SymbolName {
+  return (event ?? kind) as SymbolName;
+}
+
+function symbolOf(mark: Mark, x: number, y: number, ...children: SvgNode[]): SvgNode {
+  const { kind, line } = mark;
+  const [path, fill] = SYMBOLS[nameOf(mark)];
   const style =
     line === undefined
       ? { fill }
@@ -88,10 +102,10 @@ export function drawLanes(
     const y = top + i * LANE_HEIGHT;
     const months = groups(lane, ({ month }) => month);
     return months.flatMap(([month, same]) => {
-      const symbols = groups(same, ({ line }) => line).map(([, own], at, { length }) =>
+      const symbols = groups(same, (mark) => `${mark.line} ${nameOf(mark)}`).map(([, own], at, { length }) =>
         symbolOf(
           own[0],
-          x(month) + 8 * (at - (length - 1) / 2),
+          x(month) + 10 * (at - (length - 1) / 2),
           y,
           node('title', {}, describeMarks(own).join('\n')),
         ),
@@ -112,23 +126,13 @@ export function drawLanes(
   });
 }
 
+/** Adds one short entry for each symbol. The drawing's `events` name the single events. */
 export function withMarkKey({ width, height, nodes }: Drawing, marks: readonly Mark[]): Drawing {
-  const key: SvgNode[] = [];
-  for (const [, lane] of lanesOf(marks).flatMap((all) => groups(all, ({ line }) => line))) {
-    const entries = describeMarks(lane);
-    if (entries.length > MAX_ENTRIES + 1)
-      entries.splice(
-        MAX_ENTRIES,
-        Infinity,
-        `${entries.length - MAX_ENTRIES} more; point at a symbol to read it`,
-      );
-    for (const entry of entries) {
-      key.push(symbolOf(lane[0], 9, height + 8));
-      for (const row of wrap(entry, width - 22)) {
-        key.push(text(22, height + 12, row, { fill: MUTED }));
-        height += LINE_HEIGHT;
-      }
-    }
-  }
-  return { width, height, nodes: [...nodes, ...key] };
+  if (marks.length === 0) return { width, height, nodes };
+  const ordered = lanesOf(marks).flat();
+  const entries = groups(ordered, nameOf).map(([name, [{ line: _, ...mark }]]): LegendEntry => ({
+    label: SYMBOLS[name][2],
+    mark: (x, y) => symbolOf(mark, x, y),
+  }));
+  return { ...withLegend(nodes, width, height - 4, entries), events: describeMarks(ordered) };
 }

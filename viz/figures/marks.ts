@@ -3,9 +3,10 @@ import { groups } from 'd3-array';
 import { listEvents } from '../../sim/aggregate/events.ts';
 import { checkFault } from '../../sim/aggregate/coverage.ts';
 import { Outages } from '../../sim/aggregate/fleet.ts';
-import type { RunRecords } from '../../sim/aggregate/records.ts';
+import type { ClusterEvent, RunRecords } from '../../sim/aggregate/records.ts';
 import { labelOfFault } from '../../sim/faults/faults.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { unnumbered } from './names.ts';
 
 export interface Mark {
   /** Counted from 1. */
@@ -14,17 +15,13 @@ export interface Mark {
   readonly untilMonth?: number;
   /** `cluster` is a departure or a closure, and `finance` is any other event of a cluster. */
   readonly kind: 'vote' | 'tariff' | 'fault' | 'cluster' | 'finance';
+  /** Selects the symbol if a kind has several. `failed` is a vote that did not pass. */
+  readonly event?: ClusterEvent['kind'] | 'failed';
   readonly label: string;
   /** The cluster or voting body. */
   readonly place?: string;
   /** The index of the only line that has the event. The symbol gets that line's colour, and is hollow for the first. */
   readonly line?: number;
-}
-
-/** Recurring proposals and their tariffs are numbered, but share one entry in a chart's key. */
-function unnumbered(name: string, { votes }: Pick<RunRecords, 'votes'>): string {
-  const stem = name.replace(/-\d+$/, '');
-  return votes.some(({ proposal }) => proposal === stem) ? stem : name;
 }
 
 export function marksOf(run: Pick<RunRecords, 'months' | 'votes'>, scenario?: ResolvedScenario): Mark[] {
@@ -35,7 +32,8 @@ export function marksOf(run: Pick<RunRecords, 'months' | 'votes'>, scenario?: Re
       marks.push({
         month,
         kind: 'vote',
-        label: `vote on “${unnumbered(proposal, run)}”, ${outcome}`,
+        ...(outcome === 'passed' ? {} : { event: 'failed' }),
+        label: `vote on “${unnumbered(proposal, run.votes)}”, ${outcome}`,
         place: body,
       });
   for (const [place, months] of groups(run.months, ({ cluster }) => cluster)) {
@@ -43,11 +41,17 @@ export function marksOf(run: Pick<RunRecords, 'months' | 'votes'>, scenario?: Re
       marks.push({
         month,
         kind: kind === 'left' || kind === 'insolvent' ? 'cluster' : 'finance',
+        event: kind,
         label: text,
       });
     for (const [i, { month, tariff }] of months.entries())
       if (i > 0 && tariff !== months[i - 1].tariff)
-        marks.push({ month, kind: 'tariff', label: `tariff “${unnumbered(tariff, run)}” starts`, place });
+        marks.push({
+          month,
+          kind: 'tariff',
+          label: `tariff “${unnumbered(tariff, run.votes)}” starts`,
+          place,
+        });
   }
   return marks;
 }

@@ -120,7 +120,7 @@ export interface Line {
 
 export const MAX_LINES = SERIES_COLOURS.length;
 const TOP = 26;
-const BOTTOM = 266;
+const BOTTOM = 232;
 export const MONTH_CHART_HEIGHT = BOTTOM + AXIS_HEIGHT;
 
 /** Draws the axes of a chart over months. */

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasMemberAssembly } from '../../sim/aggregate/assembly-input.ts';
 import type { Pair } from '../../sim/run/divergence.ts';
+import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts';
 import { listDifferences } from '../../sim/scenario/differences.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { ResolvedFile } from '../../sim/scenario/resolved-file.ts';
@@ -50,5 +51,11 @@ export async function readAggregateRun(folder: string): Promise<AggregateRun> {
     if (name !== 'cohorts' || summary.measurements?.some(({ metric }) => metric.name === 'demand met, %'))
       await readRows(join(folder, `${name}.csv`), (row) => records.push(recordOf(row)) > 0);
   const run = { events: [], ...summary, ...tables } as AggregateRun;
-  return { ...run, kind: 'aggregate', about: scenario.about, marks: marksOf(run, scenario) };
+  return {
+    ...run,
+    kind: 'aggregate',
+    about: scenario.about,
+    marks: marksOf(run, scenario),
+    isPersonal: hasMemberRows(scenario),
+  };
 }

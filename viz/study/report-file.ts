@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { StudyError } from '../../sim/study/variant.ts';
 import type { AggregatePair } from '../figures/aggregate-pair.ts';
 import type { AggregateRun } from '../figures/aggregate-charts.ts';
+import type { Board } from '../figures/board.ts';
 import { nameOf, type StudyData } from '../figures/study-data.ts';
 import { standaloneHtml } from '../standalone.ts';
 import { openStudy, readStudyData, type Limits } from './study-reader.ts';
@@ -12,14 +13,25 @@ const REPORT = 'report.html';
 const DATA = 'results.json';
 const REPORT_LIMITS: Limits = { runs: 2_000, variants: 1_000 };
 
-export function resultsHtml(data: StudyData | AggregateRun | AggregatePair): string {
+/** The page of a run embeds its cohorts, some of which have a single member. */
+export function holdsPersonalData(data: StudyData | AggregateRun | AggregatePair | Board): boolean {
+  if (data.kind === 'pair') return data.runs.some(holdsPersonalData);
+  return data.kind === 'aggregate' && data.isPersonal;
+}
+
+export function resultsHtml(data: StudyData | AggregateRun | AggregatePair | Board): string {
   const title =
     data.kind === 'study'
       ? `Study: ${nameOf(data)}`
       : data.kind === 'pair'
         ? data.labels.join(' and ')
-        : `${data.scenario}, seed ${data.seed}`;
-  return standaloneHtml({ page: 'study', title, files: { [DATA]: JSON.stringify(data) } });
+        : data.scenario + (data.kind === 'board' ? '' : `, seed ${data.seed}`);
+  return standaloneHtml({
+    page: 'study',
+    title,
+    isPersonal: holdsPersonalData(data),
+    files: { [DATA]: JSON.stringify(data) },
+  });
 }
 
 /** Throws StudyError if the folder has a report.html that Watershed did not write. */

@@ -9,7 +9,7 @@ import { summarizePair, type AggregatePair } from '../../../viz/figures/aggregat
 import { summarizeRun } from '../../../viz/figures/aggregate-summary.ts';
 import { figureFile, formatNumber } from '../../../viz/figures/chart.ts';
 import { combineMarks, commonMarks } from '../../../viz/figures/mark-lanes.ts';
-import { byMonth, monthAxes, QUANTITIES } from '../../../viz/figures/months.ts';
+import { byMonth, MONTH_CHART_HEIGHT, monthAxes, QUANTITIES } from '../../../viz/figures/months.ts';
 import { readAggregatePair } from '../../../viz/study/aggregate-reader.ts';
 import { runCommandLine } from '../../live/support/terminal.ts';
 import { readCsv, watershed } from '../support/study-folders.ts';
@@ -43,8 +43,8 @@ describe('the figures of aggregate runs', function () {
   });
   after(() => rmSync(folder, { recursive: true }));
 
-  it('open on the transfers, and name the cluster that depends on the levy', () => {
-    const [{ text, quantity }] = summarizeRun(pair.runs[0]);
+  it('open on the transfers if nothing was decided, and name the cluster that depends on the levy', () => {
+    const [{ text, quantity }] = summarizeRun(pair.runs[0]).what;
     const { value } = pair.runs[0].measurements.find(
       ({ metric }) => metric.name === 'island: net levy, EUR',
     )!;
@@ -130,6 +130,17 @@ describe('the figures of aggregate runs', function () {
         { label: 'B', marks: [usual, rare] },
       ]),
     ).to.deep.equal([usual, { ...rare, label: 'B: vote' }]);
+  });
+
+  it('give each kind of event its own symbol, and keep the key far lower than the chart', () => {
+    const { height, nodes, events } = monthCharts(pair.runs[1], TRANSFERS)[0].draw(330);
+    const shapes = nodes.flatMap(({ attributes }) =>
+      attributes['data-mark'] ? String(attributes['d']).replace(/^M[^m]*/, '') : [],
+    );
+    const kinds = pair.runs[1].marks.map(({ kind, event }) => event ?? kind);
+    expect(new Set(shapes).size).to.equal(new Set(kinds).size).and.be.above(4);
+    expect(height - MONTH_CHART_HEIGHT).to.be.below(MONTH_CHART_HEIGHT / 2);
+    expect(events!.join()).to.contain('capital leaves');
   });
 
   it('end the axis of a constant 100 % at 100', () => {

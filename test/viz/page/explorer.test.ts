@@ -129,7 +129,7 @@ describe('the policy explorer @browser', function () {
     }
     const [usual, met] = format('demand met, %');
     expect(await textOf('headlines')).to.match(
-      new RegExp(`^Demand met${met} % −[\\d.]+ pointsbaseline ${usual} %`),
+      new RegExp(`Demand met${met} % −[\\d.]+ pointsbaseline ${usual} %`),
     );
     expect(await finding.getByRole('button').count()).to.equal(0);
     expect(await textOf('clusters')).to.contain(format('harbour: net levy, EUR').join(' → '));
@@ -160,7 +160,7 @@ describe('the policy explorer @browser', function () {
     const parts = await page
       .locator(`.sliders input, .headlines .card, ${at('months')} text:text-is("month")`)
       .all();
-    expect(parts).to.have.length(3 + 4 + 2);
+    expect(parts).to.have.length(3 + 5 + 2);
     for (const part of parts) {
       const { y, height } = (await part.boundingBox())!;
       expect(y + height).to.be.below(650);
@@ -253,9 +253,9 @@ describe('the policy explorer @browser', function () {
     await page.waitForSelector('[data-range="done"]');
     const card = page.locator('.card', { hasText: 'How the members voted' }).last();
     const lightest = card.locator('tr', { hasText: 'lightest' });
-    expect(await lightest.textContent()).to.contain('10.00');
-    await card.locator('select').selectOption({ label: 'town, month 3: metered against mixed' });
     expect(await lightest.textContent()).to.contain('+3.13');
+    await card.locator('select').selectOption({ label: 'town, month 3: mixed against the current tariff' });
+    expect(await lightest.textContent()).to.contain('10.00');
   });
 
   it('refuses a scenario without controls, and one at the message level', async () => {

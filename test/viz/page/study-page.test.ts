@@ -266,7 +266,7 @@ describe('the page of a study @browser', function () {
     await expectAccessible(page);
   });
 
-  it('opens two aggregate runs on their largest difference, below their warnings', async () => {
+  it('opens two aggregate runs on their largest difference, above their warnings', async () => {
     const changes = ['--set', 'economy.fixed=6EUR', '--set', 'parameters.silence=9s'];
     expect(watershed(folder, 'run', 'co-op.yaml', '--out', 'cheap').status).to.equal(0);
     expect(watershed(folder, 'run', 'co-op.yaml', ...changes, '--out', 'dear').status).to.equal(0);
@@ -281,13 +281,17 @@ describe('the page of a study @browser', function () {
     await expectAccessible(page);
   });
 
-  it('shows the months, votes and quintiles of an aggregate run, after five sentences', async () => {
-    expect(watershed(folder, 'run', 'co-op.yaml').status).to.equal(0);
+  it('shows the months, votes and quintiles of an aggregate run, after its decision', async () => {
+    expect(watershed(folder, 'run', 'co-op.yaml', '--set', 'economy.people.inequality=35%').status).to.equal(
+      0,
+    );
     await view();
+    expect(await page.textContent(at('opening'))).to.match(
+      /^What happened.*oday's tariff.*Why.*Of 4 proposed tariffs/,
+    );
     const sentences = await page.locator(`${at('opening')} li`).allTextContents();
-    expect(sentences).to.have.length(5);
+    expect(sentences).to.have.length(3);
     expect(sentences[0]).to.match(/in france in month 5, when faults removed 32\.9\s% of its capacity/);
-    expect(sentences[3]).to.contain('4 proposals');
     await page.click(`${at('opening')} li:has-text("in cash") a`);
     const cash = readCsv(join(folder, 'runs', 'co-op-1', 'months.csv')).at(-1)!;
     const shown = parseCsv((await download(page, 'clusters-cash', 'csv')).text).at(-1);

@@ -4,11 +4,13 @@ import '../download/download.css';
 import '../study/study.css';
 import type { AggregatePair } from '../../figures/aggregate-pair.ts';
 import type { AggregateRun } from '../../figures/aggregate-charts.ts';
+import type { Board } from '../../figures/board.ts';
 import type { Viewer } from '../../figures/rerun-state.ts';
 import type { StudyData } from '../../figures/study-data.ts';
 import { element } from '../elements.ts';
 import { readEmbeddedFiles } from '../source/embedded-files.ts';
 import { showAggregatePair, showAggregateRun } from '../study/aggregate-page.ts';
+import { showBoard } from '../study/board-page.ts';
 import { ask } from '../study/run-panel.ts';
 import { showStudy } from '../study/study-page.ts';
 
@@ -19,8 +21,9 @@ async function show(root: HTMLElement): Promise<void> {
     embedded === undefined
       ? await ask(run === null ? 'results' : `results/${encodeURIComponent(run)}`)
       : JSON.parse(new TextDecoder().decode(embedded))
-  ) as StudyData | AggregateRun | AggregatePair;
+  ) as StudyData | AggregateRun | AggregatePair | Board;
   if (data.kind === 'aggregate') showAggregateRun(root, data, run !== null);
+  else if (data.kind === 'board') showBoard(root, data);
   else if (data.kind === 'pair') showAggregatePair(root, data);
   else showStudy(root, data, embedded === undefined ? ((await ask('viewer')) as Viewer) : null);
 }

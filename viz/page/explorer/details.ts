@@ -10,6 +10,7 @@ import {
   shiftOf,
   valueOf,
 } from '../../explorer/effects.ts';
+import { explainChangedDemand } from '../../explorer/demand.ts';
 import { describeCoverage } from '../../explorer/findings.ts';
 import {
   settingsOf,
@@ -19,10 +20,12 @@ import {
   type Positions,
 } from '../../explorer/plan.ts';
 import { formatNumber, formatSigned } from '../../figures/chart.ts';
+import { explainIncomes, hasIncomes, isShown } from '../../figures/incomes.ts';
+import { labelOfMetric } from '../../figures/names.ts';
 import { leadWithShift, markShift, SHIFT_MARK, withShiftLegend } from '../../figures/shifts.ts';
 import { element } from '../elements.ts';
-import { assemblyCards } from '../study/assembly-card.ts';
 import { quote } from '../study/assumptions.ts';
+import { assemblyCards } from '../study/decision-cards.ts';
 import { listOf, tableOf, type Content } from '../study/parts.ts';
 
 function formatMean(runs: readonly ExploredRun[], name: string): string {
@@ -44,7 +47,7 @@ export function clusterTables({ clusters, currency }: Plan, runs: PairedRuns): H
     markShift(shiftOf(sides, name), sides.map((own) => formatMean(own, name)).join(' → '));
   const figures = clusters.map(({ name, label, income }) => [
     label,
-    formatNumber(Math.round(income)),
+    income === null ? '–' : formatNumber(Math.round(income)),
     ...metrics.map((metric) => cellOf(`${name}: ${metric}`)),
   ]);
   const totals = tableOf(
@@ -55,7 +58,8 @@ export function clusterTables({ clusters, currency }: Plan, runs: PairedRuns): H
     ['cluster', `monthly income, ${currency}`, ...metrics],
     figures,
   );
-  if (sides.length === 1) return [totals];
+  if (sides.length === 1 || !hasIncomes(runs.baseline[0]) || explainChangedDemand(runs) !== null)
+    return [totals];
   const rows = clusters.map(({ name, label }) => [
     markShift(shiftOf(sides, `${name}: consumer surplus, ${currency}`), label),
     ...gainsByIncome(runs, name).map(({ band }) =>
@@ -74,14 +78,16 @@ export function clusterTables({ clusters, currency }: Plan, runs: PairedRuns): H
 
 export function figureTables(runs: PairedRuns): HTMLElement[] {
   const sides = [runs.baseline, runs.chosen];
-  const metrics = runs.chosen[0].measurements.map(({ metric }) => metric).filter(({ isDetail }) => !isDetail);
+  const metrics = runs.chosen[0].measurements
+    .map(({ metric }) => metric)
+    .filter((metric) => !metric.isDetail && isShown(runs.chosen[0], metric));
   const rows = metrics.map(({ name, meaning }) => {
     const change = changeOf(runs, (run) => valueOf(run, name))?.map(formatSigned);
     return [
       element(
         'span',
         '',
-        element('b', '', name),
+        element('b', '', labelOfMetric(name)),
         element('small', 'muted', leadWithShift(shiftOf(sides, name), meaning)),
       ),
       ...sides.map((own) =>
@@ -135,6 +141,7 @@ export function assumptionsCard(plan: Plan, positions: Positions, run: ExploredR
       'Runs',
       `Each setting is run ${seeds.length} times with different random people and votes (seeds ${seeds[0]} to ${seeds.at(-1)}). A change compares runs with the same seed. Ranges show this randomness, not errors of the model.`,
     ],
+    ['Incomes', explainIncomes(run)],
     ['Behaviours', listOf(run.behaviours)],
     [
       'Check a run',

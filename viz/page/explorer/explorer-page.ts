@@ -1,5 +1,7 @@
 /** The policy explorer: sliders beside the results of the chosen settings and of the baseline. */
 import { gainsChart, monthsCharts, rangeChart } from '../../explorer/charts.ts';
+import { describeDecision, listWinners } from '../../explorer/decision.ts';
+import { explainChangedDemand } from '../../explorer/demand.ts';
 import {
   gainsByCluster,
   gainsByGroup,
@@ -17,13 +19,16 @@ import {
 import { noteShift } from '../../figures/shifts.ts';
 import { formatPosition, type PairedRuns, type Plan } from '../../explorer/plan.ts';
 import { counted } from '../../figures/chart.ts';
+import { explainIncomes } from '../../figures/incomes.ts';
 import { QUANTITIES } from '../../figures/months.ts';
 import type { Origin } from '../download/downloads.ts';
 import { buttonOf, element, redraw } from '../elements.ts';
 import { showCharts } from '../study/chart-card.ts';
+import { billCards } from '../study/decision-cards.ts';
+import { foldedWarnings, openingOf, personalDataNotice } from '../study/opening.ts';
 import { listOf, pickerOf, sectionOf, type Picker } from '../study/parts.ts';
 import { assumptionsCard, clusterTables, figureTables } from './details.ts';
-import { headlineCard } from './headlines.ts';
+import { headlineCard, winnerCards } from './headlines.ts';
 import type { Runner } from './runner.ts';
 import { Sliders } from './sliders.ts';
 
@@ -38,10 +43,7 @@ function partOf(test: string, className = 'cards'): HTMLElement {
 
 /** Returns the warnings about settings other than the chosen ones, folded unless the reader has opened them in `part`. */
 function foldWarnings(part: HTMLElement, where: string, warnings: readonly string[]): HTMLElement[] {
-  const summary = element('summary', '', `${counted(warnings.length, 'warning')} ${where}`);
-  const details = element('details', '', summary, listOf(warnings, 'notes'));
-  details.open = part.querySelector('details')?.open ?? false;
-  return warnings.length === 0 ? [] : [details];
+  return foldedWarnings(warnings, where, part.querySelector('details')?.open);
 }
 
 export class ExplorerPage {
@@ -59,6 +61,7 @@ export class ExplorerPage {
     findings: partOf('findings', 'card'),
     months: partOf('months', 'cards beside'),
     gains: partOf('gains', 'cards beside'),
+    bills: partOf('bills'),
     clusters: partOf('clusters'),
     range: partOf('range', 'cards beside'),
     figures: partOf('figures'),
@@ -122,7 +125,7 @@ export class ExplorerPage {
       ...[...this.quantities, this.cluster].map(({ label }) => label),
     );
     const months = element('section', '', pickers, parts.months);
-    const gains = sectionOf('gains', 'Who gains and who loses', parts.gains, parts.clusters);
+    const gains = sectionOf('gains', 'Who gains and who loses', parts.bills, parts.gains, parts.clusters);
     const range = sectionOf('range', 'Every position of the slider', parts.range);
     const thresholds = element('div', 'card', this.scanned.label, parts.thresholds);
     months.hidden = plan.clusters.length === 0;
@@ -134,8 +137,9 @@ export class ExplorerPage {
       '',
       element('h1', '', plan.question),
       element('p', 'muted', plan.about),
-      parts.headlines,
       parts.summary,
+      parts.headlines,
+      ...personalDataNotice(plan.isPersonal),
     );
     const findings = element('div', 'cards beside', parts.findings, thresholds);
     const charts = months.hidden ? [range, findings] : [months, findings, gains, range];
@@ -180,7 +184,7 @@ export class ExplorerPage {
     showCharts(this.parts.months, monthsCharts(this.plan, runs, quantities, cluster), this.origin);
   }
 
-  /** Repeats one finding above the charts. Until a slider moves, that is the first finding about its range. */
+  /** Opens with the decision, and repeats one finding. Until a slider moves, that is the first finding about its range. */
   private drawSummary({ chosen, baseline }: PairedRuns): void {
     const { plan, runner } = this;
     if (chosen.length === 0) return;
@@ -195,7 +199,11 @@ export class ExplorerPage {
     const label = `All findings${length === 0 ? '' : ` and ${counted(length, 'warning')}`}`;
     const more = buttonOf(length === 0 ? 'link' : 'link caution', { id: 'more' }, label);
     more.addEventListener('click', () => this.parts.findings.scrollIntoView());
-    redraw(this.parts.summary, [element('span', '', sentence, progress), more]);
+    const finding = element('span', '', `${sentence}${progress} `, more);
+    const decision = describeDecision({ chosen, baseline });
+    const opening =
+      decision === null ? { what: [finding], why: [], also: [] } : { ...decision, also: [finding] };
+    redraw(this.parts.summary, [openingOf({ ...opening, checks: [] })]);
   }
 
   private drawChoice(): void {
@@ -224,11 +232,17 @@ export class ExplorerPage {
       ),
       ...foldWarnings(parts.findings, 'in the baseline', isChanged ? listWarnings(runs.baseline) : []),
     );
-    parts.headlines.replaceChildren(...plan.headlines.map((name) => headlineCard(name, runs)));
+    parts.headlines.replaceChildren(
+      ...winnerCards(runs),
+      ...plan.headlines.map((name) => headlineCard(name, runs)),
+    );
     this.drawMonths(runs);
-    if (isChanged && plan.clusters.length > 0) this.drawGains(runs);
-    else
-      parts.gains.replaceChildren(element('p', 'muted', 'Change a setting to compare it with the baseline.'));
+    const obstacle = isChanged
+      ? explainChangedDemand(runs)
+      : 'Change a setting to compare it with the baseline.';
+    if (obstacle !== null) parts.gains.replaceChildren(element('p', 'muted', obstacle));
+    else if (plan.clusters.length > 0) this.drawGains(runs);
+    parts.bills.replaceChildren(...billCards(listWinners(runs.chosen)[0].runs[0]));
     parts.clusters.replaceChildren(...clusterTables(plan, runs));
     parts.figures.replaceChildren(...figureTables(runs));
     parts.assumptions.replaceChildren(assumptionsCard(plan, this.sliders.positions, runs.chosen[0]));
@@ -242,7 +256,7 @@ export class ExplorerPage {
     const charts = [
       gainsChart(
         'income',
-        `${everyone}, ranked by income within each cluster.`,
+        `${everyone}, ranked by income within each cluster. ${explainIncomes(runs.chosen[0])}`,
         gainsByIncome(runs),
         plan.currency,
       ),

@@ -1,10 +1,31 @@
 /** The explorer's headline figures. */
+import { describeShare, hasTariffChoice, listWinners } from '../../explorer/decision.ts';
 import { changeOf, directionOf, meanOf, metricOf, shiftOf, valueOf } from '../../explorer/effects.ts';
 import { nameMetric } from '../../explorer/findings.ts';
 import type { PairedRuns } from '../../explorer/plan.ts';
 import { formatSigned } from '../../figures/chart.ts';
+import { capitalize } from '../../figures/names.ts';
 import { leadWithShift } from '../../figures/shifts.ts';
 import { element } from '../elements.ts';
+
+/** Names the tariff with which most runs end. A scenario without a choice of tariffs has no such card. */
+export function winnerCards(runs: PairedRuns): HTMLElement[] {
+  if (!hasTariffChoice(runs)) return [];
+  const { baseline, chosen } = runs;
+  const [[usual], [winner]] = [baseline, chosen].map(listWinners);
+  const isChanged = usual.label !== winner.label;
+  const name = element(isChanged ? 'span' : 'strong', isChanged ? 'change' : '', capitalize(winner.label));
+  const note = describeShare(winner, chosen.length) + (isChanged ? `; baseline: ${usual.label}` : '');
+  const card = element(
+    'div',
+    'card winner',
+    element('h2', '', 'Winning tariff'),
+    element('p', '', name),
+    element('p', 'muted', note),
+  );
+  card.dataset['test'] = 'winner';
+  return [card];
+}
 
 /** Shows a metric's mean and its change. The colour does not judge the change, because readers' goals differ. */
 export function headlineCard(name: string, runs: PairedRuns): HTMLElement {

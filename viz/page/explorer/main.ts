@@ -29,10 +29,15 @@ async function readPlayground(): Promise<ExplorerStart> {
 async function readStart(): Promise<[ExplorerStart, workerUrl: string]> {
   const files = await readEmbeddedFiles();
   if (!('worker.js' in files)) return [await readPlayground(), 'explorer-worker.js'];
-  const [json, script] = ['start.json', 'worker.js'].map((name) => new TextDecoder().decode(files[name]));
+  const [json, plan, script] = ['start.json', 'plan.json', 'worker.js'].map((name) =>
+    new TextDecoder().decode(files[name]),
+  );
   const opened = JSON.parse(json) as OpenedScenario;
   const draft = { name: opened.name, text: opened.text, files: decodeOwnFiles(opened) };
-  return [{ draft }, URL.createObjectURL(new Blob([script], { type: 'text/javascript' }))];
+  return [
+    { draft, plan: JSON.parse(plan) as Plan },
+    URL.createObjectURL(new Blob([script], { type: 'text/javascript' })),
+  ];
 }
 
 function showFailure(reason: string): void {

@@ -6,6 +6,8 @@ export interface ExplorerStart {
   readonly draft: Draft;
   /** The baseline, if the playground has edited the scenario. Otherwise the draft is its own baseline. */
   readonly original?: Draft;
+  /** The draft's plan, if the command line has already made it. */
+  readonly plan?: Plan;
 }
 
 /** A request for one run. It cancels the run in progress. */

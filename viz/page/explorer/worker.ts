@@ -22,11 +22,11 @@ function yieldTurn({ port1, port2 }: MessageChannel): Promise<unknown> {
   });
 }
 
-function start({ draft, original }: ExplorerStart): Plan {
+function start({ draft, original, plan }: ExplorerStart): Plan {
   const open = (one: Draft): Explorable => new Explorable(one.name, one.text, filesOf(one));
   edited = open(draft);
   baseline = original === undefined ? edited : open(original);
-  return edited.plan();
+  return plan ?? edited.plan();
 }
 
 /** Returns null if a newer job has arrived. */

@@ -12,19 +12,26 @@ import {
 import { pairCharts, summarizePair, type AggregatePair } from '../../figures/aggregate-pair.ts';
 import { summarizeRun, type Sentence } from '../../figures/aggregate-summary.ts';
 import { formatNumber, formatSigned, type Chart } from '../../figures/chart.ts';
+import { explainIncomes, isShown } from '../../figures/incomes.ts';
 import { QUANTITIES } from '../../figures/months.ts';
+import { labelOfMetric } from '../../figures/names.ts';
 import { markShift, SHIFT_MARK, withShiftLegend } from '../../figures/shifts.ts';
 import type { Origin } from '../download/downloads.ts';
 import { element } from '../elements.ts';
-import { assemblyCards } from './assembly-card.ts';
 import { showCharts } from './chart-card.ts';
+import { assemblyCards, billCards } from './decision-cards.ts';
+import { foldedWarnings, openingOf, personalDataNotice } from './opening.ts';
 import { follow, listOf, pickerOf, sectionOf, tableOf, type Picker } from './parts.ts';
 
 export function showAggregateRun(root: HTMLElement, run: AggregateRun, isOfStudy: boolean): void {
   const { scenario, seed, about, warnings, reasons, measurements } = run;
   document.title = `${scenario}, seed ${seed}`;
   const origin = { fileStem: `${scenario}-${seed}`, caption: captionOfRun(run) };
-  const { picker, opening } = openingOf(summarizeRun(run), [...reasons, ...warnings]);
+  const { what, why, also, checks } = summarizeRun(run);
+  const picker = quantityPicker([...what, ...also]);
+  const link = (sentences: readonly Sentence[]): HTMLElement[] =>
+    sentences.map((one) => sentenceOf(one, picker));
+  const bills = billCards(run);
   const back = Object.assign(element('a', '', '← Back to the study'), { href: './' });
   const variant = new URLSearchParams(location.search).get('variant');
   root.append(
@@ -35,27 +42,34 @@ export function showAggregateRun(root: HTMLElement, run: AggregateRun, isOfStudy
       element('h1', '', document.title),
       ...(variant === null ? [] : [element('p', '', 'Study variant: ', element('b', '', variant))]),
       element('p', 'muted', about),
-      ...opening,
+      openingOf({ what: link(what), why: link(why), also: link(also), checks: link(checks) }),
+      ...foldedWarnings([...reasons, ...warnings]),
+      ...personalDataNotice(run.isPersonal),
     ),
   );
+  if (bills.length > 0) root.append(sectionOf('bills', 'Who pays more or less', ...bills));
+  if (run.votes.length > 0) showVotes(root.appendChild(sectionOf('votes', 'Votes')), run, origin);
   if (hasSubscribers(run)) {
     showMonths(root, picker, (quantity) => monthCharts(run, quantity), origin);
     const quintiles = element('div', 'cards beside');
-    root.append(sectionOf('quintiles', 'Quintiles', quintiles));
+    root.append(
+      sectionOf('quintiles', 'By income and use', element('p', 'muted', explainIncomes(run)), quintiles),
+    );
     showCharts(quintiles, quintileCharts(run), origin);
   }
-  if (run.votes.length > 0) showVotes(root.appendChild(sectionOf('votes', 'Votes')), run, origin);
-  const rows = measurements.map(({ metric, value }) => [
-    labelOf(metric),
-    value === null ? 'no value' : formatNumber(value),
-    metric.meaning,
-  ]);
+  const rows = measurements
+    .filter(({ metric }) => isShown(run, metric))
+    .map(({ metric, value }) => [
+      labelOfMetric(labelOf(metric)),
+      value === null ? 'no value' : formatNumber(value),
+      metric.meaning,
+    ]);
   root.append(
     sectionOf(
       'metrics',
       'Metrics and checks',
       element('p', '', `Verdict: ${run.verdict}. Digest: ${run.digest}. Watershed ${run.version}.`),
-      tableOf('Metrics of the whole run', ['Metric', 'Value', 'Meaning'], rows),
+      withProse(tableOf('Metrics of the whole run', ['Metric', 'Value', 'Meaning'], rows)),
     ),
   );
 }
@@ -68,7 +82,18 @@ export function showAggregatePair(root: HTMLElement, pair: AggregatePair): void 
   const notes = runs.flatMap(({ reasons, warnings }, i) =>
     [...reasons, ...warnings].map((note) => `Run ${'AB'[i]}: ${note}`),
   );
-  const { picker, opening } = openingOf(summarizePair(pair), notes);
+  const sentences = summarizePair(pair);
+  const picker = quantityPicker(sentences);
+  const list = listOf(
+    sentences.map((one) => sentenceOf(one, picker)),
+    'lead findings',
+  );
+  list.dataset['test'] = 'opening';
+  const opening = [
+    list,
+    ...foldedWarnings(notes),
+    ...personalDataNotice(runs.some(({ isPersonal }) => isPersonal)),
+  ];
   const caveat =
     'Two single runs can differ by chance. watershed compare tests a difference over many seeds.';
   root.append(
@@ -109,30 +134,27 @@ export function showAggregatePair(root: HTMLElement, pair: AggregatePair): void 
   );
 }
 
-function metricsOf({ measurements }: AggregateRun): Map<string, Measurement> {
-  return new Map(measurements.map((one) => [labelOf(one.metric), one]));
+function metricsOf(run: AggregateRun): Map<string, Measurement> {
+  const shown = run.measurements.filter(({ metric }) => isShown(run, metric));
+  return new Map(shown.map((one) => [labelOfMetric(labelOf(one.metric)), one]));
 }
 
-/** Returns the warnings and sentences, and a picker that starts on the first quantity that a sentence is about. */
-function openingOf(
-  sentences: readonly Sentence[],
-  notes: readonly string[],
-): { picker: Picker; opening: HTMLElement[] } {
+/** Lets the sentences in a table's last column wrap. */
+function withProse(table: HTMLElement): HTMLElement {
+  table.classList.add('prose');
+  return table;
+}
+
+/** Returns a picker that starts on the first quantity that a sentence is about. */
+function quantityPicker(sentences: readonly Sentence[]): Picker {
   const [first = 'cash'] = sentences.flatMap(({ quantity }) => quantity ?? []);
   const options = QUANTITIES.map(({ name, title }) => [name, title] as const);
-  const picker = pickerOf(
+  return pickerOf(
     'quantity',
     'Quantity',
     options,
     options.findIndex(([name]) => name === first),
   );
-  const list = listOf(
-    sentences.map((one) => sentenceOf(one, picker)),
-    'lead findings',
-  );
-  list.dataset['test'] = 'opening';
-  const warnings = Object.assign(listOf(notes, 'notes limited'), { tabIndex: 0, ariaLabel: 'Warnings' });
-  return { picker, opening: notes.length === 0 ? [list] : [element('b', '', 'Warnings'), warnings, list] };
 }
 
 function showMonths(
@@ -147,7 +169,11 @@ function showMonths(
 }
 
 function sentenceOf({ text, section, quantity }: Sentence, { select }: Picker): HTMLElement {
-  const link = element('a', '', `See\u00a0${quantity === undefined ? section : 'chart'}`);
+  const link = element(
+    'a',
+    '',
+    `See\u00a0${quantity === undefined && section !== 'quintiles' ? section : 'chart'}`,
+  );
   link.href = `#${section}`;
   link.addEventListener('click', () => {
     if (quantity === undefined) return;
@@ -172,7 +198,7 @@ function showVotes(root: HTMLElement, run: AggregateRun, origin: Origin): void {
   );
   const charts = element('div', 'cards');
   const header = ['Proposal', 'Month', 'Outcome', 'Yes', 'No', 'Turnout', 'Effect'];
-  root.append(charts, tableOf('All proposals', header, rows), ...assemblyCards(run));
+  root.append(...assemblyCards(run), charts, withProse(tableOf('All proposals', header, rows)));
   showCharts(
     charts,
     [votesChart(run)].filter((chart) => chart !== null),

@@ -38,13 +38,18 @@ function cardOf(
     data: () => chart,
   });
   const heading = element('div', 'card-heading', element('h3', '', title), downloads);
-  const card = element('div', 'card', heading, element('p', 'muted', subtitle), holder);
+  const eventList = element('ul', '');
+  const details = element('details', 'events', element('summary', '', 'List the events'), eventList);
+  const card = element('div', 'card', heading, element('p', 'muted', subtitle), holder, details);
+  details.hidden = true;
   card.dataset['test'] = `chart-${name}`;
   const marks: Marks = new Map();
   let drawnWidth = 0;
   const draw = (): void => {
     if (holder.clientWidth === drawnWidth || holder.clientWidth === 0) return;
-    const { width, height, nodes } = chart.draw((drawnWidth = holder.clientWidth));
+    const { width, height, nodes, events = [] } = chart.draw((drawnWidth = holder.clientWidth));
+    details.hidden = events.length === 0;
+    eventList.replaceChildren(...events.map((one) => element('li', '', one)));
     marks.clear();
     svg.replaceChildren();
     for (const one of nodes) svg.append(elementOf(one, marks));

@@ -1,0 +1,14 @@
+/** The name that results give to the tariff with which a run starts. */
+export const FIRST_TARIFF = 'first';
+
+/** Returns a tariff's name for readers. */
+export function labelOfTariff(name: string): string {
+  return name === FIRST_TARIFF ? 'the current tariff' : name;
+}
+
+/** Starts the note of a vote whose tariff was adopted. A tariff that breaks the protocol's limits passes without it. */
+export const TARIFF_STARTS = 'tariff starts in month';
+
+export function isAdoption({ note }: { readonly note: string }): boolean {
+  return note.includes(TARIFF_STARTS);
+}

@@ -1,0 +1,190 @@
+import { expect } from 'chai';
+import { mean, range } from 'd3-array';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { simulateAggregate, type AggregateResult } from '../../../sim/aggregate/simulation.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
+import { SHIPPED } from '../../../sim/scenario/bundled.ts';
+import { FILES_ON_DISK } from '../../../sim/scenario/read-scenario.ts';
+import { describeDecision, listWinners } from '../../../viz/explorer/decision.ts';
+import { describeRun, Explorable } from '../../../viz/explorer/explorable.ts';
+import { describeChoice } from '../../../viz/explorer/findings.ts';
+import { summarizeRun } from '../../../viz/figures/aggregate-summary.ts';
+import { listAssemblyTables } from '../../../viz/figures/assembly-tables.ts';
+import { findFeatured, listBillRows } from '../../../viz/figures/bills.ts';
+import { boardOf, type Board } from '../../../viz/figures/board.ts';
+import { listSplits } from '../../../viz/figures/tariff-decision.ts';
+import { load } from '../../sim/aggregate/support.ts';
+import { COOPERATIVE, meteredBill, ROWS, tableOf, type Row } from '../support/member-table.ts';
+
+const read = (path: string): string => readFileSync(join(SHIPPED, '../examples', path), 'utf8');
+const METERING = read('assembly/metering.yaml').replace('duration: 1y', 'duration: 4mo');
+
+function simulate(text = COOPERATIVE, table = tableOf(ROWS)): AggregateResult {
+  return simulateAggregate(loadScenarioText(text, 'cooperative.yaml', { readData: () => table }));
+}
+
+function whatHappened(run: AggregateResult): string {
+  return summarizeRun(run).what[0].text;
+}
+
+function board(text?: string, table?: string): Board | null {
+  return boardOf({ ...simulate(text, table), kind: 'aggregate', about: '', marks: [], isPersonal: true });
+}
+
+describe('the opening of an aggregate run', function () {
+  this.timeout(60_000);
+  const cheaper = ROWS.filter((row) => meteredBill(row) < 10).length;
+
+  it("names the winner, and compares its bills with today's", () => {
+    const run = simulate();
+    expect(whatHappened(run)).to.equal(
+      `The members of town chose the tariff “metered” over today's tariff, by ${cheaper} votes to ${100 - cheaper}. It applies from month 4. ` +
+        `Under “metered”, ${cheaper} of 100 members pay less than today, and ${100 - cheaper} pay more.`,
+    );
+    const rows = listBillRows(findFeatured(run.tariffChoices![0]), listSplits(run));
+    const shops = ROWS.filter(({ group }) => group === 'shops');
+    expect(rows.find(([label]) => label === 'shops')!.slice(1, 4)).to.deep.equal([
+      '25',
+      '10.00',
+      mean(shops, meteredBill)!.toFixed(2),
+    ]);
+  });
+
+  it('opens on the deciding vote, not on the superseded one', () => {
+    const run = simulateAggregate(load(METERING));
+    expect(whatHappened(run)).to.contain(
+      `“metered” over “mixed”, by ${run.votes[1].yes} votes to ${run.votes[1].no}`,
+    );
+    expect(listAssemblyTables(run).map(({ title }) => title)).to.deep.equal([
+      'town, month 3: metered against mixed',
+      'town, month 3: mixed against the current tariff',
+    ]);
+  });
+
+  for (const [from, to, sentence] of [
+    [
+      'fixed: 4EUR',
+      'fixed: 9EUR',
+      /^The members of town kept today's tariff: “metered” lost .* 9 of 100 members would pay less/,
+    ],
+    [
+      'turnout: 100%',
+      'turnout: 5%',
+      /^In town, today's tariff stays: the vote on “metered” missed the quorum/,
+    ],
+    [
+      'limitsRises: false',
+      'limitsRises: true',
+      /^In town, today's tariff stays: “metered” beat .* breaks the protocol's limits/,
+    ],
+    ['from: 3mo', 'from: 5.9mo', /It applies from month 7, after the run/],
+  ] as const)
+    it(`tells the outcome with "${to}"`, () => {
+      expect(whatHappened(simulate(COOPERATIVE.replace(from, to)))).to.match(sentence);
+    });
+
+  it('compares with the prices of aggregate.today if the run starts with others', () => {
+    const run = simulate(COOPERATIVE.replace('churn: none', '$&, today: { fixed: 3EUR }'));
+    expect(whatHappened(run)).to.match(/“metered” over “opening”.* 0 of 100 members pay less than today/);
+  });
+
+  it('credits a price rise to the operators who voted for it', () => {
+    const proposal = 'proposals: [{ name: raise, at: 1mo, prices: 110%, appeal: 5 }]';
+    const text = COOPERATIVE.replace(/ {2}tariffs:[^]*?\ngovernance: .*/, `governance: { ${proposal} }`);
+    expect(whatHappened(simulate(text.replace(/explore:[^]*/, '')))).to.match(
+      /^The operators of town chose the tariff “raise” over today's tariff, by 1 vote to 0.* 100 pay more/,
+    );
+  });
+
+  it("counts the operators' proposals that passed", () => {
+    const run = simulateAggregate(load(read('studies/quorum-large.yaml')));
+    const passed = run.votes.filter(({ outcome }) => outcome === 'passed');
+    expect(whatHappened(run)).to.contain(`adopted ${passed.length || 'none'} of 8 proposals`);
+  });
+
+  it('has results by income only if a table or the scenario gives incomes', () => {
+    const stated = METERING.replace('spends: 10%', '$&, income: 2000EUR, inequality: 30%');
+    const runs = [
+      simulate(),
+      simulate(COOPERATIVE, tableOf(ROWS, false)),
+      simulate(stated),
+      simulate(METERING),
+    ];
+    const openings = runs.map((run) => JSON.stringify([summarizeRun(run), listAssemblyTables(run)]));
+    expect(openings.map((text) => text.includes('poorest'))).to.deep.equal([true, false, true, false]);
+    expect(openings[0]).to.match(/Incomes[^.]* table/);
+    expect(openings[2]).to.match(/Incomes[^.]* distribution/);
+  });
+});
+
+describe("the board's data", function () {
+  this.timeout(60_000);
+
+  it('has the mean bill of each fifth of use', () => {
+    const [{ rows }] = board()!.clusters[0].tariffs[0].splits;
+    range(5).forEach((i) =>
+      expect(rows[i].after).to.be.closeTo(mean(ROWS.slice(20 * i, 20 * i + 20), meteredBill)!, 0.0051),
+    );
+  });
+
+  it('withholds groups that differ from a fifth by two members', () => {
+    const rows = ROWS.map((row, i): Row => ({ ...row, group: i < 82 ? 'homes' : 'schools' }));
+    const [{ tariffs, notes }] = board(COOPERATIVE, tableOf(rows))!.clusters;
+    expect(tariffs[0].splits.map(({ split }) => split)).to.deep.equal(['use', 'income']);
+    expect(notes.join()).to.contain('Bills by group are withheld');
+  });
+
+  it('withholds the amounts of a tariff that changes one bill', () => {
+    const blocks = 'fixed: 10EUR, blocks: [{ upTo: 1500000, price: 0EUR }, { price: 0.01EUR }]';
+    const [{ tariffs, opening }] = board(
+      COOPERATIVE.replace(/fixed: 4EUR.*\]/, blocks).replace('9EUR', '10EUR'),
+    )!.clusters;
+    expect(tariffs[0]).to.deep.include({ everyone: null, splits: [] });
+    expect(opening.what.join())
+      .to.contain('fewer than 5 would pay more')
+      .and.not.match(/\b(1|99)\b/);
+  });
+
+  it('does not exist for four members', () => {
+    expect(board(COOPERATIVE, tableOf(ROWS.slice(0, 4)))).to.equal(null);
+  });
+});
+
+describe("the explorer's opening", function () {
+  this.timeout(60_000);
+
+  function explore(control: number, position: number, text = METERING) {
+    const explorable = new Explorable('metering.yaml', text, FILES_ON_DISK);
+    const baselines = explorable.section.controls.map(({ baseline }) => baseline);
+    const [baseline, chosen] = [baselines, baselines.with(control, position)]
+      .map((positions) => explorable.resolve(positions))
+      .map((one) => [describeRun(one, simulateAggregate(one))]);
+    const runs = { baseline, chosen };
+    return { runs, findings: describeChoice(explorable.plan(), runs).join(' ') };
+  }
+
+  it('names the winning tariff, and does not call lower demand a loss', () => {
+    const { runs, findings } = explore(0, 2);
+    expect([runs.baseline, runs.chosen].map((own) => listWinners(own)[0].label)).to.deep.equal([
+      '“metered”',
+      "today's tariff",
+    ]);
+    expect(describeDecision(runs)!.what[0]).to.equal("Today's tariff stays in 1 of 1 run.");
+    expect(findings)
+      .to.match(/^These settings change what people want/)
+      .and.not.contain('Largest');
+  });
+
+  it('does not call a lower value of answers a loss', () => {
+    const text = METERING.replace('spends: 10%', '$&, worth: 0.1EUR').replace(
+      /set: aggregate.spread[^]*?5%/,
+      'set: economy.people.worth\n      values: [0.05EUR, 0.1EUR]',
+    );
+    expect(explore(0, 0, text).findings).not.to.contain('Largest');
+  });
+
+  it('names the losers when only the decision changes', () => {
+    expect(explore(1, 0).findings).to.match(/^Largest losses per person and month: the lightest users/);
+  });
+});

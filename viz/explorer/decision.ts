@@ -1,0 +1,97 @@
+/** The decision with which the explorer opens, over all seeds of the chosen settings. */
+import { greatest, groups, mean, sum } from 'd3-array';
+import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
+import { listDecisions } from '../figures/aggregate-summary.ts';
+import { findFeatured } from '../figures/bills.ts';
+import { counted, formatNumber } from '../figures/chart.ts';
+import { capitalize, listSome, quoteTariff, unnumbered } from '../figures/names.ts';
+import { findDecidingVote, votersOf, type Decision } from '../figures/tariff-decision.ts';
+import type { ExploredRun, PairedRuns } from './plan.ts';
+
+/** The runs that end with the same tariffs. */
+export interface Winner {
+  /** For example `“metered”`, `today's tariff` or `“raise” in island`. */
+  readonly label: string;
+  readonly isToday: boolean;
+  readonly runs: readonly ExploredRun[];
+}
+
+function labelOfWinner({ tariffChoices = [], votes }: ExploredRun): string {
+  const changed = tariffChoices.filter(({ adopted }) => adopted !== null);
+  if (changed.length === 0) return quoteTariff(FIRST_TARIFF);
+  const byName = groups(changed, ({ adopted }) => quoteTariff(unnumbered(adopted!.name, votes)));
+  const places = (own: typeof changed): string => ` in ${listSome(own.map(({ cluster }) => cluster))}`;
+  const isAlone = new Set(tariffChoices.map(({ cluster }) => cluster)).size === 1;
+  return listSome(byName.map(([name, own]) => name + (isAlone ? '' : places(own))));
+}
+
+/** Returns the outcomes of the runs, with the most frequent first. */
+export function listWinners(runs: readonly ExploredRun[]): Winner[] {
+  return groups(runs, labelOfWinner)
+    .map(([label, own]) => ({ label, isToday: label === quoteTariff(FIRST_TARIFF), runs: own }))
+    .sort((a, b) => b.runs.length - a.runs.length);
+}
+
+export function hasTariffChoice({ baseline, chosen }: PairedRuns): boolean {
+  return [...baseline, ...chosen].some(({ tariffChoices }) => tariffChoices !== undefined);
+}
+
+export function describeShare({ runs }: Winner, all: number): string {
+  return `in ${runs.length} of ${counted(all, 'run')}`;
+}
+
+function describeWinner(winner: Winner, all: number): string {
+  const choices = winner.runs.flatMap(({ tariffChoices = [] }) => tariffChoices);
+  const share = describeShare(winner, all);
+  if (winner.isToday) return `${capitalize(winner.label)} stays ${share}.`;
+  const changed = choices.filter(({ adopted }) => adopted !== null);
+  const [members, less, more] = (['members', 'payLess', 'payMore'] as const).map((field) =>
+    formatNumber(
+      Math.round(
+        sum(changed, (one) => sum(findFeatured(one).cohorts, (cohort) => cohort[field])) / winner.runs.length,
+      ),
+    ),
+  );
+  const today = quoteTariff(FIRST_TARIFF);
+  const change = changed.every((one) => findDecidingVote(one) !== undefined)
+    ? `${capitalize(share)}, the ${votersOf(changed)} replace ${today} with ${winner.label}.`
+    : `${capitalize(share)}, ${winner.label} replaces ${today} without a vote.`;
+  return `${change} On average, ${less} of ${members} members then pay less than today, and ${more} pay more.`;
+}
+
+/** Returns null if the runs decide nothing. "Why" describes the first run with the most frequent outcome. */
+export function describeDecision(runs: PairedRuns): Decision | null {
+  const { chosen } = runs;
+  if (!hasTariffChoice(runs)) return describeVotes(chosen);
+  const [winner, ...others] = listWinners(chosen);
+  const what = [describeWinner(winner, chosen.length)];
+  if (others.length > 0)
+    what.push(`Otherwise: ${listSome(others.map((one) => `${one.label} (${one.runs.length})`))}.`);
+  const example = winner.runs.find(({ tariffChoices }) => tariffChoices !== undefined);
+  if (example === undefined) return { what, why: [] };
+  const [{ decision }] = listDecisions(example);
+  const reasons = winner.isToday ? [decision.what[0], decision.why[0]] : decision.why.slice(0, 1);
+  return { what, why: [`With seed ${example.seed}:`, ...reasons.filter((one) => one !== undefined)] };
+}
+
+/** Describes votes on other subjects than tariffs. */
+function describeVotes(runs: readonly ExploredRun[]): Decision | null {
+  const example = runs.find((run) => listDecisions(run).length > 0);
+  if (example === undefined) return null;
+  const countOf = (test: (outcome: string) => boolean): string =>
+    formatNumber(mean(runs, ({ votes }) => sum(votes, ({ outcome }) => Number(test(outcome))))!);
+  const passed = runs.flatMap(({ votes }) =>
+    votes.filter(({ outcome }) => outcome === 'passed').map(({ proposal }) => unnumbered(proposal, votes)),
+  );
+  const counts = groups(passed, (name) => name);
+  const most = greatest(counts, ([, own]) => own.length)?.[1].length;
+  const names = counts.filter(([, own]) => own.length === most).map(([name]) => `“${name}”`);
+  const often = names.length === 0 ? '' : `, most often ${listSome(names)}`;
+  const [{ decision }] = listDecisions(example);
+  return {
+    what: [
+      `On average, the operators adopt ${countOf((one) => one === 'passed')} of ${countOf((one) => one !== 'not counted')} proposals in a run${often}.`,
+    ],
+    why: decision.why.length === 0 ? [] : [`With seed ${example.seed}:`, ...decision.why],
+  };
+}

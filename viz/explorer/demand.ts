@@ -1,0 +1,53 @@
+/**
+ * Detects settings that change the people instead of a policy. Someone who wants fewer answers has less surplus under
+ * any policy, so such a difference from the baseline is neither a gain nor a loss.
+ */
+import { groups, sum } from 'd3-array';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import type { ExploredRun, PairedRuns } from './plan.ts';
+
+/** Demand is rounded to whole requests in each cohort. */
+const TOLERANCE = 0.001;
+
+/** Returns the settings that decide how people value an answer and respond to its price, as text to compare. */
+export function describePreferences({ clusters, workloads, aggregate }: ResolvedScenario): string {
+  return JSON.stringify([
+    aggregate!.use,
+    clusters.map(({ economy }) => {
+      const { incomeMicros, inequalityPpm, spendsPpm, worthMicros } = economy?.people ?? {};
+      return [incomeMicros, inequalityPpm, spendsPpm, worthMicros];
+    }),
+    workloads.map(({ contextTokens, generatedTokens, traits }) => [contextTokens, generatedTokens, traits]),
+  ]);
+}
+
+/** Returns the people and their demand in each cluster, group and fifth of use. */
+function listDemand({ cohorts }: ExploredRun): Map<string, number> {
+  const parts = groups(cohorts, ({ cluster, group, useQuintile }) =>
+    JSON.stringify([cluster, group, useQuintile]),
+  );
+  return new Map(
+    parts.flatMap(([key, own]) => [
+      [`people ${key}`, sum(own, ({ people }) => people)],
+      [`demand ${key}`, sum(own, ({ demand }) => demand) / sum(own, ({ personMonths }) => personMonths) || 0],
+    ]),
+  );
+}
+
+function hasSameDemand(one: ExploredRun, other: ExploredRun): boolean {
+  const [before, after] = [one, other].map(listDemand);
+  return [...before.keys(), ...after.keys()].every((key) => {
+    const [from, to] = [before.get(key) ?? 0, after.get(key) ?? 0];
+    return Math.abs(to - from) <= TOLERANCE * from;
+  });
+}
+
+/** Returns a sentence if the chosen settings change people's demand, and otherwise null. */
+export function explainChangedDemand({ baseline, chosen }: PairedRuns): string | null {
+  const isSame = chosen.every(
+    (run, i) => run.preferences === baseline[i].preferences && hasSameDemand(baseline[i], run),
+  );
+  return isSame
+    ? null
+    : 'These settings change what people want or can afford, so differences from the baseline are not gains or losses from a policy.';
+}

@@ -1,0 +1,38 @@
+/** A chart of the change in the mean bill of some groups of members. */
+import { formatChange, type MeanBills, type Split } from './bills.ts';
+import { AXIS_HEIGHT, bottomAxis, clip, linearScale, widthOf, type Chart, type Drawing } from './chart.ts';
+import { ACCENT, FAULT_COLOUR, line, MUTED, text } from './svg.ts';
+
+const ROW = 24;
+
+export function billChart(split: Split, rows: readonly MeanBills[], currency: string, subtitle = ''): Chart {
+  const changes = rows.map(({ before, after }) => after - before);
+  const draw = (width: number): Drawing => {
+    const left = Math.min(0.4 * width, Math.max(...rows.map(({ label }) => widthOf(label))) + 8);
+    const right = width - Math.max(...changes.map((one) => widthOf(formatChange(one)))) - 12;
+    const bottom = rows.length * ROW;
+    const x = linearScale([0, ...changes], left, right, 50);
+    const bars = changes.flatMap((change, i) => {
+      const y = (i + 0.5) * ROW;
+      return [
+        text(0, y + 4, clip(rows[i].label, left)),
+        line(x(0), y, x(change), y, change > 0 ? FAULT_COLOUR : ACCENT, 14),
+        text(width, y + 4, formatChange(change), { 'text-anchor': 'end' }),
+      ];
+    });
+    const axis = bottomAxis(x, bottom, [left, right], `${currency} a month`);
+    return {
+      width,
+      height: bottom + AXIS_HEIGHT,
+      nodes: [...bars, line(x(0), 0, x(0), bottom, MUTED), ...axis],
+    };
+  };
+  return {
+    name: `bills-by-${split}`,
+    title: `Change in the mean bill, by ${split}`,
+    subtitle,
+    draw,
+    columns: [split, 'members', 'bill_today', 'new_bill'],
+    rows: rows.map(({ label, members, before, after }) => [label, members, before, after]),
+  };
+}

@@ -1,0 +1,147 @@
+/** Tables and sentences that compare the members' bills under a tariff with today's. */
+import { greatest, groups, sum } from 'd3-array';
+import type {
+  BillRecord,
+  ComparedTariff,
+  TariffChoice,
+  TariffPrices,
+} from '../../sim/aggregate/tariff-choices.ts';
+import { formatNumber } from './chart.ts';
+
+export type Split = 'use' | 'group' | 'income';
+
+/** Some cohorts of a cluster, as indexes into the `cohorts` of any of its tariffs. */
+export interface Part {
+  readonly label: string;
+  readonly cohorts: readonly number[];
+}
+
+/** The mean monthly bill of some members, today and under another tariff. */
+export interface MeanBills {
+  readonly label: string;
+  readonly members: number;
+  readonly before: number;
+  readonly after: number;
+}
+
+const FIFTHS = {
+  use: ['lightest users', 'light users', 'average users', 'heavy users', 'heaviest users'],
+  income: ['poorest fifth', 'lower middle', 'middle fifth', 'upper middle', 'richest fifth'],
+};
+export const UNKNOWN_INCOME = 'income unknown';
+
+const CENTS = { minimumFractionDigits: 2, maximumFractionDigits: 2 };
+const AMOUNT = new Intl.NumberFormat('en', CENTS);
+const CHANGE = new Intl.NumberFormat('en', { ...CENTS, signDisplay: 'exceptZero' });
+const PRICE = new Intl.NumberFormat('en', { minimumFractionDigits: 2, maximumFractionDigits: 6 });
+
+export function formatCents(amount: number): string {
+  return AMOUNT.format(amount);
+}
+
+export function formatChange(amount: number): string {
+  return CHANGE.format(amount).replace('-', '−');
+}
+
+/** Returns the tariff that a summary compares with today's: the adopted one, or else the last that was proposed. */
+export function findFeatured({ tariffs, adopted, votes }: TariffChoice): ComparedTariff {
+  const name = adopted?.name ?? votes.at(-1)?.tariff;
+  return tariffs.find((one) => one.name === name) ?? tariffs.at(-1)!;
+}
+
+/** Divides cohorts by fifth of use, by group or by fifth of income. Returns no part if there would be only one. */
+export function splitCohorts(cohorts: readonly BillRecord[], split: Split): Part[] {
+  const all = [...cohorts.keys()];
+  // An unknown income is quintile 0, and comes last.
+  const rankOf = (i: number): number => cohorts[i][split === 'use' ? 'useQuintile' : 'quintile'] || Infinity;
+  const parts =
+    split === 'group'
+      ? groups(all, (i) => cohorts[i].group || 'without a group')
+      : groups(
+          all.sort((a, b) => rankOf(a) - rankOf(b) || a - b),
+          (i) => FIFTHS[split][rankOf(i) - 1] ?? UNKNOWN_INCOME,
+        );
+  return parts.length < 2 ? [] : parts.map(([label, own]) => ({ label, cohorts: own }));
+}
+
+export function everyoneOf(cohorts: readonly BillRecord[]): Part {
+  return { label: 'all members', cohorts: [...cohorts.keys()] };
+}
+
+export function sumPart(
+  cohorts: readonly BillRecord[],
+  part: Part,
+  field: 'members' | 'billsBefore' | 'billsAfter' | 'payMore' | 'payLess',
+): number {
+  return sum(part.cohorts, (i) => cohorts[i][field]);
+}
+
+export function meanBillsOf(cohorts: readonly BillRecord[], part: Part): MeanBills {
+  const members = sumPart(cohorts, part, 'members');
+  return {
+    label: part.label,
+    members,
+    before: sumPart(cohorts, part, 'billsBefore') / members,
+    after: sumPart(cohorts, part, 'billsAfter') / members,
+  };
+}
+
+/** Compares the two ends of a split by use or income, or names the groups whose bills rise and fall most. */
+export function describeSplit(split: Split, rows: readonly MeanBills[], currency: string): string[] {
+  const change = ({ before, after }: MeanBills): number => after - before;
+  const known = rows.filter(({ label }) => split !== 'income' || label !== UNKNOWN_INCOME);
+  if (known.length < 2) return [];
+  const ends =
+    split === 'group'
+      ? [1, -1].map((sign) => greatest(known, (one) => sign * change(one))!)
+      : [known[0], known.at(-1)!];
+  if (ends.every((one) => formatCents(one.before) === formatCents(one.after))) return [];
+  const [first, second] = [...new Set(ends)].map((one) => {
+    const who = split === 'group' ? `“${one.label}”` : `the ${one.label}`;
+    return `from ${formatCents(one.before)} to ${formatCents(one.after)}\u00a0${currency} for ${who}`;
+  });
+  return [`The mean monthly bill goes ${first}${second === undefined ? '' : `, and ${second}`}.`];
+}
+
+/** Says whether a tariff raises or lowers the sum of the bills. */
+export function describeTotal({ members, before, after }: MeanBills, currency: string): string {
+  const [from, to] = [before, after].map((mean) => formatNumber(Math.round(members * mean)));
+  return from === to
+    ? `The sum of all bills stays at ${to}\u00a0${currency} a month.`
+    : `The sum of all bills ${after > before ? 'rises' : 'falls'} from ${from} to ${to}\u00a0${currency} a month.`;
+}
+
+/** Returns e.g. `2.00 EUR a month, plus 0.0075 EUR per 1,000 tokens`. */
+export function describePrices({ fixed, lifeline, blocks }: TariffPrices, currency: string): string {
+  const fee = `${PRICE.format(fixed)}\u00a0${currency} a month`;
+  if (blocks.every(({ price }) => price === 0)) return `${fee}, with no charge for use`;
+  const steps = blocks.map(({ upToTokens, price }, i) => {
+    const limit = upToTokens === null ? '' : ` up to ${formatNumber(upToTokens)} tokens`;
+    return `${PRICE.format(price)}\u00a0${currency}${i === 0 ? ' per 1,000 tokens' : ''}${limit}`;
+  });
+  const free = lifeline === 0 ? '' : `; ${formatNumber(lifeline)} requests a day are free`;
+  return `${fee}, plus ${steps.join(', then ')}${free}`;
+}
+
+export const BILLS_HEADER = ['', 'members', 'today', 'new bill', 'change', 'pay more', 'pay less'];
+
+export function explainBills(currency: string): string {
+  return `Mean bills in ${currency} a month, forecast for the members of month 1. They allow for members who change their use when prices change.`;
+}
+
+/** Returns the rows under `BILLS_HEADER`. */
+export function listBillRows({ cohorts }: ComparedTariff, splits: readonly Split[]): string[][] {
+  if (cohorts.length === 0) return [];
+  return [...splits.flatMap((split) => splitCohorts(cohorts, split)), everyoneOf(cohorts)].map((part) => {
+    const { label, members, before, after } = meanBillsOf(cohorts, part);
+    return [
+      label,
+      formatNumber(members),
+      formatCents(before),
+      formatCents(after),
+      formatChange(after - before),
+      formatNumber(sumPart(cohorts, part, 'payMore')),
+      formatNumber(sumPart(cohorts, part, 'payLess')),
+    ];
+  });
+}

@@ -1,0 +1,105 @@
+/**
+ * Chooses totals that do not reveal fewer than five members, alone or in combination.
+ *
+ * Members are known by cohort. A *population* counts, for each cohort, the members on whom some figure depends: all
+ * of them for a sum of bills, or only those whose bill changes for the difference between two such sums.
+ */
+import { least, sum } from 'd3-array';
+import type { Part } from './bills.ts';
+
+export const MIN_MEMBERS = 5;
+
+export type Population = readonly number[];
+
+export function isFew(count: number): boolean {
+  return count > 0 && count < MIN_MEMBERS;
+}
+
+/**
+ * Merges parts until none has from one to four members of any population. Ordered parts merge with a neighbour. Others
+ * merge with the smallest one, and a part that was too small loses its label. `populations[0]` has all members.
+ */
+export function mergeSmallParts(
+  parts: readonly Part[],
+  populations: readonly Population[],
+  isOrdered: boolean,
+): Part[] {
+  const sizeOf = ({ cohorts }: Pick<Part, 'cohorts'>, population = populations[0]): number =>
+    sum(cohorts, (i) => population[i]);
+  const merged = parts.map((part) => ({
+    cohorts: part.cohorts,
+    labels: isOrdered || !isFew(sizeOf(part)) ? [part.label] : [],
+    hasUnnamed: !isOrdered && isFew(sizeOf(part)),
+  }));
+  while (merged.length > 1) {
+    const small = merged.findIndex((part) => populations.some((one) => isFew(sizeOf(part, one))));
+    if (small < 0) break;
+    const candidates = [...merged.keys()].filter((i) =>
+      isOrdered ? Math.abs(i - small) === 1 : i !== small,
+    );
+    const partner = least(candidates, (i) => sizeOf(merged[i]))!;
+    const [first, second] = [Math.min(small, partner), Math.max(small, partner)];
+    const [removed] = merged.splice(second, 1);
+    merged[first] = {
+      cohorts: [...merged[first].cohorts, ...removed.cohorts],
+      labels: [...merged[first].labels, ...removed.labels],
+      hasUnnamed: merged[first].hasUnnamed || removed.hasUnnamed,
+    };
+  }
+  return merged.map(({ cohorts, labels, hasUnnamed }) => ({
+    label: [...labels, ...(hasUnnamed ? ['small groups'] : [])].join(' + '),
+    cohorts,
+  }));
+}
+
+/**
+ * Returns true if no sum or difference of the parts' totals depends on only one to four members of a population.
+ *
+ * Give each member a vector with a 1 for each part that contains them. A combination of totals that depends on anyone
+ * depends on at least one member of every basis of these vectors. So five disjoint bases prove that it depends on five
+ * members. The search for them is greedy, and can therefore refuse parts that are safe, but never accepts unsafe ones.
+ */
+export function resistsSubtraction(parts: readonly Part[], population: Population): boolean {
+  const vectors = population.map(() => parts.map(() => 0));
+  parts.forEach(({ cohorts }, at) => cohorts.forEach((i) => (vectors[i][at] = 1)));
+  const left = [...population];
+  const sizes = parts.map(({ cohorts }) => sum(cohorts, (i) => population[i]));
+  // Members of small parts are scarce, so a basis takes them only when nobody else will do.
+  const plenty = vectors.map((vector) => Math.min(...sizes.filter((_, at) => vector[at] === 1)));
+  const ranks = Array.from({ length: MIN_MEMBERS }, () => {
+    const order = [...left.keys()].filter((i) => left[i] > 0);
+    order.sort((a, b) => plenty[b] - plenty[a] || left[b] - left[a]);
+    const basis: number[][] = [];
+    for (const i of order) if (extendBasis(basis, vectors[i])) left[i]--;
+    return basis.length;
+  });
+  return ranks.every((rank) => rank === ranks[0]);
+}
+
+const EPSILON = 1e-9;
+
+/** Adds a vector to a basis in echelon form, and returns false if the basis already spans it. */
+function extendBasis(basis: number[][], vector: readonly number[]): boolean {
+  let rest = [...vector];
+  for (const row of basis) {
+    const pivot = row.findIndex((one) => Math.abs(one) > EPSILON);
+    const factor = rest[pivot] / row[pivot];
+    if (factor !== 0) rest = rest.map((one, i) => one - factor * row[i]);
+  }
+  if (rest.every((one) => Math.abs(one) <= EPSILON)) return false;
+  basis.push(rest);
+  return true;
+}
+
+/**
+ * Writes counts that add up to a known total. If one is from 1 to 4, the largest becomes `the others`, and all below
+ * five, including 0, become `fewer than 5`.
+ */
+export function maskCounts(counts: readonly number[]): string[] {
+  const isMasked = counts.some(isFew);
+  const largest = counts.indexOf(Math.max(...counts));
+  return counts.map((count, i) => {
+    if (isMasked && i === largest) return 'the others';
+    return isMasked && count < MIN_MEMBERS ? `fewer than ${MIN_MEMBERS}` : count.toLocaleString('en');
+  });
+}

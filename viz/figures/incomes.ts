@@ -1,0 +1,25 @@
+/** Decides whether a run has results by income to show, and says where its incomes come from. */
+import { describeIncomes } from '../../sim/aggregate/income-sources.ts';
+import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
+import type { Metric } from '../../sim/record/measurement.ts';
+
+type Incomes = Pick<AggregateResult, 'incomes'>;
+
+/** Returns false unless a table has incomes, or the scenario states their distribution. Runs of releases up to 0.5.0 do not record that. */
+export function hasIncomes({ incomes }: Incomes): boolean {
+  return incomes?.some(({ fromTable, stated }) => fromTable + stated > 0) ?? true;
+}
+
+/** Returns the sentence that accompanies results by income, or explains their absence. */
+export function explainIncomes(run: Incomes): string {
+  if (run.incomes === undefined)
+    return "Incomes are sampled from the scenario's distribution, or from the default one.";
+  return hasIncomes(run)
+    ? describeIncomes(run.incomes)
+    : 'There are no results by income, because no table has incomes and the scenario does not state their inequality.';
+}
+
+/** Returns false for a metric of the poorest or the richest people, if their incomes are only the default. */
+export function isShown(run: Incomes, { name }: Metric): boolean {
+  return hasIncomes(run) || !/(^|: )(poorest|richest) [^:]*$/.test(name);
+}

@@ -1,0 +1,191 @@
+/** Says which tariff was adopted, against what and by whom, and who pays more or less than today. */
+import { groups, sum } from 'd3-array';
+import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
+import type { BillRecord, TariffChoice, TariffVote } from '../../sim/aggregate/tariff-choices.ts';
+import { FIRST_TARIFF, isAdoption } from '../../sim/aggregate/tariff-name.ts';
+import { hasUseSplit } from './aggregate-charts.ts';
+import {
+  describeSplit,
+  describeTotal,
+  everyoneOf,
+  findFeatured,
+  meanBillsOf,
+  splitCohorts,
+  type Split,
+} from './bills.ts';
+import { counted, formatNumber } from './chart.ts';
+import { hasIncomes } from './incomes.ts';
+import { capitalize, listSome, quoteTariff, uncapitalize } from './names.ts';
+
+/** The sentences under "What happened" and "Why". */
+export interface Decision {
+  readonly what: readonly string[];
+  readonly why: readonly string[];
+}
+
+/** A longer list of votes is counted instead of told. */
+const MAX_OTHER_VOTES = 2;
+const TODAY = quoteTariff(FIRST_TARIFF);
+
+/** Returns the ways in which a run's members can be told apart. */
+export function listSplits(run: AggregateResult): Split[] {
+  return [
+    ...(hasUseSplit(run) ? ['use' as const] : []),
+    'group',
+    ...(hasIncomes(run) ? ['income' as const] : []),
+  ];
+}
+
+/** Returns the vote that adopted the last tariff. If today's tariff stays, it returns the last vote. */
+export function findDecidingVote({ adopted, votes }: TariffChoice): TariffVote | undefined {
+  return adopted === null ? votes.at(-1) : votes[adopted.vote ?? -1];
+}
+
+export function votersOf(choices: readonly TariffChoice[]): 'members' | 'operators' | 'voters' {
+  const [first, ...others] = new Set(
+    choices.flatMap(({ votes }) => votes.map(({ rival }) => rival !== null)),
+  );
+  return others.length > 0 ? 'voters' : first ? 'members' : 'operators';
+}
+
+export function describeTally(winning: number, losing: number): string {
+  return `by ${counted(winning, 'vote')} to ${formatNumber(losing)}`;
+}
+
+/** Describes a vote on a tariff that was not the one finally adopted. */
+function describeVote({ tariff, rival, outcome, yes, no, note }: TariffVote, hasTally: boolean): string {
+  const name = quoteTariff(tariff);
+  const tally = hasTally ? `, with ${counted(yes, 'vote')} for it and ${formatNumber(no)} against` : '';
+  if (outcome === 'no quorum') return `the vote on ${name} missed the quorum`;
+  if (outcome === 'not counted') return `the vote on ${name} was not counted, because ${note}`;
+  if (outcome === 'rejected')
+    return `${name} ${rival === null ? 'was rejected' : `lost to ${quoteTariff(rival)}`}${tally}`;
+  const won = `${name} ${rival === null ? 'passed' : `beat ${quoteTariff(rival)}`}${tally}`;
+  return isAdoption({ note }) ? won : `${won}, but it breaks the protocol's limits on tariffs`;
+}
+
+/** Says what one cluster decided. */
+export function describeOutcome(choice: TariffChoice, lastMonth: number, hasTally = true): string {
+  const { cluster, adopted, votes } = choice;
+  const vote = findDecidingVote(choice);
+  const voters = `The ${votersOf([choice])} of ${cluster}`;
+  if (adopted === null) {
+    if (vote === undefined) return `In ${cluster}, ${TODAY} stays: no other was adopted.`;
+    const subject = vote.outcome === 'rejected' ? `${voters} kept ${TODAY}` : `In ${cluster}, ${TODAY} stays`;
+    return `${subject}: ${describeVote(vote, hasTally)}.`;
+  }
+  const name = quoteTariff(adopted.name);
+  const start = `month ${adopted.month}${adopted.month > lastMonth ? ', after the run' : ''}`;
+  if (vote === undefined) return `In ${cluster}, the tariff ${name} applies from ${start}, without a vote.`;
+  const tally = hasTally ? `, ${describeTally(vote.yes, vote.no)}` : '';
+  const earlier = votes.slice(0, adopted.vote!).findLast(isAdoption);
+  const rival = quoteTariff(vote.rival ?? earlier?.tariff ?? choice.opening);
+  return `${voters} chose the tariff ${name} over ${rival}${tally}. It applies from ${start}.`;
+}
+
+/** Describes a cluster's other votes on tariffs. */
+export function describeOtherVotes(choice: TariffChoice, hasTally = true): string[] {
+  const others = choice.votes.filter((one) => one !== findDecidingVote(choice));
+  if (others.length <= MAX_OTHER_VOTES)
+    return others.map((one) => `In month ${one.month}, ${describeVote(one, hasTally)}.`);
+  const passed = sum(others, ({ outcome }) => Number(outcome === 'passed'));
+  return [`Of the ${others.length} other proposed tariffs, ${passed} passed.`];
+}
+
+/** Says how many voters the deciding vote suited, and how many took part. */
+function describeSupport(choice: TariffChoice): string[] {
+  const vote = findDecidingVote(choice);
+  if (vote === undefined || vote.wantedBy === null) return [];
+  const { month, tariff, rival, wantedBy, operators, turnout, electorate } = vote;
+  const share = `${formatNumber(wantedBy)} of ${counted(operators, rival === null ? 'operator' : 'member')}`;
+  const stance =
+    rival === null
+      ? `privately favoured ${quoteTariff(tariff)}`
+      : `stood to gain from ${quoteTariff(tariff)} compared with ${quoteTariff(rival)}`;
+  return [
+    `At the vote (month ${month}), ${share} ${stance}, and turnout was ${Math.round((100 * turnout) / electorate) || 0}\u00a0%.`,
+  ];
+}
+
+/** Counts the members who pay more, less or the same. A tariff that is not in force gets the conditional. */
+function describePayers(cohorts: readonly BillRecord[], under: string, isAdopted: boolean): string {
+  const [members, more, less] = (['members', 'payMore', 'payLess'] as const).map((field) =>
+    sum(cohorts, (one) => one[field]),
+  );
+  const pay = (count: number): string => (!isAdopted ? 'would pay' : count === 1 ? 'pays' : 'pay');
+  const same = members - more - less;
+  const rest = same === 0 ? '' : ` The other ${formatNumber(same)} ${pay(same)} the same.`;
+  return `Under ${under}, ${formatNumber(less)} of ${counted(members, 'member')} ${pay(less)} less than today, and ${formatNumber(more)} ${pay(more)} more.${rest}`;
+}
+
+function describeBills(run: AggregateResult, cohorts: readonly BillRecord[]): string[] {
+  const splits = listSplits(run).filter((split) => split !== 'income');
+  return [
+    ...splits.flatMap((split) =>
+      describeSplit(
+        split,
+        splitCohorts(cohorts, split).map((part) => meanBillsOf(cohorts, part)),
+        run.currency,
+      ),
+    ),
+    describeTotal(meanBillsOf(cohorts, everyoneOf(cohorts)), run.currency),
+  ];
+}
+
+/** Returns the prices that were found for equal revenue. */
+function describeFoundPrices({ equalRevenue = [] }: AggregateResult, choice: TariffChoice): string[] {
+  const { name } = findFeatured(choice);
+  const found = equalRevenue.findLast(({ cluster, tariff }) => cluster === choice.cluster && tariff === name);
+  return found === undefined ? [] : [found.text];
+}
+
+function describeOneCluster(run: AggregateResult, choice: TariffChoice): Decision {
+  const { name, cohorts } = findFeatured(choice);
+  const outcome = describeOutcome(choice, run.months.at(-1)?.month ?? 0);
+  const votes = [...describeSupport(choice), ...describeOtherVotes(choice)];
+  if (cohorts.length === 0) return { what: [outcome], why: votes };
+  const [first, ...bills] = describeBills(run, cohorts);
+  return {
+    what: [outcome, describePayers(cohorts, quoteTariff(name), choice.adopted !== null)],
+    why: [
+      ...votes,
+      `Under ${quoteTariff(name)}, ${uncapitalize(first)}`,
+      ...bills,
+      ...describeFoundPrices(run, choice),
+    ],
+  };
+}
+
+function describeSeveralClusters(run: AggregateResult, choices: readonly TariffChoice[]): Decision {
+  const changed = choices.filter(({ adopted }) => adopted !== null);
+  const kept = listSome(choices.filter(({ adopted }) => adopted === null).map(({ cluster }) => cluster));
+  const votes = choices.flatMap((one) => one.votes);
+  const passed = sum(votes, ({ outcome }) => Number(outcome === 'passed'));
+  const why = votes.length === 0 ? [] : [`Of ${counted(votes.length, 'proposed tariff')}, ${passed} passed.`];
+  if (changed.length === 0) return { what: [`${capitalize(TODAY)} stays in ${kept}.`], why };
+  const winners = groups(changed, ({ adopted }) => adopted!.name).map(
+    ([name, own]) => `with ${quoteTariff(name)} in ${listSome(own.map(({ cluster }) => cluster))}`,
+  );
+  const isVoted = changed.every(({ adopted }) => adopted!.vote !== null);
+  const subject = isVoted
+    ? `The ${votersOf(changed)} replaced ${TODAY}`
+    : `${capitalize(TODAY)} was replaced`;
+  const what = [`${subject} ${winners.join('; ')}.`];
+  const late = changed.filter(({ adopted }) => adopted!.month > (run.months.at(-1)?.month ?? 0));
+  if (late.length > 0)
+    what.push(`In ${listSome(late.map(({ cluster }) => cluster))}, it starts after the run.`);
+  if (kept !== '') what.push(`${capitalize(TODAY)} stays in ${kept}.`);
+  const cohorts = changed.flatMap((one) => findFeatured(one).cohorts);
+  if (cohorts.length === 0) return { what, why };
+  return {
+    what: [...what, describePayers(cohorts, winners.length > 1 ? 'the new tariffs' : 'the new tariff', true)],
+    why: [...why, ...describeBills(run, cohorts)],
+  };
+}
+
+/** Returns null if no cluster had another tariff to choose. */
+export function describeTariffDecision(run: AggregateResult): Decision | null {
+  const { tariffChoices: choices = [] } = run;
+  if (choices.length === 0) return null;
+  return choices.length === 1 ? describeOneCluster(run, choices[0]) : describeSeveralClusters(run, choices);
+}
