@@ -231,7 +231,7 @@ export class PolicyLeaseCheck extends InternalCheck {
   private checkInformed(world: World, { node, spec }: Machine, what: string): void {
     for (const [pod, version] of this.inForce) {
       const { policy = null, deletion = null } = node.pods!.entries.get(pod)?.law ?? {};
-      if (policy !== null && deletion === null && policy.terms.version < version)
+      if (deletion === null && (policy?.terms.version ?? 0) < version)
         this.violate(
           world,
           `${spec.name} ${what} under a lease, but lacks the confirmed policy ${version} of ${nameOf(world.podOwners.podOf(pod)!)}`,
