@@ -23,28 +23,27 @@ function keptWritesOf({ requests, policies, deletedUs }: OwnedPod): PodRequest[]
   return deletedUs < Infinity ? [] : safe.slice(-1);
 }
 
-/** Counts the hosts that have a write intact, and will keep it. */
-function countKeepers(world: World, hosts: readonly Machine[], write: PodRequest): number {
-  const { pod } = write;
-  const policies = applicablePolicies(world, pod);
+/** Returns the honest hosts that have a write intact, and are not leaving. */
+function keepersOf(world: World, hosts: readonly Machine[], write: PodRequest): Machine[] {
   return hosts.filter(
     (host) =>
       host.adversary === null &&
       canRead(world, [host], write) &&
-      !host.disk.isRotten(`pod/${pod.id}`) &&
-      !isHandingOver(world, host) &&
-      policies.every((policy) => mayStore(host, policy)),
-  ).length;
+      !host.disk.isRotten(`pod/${write.pod.id}`) &&
+      !isHandingOver(world, host),
+  );
 }
 
-/** Returns true if no host that will keep the pod has its last safe write, or one that the pod's legal hold preserves. */
+/**
+ * Returns true if no keeper has the pod's last safe write, or one that its legal hold preserves. A host in a forbidden
+ * region counts, because it must keep its replica until an allowed host has verified one (R6.1-9).
+ */
 export function lacksKeeper(world: World, hosts: readonly Machine[], pod: OwnedPod): boolean {
-  const isReplaced = (write: PodRequest): boolean =>
+  const isKept = (write: PodRequest): boolean => keepersOf(world, hosts, write).length > 0;
+  const isReplaced = ({ index }: PodRequest): boolean =>
     !pod.policies.some(isHold) &&
-    pod.requests.some(
-      (later) => later.act === 'write' && later.index > write.index && countKeepers(world, hosts, later) > 0,
-    );
-  return keptWritesOf(pod).some((write) => countKeepers(world, hosts, write) === 0 && !isReplaced(write));
+    pod.requests.some((later) => later.act === 'write' && later.index > index && isKept(later));
+  return keptWritesOf(pod).some((write) => !isKept(write) && !isReplaced(write));
 }
 
 /** Returns true if the running hosts count each replaced disk again. They then no longer rely on what it has lost. */
@@ -85,8 +84,11 @@ export function arePodsRepaired(world: World, hosts: readonly Machine[], lost: r
   const isDamaged = (host: Machine, { id }: OwnedPod): boolean =>
     host.disk.hasDamage &&
     partsOf(copyOn(host, id)?.versions ?? []).some((part) => host.disk.isDamaged(part));
-  const isShort = (write: PodRequest): boolean =>
-    countKeepers(world, hosts, write) < 2 && canRead(world, hosts, write);
+  const isShort = (write: PodRequest): boolean => {
+    const policies = applicablePolicies(world, write.pod);
+    const mayKeep = (host: Machine): boolean => policies.every((policy) => mayStore(host, policy));
+    return keepersOf(world, hosts, write).filter(mayKeep).length < 2 && canRead(world, hosts, write);
+  };
   return (
     areCountedAgain(hosts, lost) &&
     !livingPodsOf(world, hosts).some(
