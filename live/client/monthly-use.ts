@@ -1,9 +1,11 @@
 /** Reads each account's use in one billing month, as totals that do not name the account. */
 import { billedMonthsOf, type Bill, type BillLine } from '../../core/economy/billing/bill.ts';
+import { useShape, type UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { isAccountClosure, tokensOf } from '../../core/economy/ledger/records.ts';
 import { startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { findTariff } from '../../core/economy/ledger/tariffs.ts';
 import type { LiveIds } from '../base/identity.ts';
+import { fromJson, JsonError } from '../base/json-shape.ts';
 import { formatMonth } from '../base/months.ts';
 import type { AccountClient } from './account-client.ts';
 import { checkBill, isStorageUse, readReportedAccount, type ReportedAccount } from './bill-check.ts';
@@ -47,7 +49,7 @@ export async function readMonthlyUse(
   for (const subscriber of records.subscriptions.keys()) {
     if (!billedMonthsOf(records, billing, subscriber, wallUs).includes(month)) continue;
     const path = `/v1/bill?month=${formatMonth(billing, month)}&subscriber=${ids.idOf(subscriber)}`;
-    const account = readReportedAccount(await client.readAccount(path), ids, 'answer');
+    const account = readUnverified(await client.readAccount(path), ids);
     incomplete ??= account.incomplete;
     const bill = checkBill(ids, account, account.tariffs, account.receipts, month).own;
     if (bill === null) throw new RangeError('a bill is too large to compute exactly');
@@ -60,6 +62,16 @@ export async function readMonthlyUse(
     accounts.push(summariseUse(account, bill));
   }
   return { month, accounts: accounts.sort(compareUse), ...sums, incomplete };
+}
+
+/** Skips the receipts' signatures. The gateway's bill does not depend on them, and a month may have millions. */
+function readUnverified(json: Record<string, unknown>, ids: LiveIds): ReportedAccount {
+  const { receipts } = json;
+  if (!Array.isArray(receipts)) throw new JsonError('answer: the list "receipts" is missing');
+  return {
+    ...readReportedAccount({ ...json, receipts: [] }, ids, 'answer'),
+    receipts: receipts.map((one) => fromJson(useShape, one, ids, 'answer: receipts') as UsageRecord),
+  };
 }
 
 function summariseUse({ tariffs, subscriptions, billing }: ReportedAccount, bill: Bill): AccountUse {

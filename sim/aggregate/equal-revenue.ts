@@ -169,6 +169,7 @@ function describeResult(figures: Omit<EqualRevenueRecord, 'text'>, currency: str
 
 /** Writes two to `most` decimals, but never a number such as 1.234, which some readers take for a thousand. */
 function formatDecimals(amount: number, most: number): string {
-  const text = amount.toLocaleString('en-US', { minimumFractionDigits: 2, maximumFractionDigits: most });
+  const [whole, fraction] = amount.toFixed(most).split('.');
+  const text = `${whole.replace(/\B(?=(\d{3})+$)/g, ',')}.${fraction.replace(/0+$/, '').padEnd(2, '0')}`;
   return isAmbiguous(text) ? `${text}0` : text;
 }
