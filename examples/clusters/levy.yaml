@@ -16,6 +16,7 @@ economy:
   lifeline: 5
   prepaid: 0
   blocks: [{ price: 0.001EUR }]
+  people: { inequality: 35% } # the Gini coefficient of incomes within each cluster
 parameters: { lifelineRequests: 0 }
 
 aggregate:

@@ -1,6 +1,7 @@
 /** Writes a study's tables and `study.json`, and reads that file again. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { holdsPersonalRows, PERSONAL_ROWS } from '../scenario/personal-rows.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Analysis } from './analysis.ts';
 import { reportStudy, type StudyReport, type VariantReport } from './report.ts';
@@ -30,6 +31,8 @@ export interface StudyFile extends StudyReport {
   readonly command: readonly string[] | null;
   /** The caveats that the command printed below its tables. */
   readonly notes?: readonly string[];
+  /** Present if the scenario holds personal data. */
+  readonly notice?: string;
   /** The resolved scenario of the first variant. */
   readonly scenario: ResolvedScenario;
   readonly variants: readonly StoredVariant[];
@@ -65,7 +68,8 @@ function* manifestOf(study: Study, analysis: Analysis, options: FolderOptions): 
   const { command = null, notes = [] } = options;
   const { variants, ...report } = reportStudy(study, analysis);
   const { scenario } = study.variants[0];
-  const head: Omit<StudyFile, 'variants'> = { format: 1, command, ...report, notes, scenario };
+  const notice = holdsPersonalRows(scenario) ? { notice: PERSONAL_ROWS } : {};
+  const head: Omit<StudyFile, 'variants'> = { format: 1, command, ...report, notes, ...notice, scenario };
   yield `${JSON.stringify(head).slice(0, -1)},"variants":[\n`;
   for (const [i, variant] of variants.entries()) {
     const { scenario: own, under } = study.variants[i];

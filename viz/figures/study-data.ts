@@ -68,6 +68,8 @@ export interface StudyData extends Omit<StudyReport, 'variants'> {
   readonly command: readonly string[] | null;
   /** Set if the study does not store its scenarios. It explains how else to reproduce a run. */
   readonly missingScenarios?: string;
+  /** Set if the scenario has a table of members. The metrics of a small group then describe single members. */
+  readonly isPersonal?: boolean;
   readonly checks: string;
   /** The messages and checks that fast mode left out. */
   readonly omissions?: readonly string[];

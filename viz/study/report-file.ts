@@ -13,10 +13,10 @@ const REPORT = 'report.html';
 const DATA = 'results.json';
 const REPORT_LIMITS: Limits = { runs: 2_000, variants: 1_000 };
 
-/** The page of a run embeds its cohorts, some of which have a single member. */
+/** The page of a run embeds its cohorts, and that of a study its groups. Either can have a single member. */
 export function holdsPersonalData(data: StudyData | AggregateRun | AggregatePair | Board): boolean {
   if (data.kind === 'pair') return data.runs.some(holdsPersonalData);
-  return data.kind === 'aggregate' && data.isPersonal;
+  return data.kind !== 'board' && data.isPersonal === true;
 }
 
 export function resultsHtml(data: StudyData | AggregateRun | AggregatePair | Board): string {

@@ -1,6 +1,7 @@
 /** Reads a study folder into the data of its page and figures. */
 import { rollups } from 'd3-array';
 import { join } from 'node:path';
+import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts';
 import { describePieces } from '../../sim/base/stream-pieces.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { StudyReport } from '../../sim/study/report.ts';
@@ -137,6 +138,7 @@ export async function describeResults(
     kind: 'study',
     headline: findHeadline(study, nameOf),
     warnings: [...describeWarnings(all, nameOf), ...(study.warnings ?? [])],
+    isPersonal: scenarios.some(hasMemberRows),
     checks: all[0].checks,
     omissions: [...new Set(all.flatMap(({ fast }) => fast?.omits ?? []))],
     isDesign: all[0].designRow !== undefined,

@@ -46,9 +46,11 @@ describe('exports of a scenario with a table of members', function () {
       COOPERATIVE.replace(/members: .*/, 'traces: [{ file: log.csv, model: chat, unit: s }]'),
     );
     await watershed('run ~/file.yaml --out ~/run');
+    await watershed('run ~/file.yaml --seeds 1..2 --jobs 1 --out ~/study');
     for (const [name, command] of Object.entries({
       'board.html': 'view ~/run --board',
       'run.html': 'view ~/run',
+      'study.html': 'view ~/study',
       'file.html': 'explore ~/file.yaml',
       'inline.html': 'explore ~/inline.yaml',
       'log.html': 'explore ~/log.yaml',
@@ -74,7 +76,8 @@ describe('exports of a scenario with a table of members', function () {
       ];
       expect(notices, name).to.deep.equal([name !== 'board.html', name !== 'board.html']);
     }
-    expect(read('run/scenario.json')).to.contain('holds personal data');
+    for (const name of ['run/scenario.json', 'study/study.json'])
+      expect(read(name)).to.contain('holds personal data');
   });
 
   it('give the board only totals of at least five members, and nothing of the only clinic', () => {

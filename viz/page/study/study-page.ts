@@ -9,6 +9,7 @@ import type { Origin } from '../download/downloads.ts';
 import { buttonOf, element } from '../elements.ts';
 import { assumptionsOf } from './assumptions.ts';
 import { showCharts } from './chart-card.ts';
+import { personalDataNotice } from './opening.ts';
 import { follow, listOf, pickerOf, sectionOf, tableOf } from './parts.ts';
 import { RunPanel } from './run-panel.ts';
 import { metricTable, overviewTables } from './study-tables.ts';
@@ -65,6 +66,7 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
     element('p', 'muted', summary.join(' ')),
     ...(limits.length === 0 ? [] : [listOf(limits, 'notes')]),
     ...warningsOf(study),
+    ...personalDataNotice(study.isPersonal === true),
   );
 }
 
