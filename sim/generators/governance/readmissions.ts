@@ -32,7 +32,8 @@ export function drawReadmission(
   const others = nodes.filter(
     (one) => one.cluster === cluster && one.joinsUs === undefined && !usual.tellers.includes(one.name),
   );
-  if (operators === undefined || others.length === 0 || assemblies.length > 0 || interruptsCount(seed)) return null;
+  if (operators === undefined || others.length === 0 || assemblies.length > 0 || interruptsCount(seed))
+    return null;
   const firstS = Math.ceil(Math.max(fromUs - usual.fromUs, SECOND_US) / SECOND_US);
   const timeOf = (afterS: number): number => usual.fromUs + (firstS + afterS) * SECOND_US;
   if (timeOf(VOIDING_S) > untilUs) return null;
