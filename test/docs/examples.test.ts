@@ -43,6 +43,7 @@ const TESTED_APART = [
   'docs/guides/clusters.md',
   'docs/guides/policies.md',
   'docs/guides/sizing.md',
+  'docs/guides/tariff-vote.md',
 ];
 
 const examples: Example[] = PAGES.filter(
