@@ -75,6 +75,13 @@ export class Peerings {
     return new Map(own.map((one) => [one.between.find((name) => name !== cluster)!, one]));
   }
 
+  /** Returns the terms of a version. A renewal has those of the scenario's last version. */
+  termsOf(left: string, right: string, version: number): SignedPeering | undefined {
+    return this.signed.findLast(
+      (one) => isBetween(one, left, right) && (one.version === version || isRenewal({ version })),
+    );
+  }
+
   allInForce(atUs: number): SignedPeering[] {
     return this.signed.filter((one) => this.inForce(one.between[0], one.between[1], atUs) === one);
   }

@@ -275,7 +275,8 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       if (verdictOn(id) === false) return [`${label}, which failed its trial`];
       // If the latest version is bad, nodes fall back to the previous one, but only if they know that it is good.
       const due = findDue(world, machine, name, id);
-      const isAgreed = due === pointed.id || (due === rollouts.previousOf(name) && verdictOn(due) === true);
+      const isAgreed =
+        (due === pointed.id && mayRun) || (due === rollouts.previousOf(name) && verdictOn(due) === true);
       const isComing = isDue && isInReach(cluster);
       if (!isComing && !(isAgreed && hasCompleteCopy(world, due) && isWithinReach(world, cluster, due)))
         return [];

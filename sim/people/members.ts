@@ -5,7 +5,7 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { AccountOrder } from '../scenario/orders/resolved-orders.ts';
 import type { World } from '../world/world.ts';
-import { NUMBER_OFFSETS } from './population.ts';
+import { NUMBER_OFFSETS } from './base/request-numbers.ts';
 
 type Role = 'agents' | 'pods';
 

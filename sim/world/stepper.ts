@@ -117,7 +117,8 @@ export class Stepper {
     const isOfDevice = envelope.from < 0 && !isConnectionRefused(envelope) && envelope.kind !== TRANSFERRING;
     const isOfEarlierStartCount = isOfDevice && world.transport.pool.causeOf(slot) < machine.bootEvent;
     if (!machine.isUp || isOfEarlierStartCount) {
-      if (envelope.from >= world.machines.length) world.roleOf(envelope.from, envelope).onConnectionRefused(envelope);
+      if (envelope.from >= world.machines.length)
+        world.roleOf(envelope.from, envelope).onConnectionRefused(envelope);
       else if (envelope.from >= 0) world.transport.refuseConnection(machine, envelope);
       world.drop(slot, 'down');
       return;

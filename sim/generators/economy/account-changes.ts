@@ -1,5 +1,5 @@
 import { MS_US, SECOND_US } from '../../../core/kernel/time.ts';
-import { RESTRICTION_US } from '../../people/operators/measures.ts';
+import { RESTRICTION_US } from '../../people/economy/closures.ts';
 import { countMembers } from '../../scenario/orders/member-count.ts';
 import { ACCOUNT_ACTIONS, type AccountOrder } from '../../scenario/orders/resolved-orders.ts';
 import type { ResolvedFault, ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';

@@ -2,7 +2,6 @@ import type { ManifestVersion } from '../../../core/schema/manifest.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
-import { isRenewal } from '../../base/peerings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { onceSettled } from '../fault-model/limits.ts';
@@ -178,13 +177,10 @@ export class BridgeSessionsCheck extends InternalCheck {
     const agreed = [...node.bridge!.agreements.held.values()].find(({ peering: { left, right } }) =>
       [left.cluster, right.cluster].includes(other.spec.cluster),
     );
-    // A renewal has the terms of the scenario's last version.
-    const most = world.peerings.signed.findLast(
-      ({ between, version }) =>
-        between.includes(spec.cluster) &&
-        between.includes(other.spec.cluster) &&
-        agreed !== undefined &&
-        (version === agreed.peering.version || isRenewal(agreed.peering)),
+    const most = world.peerings.termsOf(
+      spec.cluster,
+      other.spec.cluster,
+      agreed?.peering.version ?? 0,
     )?.maxInFlight;
     if (most === undefined || (most === null && !isRefused)) return;
     this.checked++;

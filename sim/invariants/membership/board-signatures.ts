@@ -2,7 +2,6 @@ import type { BatchTerms } from '../../../core/board/shapes.ts';
 import type { SuppliedDocuments } from '../../../core/documents/documents.ts';
 import type { PeeringTerms } from '../../../core/schema/border-documents.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
-import { mintPeering, registrarOf } from '../../base/agreements.ts';
 import type { Term } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -31,10 +30,10 @@ export class BoardSignaturesCheck extends Guarantee {
   private readonly applicants = new Set<Machine>();
 
   override onTick(world: World): void {
-    for (const peering of world.boards?.signers.extensions.splice(0) ?? []) {
+    for (const { renewed, agreed } of world.boards?.signers.extensions.splice(0) ?? []) {
       this.checked++;
-      const change = findChange(world, peering);
-      const { left, right } = peering;
+      const change = findChange(renewed, agreed);
+      const { left, right } = renewed;
       if (change !== null)
         this.violate(world, `the renewal of the peering of ${left.cluster} and ${right.cluster} ${change}`);
     }
@@ -123,9 +122,7 @@ export class BoardSignaturesCheck extends Guarantee {
 }
 
 /** Compares a renewed peering with the one that the scenario's operators agreed on. */
-function findChange(world: World, renewed: PeeringTerms): string | null {
-  const final = world.peerings.latestOf(renewed.left.cluster, Infinity).get(renewed.right.cluster)!;
-  const agreed = mintPeering(final, registrarOf(world));
+function findChange(renewed: PeeringTerms, agreed: PeeringTerms): string | null {
   const lifetimeOf = ({ fromWallUs, untilWallUs }: PeeringTerms): number => untilWallUs - fromWallUs;
   const termsOf = ({ left, right, maxInFlight, price }: PeeringTerms): string =>
     JSON.stringify([left.exports, right.exports, maxInFlight, price?.leftMicros, price?.rightMicros]);

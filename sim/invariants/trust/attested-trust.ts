@@ -9,7 +9,7 @@ import { hadOrder } from '../fault-model/orders.ts';
 /** For each world: the nodes involved in vouches or audits. Null if any node may be. */
 const spokenFor = new WeakMap<World, ReadonlySet<string> | null>();
 
-/** Returns true if a node's trust level is just its attested one: it has no part in a vouch, an audit or a demotion. */
+/** Returns true if a node's trust level is just its attested one: it has no part in a vouch, an audit, a demotion or a removal. */
 export function hasFixedTrust(world: World, peer: number): boolean {
   let spoken = spokenFor.get(world);
   if (spoken === undefined) {
@@ -29,6 +29,8 @@ export function hasFixedTrust(world: World, peer: number): boolean {
     !wasDemoted(world, world.machines[peer]) &&
     !mayHaveRisen(world, world.machines[peer]) &&
     !mayNeedAudit(world, world.machines[peer]) &&
+    // A board supplies no attestations for a node that a vote has removed.
+    (world.boards === null || !world.writtenDecisions.wasRemoved(world.machines[peer], world.nowUs)) &&
     !mayLackAttestations(world, world.machines[peer])
   );
 }

@@ -59,8 +59,8 @@ export class Signers implements Actor {
   readonly batchSigners = new Map<string, Set<string>>();
   readonly offerSigners = new Map<string, Set<string>>();
   readonly given: GivenSignature[] = [];
-  /** The extensions of peerings that operators have signed. The guarantee `boards-signed` removes them. */
-  readonly extensions: PeeringTerms[] = [];
+  /** The extensions of peerings that operators have signed, each with the original. The guarantee `boards-signed` removes them. */
+  readonly extensions: { readonly renewed: PeeringTerms; readonly agreed: PeeringTerms }[] = [];
   /** The latest signature by operator and batch, and by cluster and topic. */
   private readonly latest = new Map<string, GivenSignature>();
   /** The signatures of drafts by operator and draft, and the introductions by pair of clusters. */
@@ -94,7 +94,14 @@ export class Signers implements Actor {
     const { ids } = board;
     addTo(this.batchSigners, batchHash(terms, ids), ids.idOf(operator));
     for (const one of terms.peerings) addTo(this.offerSigners, offerKeyOf(one), ids.idOf(operator));
-    this.extensions.push(...terms.peerings.filter(isRenewal));
+    for (const renewed of terms.peerings.filter(isRenewal)) {
+      const agreed = this.world.peerings.termsOf(
+        renewed.left.cluster,
+        renewed.right.cluster,
+        renewed.version,
+      )!;
+      this.extensions.push({ renewed, agreed: mintPeering(agreed, registrarOf(this.world)) });
+    }
     board.mergeBatch(endorse(terms, signerOf(this.world, ids, operator)));
   }
 

@@ -12,7 +12,7 @@ import { readClock, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import type { Listener } from '../operators/operators.ts';
-import { NUMBER_OFFSETS } from '../population.ts';
+import { NUMBER_OFFSETS } from '../base/request-numbers.ts';
 
 const DAY_US = 24 * 3_600 * 1_000_000;
 /** Number of attempts at one gateway before an owner tries the next gateway. */

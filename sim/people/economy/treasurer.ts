@@ -23,7 +23,7 @@ import type {
 } from '../../scenario/economy/resolved-economy.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { signClosure } from '../operators/account-changes.ts';
+import { signClosure } from './closures.ts';
 import { Billing } from './billing.ts';
 import { signMistake } from './ledger-mistakes.ts';
 import { MoneyCourier } from './money-courier.ts';

@@ -1,14 +1,13 @@
-import { ENTRY_KINDS, type Subscription } from '../../../core/economy/ledger/documents.ts';
+import { ENTRY_KINDS } from '../../../core/economy/ledger/documents.ts';
 import { memoTerms, type MemoTopic } from '../../../core/economy/ledger/memos.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
-import { genesisHash } from '../../../core/trust/genesis.ts';
-import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { AccountAction, AccountOrder } from '../../scenario/orders/resolved-orders.ts';
 import type { World } from '../../world/world.ts';
+import { RESTRICTION_US, signClosure, signSubscription } from '../economy/closures.ts';
 import type { OwnedKey } from '../economy/key-owners.ts';
 import { signMoney } from '../economy/signed-money.ts';
-import { Measures, RESTRICTION_US } from './measures.ts';
+import { Measures } from './measures.ts';
 
 /** A member pays this much in advance, and the operators then move a part of it. */
 const ADVANCE_MICROS = 3_000_000;
@@ -122,33 +121,3 @@ export class AccountChange extends Measures {
 }
 
 const MOVES_CREDIT: readonly AccountAction[] = ['refund', 'reverseRefund', 'transfer', 'replace'];
-
-/** Returns the subscriptions with which an order closes an account and reopens it, if it does so. */
-export function signClosure(
-  world: World,
-  cluster: number,
-  subscriber: Peer,
-  { action, atUs }: AccountOrder,
-): Subscription[] {
-  if (action !== 'close' && action !== 'replace') return [];
-  const endWallUs = WALL_EPOCH_US + atUs;
-  const closure = signSubscription(world, cluster, subscriber, endWallUs - 1, endWallUs);
-  if (action === 'replace') return [closure];
-  return [closure, signSubscription(world, cluster, subscriber, endWallUs + RESTRICTION_US, NEVER_US)];
-}
-
-function signSubscription(
-  { identities, operators, machines, scenario }: World,
-  cluster: number,
-  subscriber: Peer,
-  fromWallUs: number,
-  untilWallUs: number,
-): Subscription {
-  const genesis = genesisHash(
-    identities,
-    operators.genesisOf(machines.find((one) => one.cluster === cluster)!),
-  );
-  const prepaidTokens = scenario.clusters[cluster].economy?.prepaidTokens ?? 0;
-  const terms = { genesis, subscriber, fromWallUs, untilWallUs, prepaidTokens };
-  return signMoney(identities, 'subscription', terms, operators.everyoneOf(cluster));
-}

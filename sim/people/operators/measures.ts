@@ -8,13 +8,12 @@ import { genesisHash } from '../../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { RESTRICTION_US } from '../economy/closures.ts';
 import { signMoney } from '../economy/signed-money.ts';
 import type { OwnedPod } from '../pods/owned-pod.ts';
 
 /** The time after which the operators have lifted every measure that they ever lift. */
 export const SANCTION_US = 16 * SECOND_US;
-/** The duration of a lock or a temporary closure. */
-export const RESTRICTION_US = SANCTION_US / 2;
 export const ONE_SIGNATURE = ENTRY_KINDS.indexOf('subscription');
 
 const BLANK = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
@@ -26,7 +25,7 @@ const RETRIES = new Map<number, 'read' | 'write'>([
   [RESTRICTION_US + 4 * SECOND_US, 'write'],
 ]);
 
-export type ReversalTerms = Omit<Reversal, 'genesis' | 'signatures'>;
+type ReversalTerms = Omit<Reversal, 'genesis' | 'signatures'>;
 
 interface Entry {
   readonly name: string;
@@ -54,6 +53,8 @@ export abstract class Measures {
   readonly restrictions: Restriction[] = [];
   /** The last time at which a gateway or a pod host may have applied one of the restrictions. */
   activeUs: number;
+  /** The reason that the entries state. */
+  protected abstract readonly reason: string;
   protected readonly world: World;
   protected readonly cluster: number;
   protected readonly startUs: number;
@@ -129,8 +130,6 @@ export abstract class Measures {
     const terms = { entry, sort, subscriber: this.account, wallUs: this.wallUsAfter(afterUs), reason: '' };
     return this.add({ reversal: this.sign(terms) }, afterUs, Infinity);
   }
-
-  protected abstract readonly reason: string;
 
   protected termsOf(action: Action, afterUs: number): ReversalTerms {
     return measureTerms(this.account, action, this.wallUsAfter(afterUs), this.reason);

@@ -11,7 +11,8 @@ import { attestedTrust, VERIFIED } from '../../../core/trust/attestation.ts';
 import { hadNodeFault } from '../../invariants/fault-model/history.ts';
 import type { Machine } from '../../world/machine.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
-import { NUMBER_OFFSETS, type Population } from '../population.ts';
+import { NUMBER_OFFSETS } from '../base/request-numbers.ts';
+import type { Population } from '../population.ts';
 import type { World } from '../../world/world.ts';
 import { measureEnvelope } from '../../base/body-sizes.ts';
 

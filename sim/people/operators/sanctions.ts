@@ -3,17 +3,10 @@ import type { Action } from '../../../core/economy/ledger/measures.ts';
 import { HOUR_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { SIMULATED_NOTICE_US } from '../../base/shared-config.ts';
 import type { World } from '../../world/world.ts';
+import { RESTRICTION_US } from '../economy/closures.ts';
 import { signMoney } from '../economy/signed-money.ts';
 import type { OwnedPod } from '../pods/owned-pod.ts';
-import {
-  isHost,
-  Measures,
-  ONE_SIGNATURE,
-  RESTRICTION_US,
-  SANCTION_US,
-  stores,
-  type Restriction,
-} from './measures.ts';
+import { isHost, Measures, ONE_SIGNATURE, SANCTION_US, stores, type Restriction } from './measures.ts';
 
 export type SanctionKind = 'lockOwners' | 'erasePods' | 'sparePods';
 

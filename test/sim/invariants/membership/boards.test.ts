@@ -57,7 +57,10 @@ describe('simulated boards', () => {
     const agreed = mintPeering(world.peerings.signed[1]!, registrarOf(world));
     expect(peering.untilWallUs).to.be.above(agreed.untilWallUs);
     expect(checker.breaches()).to.deep.equal([]);
-    world.boards!.signers.extensions.push({ ...peering, untilWallUs: agreed.untilWallUs });
+    world.boards!.signers.extensions.push({
+      renewed: { ...peering, untilWallUs: agreed.untilWallUs },
+      agreed,
+    });
     checker.onTick(world);
     expect(checker.breaches()[0]!.what).to.contain('does not give it its full lifetime again');
   });
