@@ -44,10 +44,10 @@ const CYCLE = [
 
 /**
  * Returns true for the mixed seeds of each cycle that may freely exceed the fault model. With pods nearly all of them
- * do, so they are two instead of four.
+ * do, so there is one instead of four.
  */
 export function isUnbounded({ pods }: ResolvedScenario, seed: number): boolean {
-  return (pods === undefined ? [1, 5, 11, 17] : [1, 11]).includes(seed % CYCLE.length);
+  return (pods === undefined ? [1, 5, 11, 17] : [1]).includes(seed % CYCLE.length);
 }
 
 /** Returns true for the one focused seed of each cycle in which several pod hosts may lose data together. */
