@@ -228,13 +228,15 @@ export class PolicyLeaseCheck extends InternalCheck {
   }
 
   /** A host that uses its lease must know every confirmed policy, also those of other pods (R6.1-11). */
-  private checkInformed(world: World, { node, spec }: Machine, what: string): void {
-    for (const [pod, version] of this.inForce) {
-      const { policy = null, deletion = null } = node.pods!.entries.get(pod)?.law ?? {};
-      if (deletion === null && (policy?.terms.version ?? 0) < version)
+  private checkInformed(world: World, { node, spec, cluster }: Machine, what: string): void {
+    for (const [id, version] of this.inForce) {
+      const { policy = null, deletion = null } = node.pods!.entries.get(id)?.law ?? {};
+      if (deletion !== null || (policy?.terms.version ?? 0) >= version) continue;
+      const pod = world.podOwners.podOf(id);
+      if (pod !== undefined && world.podOwners.clusterOf(pod.owner) === cluster)
         this.violate(
           world,
-          `${spec.name} ${what} under a lease, but lacks the confirmed policy ${version} of ${nameOf(world.podOwners.podOf(pod)!)}`,
+          `${spec.name} ${what} under a lease, but lacks the confirmed policy ${version} of ${nameOf(pod)}`,
         );
     }
   }
