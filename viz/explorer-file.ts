@@ -2,14 +2,19 @@
 import express from 'express';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Plan } from './explorer/plan.ts';
 import { findPageFolder } from './page-folder.ts';
 import type { OpenedScenario } from './playground-start.ts';
 import { serveView, type ServedView } from './server.ts';
 import { standaloneHtml } from './standalone.ts';
 
+/** The fields of the explorer's plan that the document itself uses. It embeds the whole plan. */
+interface EmbeddedPlan {
+  readonly question: string;
+  readonly isPersonal: boolean;
+}
+
 /** Throws ViewError if the page is not built. */
-export function explorerHtml(plan: Plan, scenario: OpenedScenario): string {
+export function explorerHtml(plan: EmbeddedPlan, scenario: OpenedScenario): string {
   const pageFolder = findPageFolder('explorer', join(findPageFolder('main'), '../../playground'));
   const files = {
     'start.json': JSON.stringify(scenario),

@@ -37,7 +37,8 @@ function listDemand({ cohorts }: ExploredRun): Map<string, number> {
 function hasSameDemand(one: ExploredRun, other: ExploredRun): boolean {
   const [before, after] = [one, other].map(listDemand);
   return [...before.keys(), ...after.keys()].every((key) => {
-    const [from, to] = [before.get(key) ?? 0, after.get(key) ?? 0];
+    const from = before.get(key) ?? 0;
+    const to = after.get(key) ?? 0;
     return Math.abs(to - from) <= TOLERANCE * from;
   });
 }

@@ -38,8 +38,8 @@ export function mergeSmallParts(
       isOrdered ? Math.abs(i - small) === 1 : i !== small,
     );
     const partner = least(candidates, (i) => sizeOf(merged[i]))!;
-    const [first, second] = [Math.min(small, partner), Math.max(small, partner)];
-    const [removed] = merged.splice(second, 1);
+    const first = Math.min(small, partner);
+    const [removed] = merged.splice(Math.max(small, partner), 1);
     merged[first] = {
       cohorts: [...merged[first].cohorts, ...removed.cohorts],
       labels: [...merged[first].labels, ...removed.labels],

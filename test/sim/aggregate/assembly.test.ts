@@ -120,7 +120,7 @@ describe("a members' assembly", function () {
     const people = users(group('x', 10, 10), group('y', 10, 30), group('z', 10, 90));
     const run = meet(people, `economy.tariffs={ a: { from: 3mo, ${a} }, b: { from: 3mo, ${b} } }`);
     expect(run.votes[1].note).to.equal('tariff starts in month 4, instead of a');
-    expect(run.warned).to.contain('adopted b, but first would beat it');
+    expect(run.warned).to.contain('adopted b, but the current tariff would beat it');
   });
 
   it('counts newcomers, but not people who have left or have yet to join', () => {

@@ -282,7 +282,7 @@ describe('the page of a study @browser', function () {
   });
 
   it('shows the months, votes and quintiles of an aggregate run, after its decision', async () => {
-    expect(watershed(folder, 'run', 'co-op.yaml', '--set', 'economy.people.inequality=35%').status).to.equal(
+    expect(watershed(folder, 'run', 'co-op.yaml', '--set', 'economy.people={ inequality: 35% }').status).to.equal(
       0,
     );
     await view();
