@@ -282,9 +282,9 @@ describe('the page of a study @browser', function () {
   });
 
   it('shows the months, votes and quintiles of an aggregate run, after its decision', async () => {
-    expect(watershed(folder, 'run', 'co-op.yaml', '--set', 'economy.people={ inequality: 35% }').status).to.equal(
-      0,
-    );
+    expect(
+      watershed(folder, 'run', 'co-op.yaml', '--set', 'economy.people={ inequality: 35% }').status,
+    ).to.equal(0);
     await view();
     expect(await page.textContent(at('opening'))).to.match(
       /^What happened.*oday's tariff.*Why.*Of 4 proposed tariffs/,
