@@ -72,7 +72,6 @@ function nameOfDocument(document: object): string {
 function readReply({ kind, body }: Envelope, place: number): Omit<ExchangeReply, 'atUs'> {
   if (kind === REFUSED) return { outcome: ERROR_CODES[body.code], reason: body.detail };
   if (kind === PENDING) return { outcome: 'pending', reason: '' };
-  const { fault, faults } = body as { fault?: Reason; faults?: readonly Reason[] };
-  const reason = faults?.[place] ?? fault ?? '';
+  const reason = 'faults' in body ? body.faults[place] : 'fault' in body ? body.fault : '';
   return { outcome: reason === '' ? 'OK' : 'REJECTED', reason };
 }
