@@ -34,6 +34,7 @@ import { sampleHealth } from './settled.ts';
 import { exceedsValidatorLimit } from './validators.ts';
 import { lastImpedimentUs } from './impediments.ts';
 import { arePodsRepaired, arePoliciesRepaired, lacksKeeper } from './repairs.ts';
+import { wasMajorityReset } from './orders.ts';
 
 /** A limit that the run has exceeded. */
 export interface Excess {
@@ -260,7 +261,7 @@ function findLostTrust(world: World, { kind, owner, machines, repairedUs }: Grou
   const { noun, attacks = [], endsAtReset, survivesLostWrites } = DATA_LIMITS[kind];
   const forgetful = survivesLostWrites ? undefined : machines.find(hasLostSyncedWrites);
   if (forgetful !== undefined) return `the disk of ${forgetful.spec.name} lost writes that it had synced`;
-  if (endsAtReset && machines.some(({ cluster }) => world.orders.majorityResets.clusters.has(cluster)))
+  if (endsAtReset && machines.some(({ cluster }) => wasMajorityReset(world, cluster)))
     return `an operator reset the majority of ${owner}`;
   const isAttacked = hadAdversary(world, (one) => machines.includes(one), attacks);
   return isAttacked ? `one ${noun} of ${owner} was Byzantine` : null;

@@ -29,3 +29,8 @@ export function isDrained(world: World, machine: Machine): boolean {
 export function hasPeeringOrder({ scenario }: World, cluster: string): boolean {
   return (scenario.orders ?? []).some((order) => 'between' in order && order.between.includes(cluster));
 }
+
+/** Returns true if an operator has reset a cluster's majority. Its hosts then go on without what absent hosts know (R6.1-11). */
+export function wasMajorityReset({ orders }: World, cluster: number): boolean {
+  return orders.majorityResets.clusters.has(cluster);
+}

@@ -31,6 +31,7 @@ import { isCounted, isRetired } from '../../support/host-sets.ts';
 import { earlyConfirmationUs } from '../../fault-model/clock-jumps.ts';
 import { podHostsOf } from '../../support/stored-data.ts';
 import { OLD_REQUESTS_US } from '../../fault-model/pod-hosts.ts';
+import { wasMajorityReset } from '../../fault-model/orders.ts';
 
 /** Maximum drift between monotonic clocks over the longest lease. */
 const LATE_US = 10_000;
@@ -169,7 +170,7 @@ export class PolicyLeaseCheck extends InternalCheck {
   private checkRelearned(world: World, machine: Machine, what: string): void {
     const { diskLosses, index, spec, cluster } = machine;
     if (diskLosses === 0 || wasRolledBack(machine) || this.taughtAfter.get(index) === diskLosses) return;
-    if (!hasLostData(machine, world.nowUs - OLD_REQUESTS_US)) return;
+    if (!hasLostData(machine, world.nowUs - OLD_REQUESTS_US) || wasMajorityReset(world, cluster)) return;
     // A host can learn only from one that has been a member ever since the loss. Otherwise it may find itself alone.
     const { operators } = world;
     const isSource = (host: Machine): boolean =>
