@@ -12,7 +12,7 @@ import { checkBill, isStorageUse, readReportedAccount, type ReportedAccount } fr
 import type { LedgerReport } from './ledger-client.ts';
 
 /** The totals from which the month's tariff gives an account's charge for requests. */
-export interface AccountUse {
+interface AccountUse {
   readonly requests: number;
   readonly contextTokens: number;
   readonly generatedTokens: number;

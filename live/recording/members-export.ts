@@ -43,7 +43,7 @@ const HEADER = [
   'extra_prepaid_tokens',
 ];
 
-export interface PilotMonth {
+interface PilotMonth {
   readonly ledger: LedgerReport;
   readonly use: MonthlyUse;
   readonly parameters: Parameters;

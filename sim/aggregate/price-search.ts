@@ -1,6 +1,6 @@
 /** Finds the price that yields a revenue. Revenue can fall as a price rises, because people then use less. */
 
-export interface FoundPrice {
+interface FoundPrice {
   readonly price: number;
   /** If false, no price from 0 to the limit yields the target, and `price` comes closest. */
   readonly isReached: boolean;
