@@ -18,7 +18,7 @@ import { isAvailableHost } from './recovery.ts';
 import { mayStore } from './pod-hosts.ts';
 import { hadWrongClock } from './clock-jumps.ts';
 
-export const FEW_VERSIONS = 4;
+const FEW_VERSIONS = 4;
 
 /** The largest share of a host's space that one owner can use. */
 export const OWNER_SHARE = 0.8;
