@@ -28,7 +28,7 @@ const FIFTHS = {
   use: ['lightest users', 'light users', 'average users', 'heavy users', 'heaviest users'],
   income: ['poorest fifth', 'lower middle', 'middle fifth', 'upper middle', 'richest fifth'],
 };
-export const UNKNOWN_INCOME = 'income unknown';
+const UNKNOWN_INCOME = 'income unknown';
 
 const CENTS = { minimumFractionDigits: 2, maximumFractionDigits: 2 };
 const AMOUNT = new Intl.NumberFormat('en', CENTS);
@@ -68,7 +68,7 @@ export function everyoneOf(cohorts: readonly BillRecord[]): Part {
   return { label: 'all members', cohorts: [...cohorts.keys()] };
 }
 
-export function sumPart(
+function sumPart(
   cohorts: readonly BillRecord[],
   part: Part,
   field: 'members' | 'billsBefore' | 'billsAfter' | 'payMore' | 'payLess',
