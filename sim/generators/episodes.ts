@@ -41,7 +41,7 @@ import { randomStream } from './base/random-streams.ts';
 import { drawBlockedHandover } from './pods/blocked-handovers.ts';
 import { drawHostChanges } from './pods/host-changes.ts';
 import { drawSanctions } from './pods/sanctions.ts';
-import { drawDamage } from './pods/damage.ts';
+import { drawDamage } from './pod-damage.ts';
 
 /** The request load of a seed that concentrates on a feature that needs no requests. */
 const IDLE = { meanGapUs: 4_000_000, deadlineUs: 10_000_000 };

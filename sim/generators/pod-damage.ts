@@ -1,8 +1,8 @@
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { drawUntil, mayLosePods, type Profile } from '../profiles.ts';
-import { drawLostRecords } from './lost-records.ts';
-import type { TargetedFaults } from './targeted-faults.ts';
-import { drawChunkFaults } from './transfers.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { drawUntil, mayLosePods, type Profile } from './profiles.ts';
+import { drawLostRecords } from './pods/lost-records.ts';
+import type { TargetedFaults } from './pods/targeted-faults.ts';
+import { drawChunkFaults } from './pods/transfers.ts';
 
 /**
  * Samples the episodes that damage chunks and records. Most seeds keep their damage to one host, so a seed that may
