@@ -74,7 +74,7 @@ export function boardOf(run: AggregateRun): Board | null {
   const notes = [
     explainBills(currency),
     'Users are ranked by their demand, in five groups of equal size.',
-    explainIncomes(run),
+    withoutCounts(explainIncomes(run)),
     `This is one simulation (seed ${seed}, Watershed ${version}). How members respond to prices, leave and vote is assumed, not measured.`,
     ...(warnings === 0
       ? []
@@ -94,6 +94,11 @@ export function boardOf(run: AggregateRun): Board | null {
     clusters: shown.map((one) => describeCluster(run, one)),
     notes,
   };
+}
+
+/** The number of incomes from one source can be below five. */
+function withoutCounts(sources: string): string {
+  return sources.replace(/^Of \d+ /, 'Of the ').replace(/\d+/g, 'some');
 }
 
 function describeCluster(run: AggregateRun, choice: TariffChoice): BoardCluster {

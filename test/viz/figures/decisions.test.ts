@@ -146,6 +146,11 @@ describe("the board's data", function () {
       .and.not.match(/\b(1|99)\b/);
   });
 
+  it('does not count a single member whose income is unknown', () => {
+    const { notes } = board(COOPERATIVE, tableOf(ROWS).replace(/,\d+\n$/, ',\n'))!;
+    expect(notes.join()).to.contain('Of the incomes, some come from the table of members; some are unknown');
+  });
+
   it('does not exist for four members', () => {
     expect(board(COOPERATIVE, tableOf(ROWS.slice(0, 4)))).to.equal(null);
   });
