@@ -165,3 +165,7 @@ export function longestDeadlineUs({ scenario }: World): number {
 export function hasClusterPolicy(machine: Machine): boolean {
   return (machine.node.pure as RoutingPure).clusterRouter !== undefined;
 }
+
+export function hasSignedDeparture({ boards }: World, { index }: Machine): boolean {
+  return boards?.replicas[index].hasEverLeft === true;
+}

@@ -3,7 +3,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ALWAYS, NEWS_US } from '../../fault-model/limits.ts';
 import { quietForUs } from '../../fault-model/settled.ts';
-import { hasSignedDeparture } from '../../pods/support/removed-hosts.ts';
+import { hasSignedDeparture } from '../../support/node-conditions.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { isMemberOnDisk } from '../../support/written-membership.ts';
 import { isStoredIn } from '../support/stored-uses.ts';

@@ -8,7 +8,7 @@ import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { knownHostsOn } from '../../support/host-views.ts';
-import { hasSignedDeparture } from '../support/removed-hosts.ts';
+import { hasSignedDeparture } from '../../support/node-conditions.ts';
 import { podHostsOf, policiesOn } from '../../support/stored-data.ts';
 import { lastImpedimentUs } from '../../fault-model/impediments.ts';
 

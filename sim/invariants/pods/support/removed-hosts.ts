@@ -2,7 +2,7 @@ import { isCounted } from '../../support/host-sets.ts';
 import type { PodDeleted } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
+import { CLOCKS_APART_US, hasSignedDeparture } from '../../support/node-conditions.ts';
 
 /** Returns true for a certificate that excepts removed hosts (R6.2-2). */
 export function isQualified({ isCertified, signature }: PodDeleted): boolean {
@@ -15,10 +15,6 @@ export function mayBeRemoved(world: World, host: Machine | undefined): boolean {
   return (
     hasSignedDeparture(world, host) || world.writtenDecisions.wasRemoved(host, world.nowUs + CLOCKS_APART_US)
   );
-}
-
-export function hasSignedDeparture({ boards }: World, { index }: Machine): boolean {
-  return boards?.replicas[index].hasEverLeft === true;
 }
 
 /** Returns the fewest hosts that count towards majorities, according to any of these hosts' disks. */
