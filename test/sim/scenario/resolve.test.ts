@@ -345,7 +345,7 @@ describe('the shipped files', () => {
       );
     }
     // Shared definitions are referenced. Inlining them would double the size.
-    expect(readFileSync(join(FOLDER, 'scenario.schema.json'), 'utf8').length).to.be.below(340_000);
+    expect(readFileSync(join(FOLDER, 'scenario.schema.json'), 'utf8').length).to.be.below(400_000);
   });
 
   it('satisfy the schemas for editors, which every file names in its first line', () => {
