@@ -62,7 +62,7 @@ export const consensusShape = record({
 export type ConsensusState = Readonly<Of<typeof consensusShape>>;
 type Draft = Of<typeof consensusShape>;
 
-/** The input to consensus. Offers and votes belong to this height and are verified and on disk. */
+/** The input to consensus. Offers and votes belong to this height and are verified, but a restart may lose them. */
 export interface ConsensusInput {
   readonly chain: string;
   /** Sorted by rank, so all validators have the same order. */
@@ -142,6 +142,7 @@ export function advanceHeight(before: ConsensusState, input: ConsensusInput, now
   const isDeciding = isAnythingToDecide(input);
   if (isDeciding) {
     advanceRounds(consensus, input, groups, nowUs);
+    replaceLostVotes(consensus, input);
     if (consensus.step === OFFER) offerAndPrevote(consensus, input, groups, nowUs);
     if (consensus.step === PREVOTE) precommit(consensus, input, groups, nowUs);
   }
@@ -292,6 +293,25 @@ function vote(consensus: Draft, { chain, self }: ConsensusInput, step: number, e
   consensus.votes = [...consensus.votes, terms];
   consensus.step = step;
   consensus.stepEndsUs = null;
+}
+
+/**
+ * Votes nil in each step of this round whose vote is lost. A full disk can refuse a signed vote and accept the next
+ * consensus state. After a crash, nobody may have that vote, and a round that needs it for a quorum would never end.
+ * A nil vote is safe whatever the lost vote was, as in recovery: it decides nothing and releases no lock.
+ */
+function replaceLostVotes(consensus: Draft, { chain, self, votes }: ConsensusInput): void {
+  const { height, round } = consensus;
+  for (let step = PREVOTE; step <= consensus.step; step++) {
+    const isPrecommit = step === PRECOMMIT;
+    const isOwn = (one: Draft['votes'][number]): boolean =>
+      one.operator === self && one.round === round && one.isPrecommit === isPrecommit;
+    if (consensus.votes.some(isOwn) || votes.some(isOwn)) continue;
+    consensus.votes = [
+      ...consensus.votes,
+      { chain, height, round, operator: self, isPrecommit, entry: NONE },
+    ];
+  }
 }
 
 /** Drops pending offers and votes that are already in the archive or older than the previous round. */

@@ -100,6 +100,42 @@ describe('a validator that has lost its state (R8.2-5)', () => {
   });
 });
 
+describe('a validator whose own votes did not reach its disk (R8.2-5)', () => {
+  const pair = { ...QUIET, operators: [0, 1], entry: 'one', isValid: () => true };
+
+  /** Runs both validators without further faults, and returns the entry that the first one decides. */
+  function decide(states: ConsensusState[]): string | undefined {
+    let { offers, votes } = QUIET;
+    for (let nowUs = 0; nowUs < 50_000; nowUs += 100)
+      for (const self of pair.operators) {
+        const { closing, decided } = advanceHeight(states[self], { ...pair, self, offers, votes }, nowUs);
+        if (decided !== null) return decided.entry;
+        states[self] = closing;
+        offers = [...offers, ...closing.offers];
+        votes = [...votes, ...closing.votes.map((vote) => ({ ...vote, signature: '' }))];
+      }
+    return undefined;
+  }
+
+  // A full disk refuses the signed votes but accepts the next consensus state, and the node crashes before it gossips.
+  for (const [step, lost] of [
+    [1, 'its prevote'],
+    [2, 'its prevote and its precommit'],
+  ] as const)
+    it(`still decides with the only other validator after it has lost ${lost}`, () => {
+      const restarted = resumeHeight({ ...beginHeight(1, 0), step }, 2);
+      expect(decide([restarted, beginHeight(1, 0)])).to.equal('one');
+    });
+
+  it('replaces only the missing vote, and only by nil, although it is locked on an entry', () => {
+    const terms = { chain: 'chain', height: 1, round: 0, operator: 0 };
+    const votes = [{ ...terms, isPrecommit: false, entry: 'one', signature: '' }];
+    const stored = { ...beginHeight(1, 0), step: 2, locked: { entry: 'one', round: 0 } };
+    const { closing } = advanceHeight(stored, { ...pair, votes }, 0);
+    expect(closing).to.deep.equal({ ...stored, votes: [{ ...terms, isPrecommit: true, entry: NONE }] });
+  });
+});
+
 describe('equivocation detection', () => {
   const vote = { chain: 'chain', height: 1, round: 0, operator: 0, isPrecommit: false, entry: 'one' };
 
