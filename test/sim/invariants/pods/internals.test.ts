@@ -406,6 +406,19 @@ describe('local invariants of pod hosts', () => {
     expect(reported(invariant)).to.equal('');
   });
 
+  it('leases-held accepts a grant after a disk loss once an operator has reset the majority', () => {
+    const { world, say } = setPod();
+    const grant = (): string => {
+      const invariant = new PolicyLeaseCheck(new Lineage());
+      invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, laws: [] }));
+      return reported(invariant);
+    };
+    world.machines[1].loseDisk(world.nowUs, 'wipe');
+    expect(grant()).to.match(/before it has relearned the policies/);
+    world.orders.majorityResets.order(world.machines[1]);
+    expect(grant()).to.equal('');
+  });
+
   it('leases-held accepts half of the hosts as a quorum only if it includes the first-ranked host', () => {
     const { world, policies, say } = setPod();
     const { circle: knownHosts } = world.machines[1].node.pods!;
