@@ -242,6 +242,7 @@ const PRIVATE_EXCUSES = [
   'MemberExpression[property.name="faults"]:not([object.type="ThisExpression"])',
   'ObjectPattern[typeAnnotation.typeAnnotation.typeName.name=/^(World|Machine)$/] > Property[key.name="faults"]',
   'VariableDeclarator[init.name=/^(world|machine|scenario)$/] Property[key.name="faults"]',
+  'CallExpression[callee.name="hadAdversary"] > ArrayExpression',
 ].map((selector) => ({
   selector,
   message: 'A check may learn of faults only from sim/invariants/fault-model/.',
@@ -293,9 +294,13 @@ export default tseslint.config(
     },
   },
   {
-    files: ['sim/invariants/**/*.ts'],
-    // The checks of partitions test the fault injector itself.
-    ignores: ['sim/invariants/fault-model/*.ts', 'sim/invariants/runtime/*partitions.ts'],
+    files: ['sim/invariants/**/*.ts', 'sim/checks/**/*.ts'],
+    // The checks of partitions test the fault injector itself, and the checker reports faults that never fired.
+    ignores: [
+      'sim/invariants/fault-model/*.ts',
+      'sim/invariants/runtime/*partitions.ts',
+      'sim/checks/checker.ts',
+    ],
     rules: { 'no-restricted-syntax': ['error', ...NONDETERMINISTIC_SYNTAX, ...PRIVATE_EXCUSES] },
   },
   {

@@ -1,6 +1,7 @@
 import { FIND_UNMET } from './unmet.ts';
 import type { ResolvedGoal } from '../scenario/expect/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
+import { faultPhaseOf } from '../invariants/fault-model/history.ts';
 
 /** Checks that each goal is reached within its time limit after the last fault starts or ends. */
 export class GoalWatch {
@@ -8,7 +9,7 @@ export class GoalWatch {
   /** The time since which each goal has held continuously, or null if it does not hold. */
   private readonly reachedUs: (number | null)[];
   private quietUs = 0;
-  private error = '';
+  private faultPhase = '';
 
   constructor(goals: readonly ResolvedGoal[]) {
     this.goals = goals;
@@ -17,9 +18,9 @@ export class GoalWatch {
 
   onTick(world: World): void {
     if (this.goals.length === 0) return;
-    const error = world.faults.disruptions.map(({ fired, isOn }) => `${fired} ${isOn}`).join();
-    if (error !== this.error) {
-      this.error = error;
+    const faultPhase = faultPhaseOf(world);
+    if (faultPhase !== this.faultPhase) {
+      this.faultPhase = faultPhase;
       this.quietUs = world.nowUs;
       this.reachedUs.fill(null);
     }

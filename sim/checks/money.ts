@@ -17,6 +17,7 @@ import type { World } from '../world/world.ts';
 import { findLifelines } from './lifelines.ts';
 import { usesAt } from '../invariants/economy/support/accounts.ts';
 import { INDEFINITE } from '../invariants/support/invariant.ts';
+import { mayDuplicate } from '../invariants/fault-model/impediments.ts';
 
 /** One cluster's finances for one month. Amounts are in millionths of the currency. */
 export interface MoneyReport {
@@ -248,15 +249,6 @@ function countDoubleBilled(world: World): number {
         Math.max(0, usesOf(world, cluster, user).filter(isAnswer).length - (asked.get(user) ?? 0)),
       ),
     ),
-  );
-}
-
-function mayDuplicate({ scenario, faults }: World, sinceUs: number): boolean {
-  return (
-    scenario.network.duplicatePpm > 0 ||
-    faults.counts.some(
-      ({ kind, isActing, endedUs }) => kind === 'duplicate' && (isActing || endedUs >= sinceUs),
-    )
   );
 }
 

@@ -12,6 +12,7 @@ import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-condition
 import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
 import { countedSinceUs } from '../fault-model/clock-jumps.ts';
+import { mayHaveWithheldAttestations } from '../fault-model/attacks.ts';
 
 /** Maximum numbers of compute nodes and bridges in one lookup result. */
 const MOST_NODES = 32;
@@ -252,8 +253,7 @@ export class LookupResultsCheck extends InternalCheck {
 
 /** Returns true if the index node has a peer's attestations, either directly or from honest index nodes. */
 function isAttested(world: World, { announced }: HeartbeatLog, peer: number): boolean {
-  const isNeighbour = ({ cluster }: Machine): boolean => cluster === world.machines[peer].cluster;
-  return announced.has(peer) || !hadAdversary(world, isNeighbour, ['equivocating-index', 'document-forger']);
+  return announced.has(peer) || !mayHaveWithheldAttestations(world, world.machines[peer].cluster);
 }
 
 /** Describes what is wrong with a candidate, or returns null. */

@@ -58,7 +58,7 @@ export class ManifestAuthenticityCheck extends Guarantee {
       return;
     }
     this.last[index] = { startCount, atUs: machine.anchorUs, version };
-    const isClockTrue = !hadWrongClock(world, machine, last?.atUs);
+    const isClockTrue = !hadWrongClock(world, machine, last?.atUs ?? 0);
     if (last === undefined || adversary !== null || !isClockTrue || hasLostSyncedWrites(machine)) return;
     // A node with an empty disk takes its epoch from the wall clock, so two disk losses within a second share an epoch.
     if (version.version === 1 && machine.anchorUs - last.atUs < EPOCH_US) return;

@@ -75,13 +75,21 @@ export function hadClockChange(world: World, machine: Machine, sinceUs = world.n
 }
 
 /** For rules that use the true time: returns true if a clock has been wrong since `sinceUs`, or within the grace period before. */
-export function hadWrongClock(world: World, machine?: Machine, sinceUs = 0): boolean {
+export function hadWrongClock(world: World, machine: Machine | undefined, sinceUs: number): boolean {
   return hasClockFault(
     world,
     machine,
     ({ fault, isActing, endedUs }, graceUs) =>
       isActing || (fault.kind === 'clock' && fault.stepUs !== 0) || endedUs + graceUs >= sinceUs,
   );
+}
+
+/**
+ * Returns true if the node may hold a date from a wrong clock. No grace period ends this, because correcting a clock
+ * does not correct what the node has dated by it: a day's counts, the start of a notice, or the time that it last ran.
+ */
+export function mayHoldWrongDates(world: World, machine: Machine): boolean {
+  return hadWrongClock(world, machine, 0);
 }
 
 /** Returns how far the time that a node applies may be from its clock, because the clock has just changed. */

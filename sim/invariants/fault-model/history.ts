@@ -15,6 +15,11 @@ export function lastFaultUs({ faults, nowUs }: World, isRelevant?: (armed: Armed
   return lastUs;
 }
 
+/** Returns a value that changes whenever a fault starts or ends. */
+export function faultPhaseOf({ faults }: World): string {
+  return faults.disruptions.map(({ fired, isOn }) => `${fired} ${isOn}`).join();
+}
+
 /** Returns true if a fault was active on the named node. An undefined `name` or `kinds` matches any. */
 export function hadNodeFault(
   world: World,
@@ -37,6 +42,11 @@ export function hadFullDisk(world: World, { spec }: Machine): boolean {
 /** Returns true if the node's disk has lost some or all of its records. */
 export function hasLostData({ diskLostUs }: Machine, sinceUs = 0): boolean {
   return diskLostUs >= Math.max(0, sinceUs);
+}
+
+/** Returns true if the node's whole disk has been wiped or restored from a backup. */
+export function wasDiskReplaced({ diskLosses }: Machine): boolean {
+  return diskLosses > 0;
 }
 
 /** Returns true if the node has lost data, or has restarted without what a full disk refused. */

@@ -77,6 +77,16 @@ export function losesMessages({ scenario }: World): boolean {
   return scenario.network.lossPpm > 0;
 }
 
+/** Returns true if the network may have duplicated a message since `sinceUs`. */
+export function mayDuplicate({ scenario, faults }: World, sinceUs: number): boolean {
+  return (
+    scenario.network.duplicatePpm > 0 ||
+    faults.counts.some(
+      ({ kind, isActing, endedUs }) => kind === 'duplicate' && (isActing || endedUs >= sinceUs),
+    )
+  );
+}
+
 /** Returns until when bulk data has congested a cluster's links, including the timeouts that it may have caused. */
 export function congestedUntilUs(world: World, cluster: number): number {
   const [, { podSilenceUs }] = parameterRangesOf(world);

@@ -31,6 +31,11 @@ export function exceedsValidatorLimit(world: World, owner: string, sinceUs: numb
   });
 }
 
+/** Returns true if a validator may contradict the votes that it lost since `sinceUs`. Up to three validators trust their disks. */
+export function mayForgetVotes(world: World, owner: string, validators: number, sinceUs: number): boolean {
+  return validators <= 3 || exceedsValidatorLimit(world, owner, sinceUs);
+}
+
 function isByzantine(world: World, machine: Machine): boolean {
   return machine.adversary !== null && hadAdversary(world, (one) => one === machine, CONSENSUS_ATTACKS);
 }

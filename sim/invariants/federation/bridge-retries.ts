@@ -4,7 +4,6 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadAdversary } from '../fault-model/history.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { isHonest } from '../support/node-conditions.ts';
 import {
@@ -17,6 +16,7 @@ import {
 } from '../support/invariant.ts';
 import { PEER, NO_ELIGIBLE_NODE } from '../support/constants.ts';
 import { wasDemoted } from '../trust/attested-trust.ts';
+import { mayHaveForgedDemotion } from '../fault-model/attacks.ts';
 
 /** `NOBODY` lists the error codes that mean there was no node to call. `NOBODY_ASKED` adds those that a called node returns. */
 const NOBODY: readonly number[] = [1, NO_ELIGIBLE_NODE, 5];
@@ -198,9 +198,6 @@ function findUntriedBridge(
   return open?.peer ?? null;
 }
 
-/** Other clusters cannot verify demotions, so they believe any bridge that reports one in its own cluster (R8.1-5). */
 function mayCountAsDemoted(world: World, bridge: Machine): boolean {
-  const isReporter = ({ cluster, node }: Machine): boolean =>
-    cluster === bridge.cluster && node.bridge !== null;
-  return wasDemoted(world, bridge) || hadAdversary(world, isReporter, ['document-forger']);
+  return wasDemoted(world, bridge) || mayHaveForgedDemotion(world, bridge.cluster);
 }

@@ -5,7 +5,7 @@ import type { SignedPeering } from '../../base/peerings.ts';
 import type { World } from '../../world/world.ts';
 import { SKEW_US } from '../support/constants.ts';
 import { longestDeadlineUs } from '../support/node-conditions.ts';
-import { hadWrongClock } from '../fault-model/clock-jumps.ts';
+import { mayHoldWrongDates } from '../fault-model/clock-jumps.ts';
 
 /** A peering update that operators sent to a bridge during one boot. */
 interface SentVersion {
@@ -38,7 +38,7 @@ export class KnownPeerings {
 
   /** Returns true if the bridge's cluster may still run `model` for cluster `to`. */
   isExported(world: World, bridge: Machine, to: string, model: string): boolean {
-    const slackUs = hadWrongClock(world, bridge) ? SKEW_US : 0;
+    const slackUs = mayHoldWrongDates(world, bridge) ? SKEW_US : 0;
     // A request that crossed under a valid peering may run until its deadline.
     const requestUs = longestDeadlineUs(world);
     const own = bridge.spec.cluster;

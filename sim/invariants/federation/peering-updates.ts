@@ -4,11 +4,11 @@ import type { Agreement } from '../../../core/peering/agreements.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadAdversary } from '../fault-model/history.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { acceptsFrom, READY } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
+import { mayHaveExhaustedVerification } from '../fault-model/attacks.ts';
 
 /** The length limit of an export list. */
 const MAX_MODELS = 64;
@@ -200,12 +200,7 @@ export class PeeringUpdatesCheck extends InternalCheck {
     // Any forger may exhaust the bridge's budget for signature verification, but not halfway through an update.
     const wasVerified = received.version < version && held?.peering.version === version;
     const mayInterfere = (one: Machine): boolean => !wasVerified || one.peer === received.from;
-    if (
-      !isKnown ||
-      isFull ||
-      hadAdversary(world, mayInterfere, ['record-forger', 'peering-forger', 'document-forger'])
-    )
-      return;
+    if (!isKnown || isFull || mayHaveExhaustedVerification(world, mayInterfere)) return;
     // After a pause, an honest sender's burst of updates can exhaust that budget too.
     const spent = directory.checks.get(received.from) ?? Math.max(0, ...directory.checks.values());
     if (!wasVerified && spent >= machine.node.config.parameters.clusterChecks) return;

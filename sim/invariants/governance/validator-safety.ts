@@ -11,7 +11,7 @@ import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
-import { exceedsValidatorLimit } from '../fault-model/validators.ts';
+import { mayForgetVotes } from '../fault-model/validators.ts';
 import { DECLARED, decidingNodes, EXTENDED, NONE, GOVERNANCE_GOSSIP } from './decision-logs.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
 import { isQuorum } from './recount.ts';
@@ -227,9 +227,9 @@ export class ValidatorSafetyCheck extends InternalCheck {
     // An entry has just been decided.
     if (vote.height !== validator.height) return null;
     const progress = this.noteRound(world, machine, validator.head, vote.round);
-    const isSmall = held.archive.chain.electorate.length <= 3;
+    const { electorate } = held.archive.chain;
     const mayForget = (fromUs: number): boolean =>
-      isSmall || exceedsValidatorLimit(world, scope.cluster ?? scope.name, fromUs);
+      mayForgetVotes(world, scope.cluster ?? scope.name, electorate.length, fromUs);
     // A recovered validator does not know how it voted in its earlier rounds, so it could equivocate there.
     const isRevisited = (round: number): boolean =>
       round <= progress.earlierRound && !mayForget(progress.sinceUs);

@@ -1,7 +1,7 @@
 import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hasLostPart } from '../fault-model/history.ts';
+import { hasLostPart, wasDiskReplaced } from '../fault-model/history.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { ALIVE, updatesOf } from '../support/node-conditions.ts';
 import { InternalCheck, type Handled, type Sent } from '../support/invariant.ts';
@@ -71,10 +71,10 @@ export class IncarnationsCheck extends InternalCheck {
 
   /** Checks restarts only. A node that leaves and rejoins without a restart learns from others which incarnation to exceed. */
   private checkBoot(world: World, machine: Machine, before: number, incarnation: number): void {
-    const { index, startCount, adversary, diskLosses, spec } = machine;
+    const { index, startCount, adversary, spec } = machine;
     if (this.boots[index]?.startCount !== startCount) this.boots[index] = { startCount, beforeIt: before };
     const { beforeIt } = this.boots[index];
-    if (incarnation > beforeIt || beforeIt === 0 || adversary !== null || diskLosses > 0) return;
+    if (incarnation > beforeIt || beforeIt === 0 || adversary !== null || wasDiskReplaced(machine)) return;
     if (!hasLostPart(machine))
       this.violate(
         world,

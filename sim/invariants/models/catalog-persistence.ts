@@ -3,7 +3,7 @@ import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import type { ModelRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hasLostPart, hadFullDisk } from '../fault-model/history.ts';
+import { hasLostPart, hadFullDisk, wasDiskReplaced } from '../fault-model/history.ts';
 import { onceSettled } from '../fault-model/limits.ts';
 import { healthyForUs } from '../fault-model/settled.ts';
 import { DEAD, ownPeerOf, READY } from '../support/node-conditions.ts';
@@ -73,9 +73,10 @@ export class CatalogPersistenceCheck extends InternalCheck {
   override onTick(world: World): void {
     this.turn++;
     for (const machine of world.machines) {
-      const { index, node, disk, diskLosses, spec } = machine;
+      const { index, node, disk, spec } = machine;
       if (node.models === null || (index + this.turn) % ROUND !== 0 || disk.writes.length > 0) continue;
-      if (diskLosses > 0 || healthyForUs(world, machine) < KEPT_US || hasLostPart(machine)) continue;
+      if (wasDiskReplaced(machine) || healthyForUs(world, machine) < KEPT_US || hasLostPart(machine))
+        continue;
       // Writes that failed on a full disk are not retried.
       if (hadFullDisk(world, machine)) continue;
       this.checked++;

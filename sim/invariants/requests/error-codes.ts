@@ -4,7 +4,6 @@ import type { Search } from '../../../core/requests/search-state.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
-import { hadAdversary } from '../fault-model/history.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { hasFixedTrust, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
 import {
@@ -29,6 +28,7 @@ import {
   TRUST_TOO_LOW,
 } from '../support/constants.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
+import { hasForgingIndex } from '../fault-model/attacks.ts';
 
 /** Maps the reasons for skipping candidates to error codes. The first row that matches decides. */
 const BY_REASON: readonly (readonly [code: number, reasons: readonly number[]])[] = [
@@ -195,13 +195,6 @@ function errorToUser(world: World, { want }: UserRequest, gateway: number, refus
       return `for the trust level of ${spec.name}, which is sufficient`;
   }
   return null;
-}
-
-/** Members believe the trust levels that index nodes report to them, so a forging index node can lower any of them. */
-function hasForgingIndex(world: World, cluster: number): boolean {
-  return hadAdversary(world, (one) => one.cluster === cluster && one.spec.types.includes('index'), [
-    'document-forger',
-  ]);
 }
 
 /** Describes what is wrong with a compute node's rejection, or returns null. */

@@ -7,7 +7,7 @@ import type { Node } from '../../../core/node/node-state.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hasLostPart } from '../fault-model/history.ts';
+import { hasLostPart, wasDiskReplaced } from '../fault-model/history.ts';
 import { onceSettled } from '../fault-model/limits.ts';
 import { healthyForUs } from '../fault-model/settled.ts';
 import { GONE } from '../support/node-conditions.ts';
@@ -142,7 +142,7 @@ export class RestartRecoveryCheck extends InternalCheck {
       const { index } = machine.node;
       if (index !== null && index.book !== null) this.checkConduct(world, machine);
       if (index === null || index.evidence.size === 0 || machine.wire !== null) continue;
-      if (healthyForUs(world, machine) < LATE_US || machine.diskLosses > 0) continue;
+      if (healthyForUs(world, machine) < LATE_US || wasDiskReplaced(machine)) continue;
       if (hasLostPart(machine)) continue;
       const { unsaved, flying } = index.keepsakes;
       for (const culprit of index.evidence.keys()) {
@@ -193,10 +193,14 @@ export class RestartRecoveryCheck extends InternalCheck {
   private checkFeatureWrites(world: World): void {
     for (const [peer, { startCount, keys, asked }] of this.kept) {
       const machine = world.machines[peer];
-      const { startCount: currentStartCount, diskLosses, disk, spec } = machine;
+      const { startCount: currentStartCount, disk, spec } = machine;
       if (machine.isUp && currentStartCount === startCount) this.checkRefused(world, machine, keys);
       if (asked.size === 0) continue;
-      if (currentStartCount !== startCount || diskLosses > 0 || healthyForUs(world, machine) < AGAIN_US)
+      if (
+        currentStartCount !== startCount ||
+        wasDiskReplaced(machine) ||
+        healthyForUs(world, machine) < AGAIN_US
+      )
         continue;
       if (hasLostPart(machine)) continue;
       for (const [key, { document, askedUs }] of asked) {

@@ -11,7 +11,7 @@ import { writtenBy } from '../../support/written-records.ts';
 import { pricesOf } from './agreed-prices.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import { LIFELINE } from '../../support/constants.ts';
-import { hadWrongClock } from '../../fault-model/clock-jumps.ts';
+import { mayHoldWrongDates } from '../../fault-model/clock-jumps.ts';
 
 /** Checks that a bridge throttles a debtor cluster only after the notice period (R2-9). */
 export class DebtNoticeCheck extends Guarantee {
@@ -85,7 +85,7 @@ export class DebtNoticeCheck extends Guarantee {
     const [{ debtDueUs, debtNoticeUs }] = parameterRangesOf(world);
     const sinceUs = this.servedUs.get(`${spec.cluster} ${other}`) ?? Infinity;
     const isClockOdd = world.machines.some(
-      (one) => one.spec.types.includes('bridge') && hadWrongClock(world, one),
+      (one) => one.spec.types.includes('bridge') && mayHoldWrongDates(world, one),
     );
     if (world.nowUs - lifelineUs < LONGEST_US)
       this.violate(world, `${spec.name} rejects a lifeline request of ${other} because of debts`);
@@ -107,5 +107,5 @@ function keyOf(bridge: number, bringer: number, { origin, originBoot, n, attempt
 function isFixed(world: World, machine: Machine): boolean {
   const [least, most] = parameterRangesOf(world);
   const rules = ['debtDueUs', 'debtNoticeUs', 'debtToleratedPpm', 'billingMonthUs'] as const;
-  return rules.every((one) => least[one] === most[one]) && !hadWrongClock(world, machine);
+  return rules.every((one) => least[one] === most[one]) && !mayHoldWrongDates(world, machine);
 }

@@ -10,7 +10,7 @@ import { InternalCheck } from '../../support/invariant.ts';
 import { KnownAccounts } from '../support/accounts.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { bytesIn, hasStoragePrice, mibHoursOf, podsOf } from './storage-metering.ts';
-import { hadWrongClock } from '../../fault-model/clock-jumps.ts';
+import { mayHoldWrongDates } from '../../fault-model/clock-jumps.ts';
 
 /** Time for a host to meter its pods after the day ends. */
 const COUNTED_US = 100_000;
@@ -61,7 +61,7 @@ export class HostMeteringCheck extends InternalCheck {
     const { spec, node } = machine;
     const dayEnd = this.dayEnds.of(machine);
     const day = Math.floor(world.stepper.clockOf(machine).wallUs / billingDayUs);
-    const isOff = hadWrongClock(world, machine);
+    const isOff = mayHoldWrongDates(world, machine);
     const isAble = isHonest(machine) && healthyForUs(world, machine) > 0 && !isOff;
     const all = podsOf(world, machine.cluster).flatMap(({ id, owner }) => {
       const { copy = null, law: metadata } = node.pods?.entries.get(id) ?? {};

@@ -10,7 +10,7 @@ import { INDEFINITE, InternalCheck, labelOf, type Handled, type Sent } from '../
 import { dayOf, KnownAccounts, tokensOf, usesAt, type Terms, ALL_KEEP, debtOf } from '../support/accounts.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID, PRIORITIES } from '../../support/constants.ts';
-import { hadWrongClock } from '../../fault-model/clock-jumps.ts';
+import { mayHoldWrongDates } from '../../fault-model/clock-jumps.ts';
 
 /** What a gateway knew about the user when it received the request. */
 interface Known {
@@ -126,7 +126,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const strangers = this.strangers.get(known.strangers)!;
     const { strangerRequests } = world.scenario.parameters;
     // A clock that is set back repeats a day.
-    if (hadWrongClock(world, machine)) return;
+    if (mayHoldWrongDates(world, machine)) return;
     if (++strangers.served > strangerRequests)
       this.violate(
         world,

@@ -22,7 +22,7 @@ import { isEmptyChunk } from '../../support/pod-transfers.ts';
 import { mayBeRemoved } from '../support/removed-hosts.ts';
 import { copyOn, podHostsOf, policiesOn } from '../../support/stored-data.ts';
 import { endOf } from '../../support/pod-policies.ts';
-import { firstClockFaultUs, hadWrongClock } from '../../fault-model/clock-jumps.ts';
+import { firstClockFaultUs, mayHoldWrongDates } from '../../fault-model/clock-jumps.ts';
 
 /** A host that can reach all other hosts leaves quarantine within this time. */
 const RECONCILED_US = 20 * SECOND_US;
@@ -172,6 +172,6 @@ function hasJumpedAlone(world: World, machine: Machine, { firstUs }: Watch): boo
   return (
     machine.startCount === 1 &&
     firstClockFaultUs(world, machine) > firstUs + 10 * SECOND_US &&
-    !others.some((one) => hadWrongClock(world, one))
+    !others.some((one) => mayHoldWrongDates(world, one))
   );
 }
