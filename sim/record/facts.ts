@@ -1,6 +1,8 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
+import { isRemoved } from '../../core/trust/genesis.ts';
+import { ownPeerOf } from '../invariants/support/node-conditions.ts';
 import type { Fact } from './frame.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from '../world/world.ts';
@@ -115,7 +117,7 @@ function factOf(world: World, from: Peer, noted: kinds.Noted, sort: Fact['sort']
     subject: sort === 'node' ? nameOf(chosen) : sort === 'pod' ? nameOfPod(world, model) : model,
     about: sort === 'node' || chosen === from ? null : nameOf(chosen),
     level: note === kinds.NOTE_LEVEL || note === kinds.NOTE_DECIDED ? code : 0,
-    why: explain(why),
+    why: note === kinds.NOTE_EXPIRED ? explainExpulsion(world, from, chosen) : explain(why),
     ...reasonField(why),
     others: rejected.map(({ peer, cluster, reason }) => ({
       node: nameOf(peer),
@@ -124,6 +126,13 @@ function factOf(world: World, from: Peer, noted: kinds.Noted, sort: Fact['sort']
       ...(note === kinds.NOTE_POD_PLACED ? { code: PLACEMENT_CODES[reason] } : {}),
     })),
   };
+}
+
+/** A node reports the end of an admission without its cause. */
+function explainExpulsion(world: World, from: Peer, member: Peer): string {
+  const machine = world.machines[from];
+  const isVotedOut = isRemoved(machine.node.config.genesis, ownPeerOf(world, machine, member));
+  return isVotedOut ? 'the operators voted to remove it' : '';
 }
 
 function nameOfPod(world: World, id: string): string {

@@ -36,7 +36,12 @@ export function explainNode(
       `Based on vouches and observations, its trust level has been ${TRUST_LEVELS[level.level]} since ${at(level.timeUs)}, according to ${level.node}${level.why === '' ? '' : `: ${level.why}`}.`,
     );
   lines.push(...describeRejections(rejections));
-  const steps = (history?.facts ?? []).filter(({ what }) => what !== 'level');
+  const facts = (history?.facts ?? []).filter(({ what }) => what !== 'level');
+  const droppedUs = facts.find(({ what }) => what === 'expired')?.timeUs ?? Infinity;
+  const returns = [...(history?.listings.values() ?? [])].filter(
+    ({ what, timeUs }) => what === 'joined' && timeUs > droppedUs,
+  );
+  const steps = [...facts, ...returns].sort((left, right) => left.timeUs - right.timeUs);
   if (steps.length > 0) lines.push('History:');
   for (const fact of steps.slice(-MOST_STEPS)) lines.push(`  ${at(fact.timeUs)}  ${describeStep(fact)}`);
   return lines;
@@ -100,7 +105,9 @@ function describeStep(fact: Fact): string {
     case 'alone':
       return `${node} reports it as a single point of failure: it is the only ${why}.`;
     case 'expired':
-      return `${node} removed it because its admission expired.`;
+      return `${node} dropped it as a member, because ${why === '' ? 'its admission had ended' : why}.`;
+    case 'joined':
+      return `${node} listed it again.`;
     case 'corrupt':
       return 'Its stored state is corrupt, so it started with empty state.';
     default:

@@ -1,5 +1,8 @@
 import { expect } from 'chai';
+import { Facts } from '../../../sim/record/facts.ts';
 import type { Fact, FrameHeader } from '../../../sim/record/frame.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { Histories } from '../../../viz/data/histories.ts';
 import { explainNode, Rejections } from '../../../viz/why/node.ts';
 import { describeSettings } from '../../../viz/why/setting.ts';
@@ -24,6 +27,28 @@ describe('the explanation of a node', () => {
   it('ignores a suspicion that was still spreading when the node refuted it', () => {
     expect(explain(...refuted, fact(11.1, 'suspected'))).not.to.include('Its cluster suspects it');
     expect(explain(...refuted, fact(20, 'suspected'))).to.include('Its cluster suspects it');
+  });
+
+  it('gives a vote as the cause of a removal, and shows the readmission', () => {
+    const text = `
+scenario: readmitted
+duration: 80s
+boards: true
+include: [regions.yaml]
+clusters:
+  france:
+    region: eu/fr
+    nodes: { index: { types: [gateway, index] }, helper: { types: [gateway] } }
+    governance:
+      ballot: 5s
+      proposals:
+        - { at: 5s, name: out, nodes: { ${NAME}: false } }
+        - { at: 30s, name: back, nodes: { ${NAME}: true } }
+`;
+    const facts: Fact[] = [];
+    const recorder = new Facts((one) => facts.push(one));
+    simulate(loadScenarioText(text, 'readmitted.yaml'), { watchers: [recorder] });
+    expect(explain(...facts)).to.match(/because the operators voted to remove it\.[^]*listed it again/);
   });
 
   it('names settings in words, and leaves the title of the proposal as it is', () => {
