@@ -8,7 +8,7 @@ import type { World } from '../world/world.ts';
 
 /** An operation by a user, pod owner, voter or operator, as that person saw it. Times are in seconds. */
 export interface OperationView {
-  /** What the person did, e.g. `inference`, `pod-write`, `consent-withdraw`, `agent`, `payment`, `ballot` or `leave`. */
+  /** What the person did, e.g. `inference`, `pod-write`, `consent-withdraw`, `agent`, `lock`, `ballot` or `leave`. */
   readonly kind: string;
   /** The id that `watershed why` accepts for an inference request, pod operation or agent, e.g. `r12`. Otherwise null. */
   readonly id: string | null;
@@ -17,6 +17,8 @@ export interface OperationView {
   readonly cluster: string;
   /** The model, the pod, or the node that got the order. Null for an agent. */
   readonly subject: string | null;
+  /** The member whose account a ledger entry or an API key belongs to, named as in `person`. Otherwise null. */
+  readonly account: string | null;
   readonly sentAt: number;
   /**
    * `OK`, an error code such as `OVERLOADED`, or `open` while the person still waits. An order or document can also be
@@ -94,6 +96,7 @@ function viewTracked(
     person: world.identities.names[person],
     cluster: clusterOf(world, person),
     subject,
+    account: null,
     sentAt: askedUs / 1e6,
     outcome: code < 0 ? 'open' : ERROR_CODES[code],
     reason: code <= 0 || reason === '' ? null : explain(reason),
@@ -103,12 +106,13 @@ function viewTracked(
 
 function viewExchanges(world: World): OperationView[] {
   const { names } = world.identities;
-  return world.client.exchanges!.all.map(({ name, person, node, sentUs, reply }) => ({
+  return world.client.exchanges!.all.map(({ name, account, person, node, sentUs, reply }) => ({
     kind: name,
     id: null,
     person: names[person],
     cluster: clusterOf(world, person),
     subject: names[node],
+    account: account === null ? null : names[account],
     sentAt: sentUs / 1e6,
     outcome: reply?.outcome ?? 'unanswered',
     reason: reply === null || reply.reason === '' ? null : explain(reply.reason),

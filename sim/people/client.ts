@@ -15,13 +15,14 @@ export interface PendingMessage {
 /** Sends a person's messages to their default gateway, or to a later one after failover. */
 export class Client {
   /** Null in a run with `keepsRequests: false`, unless an extension may read it. */
-  exchanges: ExchangeLog | null = new ExchangeLog();
+  exchanges: ExchangeLog | null;
   private readonly world: World;
   private readonly gateways: readonly (readonly Machine[])[];
   private readonly envelope = new Envelope();
 
   constructor(world: World) {
     this.world = world;
+    this.exchanges = new ExchangeLog(world.identities);
     this.gateways = world.scenario.clusters.map((_, cluster) =>
       world.machines.filter(
         (machine) => machine.cluster === cluster && machine.spec.types.includes('gateway'),

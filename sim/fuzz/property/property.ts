@@ -124,7 +124,7 @@ export function checkProperty(
 
 function reportPass(exercised: Exercised, { report }: CheckOptions): void {
   for (const warning of exercised.warnings)
-    process.emitWarning(`checkProperty may have checked nothing in ${exercised.scenario}: ${warning}`);
+    process.emitWarning(`checkProperty passed on ${exercised.scenario}, but ${warning}`);
   // A return value would break tests such as `it('…', () => checkProperty(…))`, which some runners require to return nothing.
   if (typeof report === 'function') report(exercised);
   else process.stderr.write(`${describeExercised(exercised)}\n`);

@@ -1,4 +1,5 @@
 /** The orders, documents and queries that people send to a chosen node, each with its last reply. */
+import { KEY_SPEND, KEY_SUBMIT } from '../../../core/economy/api-keys/api-keys.ts';
 import { LEDGER_SUBMIT } from '../../../core/economy/ledger.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
 import { GOVERNANCE_QUERY } from '../../../core/governance/catch-up.ts';
@@ -9,10 +10,14 @@ import { nameOfKind } from '../../../core/node/protocol.ts';
 import { PENDING, REFUSED } from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import type { Reason } from '../../../core/wording/reason.ts';
+import type { Identities } from '../../base/identities.ts';
+import { LedgerSubjects, type Subject } from './ledger-subjects.ts';
 
-export interface Exchange {
-  /** The message's name, such as `leave` or `uses-query`, or the kind of a submitted document, such as `payment`. */
-  readonly name: string;
+/** Programs send these without a person doing anything: polls of the decision log, and the tokens that an API key has used. */
+const AUTOMATIC: readonly number[] = [GOVERNANCE_QUERY, KEY_SPEND];
+
+/** `name` is the message's, such as `leave` or `uses-query`, or the kind of a submitted document, such as `payment`. */
+export interface Exchange extends Subject {
   readonly person: Peer;
   readonly node: Peer;
   readonly sentUs: number;
@@ -31,12 +36,22 @@ export class ExchangeLog {
   readonly all: Exchange[] = [];
   /** The exchanges of each message that awaits a reply. A message with several documents has one for each. */
   private readonly open = new Map<string, Exchange[]>();
+  private readonly ledger: LedgerSubjects;
+
+  constructor(identities: Identities) {
+    this.ledger = new LedgerSubjects(identities);
+  }
 
   onSent(envelope: Envelope, nowUs: number): void {
-    // A voter's client polls the decision log on its own, without the person doing anything.
-    if (envelope.kind === GOVERNANCE_QUERY) return;
+    if (AUTOMATIC.includes(envelope.kind)) return;
     const { origin: person, to: node } = envelope;
-    const exchanges = namesOf(envelope).map((name) => ({ name, person, node, sentUs: nowUs, reply: null }));
+    const exchanges = this.subjectsOf(envelope).map((subject) => ({
+      ...subject,
+      person,
+      node,
+      sentUs: nowUs,
+      reply: null,
+    }));
     this.all.push(...exchanges);
     this.open.set(keyOf(envelope), exchanges);
   }
@@ -50,16 +65,20 @@ export class ExchangeLog {
     });
     if (envelope.kind !== PENDING) this.open.delete(key);
   }
+
+  private subjectsOf({ kind, body }: Envelope): Subject[] {
+    if (kind === LEDGER_SUBMIT) return body.documents.map((document) => this.ledger.describe(document));
+    if (kind === GOVERNANCE_SUBMIT)
+      return body.documents.map((document) => ({ name: nameOfDocument(document), account: null }));
+    if (kind === KEY_SUBMIT)
+      return [{ name: body.revocation ? 'api-key-revoke' : 'api-key-create', account: body.grant.owner }];
+    const [type, name] = nameOfKind(kind).split('/');
+    return [{ name: type === 'DISCOVER' ? `${name}-query` : name, account: null }];
+  }
 }
 
 function keyOf({ origin, originBoot, n }: Envelope): string {
   return `${origin}/${originBoot}/${n}`;
-}
-
-function namesOf({ kind, body }: Envelope): string[] {
-  if (kind === LEDGER_SUBMIT || kind === GOVERNANCE_SUBMIT) return body.documents.map(nameOfDocument);
-  const [type, name] = nameOfKind(kind).split('/');
-  return [type === 'DISCOVER' ? `${name}-query` : name];
 }
 
 /** A document is a record in which exactly one field is set. */

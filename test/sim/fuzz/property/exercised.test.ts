@@ -54,7 +54,7 @@ describe('what a property test exercised', () => {
       requests.every((one) => one.outcome === 'OK'),
     );
     expect(warnings).to.have.length(1);
-    expect(warnings[0]).to.contain('no run had an inference request; read operations');
+    expect(warnings[0]).to.contain('although the property reads requests; read operations');
   });
 
   it('fails the same property over operations, because all hosts crash', () => {
@@ -74,7 +74,7 @@ describe('what a property test exercised', () => {
     expect(exercised).to.deep.include({ runs: 2, faults: { crash: 2, restart: 2 }, invariants: {} });
     expect(warnings).to.deep.equal([]);
     expect(describeExercised(exercised)).to.match(
-      /held in 2 runs\n.*pod-write: \d+ OK.*runs by fault: 2 crash/s,
+      /held in 2 runs\n.*pod-write: [^\n]*\d+ OK.*runs by fault: .*2 crash/s,
     );
   });
 
@@ -88,7 +88,36 @@ describe('what a property test exercised', () => {
   });
 });
 
+describe('a property test beyond the fault model', () => {
+  it('passes, but warns of the acknowledged writes that were lost', async () => {
+    const wiped = PODS.replace('at: 10s, for: 14s, crash:', 'at: 20s, wipe:');
+    const { exercised, warnings } = await exercise(wiped, () => true, {
+      failOn: 'guarantees',
+      runs: 1,
+      kinds: ['duplicate'],
+    });
+    expect(exercised.runsWithinModel).to.equal(0);
+    expect(exercised.losses).to.include({ 'writes-survive': 1 });
+    expect(warnings.join()).to.match(/broken beyond the fault model.*1 writes-survive/);
+  });
+});
+
 describe('the operations of a run', () => {
+  it('name a lock and its end, and the member whose requests it refuses', () => {
+    const text = `${PODS.replace(/faults:.*/s, '')}orders: [{ at: 10s, lockOwners: [p1] }]`;
+    const { world } = simulate(loadScenarioText(text, 'hosts.yaml'));
+    const { operations } = new RunViews().run(world);
+    const lock = operations.find(({ kind }) => kind === 'lock')!;
+    const unlock = operations.find(({ kind }) => kind === 'unlock')!;
+    expect(unlock).to.include({ account: lock.account, outcome: 'OK' });
+    const refused = operations.filter(({ outcome }) => outcome === 'NOT_ADMITTED');
+    expect(refused).not.to.have.length(0);
+    for (const { person, sentAt } of refused) {
+      expect(person).to.equal(lock.account);
+      expect(sentAt).to.be.within(lock.sentAt, unlock.sentAt + 1);
+    }
+  });
+
   it('include ledger entries with their outcome, and each inference request once', () => {
     const { simulation, operations } = operationsOf('billed-once.yaml', 20e6);
     const { requests } = new RunViews().run(simulation.world);
