@@ -1,8 +1,10 @@
 /** The opening of an aggregate run's summary: its decision, and the members' bills compared with today's. */
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import { labelOpening, listDecisions, summarizeRun } from '../../viz/figures/aggregate-summary.ts';
+import { describeBasis } from '../../viz/figures/bill-basis.ts';
 import {
   BILLS_HEADER,
+  countMembers,
   describePrices,
   explainBills,
   findFeatured,
@@ -28,25 +30,23 @@ export function printDecisions(result: AggregateResult): void {
 }
 
 export function printBills(result: AggregateResult): void {
-  const { tariffChoices = [], equalRevenue = [], currency } = result;
-  const choices = tariffChoices.filter((choice) => findFeatured(choice).cohorts.length > 0);
+  const { tariffChoices = [], currency } = result;
+  const choices = tariffChoices.filter((choice) => countMembers(findFeatured(choice).cohorts) > 0);
   if (choices.length === 0) return;
   choices.sort((a, b) => Number(a.adopted === null) - Number(b.adopted === null));
   for (const choice of choices.slice(0, MOST_CLUSTERS)) {
     const tariff = findFeatured(choice);
     const status = choice.adopted === null ? ' (not adopted)' : '';
-    printTable(`Bills in ${choice.cluster}: ${tariff.name}${status} compared with today's tariff`, [
-      BILLS_HEADER,
-      ...listBillRows(tariff, listSplits(result)),
-    ]);
+    printTable(
+      `Bills in ${choice.cluster}: ${tariff.name}${status} compared with today's tariff, month ${tariff.month}`,
+      [BILLS_HEADER, ...listBillRows(tariff, listSplits(result))],
+    );
     printLine(`  today: ${describePrices(choice.today, currency)}`);
     printLine(`  ${tariff.name}: ${describePrices(tariff, currency)}\n`);
+    // With one cluster, the opening has said this.
+    if (tariffChoices.length > 1) printParagraph(describeBasis([tariff], currency));
   }
   if (choices.length > MOST_CLUSTERS)
     printLine(`and ${choices.length - MOST_CLUSTERS} more, in watershed view\n`);
   printParagraph(explainBills(currency) + (hasIncomes(result) ? ` ${explainIncomes(result)}` : ''));
-  if (equalRevenue.length === 0) return;
-  printLine('Prices for equal revenue');
-  for (const { cluster, text } of equalRevenue) printLine(`  ${cluster}: ${text}`);
-  printLine();
 }

@@ -41,7 +41,7 @@ async function readBoard(folder: string, { figures }: ResultsOptions): Promise<B
   const board = boardOf(run);
   if (board === null)
     throw new ViewError(
-      `${folder}: the board's page needs a cluster with at least ${MIN_MEMBERS} members in month 1`,
+      `${folder}: the board's page needs a cluster with at least ${MIN_MEMBERS} members in the month of its decision`,
     );
   for (const warning of [...run.reasons, ...run.warnings]) printError(`warning: ${warning}`);
   return board;

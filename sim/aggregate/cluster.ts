@@ -132,7 +132,8 @@ export class Cluster {
       error === null
         ? `${TARIFF_STARTS} ${month + 1}${replaced === null ? '' : `, instead of ${replaced.name}`}`
         : `the tariff breaks the protocol's limits and is not applied: ${error}`;
-    if (error !== null) context.warn(`${this.name}, ${proposal}`, note);
+    if (error !== null)
+      context.warn(`${this.name}, ${proposal}`, note + this.tariffs.suggestRemedy(tariff.name));
     else if (month >= context.settings.months)
       context.warn(`${this.name}, ${tariff.name}`, `${NO_EFFECT}the ${note}, after the run`);
     return note;

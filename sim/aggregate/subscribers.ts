@@ -57,6 +57,16 @@ export interface Member {
   readonly cohort: number;
 }
 
+/** A member's month under a tariff, if every request is answered. */
+export interface MemberForecast {
+  /** The requests within the daily lifeline, and beyond it. */
+  readonly lifeline: number;
+  readonly others: number;
+  readonly billMicros: number;
+  /** The bill without the member's response to the prices. */
+  readonly sameUseMicros: number;
+}
+
 const churn = (behaviour: ChurnBehaviour, view: SubscriberView, context: AggregateContext): number =>
   behaviour.churn(view, context);
 const expectProbability = expectNumber(0, 1);
@@ -69,6 +79,7 @@ export class Subscribers {
   private readonly planner: Planner;
   private cohorts: readonly Cohort[] = [];
   private readonly status: Uint8Array;
+  private readonly savedStatus = new Map<number, Uint8Array>();
   private readonly balanceMicros: Float64Array;
   /** NaN before the first bill, unless today's bill is known. */
   private readonly usualBill: Float64Array;
@@ -154,6 +165,34 @@ export class Subscribers {
         const { micros } = billTotal(tariff, this.planner.prepaidOf(span, i), tokens);
         visit(micros, plan.lifelineValue + plan.othersValue, this.paymentOf(i, span.spendsPpm, micros));
       });
+  }
+
+  /** Returns a forecast for each of `listMembers`. `today` gives the use from which `sameUseMicros` is computed. */
+  forecastMembers(tariff: TariffTerms, today?: readonly MemberForecast[]): MemberForecast[] {
+    const forecasts: MemberForecast[] = [];
+    for (const span of this.activeSpans)
+      this.planner.planSpan(span, tariff, (i, { tokens }, plan) => {
+        if (this.status[i] !== SUBSCRIBED) return;
+        const billFor = (requests: number): number =>
+          billTotal(tariff, this.planner.prepaidOf(span, i), Math.round(requests * tokens)).micros;
+        const { lifeline, others } = plan;
+        const usual = today?.[forecasts.length] ?? plan;
+        // Another lifeline moves some of the same requests into the bill, or out of it.
+        const sameUseMicros = billFor(Math.max(0, usual.others + (usual.lifeline - lifeline)));
+        forecasts.push({ lifeline, others, billMicros: billFor(others), sameUseMicros });
+      });
+    return forecasts;
+  }
+
+  /** Records which people subscribe in this month, for `restoreMonth`. */
+  saveMonth(): void {
+    this.savedStatus.set(this.context.month, this.status.slice());
+  }
+
+  /** Takes the subscribers that `original` saved in this context's month. Month 0 needs no saving. */
+  restoreMonth(original: Subscribers): void {
+    if (this.context.month === 0) this.status.fill(SUBSCRIBED);
+    else this.status.set(original.savedStatus.get(this.context.month)!);
   }
 
   listMembers(): Member[] {

@@ -1,14 +1,17 @@
 /**
  * Which tariff each cluster chose, and what every tariff would charge its members compared with today's. The bills are
- * forecasts for the members of month 1, so neither growth nor departures count as an effect of a tariff.
+ * forecasts for the members and demand of the month in which the tariff was priced or decided. Today's tariff is
+ * applied to the same month, so neither growth nor departures count as an effect of a tariff.
  */
+import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { withFreshExtensions } from '../extensions/registry.ts';
+import { compareBills, type BillComparison, type TariffForecast } from './bill-comparison.ts';
 import { Cluster } from './cluster.ts';
-import { quintilesOfCohort } from './cohorts.ts';
 import { MICROS, RunContext } from './context.ts';
+import type { EqualRevenueRecord } from './equal-revenue.ts';
 import type { VoteRecord } from './records.ts';
 import { isAdoption } from './tariff-name.ts';
-import type { NamedTariff } from './tariff-schedule.ts';
+import type { BrokenLimit, NamedTariff } from './tariff-schedule.ts';
 import type { DecidedProposal } from './voting-body.ts';
 
 /** A tariff's prices, in units of the currency. */
@@ -21,25 +24,13 @@ export interface TariffPrices {
   readonly blocks: readonly { readonly upToTokens: number | null; readonly price: number }[];
 }
 
-/** One cohort's monthly bills under today's tariff and under another. */
-export interface BillRecord {
-  readonly group: string;
-  /** The quintiles of income and of use, as in `CohortRecord`. */
-  readonly quintile: number;
-  readonly useQuintile: number;
-  readonly members: number;
-  readonly billsBefore: number;
-  readonly billsAfter: number;
-  /** Members whose bill is higher than today, and lower. */
-  readonly payMore: number;
-  readonly payLess: number;
-  /** For each earlier entry of `TariffChoice.tariffs`, the members whose bill differs between the two tariffs. */
-  readonly differing: readonly number[];
-}
-
-export interface ComparedTariff extends TariffPrices {
-  /** All tariffs of a cluster list the same cohorts, in the same order. */
-  readonly cohorts: readonly BillRecord[];
+export interface ComparedTariff extends TariffPrices, BillComparison {
+  /** The month whose members and demand are compared, from 1. */
+  readonly month: number;
+  /** The search that set one of its prices. */
+  readonly equalRevenue: EqualRevenueRecord | null;
+  /** Null unless the protocol refused the tariff. */
+  readonly brokenLimit: BrokenLimit | null;
 }
 
 export interface TariffVote extends VoteRecord {
@@ -60,6 +51,24 @@ export interface TariffChoice {
   readonly votes: readonly TariffVote[];
 }
 
+/** Saves the members of each cluster that has just priced a tariff or voted on one, for `listTariffChoices`. */
+export function saveMembersAtDecisions(
+  { month }: RunContext,
+  clusters: readonly Cluster[],
+  decided: readonly DecidedProposal[],
+): void {
+  for (const cluster of clusters)
+    if (
+      listTariffVotes(cluster, decided).length > 0 ||
+      cluster.equalRevenue.records.at(-1)?.month === month + 1
+    )
+      cluster.subscribers.saveMonth();
+}
+
+function listTariffVotes({ name }: Cluster, decided: readonly DecidedProposal[]): DecidedProposal[] {
+  return decided.filter(({ record, tariff }) => record.body === name && tariff !== null);
+}
+
 /** Returns an entry for each cluster that has a tariff besides today's. */
 export function listTariffChoices(
   { scenario, settings }: RunContext,
@@ -70,6 +79,7 @@ export function listTariffChoices(
   let atStart: RunContext | undefined;
   const copyOf = (i: number, prepaidTokens: number): Cluster => {
     atStart ??= new RunContext(withFreshExtensions(scenario));
+    atStart.month = 0;
     return new Cluster(atStart, {
       ...scenario.clusters[i],
       economy: { ...clusters[i].economy, prepaidTokens },
@@ -77,7 +87,7 @@ export function listTariffChoices(
   };
   return clusters.flatMap((cluster, i) => {
     const { economy } = cluster;
-    const own = decided.filter(({ record, tariff }) => record.body === cluster.name && tariff !== null);
+    const own = listTariffVotes(cluster, decided);
     const [first] = economy.tariffs;
     const { prepaidTokens = economy.prepaidTokens, ...pinned } = settings.today ?? {};
     const today = { ...first, ...pinned };
@@ -88,7 +98,23 @@ export function listTariffChoices(
     const rename = (name: string): string => (name === first.name ? opening : name);
     const copy = copyOf(i, economy.prepaidTokens);
     const others = [...(startsToday ? [] : [{ ...first, name: opening }]), ...listOthers(cluster, copy, own)];
-    const before = forecastBills(hasSamePrepaid ? copy : copyOf(i, prepaidTokens), today);
+    const todaysCopy = hasSamePrepaid ? copy : copyOf(i, prepaidTokens);
+    const searches = [...cluster.equalRevenue.records, ...copy.equalRevenue.records];
+    const terms = others.map((tariff) => {
+      const prices = pricesOf(tariff);
+      const equalRevenue = findSearch(searches, prices);
+      const vote = own.findLast((one) => one.tariff!.name === tariff.name);
+      const brokenLimit = cluster.tariffs.refused.get(tariff.name) ?? null;
+      return { ...prices, month: equalRevenue?.month ?? vote?.record.month ?? 1, equalRevenue, brokenLimit };
+    });
+    const forecasts = others.map((tariff, at): TariffForecast => {
+      atStart!.month = terms[at].month - 1;
+      for (const { subscribers } of [copy, todaysCopy]) subscribers.restoreMonth(cluster.subscribers);
+      const before = todaysCopy.subscribers.forecastMembers(today);
+      const after = copy.subscribers.forecastMembers(tariff, before);
+      return { tariff, members: copy.subscribers.listMembers(), before, after };
+    });
+    const comparisons = compareBills(today, forecasts, minorUnitOf(economy.currency));
     const { history } = cluster.tariffs;
     const { tariff: latest, month } = history.at(-1)!;
     const vote = own.findLastIndex(
@@ -99,7 +125,7 @@ export function listTariffChoices(
       cluster: cluster.name,
       today: pricesOf(today),
       opening,
-      tariffs: compareBills(copy, before, others),
+      tariffs: terms.map((one, at) => ({ ...one, ...comparisons[at] })),
       adopted: startsToday && history.length === 1 ? null : adopted,
       votes: own.map(({ record, tariff, members }) => ({
         ...record,
@@ -133,43 +159,14 @@ function pricesOf({ name, fixedMicros, lifelineRequests, blocks }: NamedTariff):
   };
 }
 
-/** Returns each member's bill in micros. */
-function forecastBills({ subscribers }: Cluster, tariff: NamedTariff): number[] {
-  const bills: number[] = [];
-  subscribers.forecastEach(tariff, (billMicros) => void bills.push(billMicros));
-  return bills;
-}
-
-function compareBills(
-  cluster: Cluster,
-  before: readonly number[],
-  tariffs: readonly NamedTariff[],
-): ComparedTariff[] {
-  const members = cluster.subscribers.listMembers();
-  const after = tariffs.map((tariff) => forecastBills(cluster, tariff));
-  const placesByCohort = new Map<number, number[]>();
-  members.forEach(({ cohort }, place) => {
-    if (!placesByCohort.has(cohort)) placesByCohort.set(cohort, []);
-    placesByCohort.get(cohort)!.push(place);
-  });
-  const cohorts = [...placesByCohort].sort(([a], [b]) => a - b);
-  return after.map((bills, i) => ({
-    ...pricesOf(tariffs[i]),
-    cohorts: cohorts.map(([cohort, places]): BillRecord => {
-      const total = (micros: readonly number[]): number =>
-        places.reduce((sum, at) => sum + micros[at], 0) / MICROS;
-      const count = (test: (at: number) => boolean): number =>
-        places.reduce((sum, at) => sum + Number(test(at)), 0);
-      return {
-        group: members[places[0]].group,
-        ...quintilesOfCohort(cohort),
-        members: places.length,
-        billsBefore: total(before),
-        billsAfter: total(bills),
-        payMore: count((at) => bills[at] > before[at]),
-        payLess: count((at) => bills[at] < before[at]),
-        differing: after.slice(0, i).map((other) => count((at) => bills[at] !== other[at])),
-      };
-    }),
-  }));
+/** Returns the last search that gave a tariff these prices. */
+function findSearch(
+  searches: readonly EqualRevenueRecord[],
+  { name, fixed, blocks }: TariffPrices,
+): EqualRevenueRecord | null {
+  const matches = (one: EqualRevenueRecord): boolean =>
+    one.tariff === name &&
+    one.fixed === fixed &&
+    blocks.every(({ price }, i) => price === one.blockPrices[i]);
+  return searches.findLast(matches) ?? null;
 }

@@ -10,8 +10,13 @@ export interface NamedTariff extends TariffTerms {
   readonly name: string;
 }
 
+/** `rise` if a tariff breaks only the limit on price rises. */
+export type BrokenLimit = 'rise' | 'other';
+
 /** A cluster's adopted tariffs. Each starts at the beginning of a month. */
 export class TariffSchedule {
+  /** The names of the tariffs that broke a limit, with its kind. */
+  readonly refused = new Map<string, BrokenLimit>();
   private readonly adopted: TariffInForce[] = [];
   private readonly terms: NamedTariff[] = [];
   private readonly currency: string;
@@ -66,6 +71,13 @@ export class TariffSchedule {
     return this.assembly !== undefined && isSameStart ? this.latest : null;
   }
 
+  /** Returns the end of the warning about a refused tariff. With an assembly, the reason already has a remedy. */
+  suggestRemedy(name: string): string {
+    return this.assembly === undefined && this.refused.get(name) === 'rise'
+      ? '; keep its prices within the limit, or let the members vote with "governance.assembly.limitsRises: false"'
+      : '';
+  }
+
   /** Adopts a tariff from the start of a month, if it is within the protocol's limits. Otherwise returns the reason. */
   adopt(terms: NamedTariff, month: number, parameters: Parameters): string | null {
     const next = this.inForce(terms, month, parameters.tariffNoticeUs);
@@ -77,10 +89,12 @@ export class TariffSchedule {
     const error =
       this.assembly?.limitsRises === false ? otherError : findTariffError(next.tariff, kept, limits, true);
     if (error !== null) {
+      this.refused.set(terms.name, otherError === null ? 'rise' : 'other');
       const canWaive = this.assembly !== undefined && otherError === null;
       const remedy = canWaive ? '; "limitsRises: false" in governance.assembly lifts this limit' : '';
       return describeFault(error, this.currency, parameters) + remedy;
     }
+    this.refused.delete(terms.name);
     const place = kept.length;
     this.adopted[place] = next;
     this.terms[place] = terms;

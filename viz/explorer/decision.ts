@@ -2,7 +2,8 @@
 import { greatest, groups, mean, sum } from 'd3-array';
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { listDecisions } from '../figures/aggregate-summary.ts';
-import { findFeatured } from '../figures/bills.ts';
+import { describeBasis, describeMisses } from '../figures/bill-basis.ts';
+import { countMembers, findFeatured } from '../figures/bills.ts';
 import { counted, formatNumber } from '../figures/chart.ts';
 import { capitalize, listSome, quoteTariff, unnumbered } from '../figures/names.ts';
 import { findDecidingVote, votersOf, type Decision } from '../figures/tariff-decision.ts';
@@ -59,18 +60,32 @@ function describeWinner(winner: Winner, all: number): string {
   return `${change} On average, ${less} of ${members} members then pay less than today, and ${more} pay more.`;
 }
 
+/** Describes the first run in which a tariff missed equal revenue. */
+function describeMissedRuns(runs: readonly ExploredRun[]): string[] {
+  const missed = runs
+    .map(({ tariffChoices = [], currency }) => describeMisses(tariffChoices, currency))
+    .filter((sentences) => sentences.length > 0);
+  if (missed.length === 0) return [];
+  return [...missed[0], `Equal revenue is missed in ${missed.length} of ${counted(runs.length, 'run')}.`];
+}
+
 /** Returns null if the runs decide nothing. "Why" describes the first run with the most frequent outcome. */
 export function describeDecision(runs: PairedRuns): Decision | null {
   const { chosen } = runs;
   if (!hasTariffChoice(runs)) return describeVotes(chosen);
   const [winner, ...others] = listWinners(chosen);
-  const what = [describeWinner(winner, chosen.length)];
+  const what = [...describeMissedRuns(chosen), describeWinner(winner, chosen.length)];
   if (others.length > 0)
     what.push(`Otherwise: ${listSome(others.map((one) => `${one.label} (${one.runs.length})`))}.`);
   const example = winner.runs.find(({ tariffChoices }) => tariffChoices !== undefined);
   if (example === undefined) return { what, why: [] };
   const [{ decision }] = listDecisions(example);
-  const reasons = winner.isToday ? [decision.what[0], decision.why[0]] : decision.why.slice(0, 1);
+  const choices = example.tariffChoices!;
+  const outcome = decision.what[describeMisses(choices, example.currency).length];
+  const reasons = winner.isToday ? [outcome, decision.why[0]] : decision.why.slice(0, 1);
+  const adopted = choices.filter((one) => one.adopted !== null).map(findFeatured);
+  if (adopted.some(({ cohorts }) => countMembers(cohorts) > 0))
+    reasons.push(describeBasis(adopted, example.currency));
   return { what, why: [`With seed ${example.seed}:`, ...reasons.filter((one) => one !== undefined)] };
 }
 

@@ -1,11 +1,7 @@
 /** Tables and sentences that compare the members' bills under a tariff with today's. */
 import { greatest, groups, sum } from 'd3-array';
-import type {
-  BillRecord,
-  ComparedTariff,
-  TariffChoice,
-  TariffPrices,
-} from '../../sim/aggregate/tariff-choices.ts';
+import type { BillRecord } from '../../sim/aggregate/bill-comparison.ts';
+import type { ComparedTariff, TariffChoice, TariffPrices } from '../../sim/aggregate/tariff-choices.ts';
 import { formatNumber } from './chart.ts';
 
 export type Split = 'use' | 'group' | 'income';
@@ -14,6 +10,8 @@ export type Split = 'use' | 'group' | 'income';
 export interface Part {
   readonly label: string;
   readonly cohorts: readonly number[];
+  /** True if it combines several parts to protect a small one. */
+  readonly isMerged?: boolean;
 }
 
 /** The mean monthly bill of some members, today and under another tariff. */
@@ -22,6 +20,7 @@ export interface MeanBills {
   readonly members: number;
   readonly before: number;
   readonly after: number;
+  readonly isMerged: boolean;
 }
 
 const FIFTHS = {
@@ -47,6 +46,15 @@ export function formatChange(amount: number): string {
 export function findFeatured({ tariffs, adopted, votes }: TariffChoice): ComparedTariff {
   const name = adopted?.name ?? votes.at(-1)?.tariff;
   return tariffs.find((one) => one.name === name) ?? tariffs.at(-1)!;
+}
+
+/** Returns all tariffs, with the featured one first. */
+export function orderTariffs(choice: TariffChoice): ComparedTariff[] {
+  return [...new Set([findFeatured(choice), ...choice.tariffs])];
+}
+
+export function countMembers(cohorts: readonly BillRecord[]): number {
+  return sum(cohorts, ({ members }) => members);
 }
 
 /** Divides cohorts by fifth of use, by group or by fifth of income. Returns no part if there would be only one. */
@@ -83,24 +91,35 @@ export function meanBillsOf(cohorts: readonly BillRecord[], part: Part): MeanBil
     members,
     before: sumPart(cohorts, part, 'billsBefore') / members,
     after: sumPart(cohorts, part, 'billsAfter') / members,
+    isMerged: part.isMerged === true,
   };
 }
 
-/** Compares the two ends of a split by use or income, or names the groups whose bills rise and fall most. */
+/** Leaves out the parts that have no members in the tariff's month. */
+export function listMeanBills(cohorts: readonly BillRecord[], parts: readonly Part[]): MeanBills[] {
+  return parts.map((part) => meanBillsOf(cohorts, part)).filter(({ members }) => members > 0);
+}
+
+/** Compares the two ends of a split by use or income, or the groups whose bills rise and fall most. Skips merged rows. */
 export function describeSplit(split: Split, rows: readonly MeanBills[], currency: string): string[] {
   const change = ({ before, after }: MeanBills): number => after - before;
-  const known = rows.filter(({ label }) => split !== 'income' || label !== UNKNOWN_INCOME);
+  const known = rows.filter(({ label, isMerged }) =>
+    split === 'group' ? !isMerged : label !== UNKNOWN_INCOME,
+  );
   if (known.length < 2) return [];
   const ends =
     split === 'group'
       ? [1, -1].map((sign) => greatest(known, (one) => sign * change(one))!)
       : [known[0], known.at(-1)!];
-  if (ends.every((one) => formatCents(one.before) === formatCents(one.after))) return [];
-  const [first, second] = [...new Set(ends)].map((one) => {
+  const stays = ({ before, after }: MeanBills): boolean => formatCents(before) === formatCents(after);
+  if (ends.every(stays) || ends.some(({ isMerged }) => isMerged)) return [];
+  const clauses = [...new Set(ends)].map((one, i) => {
     const who = split === 'group' ? `“${one.label}”` : `the ${one.label}`;
-    return `from ${formatCents(one.before)} to ${formatCents(one.after)}\u00a0${currency} for ${who}`;
+    const end = `${formatCents(one.after)}\u00a0${currency} for ${who}`;
+    if (stays(one)) return `stays at ${end}`;
+    return `${i === 0 || stays(ends[0]) ? 'goes ' : ''}from ${formatCents(one.before)} to ${end}`;
   });
-  return [`The mean monthly bill goes ${first}${second === undefined ? '' : `, and ${second}`}.`];
+  return [`The mean monthly bill ${clauses.join(', and ')}.`];
 }
 
 /** Says whether a tariff raises or lowers the sum of the bills. */
@@ -126,22 +145,24 @@ export function describePrices({ fixed, lifeline, blocks }: TariffPrices, curren
 export const BILLS_HEADER = ['', 'members', 'today', 'new bill', 'change', 'pay more', 'pay less'];
 
 export function explainBills(currency: string): string {
-  return `Mean bills in ${currency} a month, forecast for the members of month 1. They allow for members who change their use when prices change.`;
+  return `Mean bills in ${currency} a month, forecast for the month in which each tariff was priced or decided. Today's tariff is applied to the same members and demand.`;
 }
 
 /** Returns the rows under `BILLS_HEADER`. */
 export function listBillRows({ cohorts }: ComparedTariff, splits: readonly Split[]): string[][] {
-  if (cohorts.length === 0) return [];
-  return [...splits.flatMap((split) => splitCohorts(cohorts, split)), everyoneOf(cohorts)].map((part) => {
-    const { label, members, before, after } = meanBillsOf(cohorts, part);
-    return [
-      label,
-      formatNumber(members),
-      formatCents(before),
-      formatCents(after),
-      formatChange(after - before),
-      formatNumber(sumPart(cohorts, part, 'payMore')),
-      formatNumber(sumPart(cohorts, part, 'payLess')),
-    ];
-  });
+  const parts = [...splits.flatMap((split) => splitCohorts(cohorts, split)), everyoneOf(cohorts)];
+  return parts
+    .filter((part) => sumPart(cohorts, part, 'members') > 0)
+    .map((part) => {
+      const { label, members, before, after } = meanBillsOf(cohorts, part);
+      return [
+        label,
+        formatNumber(members),
+        formatCents(before),
+        formatCents(after),
+        formatChange(after - before),
+        formatNumber(sumPart(cohorts, part, 'payMore')),
+        formatNumber(sumPart(cohorts, part, 'payLess')),
+      ];
+    });
 }

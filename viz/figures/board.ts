@@ -3,32 +3,29 @@
  * disclosure.ts on its way here. The run's warnings are left out, because they can describe small groups.
  */
 import { sum } from 'd3-array';
+import type { EqualRevenueRecord } from '../../sim/aggregate/equal-revenue.ts';
 import type { ComparedTariff, TariffChoice } from '../../sim/aggregate/tariff-choices.ts';
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import type { AggregateRun } from './aggregate-charts.ts';
 import type { Opening } from './aggregate-summary.ts';
+import { describeBasis, describeMiss, describeMonth, nameReference } from './bill-basis.ts';
 import {
+  countMembers,
   describePrices,
   describeSplit,
   describeTotal,
   everyoneOf,
   explainBills,
   findFeatured,
+  listMeanBills,
   meanBillsOf,
-  splitCohorts,
+  orderTariffs,
   type MeanBills,
-  type Part,
   type Split,
 } from './bills.ts';
+import { isSafeAlone, selectSplits, selectTariffs, type Selection } from './board-selection.ts';
 import { counted, formatNumber } from './chart.ts';
-import {
-  isFew,
-  maskCounts,
-  mergeSmallParts,
-  MIN_MEMBERS,
-  resistsSubtraction,
-  type Population,
-} from './disclosure.ts';
+import { isFew, maskCounts, MIN_MEMBERS } from './disclosure.ts';
 import { explainIncomes } from './incomes.ts';
 import { capitalize, quoteTariff, uncapitalize } from './names.ts';
 import { describeOtherVotes, describeOutcome, listSplits } from './tariff-decision.ts';
@@ -56,7 +53,7 @@ export interface BoardTariff {
   readonly name: string;
   readonly isAdopted: boolean;
   readonly prices: string;
-  /** Says how many members would pay less, more and the same. */
+  /** Says how many members would pay less, more and the same, in which month and with which change in use. */
   readonly payers: string;
   /** Null if the amounts are withheld. */
   readonly everyone: MeanBills | null;
@@ -66,9 +63,7 @@ export interface BoardTariff {
 /** Returns null if no cluster with at least five members has a tariff to compare with today's. */
 export function boardOf(run: AggregateRun): Board | null {
   const { scenario, about, currency, seed, version, tariffChoices = [] } = run;
-  const shown = tariffChoices.filter(
-    ({ tariffs }) => sum(tariffs[0].cohorts, ({ members }) => members) >= MIN_MEMBERS,
-  );
+  const shown = tariffChoices.filter((choice) => countMembers(findFeatured(choice).cohorts) >= MIN_MEMBERS);
   if (shown.length === 0) return null;
   const warnings = run.warnings.length;
   const notes = [
@@ -84,7 +79,7 @@ export function boardOf(run: AggregateRun): Board | null {
     ...(shown.length < tariffChoices.length
       ? [`Clusters with fewer than ${MIN_MEMBERS} members are left out.`]
       : []),
-    `Every amount on this page and in this file covers at least ${MIN_MEMBERS} members.`,
+    `Every amount on this page and in this file covers at least ${MIN_MEMBERS} members. If it includes charges for use, at least ${MIN_MEMBERS} members have one.`,
   ];
   return {
     kind: 'board',
@@ -102,85 +97,40 @@ function withoutCounts(sources: string): string {
 }
 
 function describeCluster(run: AggregateRun, choice: TariffChoice): BoardCluster {
-  const { populations, safe } = selectTariffs(choice);
-  const { splits, notes } = selectSplits(run, choice, populations);
+  const selection = selectTariffs(choice);
+  const { splits, notes } = selectSplits(listSplits(run), selection);
   const tariffs = orderTariffs(choice).map((tariff): BoardTariff => {
-    const meansOf = (part: Part): MeanBills => roundToCents(meanBillsOf(tariff.cohorts, part));
-    const isSafe = safe.includes(tariff);
+    const { name, cohorts } = tariff;
+    const isSafe = selection.safe.includes(tariff);
     if (!isSafe)
       notes.push(
-        `The bills under ${quoteTariff(tariff.name)} are withheld, because they differ from another tariff's for fewer than ${MIN_MEMBERS} members.`,
+        `The bills under ${quoteTariff(name)} are withheld, because ${isSafeAlone(tariff) ? "together with another tariff's " : ''}they could reveal those of fewer than ${MIN_MEMBERS} members.`,
       );
-    const found = run.equalRevenue?.findLast(
-      (one) => one.cluster === choice.cluster && one.tariff === tariff.name,
-    );
     return {
-      name: tariff.name,
-      isAdopted: tariff.name === choice.adopted?.name,
-      prices: `${describePrices(tariff, run.currency)}.${found === undefined ? '' : ` ${describeFoundPrice(found)}`}`,
-      payers: describePayers(tariff),
-      everyone: isSafe ? meansOf(everyoneOf(tariff.cohorts)) : null,
-      splits: isSafe ? splits.map(({ split, parts }) => ({ split, rows: parts.map(meansOf) })) : [],
+      name,
+      isAdopted: name === choice.adopted?.name,
+      prices: describeSafePrices(choice, tariff, isSafe, run.currency),
+      payers:
+        countMembers(cohorts) < MIN_MEMBERS
+          ? `In month ${tariff.month}, there are too few members for a comparison.`
+          : `${describePayers(tariff)} ${describeSafeBasis(tariff, selection, run.currency)}`,
+      everyone: isSafe ? roundToCents(meanBillsOf(cohorts, everyoneOf(cohorts))) : null,
+      splits: isSafe
+        ? splits.map(({ split, parts }) => ({ split, rows: listMeanBills(cohorts, parts).map(roundToCents) }))
+        : [],
     };
   });
   return {
     name: choice.cluster,
-    opening: openingOf(run, choice, tariffs[0]),
+    opening: openingOf(run, choice, tariffs),
     todaysPrices: `${describePrices(choice.today, run.currency)}.`,
     tariffs,
     notes,
   };
 }
 
-function orderTariffs(choice: TariffChoice): ComparedTariff[] {
-  return [...new Set([findFeatured(choice), ...choice.tariffs])];
-}
-
 function roundToCents({ before, after, ...rest }: MeanBills): MeanBills {
   return { ...rest, before: Math.round(100 * before) / 100, after: Math.round(100 * after) / 100 };
-}
-
-/** Selects tariffs whose bills differ pairwise, and from today's, for nobody or for at least five members. */
-function selectTariffs(choice: TariffChoice): { safe: ComparedTariff[]; populations: Population[] } {
-  const { tariffs } = choice;
-  const differing = (one: ComparedTariff, other: ComparedTariff): Population => {
-    const [earlier, later] = [one, other].map((tariff) => tariffs.indexOf(tariff)).sort((a, b) => a - b);
-    return tariffs[later].cohorts.map((cohort) => cohort.differing[earlier]);
-  };
-  const safe: ComparedTariff[] = [];
-  const populations: Population[] = [tariffs[0].cohorts.map(({ members }) => members)];
-  for (const tariff of orderTariffs(choice)) {
-    const changed = tariff.cohorts.map(({ payMore, payLess }) => payMore + payLess);
-    const added = [changed, ...safe.map((other) => differing(tariff, other))];
-    if (added.some((population) => isFew(sum(population)))) continue;
-    safe.push(tariff);
-    populations.push(...added);
-  }
-  return { safe, populations };
-}
-
-/** Adds one split after another, unless its totals reveal a small group together with the earlier ones. */
-function selectSplits(
-  run: AggregateRun,
-  { tariffs: [{ cohorts }] }: TariffChoice,
-  populations: readonly Population[],
-): { splits: { split: Split; parts: Part[] }[]; notes: string[] } {
-  const splits: { split: Split; parts: Part[] }[] = [];
-  const notes: string[] = [];
-  for (const split of listSplits(run)) {
-    const all = splitCohorts(cohorts, split);
-    if (all.length === 0) continue;
-    const parts = mergeSmallParts(all, populations, split !== 'group');
-    const together = [...splits.flatMap((one) => one.parts), ...parts];
-    // Parts of one split do not overlap, so merging alone makes the first split safe.
-    const isSafe = splits.length === 0 || populations.every((one) => resistsSubtraction(together, one));
-    if (parts.length > 1 && isSafe) splits.push({ split, parts });
-    else
-      notes.push(
-        `Bills by ${split} are withheld, because they could reveal those of fewer than ${MIN_MEMBERS} members.`,
-      );
-  }
-  return { splits, notes };
 }
 
 function describePayers({ name, cohorts }: ComparedTariff): string {
@@ -190,20 +140,65 @@ function describePayers({ name, cohorts }: ComparedTariff): string {
   const verbs = ['less than today', 'more than today', 'the same'];
   const clauses = maskCounts([less, more, members - less - more])
     .map((count, i) => `${count} would pay ${verbs[i]}`)
-    .filter((clause) => !clause.startsWith('0 '))
+    .filter((clause) => clause !== 'nobody would pay the same')
     .sort((a, b) => Number(a.startsWith('the others')) - Number(b.startsWith('the others')));
   return `Under ${quoteTariff(name)}, of ${counted(members, 'member')}, ${new Intl.ListFormat('en').format(clauses)}.`;
 }
 
-/** The record's own text has exact revenues of a later month, whose difference from today's could be one member's. */
-function describeFoundPrice({ moved, isReached }: NonNullable<AggregateRun['equalRevenue']>[number]): string {
-  const price = { fixed: 'monthly charge', blocks: 'price of use' }[moved] ?? `price of ${moved}`;
-  return isReached
-    ? `The ${price} was set to raise the same revenue as the tariff in force.`
-    : `No ${price} raises the same revenue as the tariff in force; this one comes closest.`;
+function describeSafeBasis(tariff: ComparedTariff, { safeAtSameUse }: Selection, currency: string): string {
+  if (safeAtSameUse.includes(tariff) || tariff.cohorts.every(({ responding }) => responding === 0))
+    return describeBasis([tariff], currency, maskCount);
+  const more = sum(tariff.cohorts, ({ payMoreAtSameUse }) => payMoreAtSameUse);
+  return (
+    `${describeMonth([tariff])}, and assume a change in use that is withheld to protect a small group. ` +
+    `At unchanged use, ${maskCount(more, countMembers(tariff.cohorts))} would pay more.`
+  );
 }
 
-function openingOf(run: AggregateRun, choice: TariffChoice, featured: BoardTariff): Opening<string> {
+function maskCount(count: number, members: number): string {
+  const [masked] = maskCounts([count, members - count]);
+  if (isFew(count)) return `fewer than ${MIN_MEMBERS}`;
+  return masked === 'the others' ? `all but fewer than ${MIN_MEMBERS}` : masked;
+}
+
+/** A price that was set for equal revenue reveals as much as the sum of the bills. */
+function describeSafePrices(
+  choice: TariffChoice,
+  tariff: ComparedTariff,
+  isSafe: boolean,
+  currency: string,
+): string {
+  const { equalRevenue } = tariff;
+  if (equalRevenue === null) return `${describePrices(tariff, currency)}.`;
+  return isSafe
+    ? `${describePrices(tariff, currency)}. ${describeFoundPrice(choice, equalRevenue)}`
+    : `The prices are withheld, because the search for equal revenue could reveal the use of fewer than ${MIN_MEMBERS} members.`;
+}
+
+/** The record's own text has exact payments, whose difference from the bills could be one member's. */
+function describeFoundPrice(choice: TariffChoice, found: EqualRevenueRecord): string {
+  const price = { fixed: 'monthly charge', blocks: 'price of use' }[found.moved] ?? `price of ${found.moved}`;
+  return found.isReached
+    ? `The ${price} was set to raise the same revenue as ${nameReference(choice, found)}.`
+    : `No ${price} raises the same revenue as ${nameReference(choice, found)}; this one comes closest.`;
+}
+
+/** `shown` is in the order of `orderTariffs`. */
+function describeSafeMisses(choice: TariffChoice, shown: readonly BoardTariff[], currency: string): string[] {
+  return orderTariffs(choice).flatMap(({ equalRevenue, cohorts }, i) => {
+    if (equalRevenue === null || equalRevenue.isReached) return [];
+    const miss = `${describeMiss(choice, equalRevenue)}.`;
+    if (shown[i].everyone === null) return miss;
+    return `${miss} ${describeTotal(meanBillsOf(cohorts, everyoneOf(cohorts)), currency)}`;
+  });
+}
+
+function openingOf(
+  run: AggregateRun,
+  choice: TariffChoice,
+  tariffs: readonly BoardTariff[],
+): Opening<string> {
+  const [featured] = tariffs;
   const hasTally = hasSafeTallies(run, choice);
   const outcome = describeOutcome(choice, run.months.at(-1)?.month ?? 0, hasTally);
   const { splits, everyone } = featured;
@@ -212,7 +207,10 @@ function openingOf(run: AggregateRun, choice: TariffChoice, featured: BoardTarif
   return {
     what: [
       ...(run.verdict === 'pass' ? [] : [incomplete]),
-      `In the simulation, ${uncapitalize(outcome)}`,
+      ...describeSafeMisses(choice, tariffs, run.currency),
+      outcome.startsWith('In ')
+        ? `In the simulation of ${outcome.slice('In '.length)}`
+        : `In the simulation, ${uncapitalize(outcome)}`,
       featured.payers,
     ],
     why: [
@@ -237,7 +235,10 @@ function hasSafeTallies({ assembly = [] }: AggregateRun, { cluster, votes }: Tar
 }
 
 /** Amounts are rounded to two digits, so that they do not reveal the bills of a few members who left. */
-function describeOutlook({ months, currency }: AggregateRun, { cluster, adopted }: TariffChoice): string[] {
+function describeOutlook(
+  { months, currency }: AggregateRun,
+  { cluster, adopted, tariffs }: TariffChoice,
+): string[] {
   const own = months.filter((one) => one.cluster === cluster);
   const last = own.at(-1);
   if (last === undefined) return [];
@@ -247,9 +248,11 @@ function describeOutlook({ months, currency }: AggregateRun, { cluster, adopted 
     ? `fewer than ${MIN_MEMBERS} members remain`
     : `membership ${change === 0 ? 'is unchanged' : `has ${change < 0 ? 'fallen' : 'risen'} by ${size}`}`;
   const under = adopted === null ? `under ${quoteTariff(FIRST_TARIFF)}, ` : '';
-  const cash = formatNumber(Number(last.cash.toPrecision(2)));
+  // Cash adds up the bills under the tariffs in force. Every comparison covers those under today's.
+  const inForce = tariffs.filter(({ name }) => own.some(({ tariff }) => tariff === name));
+  const isCashSafe = tariffs.some(isSafeAlone) && inForce.every(isSafeAlone);
+  const amount = `${formatNumber(Number(last.cash.toPrecision(2)))}\u00a0${currency}`;
+  const cash = isCashSafe ? `, and cash stands at about ${amount}` : '';
   const closed = last.status === 'insolvent' ? ` ${capitalize(cluster)} has become insolvent.` : '';
-  return [
-    `After ${counted(last.month, 'month')}, ${under}${members}, and cash stands at about ${cash}\u00a0${currency}.${closed}`,
-  ];
+  return [`After ${counted(last.month, 'month')}, ${under}${members}${cash}.${closed}`];
 }

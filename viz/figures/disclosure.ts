@@ -1,15 +1,14 @@
 /**
  * Chooses totals that do not reveal fewer than five members, alone or in combination.
  *
- * Members are known by cohort. A *population* counts, for each cohort, the members on whom some figure depends: all
- * of them for a sum of bills, or only those whose bill changes for the difference between two such sums.
+ * Members are known by cohort. A *population* counts, for each cohort, the members on whom some figure depends: such
+ * as those with a charge for use for a sum of bills, or those whose charge changes for the difference of two sums.
  */
 import { least, sum } from 'd3-array';
+import type { Population } from '../../sim/aggregate/bill-dependents.ts';
 import type { Part } from './bills.ts';
 
 export const MIN_MEMBERS = 5;
-
-export type Population = readonly number[];
 
 export function isFew(count: number): boolean {
   return count > 0 && count < MIN_MEMBERS;
@@ -17,7 +16,8 @@ export function isFew(count: number): boolean {
 
 /**
  * Merges parts until none has from one to four members of any population. Ordered parts merge with a neighbour. Others
- * merge with the smallest one, and a part that was too small loses its label. `populations[0]` has all members.
+ * merge with the smallest one, and the result gets a neutral label, because a mean of several groups describes none
+ * of them. `populations[0]` has all members.
  */
 export function mergeSmallParts(
   parts: readonly Part[],
@@ -26,11 +26,7 @@ export function mergeSmallParts(
 ): Part[] {
   const sizeOf = ({ cohorts }: Pick<Part, 'cohorts'>, population = populations[0]): number =>
     sum(cohorts, (i) => population[i]);
-  const merged = parts.map((part) => ({
-    cohorts: part.cohorts,
-    labels: isOrdered || !isFew(sizeOf(part)) ? [part.label] : [],
-    hasUnnamed: !isOrdered && isFew(sizeOf(part)),
-  }));
+  const merged = parts.map(({ cohorts, label }) => ({ cohorts, labels: [label] }));
   while (merged.length > 1) {
     const small = merged.findIndex((part) => populations.some((one) => isFew(sizeOf(part, one))));
     if (small < 0) break;
@@ -43,13 +39,22 @@ export function mergeSmallParts(
     merged[first] = {
       cohorts: [...merged[first].cohorts, ...removed.cohorts],
       labels: [...merged[first].labels, ...removed.labels],
-      hasUnnamed: merged[first].hasUnnamed || removed.hasUnnamed,
     };
   }
-  return merged.map(({ cohorts, labels, hasUnnamed }) => ({
-    label: [...labels, ...(hasUnnamed ? ['small groups'] : [])].join(' + '),
-    cohorts,
-  }));
+  const kept = merged.filter(({ labels }) => isOrdered || labels.length === 1);
+  const combined = merged.filter((part) => !kept.includes(part));
+  return [
+    ...kept.map(({ cohorts, labels }) => ({
+      label: labels.join(' + '),
+      cohorts,
+      isMerged: labels.length > 1,
+    })),
+    ...combined.map(({ cohorts }, i) => ({
+      label: combined.length === 1 ? 'other groups' : `other groups (${i + 1})`,
+      cohorts,
+      isMerged: true,
+    })),
+  ];
 }
 
 /**
@@ -92,14 +97,15 @@ function extendBasis(basis: number[][], vector: readonly number[]): boolean {
 }
 
 /**
- * Writes counts that add up to a known total. If one is from 1 to 4, the largest becomes `the others`, and all below
- * five, including 0, become `fewer than 5`.
+ * Writes counts that add up to a known total. A count from 1 to 4 becomes `fewer than 5`, and the largest then becomes
+ * `the others`. A count of 0 describes no member, and becomes `nobody`.
  */
 export function maskCounts(counts: readonly number[]): string[] {
   const isMasked = counts.some(isFew);
   const largest = counts.indexOf(Math.max(...counts));
   return counts.map((count, i) => {
+    if (count === 0) return 'nobody';
     if (isMasked && i === largest) return 'the others';
-    return isMasked && count < MIN_MEMBERS ? `fewer than ${MIN_MEMBERS}` : count.toLocaleString('en');
+    return isFew(count) ? `fewer than ${MIN_MEMBERS}` : count.toLocaleString('en');
   });
 }

@@ -1,14 +1,18 @@
 /** Says which tariff was adopted, against what and by whom, and who pays more or less than today. */
 import { groups, sum } from 'd3-array';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
-import type { BillRecord, TariffChoice, TariffVote } from '../../sim/aggregate/tariff-choices.ts';
+import type { BillRecord } from '../../sim/aggregate/bill-comparison.ts';
+import type { TariffChoice, TariffVote } from '../../sim/aggregate/tariff-choices.ts';
 import { FIRST_TARIFF, isAdoption } from '../../sim/aggregate/tariff-name.ts';
 import { hasUseSplit } from './aggregate-charts.ts';
+import { describeBasis, describeMisses } from './bill-basis.ts';
 import {
+  countMembers,
   describeSplit,
   describeTotal,
   everyoneOf,
   findFeatured,
+  listMeanBills,
   meanBillsOf,
   splitCohorts,
   type Split,
@@ -58,10 +62,22 @@ function describeVote({ tariff, rival, outcome, yes, no, note }: TariffVote, has
   const tally = hasTally ? `, with ${counted(yes, 'vote')} for it and ${formatNumber(no)} against` : '';
   if (outcome === 'no quorum') return `the vote on ${name} missed the quorum`;
   if (outcome === 'not counted') return `the vote on ${name} was not counted, because ${note}`;
+  if (outcome === 'rejected' && yes + no === 0) return `nobody voted for or against ${name}`;
   if (outcome === 'rejected')
     return `${name} ${rival === null ? 'was rejected' : `lost to ${quoteTariff(rival)}`}${tally}`;
   const won = `${name} ${rival === null ? 'passed' : `beat ${quoteTariff(rival)}`}${tally}`;
   return isAdoption({ note }) ? won : `${won}, but it breaks the protocol's limits on tariffs`;
+}
+
+/** Says why a cluster without a vote has no new tariff. */
+function describeRefusals({ tariffs }: TariffChoice): string {
+  const refused = tariffs.filter(({ brokenLimit }) => brokenLimit !== null);
+  if (refused.length === 0) return 'no other was adopted';
+  const limit = refused.every(({ brokenLimit }) => brokenLimit === 'rise')
+    ? 'limit on price rises'
+    : 'limits on tariffs';
+  const names = listSome(refused.map(({ name }) => quoteTariff(name)));
+  return `${names} ${refused.length === 1 ? 'breaks' : 'break'} the protocol's ${limit}`;
 }
 
 /** Says what one cluster decided. */
@@ -70,7 +86,7 @@ export function describeOutcome(choice: TariffChoice, lastMonth: number, hasTall
   const vote = findDecidingVote(choice);
   const voters = `The ${votersOf([choice])} of ${cluster}`;
   if (adopted === null) {
-    if (vote === undefined) return `In ${cluster}, ${TODAY} stays: no other was adopted.`;
+    if (vote === undefined) return `In ${cluster}, ${TODAY} stays: ${describeRefusals(choice)}.`;
     const subject = vote.outcome === 'rejected' ? `${voters} kept ${TODAY}` : `In ${cluster}, ${TODAY} stays`;
     return `${subject}: ${describeVote(vote, hasTally)}.`;
   }
@@ -122,37 +138,26 @@ function describeBills(run: AggregateResult, cohorts: readonly BillRecord[]): st
   const splits = listSplits(run).filter((split) => split !== 'income');
   return [
     ...splits.flatMap((split) =>
-      describeSplit(
-        split,
-        splitCohorts(cohorts, split).map((part) => meanBillsOf(cohorts, part)),
-        run.currency,
-      ),
+      describeSplit(split, listMeanBills(cohorts, splitCohorts(cohorts, split)), run.currency),
     ),
     describeTotal(meanBillsOf(cohorts, everyoneOf(cohorts)), run.currency),
   ];
 }
 
-/** Returns the prices that were found for equal revenue. */
-function describeFoundPrices({ equalRevenue = [] }: AggregateResult, choice: TariffChoice): string[] {
-  const { name } = findFeatured(choice);
-  const found = equalRevenue.findLast(({ cluster, tariff }) => cluster === choice.cluster && tariff === name);
-  return found === undefined ? [] : [found.text];
-}
-
 function describeOneCluster(run: AggregateResult, choice: TariffChoice): Decision {
-  const { name, cohorts } = findFeatured(choice);
+  const featured = findFeatured(choice);
+  const { name, cohorts } = featured;
   const outcome = describeOutcome(choice, run.months.at(-1)?.month ?? 0);
   const votes = [...describeSupport(choice), ...describeOtherVotes(choice)];
-  if (cohorts.length === 0) return { what: [outcome], why: votes };
+  if (countMembers(cohorts) === 0) return { what: [outcome], why: votes };
   const [first, ...bills] = describeBills(run, cohorts);
   return {
-    what: [outcome, describePayers(cohorts, quoteTariff(name), choice.adopted !== null)],
-    why: [
-      ...votes,
-      `Under ${quoteTariff(name)}, ${uncapitalize(first)}`,
-      ...bills,
-      ...describeFoundPrices(run, choice),
+    what: [
+      outcome,
+      describePayers(cohorts, quoteTariff(name), choice.adopted !== null),
+      describeBasis([featured], run.currency),
     ],
+    why: [...votes, `Under ${quoteTariff(name)}, ${uncapitalize(first)}`, ...bills],
   };
 }
 
@@ -176,9 +181,13 @@ function describeSeveralClusters(run: AggregateResult, choices: readonly TariffC
     what.push(`In ${listSome(late.map(({ cluster }) => cluster))}, it starts after the run.`);
   if (kept !== '') what.push(`${capitalize(TODAY)} stays in ${kept}.`);
   const cohorts = changed.flatMap((one) => findFeatured(one).cohorts);
-  if (cohorts.length === 0) return { what, why };
+  if (countMembers(cohorts) === 0) return { what, why };
   return {
-    what: [...what, describePayers(cohorts, winners.length > 1 ? 'the new tariffs' : 'the new tariff', true)],
+    what: [
+      ...what,
+      describePayers(cohorts, winners.length > 1 ? 'the new tariffs' : 'the new tariff', true),
+      describeBasis(changed.map(findFeatured), run.currency),
+    ],
     why: [...why, ...describeBills(run, cohorts)],
   };
 }
@@ -187,5 +196,7 @@ function describeSeveralClusters(run: AggregateResult, choices: readonly TariffC
 export function describeTariffDecision(run: AggregateResult): Decision | null {
   const { tariffChoices: choices = [] } = run;
   if (choices.length === 0) return null;
-  return choices.length === 1 ? describeOneCluster(run, choices[0]) : describeSeveralClusters(run, choices);
+  const { what, why } =
+    choices.length === 1 ? describeOneCluster(run, choices[0]) : describeSeveralClusters(run, choices);
+  return { what: [...describeMisses(choices, run.currency), ...what], why };
 }

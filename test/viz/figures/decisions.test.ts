@@ -40,7 +40,8 @@ describe('the opening of an aggregate run', function () {
     const run = simulate();
     expect(whatHappened(run)).to.equal(
       `The members of town chose the tariff “metered” over today's tariff, by ${cheaper} votes to ${100 - cheaper}. It applies from month 4. ` +
-        `Under “metered”, ${cheaper} of 100 members pay less than today, and ${100 - cheaper} pay more.`,
+        `Under “metered”, ${cheaper} of 100 members pay less than today, and ${100 - cheaper} pay more. ` +
+        'These figures are for the members and demand of month 3, at unchanged use.',
     );
     const rows = listBillRows(findFeatured(run.tariffChoices![0]), listSplits(run));
     const shops = ROWS.filter(({ group }) => group === 'shops');
@@ -142,7 +143,7 @@ describe("the board's data", function () {
     )!.clusters;
     expect(tariffs[0]).to.deep.include({ everyone: null, splits: [] });
     expect(opening.what.join())
-      .to.contain('fewer than 5 would pay more')
+      .to.contain('nobody would pay less than today, fewer than 5 would pay more')
       .and.not.match(/\b(1|99)\b/);
   });
 

@@ -23,11 +23,11 @@ describe("the totals on a board's page", () => {
     expect(merged.map(({ label }) => label)).to.deep.equal(['a + b', 'c', 'd + e']);
   });
 
-  it('merge a lone small group with another, because the total would reveal it, and drop its name', () => {
+  it('merge a lone small group with another, because the total would reveal it, and drop both names', () => {
     const merged = mergeSmallParts(partsOf(['homes', 'mayor', 'shops']), [[90, 1, 8]], false);
     expect(merged).to.deep.equal([
-      { label: 'homes', cohorts: [0] },
-      { label: 'shops + small groups', cohorts: [1, 2] },
+      { label: 'homes', cohorts: [0], isMerged: false },
+      { label: 'other groups', cohorts: [1, 2], isMerged: true },
     ]);
   });
 
@@ -60,7 +60,7 @@ describe("the totals on a board's page", () => {
 
   it('hide a count of two, which the other counts would also reveal', () => {
     expect(maskCounts([300, 198, 2])).to.deep.equal(['the others', '198', 'fewer than 5']);
-    expect(maskCounts([498, 2, 0])).to.deep.equal(['the others', 'fewer than 5', 'fewer than 5']);
-    expect(maskCounts([1_495, 5, 0])).to.deep.equal(['1,495', '5', '0']);
+    expect(maskCounts([498, 2, 0])).to.deep.equal(['the others', 'fewer than 5', 'nobody']);
+    expect(maskCounts([1_495, 5, 0])).to.deep.equal(['1,495', '5', 'nobody']);
   });
 });

@@ -1,12 +1,13 @@
 /** The tables of a run's tariffs and of its members' votes. Each opens on the deciding one. */
 import type { AggregateResult } from '../../../sim/aggregate/simulation.ts';
 import { ASSEMBLY_HEADER, explainAssemblyTables, listAssemblyTables } from '../../figures/assembly-tables.ts';
+import { describeBasis } from '../../figures/bill-basis.ts';
 import {
   BILLS_HEADER,
   describePrices,
   explainBills,
-  findFeatured,
   listBillRows,
+  orderTariffs,
 } from '../../figures/bills.ts';
 import { explainIncomes } from '../../figures/incomes.ts';
 import { listSplits } from '../../figures/tariff-decision.ts';
@@ -62,20 +63,20 @@ export function assemblyCards(run: AggregateResult): HTMLElement[] {
 }
 
 export function billCards(run: AggregateResult): HTMLElement[] {
-  const { tariffChoices = [], equalRevenue = [], currency, seed } = run;
+  const { tariffChoices = [], currency, seed } = run;
   const options = tariffChoices
     .toSorted((a, b) => Number(a.adopted === null) - Number(b.adopted === null))
     .flatMap((choice) =>
-      [...new Set([findFeatured(choice), ...choice.tariffs])].map((tariff) => {
+      orderTariffs(choice).map((tariff) => {
         const { cluster, today, adopted } = choice;
-        const { name } = tariff;
-        const found = equalRevenue.findLast((one) => one.cluster === cluster && one.tariff === name);
+        const { name, equalRevenue: found } = tariff;
         return {
           title: `${cluster}: ${name}${name === adopted?.name ? ' (adopted)' : ''}`,
           rows: listBillRows(tariff, listSplits(run)),
           notes: [
             `Today: ${describePrices(today, currency)}.`,
             `“${name}”: ${describePrices(tariff, currency)}. ${found?.text ?? ''}`,
+            describeBasis([tariff], currency),
           ],
         };
       }),

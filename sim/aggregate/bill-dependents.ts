@@ -1,0 +1,58 @@
+/**
+ * Counts the members on whose use a sum of bills depends, alone or after another sum is subtracted from it. The board's
+ * page needs these counts to protect small groups. Fixed charges are public, so only charges for use count.
+ */
+
+/** The charges for use behind one sum of bills. */
+export interface UseCharges {
+  /** By member number. People who do not subscribe in that month have no entry. */
+  readonly micros: ReadonlyMap<number, number>;
+  /** The first price of the tariff that is not 0, or 0. */
+  readonly price: number;
+}
+
+/** A number of members for each cohort. */
+export type Population = readonly number[];
+
+export class Dependents {
+  /** The member numbers of each cohort. */
+  private readonly cohorts: readonly (readonly number[])[];
+  /** The unit to which bills are rounded. */
+  private readonly coinMicros: number;
+
+  constructor(cohorts: readonly (readonly number[])[], coinMicros: number) {
+    this.cohorts = cohorts;
+    this.coinMicros = coinMicros;
+  }
+
+  /** Returns the members who have a charge for use. */
+  ofSum({ micros }: UseCharges): Population[] {
+    return this.count([(member) => (micros.get(member) ?? 0) > 0]);
+  }
+
+  /** Returns the members who remain if one of `some` is subtracted from one of `others`. */
+  ofDifferences(some: readonly UseCharges[], others: readonly UseCharges[]): Population[] {
+    return some.flatMap((one) => others.flatMap((other) => this.ofDifference(one, other)));
+  }
+
+  private ofDifference(one: UseCharges, other: UseCharges): Population[] {
+    if (one === other || one.price === 0 || other.price === 0) return [];
+    // NaN for a member of only one month, which fails every comparison.
+    const gap = (member: number, factor: number): number =>
+      Math.abs((one.micros.get(member) ?? NaN) - factor * (other.micros.get(member) ?? NaN));
+    const ratio = one.price / other.price;
+    return this.count([
+      (member) => gap(member, 1) > 0,
+      // A reader can scale one sum by the ratio of the prices before subtracting it.
+      (member) => gap(member, ratio) > (1 + ratio) * this.coinMicros,
+      (member) => !other.micros.has(member) && (one.micros.get(member) ?? 0) > 0,
+      (member) => !one.micros.has(member) && (other.micros.get(member) ?? 0) > 0,
+    ]);
+  }
+
+  private count(tests: readonly ((member: number) => boolean)[]): Population[] {
+    return tests
+      .map((test) => this.cohorts.map((members) => members.reduce((sum, one) => sum + Number(test(one)), 0)))
+      .filter((population) => population.some((count) => count > 0));
+  }
+}
