@@ -2,7 +2,7 @@ import { groups } from 'd3-array';
 import { countWarmUpMonths } from '../../sim/aggregate/calendar.ts';
 import { sumOf } from '../../sim/base/arithmetic.ts';
 import { hasUnequalUse } from '../../sim/aggregate/measurements.ts';
-import { sumsOver, type QuintileRecord, type VoteRecord } from '../../sim/aggregate/records.ts';
+import { sumsOver, type QuintileRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import { labelOfTariff, FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts';
@@ -10,6 +10,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { withDecisionsBeforeWelfare } from '../../sim/study/decision-metrics.ts';
 import { labelOf } from '../../sim/study/metric.ts';
 import { describeSeats } from '../../viz/decisions/election-text.ts';
+import { describeAggregateTie } from '../../viz/decisions/election-ties.ts';
 import {
   ASSEMBLY_HEADER,
   explainAssemblyTables,
@@ -65,7 +66,7 @@ export function printAggregate(
     printPeople(result, scenario);
   }
   printEvents(result);
-  printVotes(result.votes);
+  printVotes(result);
   printAssemblies(result);
   printMetrics(result);
   printLine(`verdict  ${result.verdict}`);
@@ -240,7 +241,7 @@ function printAssemblies(result: AggregateResult): void {
   ]);
 }
 
-function printVotes(votes: readonly VoteRecord[]): void {
+function printVotes({ votes, ballots }: AggregateResult): void {
   if (votes.length === 0) return;
   const shown = votes.slice(0, MOST_ROWS);
   const rows = shown.map(({ month, body, proposal, outcome, yes, no, candidates }) => [
@@ -260,6 +261,8 @@ function printVotes(votes: readonly VoteRecord[]): void {
     if (elected.length + recalled.length > 0)
       for (const part of wrap(describeSeats(shown[i]), COLUMNS - 4)) console.log(`    ${part}`);
     else if (note !== '') console.log(`    ${clip(note, COLUMNS - 4)}`);
+    const tie = describeAggregateTie(shown[i], votes, ballots);
+    for (const part of tie.flatMap((text) => wrap(text, COLUMNS - 4))) console.log(`    ${part}`);
   });
   if (votes.length > shown.length)
     printLine(`  and ${formatNumber(votes.length - shown.length)} more, in votes.csv`);

@@ -5,6 +5,10 @@ import { companionOf, labelOf, type Metric } from '../../sim/study/metric.ts';
 import { reportStudy, type StudyOutcome, type StudyReport } from '../../sim/study/report.ts';
 import { isLargeDesign, type Variant } from '../../sim/study/variant.ts';
 import { describeWarnings } from '../../sim/study/warnings.ts';
+import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts';
+import { holdsPersonalRows } from '../../sim/scenario/personal-rows.ts';
+import { explainStudyIncomes, isByIncome } from '../../viz/figures/incomes.ts';
+import { PERSONAL_DATA } from '../../viz/words/personal-data.ts';
 import { findHeadline } from '../../viz/study/headline.ts';
 import { findFactors, labelVariant } from '../../viz/study/labels.ts';
 import { alignColumns, COLUMNS, counted, printLine } from '../terminal/lines.ts';
@@ -54,9 +58,13 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
   const notes = isSummary ? [] : explainNotation(tables.flat(2), analysis, shown);
   if (shown.some(({ name }) => name.endsWith('adopted first, %')))
     notes.unshift('“adopted first” means that the current tariff stays');
+  if (shown.some(isByIncome)) notes.unshift(`“poorest” and “richest”: ${explainStudyIncomes(report)}`);
   if (shown.some(isSurplus)) notes.unshift(`consumer surplus is ${SURPLUS_BASIS}`);
   for (const line of [...legend, ...notes, ...shifts.legend, ...listWarnings(study, analysis)])
     printLine(line);
+  // study.json embeds the first scenario, and the report of any table can show a group of one.
+  if (holdsPersonalRows(variants[0].scenario) || variants.some(({ scenario }) => hasMemberRows(scenario)))
+    printLine(`privacy  ${PERSONAL_DATA}`);
 }
 
 /** Prints the main result and the warnings, and returns the result's metric. */

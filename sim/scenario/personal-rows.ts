@@ -4,7 +4,7 @@ import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
 
 /** The notice in a saved scenario for which `holdsPersonalRows` is true. */
 export const PERSONAL_ROWS =
-  'This scenario holds personal data: the use of each person in its table or log, without names or ids.';
+  'This scenario holds personal data: the use and any group of each person in its table or log, without their names or ids.';
 
 /** Returns true if a scenario has a table of members, or replays a log that tells its users apart. */
 export function holdsPersonalRows(scenario: ResolvedScenario): boolean {

@@ -1,3 +1,4 @@
+import { describeIncomes } from '../aggregate/income-sources.ts';
 import type {
   AssemblyRecord,
   CohortRecord,
@@ -215,6 +216,7 @@ export function storedAggregateRun(scenario: ResolvedScenario, result: Aggregate
     reason: reasons[0] ?? '',
     measurements,
     ...(decided && { decided }),
+    ...(result.incomes?.length ? { incomes: describeIncomes(result.incomes) } : {}),
     tables,
   };
 }

@@ -62,6 +62,8 @@ export interface StudyReport {
   readonly caveats?: readonly string[];
   /** Present if the runs replay traces. With a `fixed` one, no difference is significant. */
   readonly traces?: 'fixed' | 'resampled';
+  /** Says where the incomes behind the metrics of the poorest and richest come from. Present for aggregate runs with people. */
+  readonly incomes?: string;
   readonly variants: readonly VariantReport[];
 }
 
@@ -87,13 +89,24 @@ export function reportStudy(study: StudyOutcome, analysis: Analysis): StudyRepor
   };
 }
 
+const MAX_INCOME_SOURCES = 3;
+
+/** Returns an empty string if no run records the source of its incomes. */
+function describeIncomeSources(results: StudyOutcome['results']): string {
+  const sources = [...new Set(results.flatMap((runs) => runs.flatMap((one) => one?.incomes ?? [])))];
+  if (sources.length <= 1) return sources.join('');
+  const more = sources.length > MAX_INCOME_SOURCES ? ' Further variants have other mixes.' : '';
+  return `The source of the incomes differs between the variants. In turn: ${sources.slice(0, MAX_INCOME_SOURCES).join(' ')}${more}`;
+}
+
 export function reportResults(
   variants: readonly (RunLabel & Pick<VariantReport, 'checks' | 'fast' | 'demandGroup'>)[],
   results: StudyOutcome['results'],
   analysis: Analysis,
-): Pick<StudyReport, 'metrics' | 'comparisons' | 'warnings' | 'caveats' | 'traces' | 'variants'> {
+): Pick<StudyReport, 'metrics' | 'comparisons' | 'warnings' | 'caveats' | 'traces' | 'incomes' | 'variants'> {
   const columns = nameAnalysedColumns(results, analysis.metrics);
   const tested = analysis.selected.length > 0 ? analysis.selected : analysis.metrics;
+  const incomes = describeIncomeSources(results);
   return {
     metrics: analysis.metrics.map((metric) => ({ ...metric, column: columns.get(metric.name)! })),
     comparisons: {
@@ -105,6 +118,7 @@ export function reportResults(
     warnings: analysis.warnings,
     caveats: analysis.caveats,
     ...(analysis.traces && { traces: analysis.traces }),
+    ...(incomes && { incomes }),
     variants: variants.map(({ name, settings, designRow, checks, fast, demandGroup }, i) => {
       const { base, measures, differences } = analysis.variants[i];
       const changedDecisions = countChangedDecisions(results[base], results[i]);

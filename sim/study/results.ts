@@ -24,12 +24,24 @@ export function compactResultOf({
   warnings = [],
   measurements,
   decided,
+  incomes,
 }: RunResult): CompactResult {
   const numbers: number[] = [];
   for (const { value, numerator, denominator } of measurements)
     numbers.push(value ?? NaN, numerator ?? NaN, denominator ?? NaN);
   const metrics = measurements.map(({ metric }) => metric);
-  return { run, seed, digest, verdict, reason, warnings, metrics, numbers, ...(decided && { decided }) };
+  return {
+    run,
+    seed,
+    digest,
+    verdict,
+    reason,
+    warnings,
+    metrics,
+    numbers,
+    ...(decided && { decided }),
+    ...(incomes && { incomes }),
+  };
 }
 
 const positions = new WeakMap<readonly Metric[], ReadonlyMap<string, number>>();

@@ -22,6 +22,8 @@ export interface RunResult {
   readonly measurements: readonly Measurement[];
   /** Absent if the run had no votes. */
   readonly decided?: DecisionHashes;
+  /** A sentence that says where the incomes come from. Present if an aggregate run has people. */
+  readonly incomes?: string;
 }
 
 /** One run as a study stores it on disk. It is plain data. */

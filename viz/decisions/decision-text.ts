@@ -21,6 +21,7 @@ import {
   type Voter,
 } from './proposal-status.ts';
 import { countFirstPreferences, describeMethod, describeRanking, describeSeats } from './election-text.ts';
+import { describeTie, type SeatCount } from './election-ties.ts';
 import { listOf } from '../words/lists.ts';
 import { countOf } from '../words/sentences.ts';
 
@@ -261,6 +262,7 @@ function explainResult(
       ...whys,
       ...(count.elected?.length ? describeMethod(count) : []),
       ...describeFirstPreferences(decisions, proposal, atUs),
+      ...describeTieOf(decisions, proposal, atUs),
       ...describeTerms(decisions, proposal),
     ];
   if (outcome === 'rejected' && proposal.candidates !== undefined)
@@ -269,15 +271,33 @@ function explainResult(
 }
 
 /** Returns nothing unless the recorded rankings add up to the count, which they do not with delegated or late votes. */
+function listRankings(decisions: Decisions, proposal: ProposalHistory, atUs: number): SeatCount['ballots'] {
+  const ballots = findVoters(decisions, proposal, atUs).flatMap(({ name, ranking }) =>
+    ranking === undefined ? [] : { operator: name, ranking, votes: 1 },
+  );
+  return ballots.length === findTally(proposal, atUs)?.yes ? ballots : [];
+}
+
+/** Returns nothing unless a tie decided a seat in this election or recall. */
+export function describeTieOf(decisions: Decisions, proposal: ProposalHistory, atUs: number): string[] {
+  const history = decisions.proposals
+    .flatMap((one) => {
+      const entry = one.cluster === proposal.cluster ? findDecidingEntry(one, atUs) : null;
+      if (entry?.elected === undefined) return [];
+      const { id, candidates } = one;
+      return { ...entry, id, ...(candidates && { candidates }), ballots: listRankings(decisions, one, atUs) };
+    })
+    .sort((a, b) => a.height - b.height);
+  return describeTie(history.slice(0, history.findIndex(({ id }) => id === proposal.id) + 1));
+}
+
 export function describeFirstPreferences(
   decisions: Decisions,
   proposal: ProposalHistory,
   atUs: number,
 ): string[] {
-  const ballots = findVoters(decisions, proposal, atUs).flatMap(({ ranking }) =>
-    ranking === undefined ? [] : { ranking, votes: 1 },
-  );
-  if (ballots.length === 0 || ballots.length !== findTally(proposal, atUs)?.yes) return [];
+  const ballots = listRankings(decisions, proposal, atUs);
+  if (ballots.length === 0) return [];
   const totals = countFirstPreferences(proposal.candidates!, ballots);
   if (totals.length > 1 && totals.every(([, votes]) => votes === totals[0][1]))
     return [`Each candidate had ${countOf(totals[0][1], 'first preference')}.`];

@@ -29,7 +29,10 @@ function percent(part: number, whole = 100): string {
 export function listDecisions(run: AggregateResult): { decision: Decision; section: 'bills' | 'votes' }[] {
   const onTariffs = new Set(run.tariffChoices?.flatMap(({ votes }) => votes.map(keyOfVote)));
   const tariffs = describeTariffDecision(run);
-  const others = describeVoteDecision(run.votes.filter((vote) => !onTariffs.has(keyOfVote(vote))));
+  const others = describeVoteDecision(
+    run.votes.filter((vote) => !onTariffs.has(keyOfVote(vote))),
+    run.ballots,
+  );
   return [
     ...(tariffs === null ? [] : [{ decision: tariffs, section: 'bills' as const }]),
     ...(others === null ? [] : [{ decision: others, section: 'votes' as const }]),

@@ -20,6 +20,15 @@ export function explainIncomes(run: Incomes): string {
 }
 
 /** Returns false for a metric of the poorest or the richest people, if their incomes are only the default. */
-export function isShown(run: Incomes, { name }: Metric): boolean {
-  return hasIncomes(run) || !/(^|: )(poorest|richest) [^:]*$/.test(name);
+export function isShown(run: Incomes, metric: Metric): boolean {
+  return hasIncomes(run) || !isByIncome(metric);
+}
+
+export function isByIncome({ name }: Metric): boolean {
+  return /(^|: )(poorest|richest) [^:]*$/.test(name);
+}
+
+/** Returns the sentence that accompanies a study's metrics by income. Only aggregate runs record their source. */
+export function explainStudyIncomes({ incomes }: { readonly incomes?: string }): string {
+  return incomes ?? explainIncomes({});
 }

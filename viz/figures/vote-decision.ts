@@ -1,7 +1,8 @@
 /** Says what the operators decided in votes that are not about tariffs. */
 import { groups, sum } from 'd3-array';
-import type { VoteRecord } from '../../sim/aggregate/records.ts';
+import type { RankedBallotRecord, VoteRecord } from '../../sim/aggregate/records.ts';
 import { describeMethod, describeSeats } from '../decisions/election-text.ts';
+import { describeAggregateTie } from '../decisions/election-ties.ts';
 import { counted, formatNumber } from './chart.ts';
 import { capitalize, listSome, unnumbered } from './names.ts';
 import { describeTally, type Decision } from './tariff-decision.ts';
@@ -81,7 +82,10 @@ function describeMajorities(votes: readonly VoteRecord[]): string[] {
 }
 
 /** Returns null if no vote was counted. */
-export function describeVoteDecision(all: readonly VoteRecord[]): Decision | null {
+export function describeVoteDecision(
+  all: readonly VoteRecord[],
+  ballots?: readonly RankedBallotRecord[],
+): Decision | null {
   const votes = all.filter(({ outcome }) => outcome !== 'not counted');
   if (votes.length === 0) return null;
   const bodies = groups(votes, ({ body }) => body).sort(
@@ -92,8 +96,13 @@ export function describeVoteDecision(all: readonly VoteRecord[]): Decision | nul
     what.push(`Votes were also held in ${listSome(bodies.slice(MAX_BODIES).map(([body]) => body))}.`);
   const missed = sum(votes, ({ outcome }) => Number(outcome === 'no quorum'));
   const quorum = missed === 0 || votes.length === 1 ? [] : [`${counted(missed, 'vote')} missed the quorum.`];
+  const election = votes.findLast(isElection);
+  const counting =
+    election === undefined
+      ? []
+      : [...describeMethod(election), ...describeAggregateTie(election, votes, ballots)];
   return {
     what,
-    why: [...describeMethod(votes.findLast(isElection) ?? {}), ...describeMajorities(votes), ...quorum],
+    why: [...counting, ...describeMajorities(votes), ...quorum],
   };
 }

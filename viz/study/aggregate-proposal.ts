@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RankedBallotRecord, VoteRecord } from '../../sim/aggregate/records.ts';
 import { countFirstPreferences, describeMethod, describeSeats } from '../decisions/election-text.ts';
+import { describeAggregateTie } from '../decisions/election-ties.ts';
 import { formatNumber } from '../figures/chart.ts';
 import { readRows, recordOf } from './csv-rows.ts';
 import type { Reasons } from '../why/explain.ts';
@@ -16,22 +17,22 @@ export async function explainAggregateProposal(folder: string, name: string): Pr
   if (own.length === 0) return { names: [...new Set(votes.map(({ proposal }) => proposal))] };
   const ballots: RankedBallotRecord[] = [];
   const path = join(folder, 'ballots.csv');
-  if (existsSync(path))
-    await readRows(path, (row) => {
-      const ballot = recordOf(row) as RankedBallotRecord;
-      if (ballot.proposal === name) ballots.push(ballot);
-      return true;
-    });
+  if (existsSync(path)) await readRows(path, (row) => ballots.push(recordOf(row) as RankedBallotRecord) > 0);
   const lines = own.flatMap((vote) =>
     explainVote(
       vote,
-      ballots.filter(({ body }) => body === vote.body),
+      ballots.filter(({ body, proposal }) => body === vote.body && proposal === name),
+      describeAggregateTie(vote, votes, ballots),
     ),
   );
   return { lines: [`proposal ${name} in ${folder}`, ...lines] };
 }
 
-function explainVote(vote: VoteRecord, ballots: readonly RankedBallotRecord[]): string[] {
+function explainVote(
+  vote: VoteRecord,
+  ballots: readonly RankedBallotRecord[],
+  tie: readonly string[],
+): string[] {
   const { body, month, outcome, yes, no, turnout, electorate, operators, wantedBy, note } = vote;
   const place = `In ${body}, month ${month}`;
   if (outcome === 'not counted') return [`${place}, it was not counted: ${note}.`];
@@ -39,7 +40,7 @@ function explainVote(vote: VoteRecord, ballots: readonly RankedBallotRecord[]): 
     outcome
   ];
   const cast = `The turnout was ${formatNumber(turnout)} of ${formatNumber(electorate)} votes.`;
-  const seats = vote.elected === undefined ? [] : describeMethod(vote);
+  const seats = vote.elected === undefined ? [] : [...describeMethod(vote), ...tie];
   const effect = note === '' ? [] : [`Effect: ${note}.`];
   // Only an election has no private majority. Runs up to release 0.5.0 name its winners only in the note.
   if (wantedBy !== null)

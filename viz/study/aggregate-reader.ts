@@ -46,6 +46,7 @@ export async function readAggregateRun(folder: string): Promise<AggregateRun> {
   const summary = readJson(folder, 'summary.json') as Partial<AggregateRun>;
   const tables: Record<string, unknown[]> = { months: [], votes: [], quintiles: [], cohorts: [] };
   if (hasMemberAssembly(scenario)) tables['assembly'] = [];
+  if (existsSync(join(folder, 'ballots.csv'))) tables['ballots'] = [];
   for (const [name, records] of Object.entries(tables))
     // Runs of releases up to 0.3.0 have no cohorts.
     if (name !== 'cohorts' || summary.measurements?.some(({ metric }) => metric.name === 'demand met, %'))

@@ -6,6 +6,7 @@ import type { Metric } from '../../sim/study/metric.ts';
 import type { StudyReport } from '../../sim/study/report.ts';
 import { findBaselines } from '../../sim/study/variant.ts';
 import { NOTABLE_CHANGE } from '../figures/study-data.ts';
+import { describeWinners } from './decision-results.ts';
 
 export type NameOf = (variant: number) => string;
 
@@ -90,14 +91,18 @@ export function explainSubject({ name }: Metric): string | undefined {
 
 /** Says under how many seeds the winners or the outcomes differ, in the variant where they do most. Empty if they never do. */
 export function describeChangedDecisions(
-  { variants }: StudyReport,
+  study: StudyReport,
   part: 'winners' | 'outcomes',
   nameOf: NameOf,
 ): string {
+  const { variants } = study;
   const variant = greatest(variants.keys(), (i) => variants[i].changedDecisions?.[part] ?? 0)!;
   const changed = variants[variant].changedDecisions;
   if (changed === undefined || changed[part] === 0) return '';
   const subject = part === 'winners' ? 'election winners' : 'decisions';
   const base = findBaselines(variants)[variant];
-  return `The ${subject} differ between ${nameOf(base)} and ${nameOf(variant)} under ${changed[part]} of ${changed.seeds} seeds.`;
+  const winners = (part === 'winners' ? [base, variant] : []).map(
+    (i) => ` With ${nameOf(i)}, ${describeWinners(study, [variants[i]]) || 'nobody is elected'}.`,
+  );
+  return `The ${subject} differ between ${nameOf(base)} and ${nameOf(variant)} under ${changed[part]} of ${changed.seeds} seeds.${winners.join('')}`;
 }

@@ -7,6 +7,8 @@ import { ALPHA, type Estimate } from '../../sim/study/statistics.ts';
 import { findVariantShift, meanPerRun } from '../../sim/study/totals.ts';
 import { findBaselines } from '../../sim/study/variant.ts';
 import { formatNumber, formatSigned } from '../figures/chart.ts';
+import { isByIncome } from '../figures/incomes.ts';
+import { capitalize } from '../figures/names.ts';
 import { describeShift, leadWithShift } from '../figures/shifts.ts';
 import { NOTABLE_CHANGE, type Headline } from '../figures/study-data.ts';
 import {
@@ -18,6 +20,7 @@ import {
   type Change,
   type NameOf,
 } from './decision-effects.ts';
+import { describeAdoptions, describeWinners, findLosingTariff } from './decision-results.ts';
 
 /** The metrics of aggregate mode that count exits and insolvencies, in total or for one cluster. */
 const DEPARTURES = /^clusters (that left|insolvent)$|: (left|insolvent), %$/;
@@ -27,13 +30,18 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
   const { metrics, comparisons, precision, variants } = study;
   const isNarrowed = comparisons.metrics.length < metrics.length;
   const target = metrics.find(({ name }) => name === precision?.metric);
-  const candidates = metrics
+  const tested = metrics
     .filter(({ name, isDetail }) =>
       precision === undefined
         ? comparisons.metrics.includes(name) && (isNarrowed || !isDetail)
         : name === precision.metric || name === target?.total,
     )
     .sort((a, b) => rankOf(a) - rankOf(b));
+  const differs = ({ name }: Metric): boolean =>
+    new Set(variants.flatMap(({ measures }) => measures[name]?.mean ?? [])).size > 1;
+  // The price of a tariff that nobody pays is the subject only if nothing else differs.
+  const relevant = tested.filter((one) => findLosingTariff(study, one) === undefined);
+  const candidates = relevant.some(differs) ? relevant : tested;
   if (candidates.length === 0) return { metric: 0, text: 'The runs had nothing to measure.' };
   const changes = listChanges(study, candidates);
   const departures = changes.filter(isClearDeparture);
@@ -42,8 +50,6 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
     ...departures.filter((one) => one !== change && one.variant === change?.variant),
     ...(change === undefined ? [] : findRelated(changes, change)),
   ];
-  const differs = ({ name }: Metric): boolean =>
-    new Set(variants.flatMap(({ measures }) => measures[name]?.mean ?? [])).size > 1;
   const varies = ({ name }: Metric): boolean => variants[0].measures[name]?.isAlike === false;
   const metric =
     change?.metric ??
@@ -51,20 +57,51 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
     candidates.find(differs) ??
     candidates.find(varies) ??
     candidates[0];
+  const loser = findLosingTariff(study, metric);
+  const preface = loser === undefined ? '' : `No run adopts “${loser}”, so nobody pays its price. `;
   const effect =
-    change === undefined
+    preface +
+    (change === undefined
       ? describeMeans(study, metric, nameOf)
-      : describeChange(study, change, [...others, ...findLeavers(study, change)], nameOf);
+      : describeChange(study, change, [...others, ...findLeavers(study, change)], nameOf));
   // Winners can differ under every seed while no mean does, for example in a lottery.
   const decisions =
     describeChangedDecisions(study, 'winners', nameOf) ||
-    (change === undefined ? describeChangedDecisions(study, 'outcomes', nameOf) : '');
+    [
+      change === undefined ? describeChangedDecisions(study, 'outcomes', nameOf) : '',
+      toSentence(describeWinners(study, variants)),
+    ]
+      .join(' ')
+      .trim();
   const isEffectFirst = change?.difference.isSignificant === true || departures.length > 0;
-  const sentences = isEffectFirst ? [effect, decisions] : [decisions, effect];
+  const adoptions = describeTariffs(study, change, nameOf);
+  const isAboutIncome = metrics.some((one) => isByIncome(one) && effect.includes(subjectOf(one)));
+  const sentences = [
+    // An exit or insolvency matters more than the tariff.
+    ...(departures.length > 0
+      ? [effect, adoptions, decisions]
+      : [adoptions, ...(isEffectFirst ? [effect, decisions] : [decisions, effect])]),
+    isAboutIncome ? study.incomes : '',
+  ].filter(Boolean);
   return {
     metric: metrics.findIndex((one) => one === metric),
-    text: (study.traces === 'fixed' ? 'On this one trace: ' : '') + sentences.join(' ').trim(),
+    text: (study.traces === 'fixed' ? 'On this one trace: ' : '') + sentences.join(' '),
   };
+}
+
+function toSentence(clause: string): string {
+  return clause === '' ? '' : `${capitalize(clause)}.`;
+}
+
+/** Says what the members adopted: in the two compared variants if that is the main change, and otherwise in all runs. */
+function describeTariffs(study: StudyReport, change: Change | undefined, nameOf: NameOf): string {
+  const { variants } = study;
+  if (change === undefined || !isAdoption(change.metric))
+    return toSentence(describeAdoptions(study, variants, 'run'));
+  const [before, after] = [change.base, change.variant].map(
+    (i) => `${nameOf(i)}, ${describeAdoptions(study, [variants[i]], 'seed') || 'no assembly votes'}`,
+  );
+  return `With ${before}; with ${after}.`;
 }
 
 /**
@@ -245,6 +282,8 @@ function describeChange(
 
 function describeDoubt(change: Change): string {
   if (change.difference.isSignificant) return '';
+  if (change.difference.isAlike && change.difference.count > 1 && isDecision(change.metric))
+    return ' Every seed shows this, but with so few seeds the difference is not statistically significant.';
   return change.difference.isAlike && isClearDeparture(change)
     ? ' Every seed shows this, but statistical significance needs more seeds.'
     : ` This difference is not statistically significant${(change.difference.p ?? 1) < ALPHA ? ' after the correction for multiple tests' : ''}.`;

@@ -25,7 +25,7 @@ export class TransferCount {
   readonly quota: number;
   private readonly seats: Seats;
   private readonly weightedBallots: readonly WeightedBallot[];
-  private readonly draws: readonly number[];
+  protected readonly draws: readonly number[];
   private readonly votes: number[];
   /** For each ballot, its current candidate and its value per vote. */
   private readonly holders: number[];
@@ -98,7 +98,7 @@ export class TransferCount {
   }
 
   /** Sorts by votes, descending. Ties are broken by the latest stage at which the totals differed. */
-  private sort(places: readonly number[]): number[] {
+  protected sort(places: readonly number[]): number[] {
     return [...places].sort((one, other) => {
       for (let i = this.stages.length - 1; i >= 0; i--) {
         const difference = this.stages[i][other] - this.stages[i][one];

@@ -88,6 +88,7 @@ function checkWhen(
 function checkChanges(
   {
     by = 1,
+    elect,
     remove,
     seat,
     admit,
@@ -112,7 +113,16 @@ function checkChanges(
   const unknown = [by, remove ?? 1, seat ?? 1].find((number) => number > operators);
   if (unknown !== undefined)
     problems.add(place, `there is no operator ${unknown}`, `a number from 1 to ${operators}`);
-  if (changes.length === 0 || changes.length > MAX_CHANGES)
+  const candidates = changes.filter(({ what }) => what === 'stand').length;
+  if (candidates > MAX_CHANGES)
+    problems.add(
+      place.at('elect'),
+      `an election with ${candidates} candidates`,
+      `at most ${MAX_CHANGES} candidates; a cluster's or region's name stands for all its operators, so list the candidates by number`,
+    );
+  else if (elect !== undefined && changes.length === 0)
+    problems.add(place.at('elect'), 'an election without candidates', `1 to ${MAX_CHANGES} candidates`);
+  else if (changes.length === 0 || changes.length > MAX_CHANGES)
     problems.add(place, `a proposal of ${changes.length} changes`, `1 to ${MAX_CHANGES}`);
   for (const name of Object.keys(follow))
     if (!scopes.has(name))

@@ -2,8 +2,9 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { countTransferableVote } from '../../../sim/extensions/calculations.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
 import { testSeed } from '../../support/seeds.ts';
-import { twoClusters } from '../support/election-scenario.ts';
+import { twoClusters, twoClustersText } from '../support/election-scenario.ts';
 
 const run = (...input: Parameters<typeof twoClusters>) => simulateAggregate(twoClusters(...input));
 const isOfBig = (operator: string): boolean => operator.endsWith(' of big');
@@ -52,6 +53,13 @@ describe('elections in aggregate mode', () => {
       const { votes } = run({ people: '{ operators: big, are: colluding }', seed });
       expect(votes[1].elected!.filter(isOfBig).length).to.be.at.least(2);
     });
+  });
+
+  it('are refused with too many candidates', () => {
+    const loadWith = (candidates: string) => () =>
+      loadScenarioText(twoClustersText({}).replace('[1, 2, 3, 29, 30]', candidates), 'seats.yaml');
+    expect(loadWith('small')).to.throw(/an election with 12 candidates.*at most 8 candidates/s);
+    expect(loadWith('1..8')).not.to.throw();
   });
 
   it('warn of keys that cannot change the rankings', () => {

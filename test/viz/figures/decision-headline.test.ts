@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { readStudy } from '../../../sim/study/study-folder.ts';
 import { twoClustersText } from '../../sim/support/election-scenario.ts';
 import { readCsv, watershed } from '../support/study-folders.ts';
 
@@ -41,6 +42,10 @@ describe('decisions in a study', () => {
     expect(text)
       .to.match(/^The election winners differ between method=transferable and method=lot/)
       .and.include(`under ${changed} of 8 seeds`)
+      .and.include(
+        `${winners[8].split(',')[0]} (${winners.slice(8).filter((one) => one.split(',').includes(winners[8].split(',')[0])).length})`,
+      )
+      .and.include('With method=lot, the seats of 8 runs go to operator ')
       .and.include('small: seats won')
       .and.not.include('no outcome differs');
   });
@@ -72,8 +77,47 @@ describe('decisions in a study', () => {
   it('lead with the tariff that wins', () => {
     const file = resolve('examples/assembly/metering.yaml');
     expect(output(`sweep ${file} --set aggregate.spread=0%,50% --seeds 1..3 --jobs 1`))
-      .to.match(/^The chance that the members adopt the tariff “metered” rises from 0 %/)
+      .to.match(
+        /^With spread=0%, the current tariff stays in 3 of 3 seeds; with spread=50%, the tariff “metered” is adopted in 3 of 3 seeds\. /,
+      )
+      .and.include('The chance that the members adopt the tariff “metered” rises from 0 %')
+      .and.include(
+        'Every seed shows this, but with so few seeds the difference is not statistically significant.',
+      )
       .and.include('keep the current tariff goes from 100 % to 0 %');
+  });
+
+  it('name a tariff that always wins, and do not lead with the price of a loser', () => {
+    const file = resolve('examples/tariff-vote/coop.yaml');
+    const text = output(
+      `sweep ${file} --set economy.people.worth=0.10EUR,0.30EUR --seeds 1..2 --jobs 1 --metrics adopted,price --out coop`,
+    );
+    const last = readCsv(join(folder, 'coop/months.csv')).filter(({ month }) => month === '12');
+    const [winner, ...others] = new Set(last.map(({ tariff }) => tariff));
+    expect(others).to.deep.equal([]);
+    expect(text)
+      .to.match(new RegExp(`^The tariff “${winner}” is adopted in every run\\. “price of ${winner}[,”]`))
+      .and.match(/privacy These results hold personal data\. .* show the names of groups/);
+  });
+
+  it('say beside the metrics by income that the incomes are assumed', () => {
+    const file = resolve('examples/assembly/metering.yaml');
+    const assumed = 'Incomes are sampled from the default distribution, which is an assumption.';
+    const text = output(
+      `sweep ${file} --set aggregate.spread=0%,50% --seeds 1..2 --jobs 1 --metrics poorest --out incomes`,
+    );
+    expect(text).to.include(`“poorest” and “richest”: ${assumed}`).and.not.include('personal data');
+    expect(readStudy(join(folder, 'incomes')).incomes).to.equal(assumed);
+  });
+
+  it('are said to rest on a tie, if they do', () => {
+    // Four candidates vote for themselves, and nobody else votes.
+    const text = twoClustersText({}).replace('count: 28', 'count: 3').replace('count: 12', 'count: 1');
+    writeFileSync(join(folder, 'tie.yaml'), text.replace('29, 30', '4'));
+    for (const line of ['run tie.yaml --out tie', 'why tie proposal election'])
+      expect(output(line)).to.match(
+        /A tie decided the seats? of operator .* Ties are broken by the latest stage/,
+      );
   });
 
   it('are explained by `run` and `why` in aggregate mode', () => {

@@ -94,6 +94,13 @@ describe('the explanation of a proposal', () => {
       .and.not.include('First preferences');
   });
 
+  it('says that a tie decided a seat only where one did', async () => {
+    // Three candidates have one first preference each, and there are two seats left for them.
+    const loser = election.candidates!.find((one) => !election.elected!.includes(one));
+    expect(await why('seats')).to.include(`With another tie-break, ${loser} could have won.`);
+    expect(await why('out')).not.to.include('A tie');
+  });
+
   it('lists the vote of an operator that the decision removed', async () => {
     expect(await why('fewer')).to.include('no: operator 1 of france');
   });

@@ -2,7 +2,7 @@ import type { TariffReport } from '../../../sim/checks/money.ts';
 import type { ProposalHistory } from '../../../sim/record/decisions.ts';
 import { formatSpan } from '../../words/clock.ts';
 import { describePrices } from '../../words/money.ts';
-import { describeFirstPreferences } from '../../decisions/decision-text.ts';
+import { describeFirstPreferences, describeTieOf } from '../../decisions/decision-text.ts';
 import { describeMethod } from '../../decisions/election-text.ts';
 import { overlaps, separates } from '../partitions.ts';
 import {
@@ -87,7 +87,11 @@ function explainUsualVote(evidence: Evidence, proposal: ProposalHistory): Phrase
   if (proposal.candidates === undefined && entry?.recalled === undefined)
     return [...explainCount(proposal, endUs), ...explainEffect(evidence, proposal)];
   const counting = entry?.elected?.length
-    ? [...describeMethod(entry), ...describeFirstPreferences(decisions, proposal, endUs)]
+    ? [
+        ...describeMethod(entry),
+        ...describeFirstPreferences(decisions, proposal, endUs),
+        ...describeTieOf(decisions, proposal, endUs),
+      ]
     : [];
   return [...(counting.length > 1 ? [] : explainCount(proposal, endUs)), ...counting.map((text) => [text])];
 }

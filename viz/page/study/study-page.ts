@@ -1,4 +1,5 @@
 /** The page of a study. */
+import { explainStudyIncomes, isByIncome } from '../../figures/incomes.ts';
 import { companionOf, labelOf } from '../../../sim/study/metric.ts';
 import { counted, formatNumber } from '../../figures/chart.ts';
 import { MAX_LINES, QUANTITIES } from '../../figures/months.ts';
@@ -24,7 +25,11 @@ export function showStudy(root: HTMLElement, study: StudyData, viewer: Viewer | 
   root.append(headerOf(study, viewer));
   const pick = study.metrics.length === 0 ? null : showMetric(root, study, origin, panel, viewer !== null);
   if (study.months.length > 0) showMonths(root, study, origin);
-  if (pick !== null) root.append(sectionOf('metrics', 'All metrics', ...overviewTables(study, pick)));
+  const incomes = study.metrics.some(isByIncome)
+    ? [element('p', 'muted', `“Poorest” and “richest”: ${explainStudyIncomes(study)}`)]
+    : [];
+  if (pick !== null)
+    root.append(sectionOf('metrics', 'All metrics', ...incomes, ...overviewTables(study, pick)));
   if (study.failures.length > 0) root.append(failuresOf(study, panel));
   root.append(...assumptionsOf(study), panel.root);
 }
@@ -112,9 +117,11 @@ function showMetric(
   );
   follow(picker, (metric) => {
     const companion = companionOf(metrics, metrics[metric]);
-    meaning.textContent =
-      metrics[metric].meaning +
-      (companion === undefined ? '' : `. Read it with “${labelOf(companion)}” in the table below.`);
+    const hints = [
+      ...(companion === undefined ? [] : [`Read it with “${labelOf(companion)}” in the table below.`]),
+      ...(isByIncome(metrics[metric]) ? [explainStudyIncomes(study)] : []),
+    ];
+    meaning.textContent = metrics[metric].meaning + (hints.length === 0 ? '' : `. ${hints.join(' ')}`);
     const own = { ...origin, fileStem: `${origin.fileStem}-${metrics[metric].column}` };
     showCharts(charts, metricCharts(study, metric), own, ({ variant, run }) =>
       panel.open(variants[variant].label, variants[variant].runs[run]),
