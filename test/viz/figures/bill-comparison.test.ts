@@ -49,7 +49,7 @@ describe("a comparison with today's bills", () => {
     ).replace('duration: 6mo', 'duration: 8mo');
     const withGuests = (count: number): AggregateResult =>
       simulate(
-        `${text}demands: { short: { gaps: [1, 1], contextTokens: [800, 800], generatedTokens: [200, 200] } }\nusers: [{ in: town, people: ${count}, rate: 5/d, until: 4mo, demand: short, asks: [{ model: chat }] }]`,
+        `${text}demands: { short: { gaps: [100%, 100%], contextTokens: [800, 800], generatedTokens: [200, 200] } }\nusers: [{ in: town, people: ${count}, rate: 5/d, until: 4mo, demand: short, asks: [{ model: chat }] }]`,
       );
     const run = withGuests(2);
     expect(
