@@ -5,6 +5,7 @@ import { formatDuration } from '../../formats/units.ts';
 import { listCalendarWarnings } from '../../sim/aggregate/calendar.ts';
 import { listAssemblyWarnings } from '../../sim/aggregate/assembly-input.ts';
 import { listIgnoredInput } from '../../sim/aggregate/coverage.ts';
+import { AggregateSimulation } from '../../sim/aggregate/simulation.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
 import { findOversizedPods } from '../../sim/base/pod-sizes.ts';
 import { findScenarioShareWarnings } from '../../sim/scenario/governance/resolve-governance.ts';
@@ -72,8 +73,20 @@ function listWarnings(scenario: ResolvedScenario): string[] {
   const finders =
     scenario.aggregate === undefined
       ? [findMemoryShortage, findSinglePoints, findOversizedPods, findScenarioShareWarnings]
-      : [listIgnoredInput, listAssemblyWarnings, listCalendarWarnings, findScenarioShareWarnings];
+      : [
+          listIgnoredInput,
+          listAssemblyWarnings,
+          listCalendarWarnings,
+          findScenarioShareWarnings,
+          listStartWarnings,
+        ];
   return finders.flatMap((find) => find(scenario) ?? []);
+}
+
+/** Returns the warnings with which a run starts, if a table gives incomes. Only today's bills show that one is too low. */
+function listStartWarnings(scenario: ResolvedScenario): string[] {
+  if (scenario.workloads.every(({ members }) => members?.incomeMicros === undefined)) return [];
+  return [...new AggregateSimulation(scenario).context.warnings.values()];
 }
 
 function describeScenario({ clusters, nodes, durationUs, workloads, faults }: ResolvedScenario): string {

@@ -27,6 +27,11 @@ export interface BillRecord {
   /** `billsAfter` and `payMore` if no member changed their use. */
   readonly billsAtSameUse: number;
   readonly payMoreAtSameUse: number;
+  /** The part of `billsAfter` that is assumed to go unpaid, and the members who owe it. */
+  readonly unpaid: number;
+  readonly debtors: number;
+  /** Members whose income in a table gives a budget below today's bill. */
+  readonly lowIncomes: number;
 }
 
 /** The sets of members whose use can be isolated from some sums of bills. */
@@ -76,7 +81,7 @@ export function compareBills(
       cohorts: cohorts.map(({ cohort, group }) => ({
         group,
         ...quintilesOfCohort(cohort),
-        ...sumBills(forecast, places.get(cohort)!),
+        ...sumBills(forecast, places.get(cohort)!, coinMicros),
       })),
       exposure: {
         bills: [
@@ -128,6 +133,7 @@ function useChargesOf(
 function sumBills(
   { before, after }: TariffForecast,
   places: readonly number[],
+  coinMicros: number,
 ): Omit<BillRecord, 'group' | 'quintile' | 'useQuintile'> {
   const count = (test: (at: number) => boolean): number => sumOf(places, (at) => Number(test(at)));
   const requestsOf = ({ lifeline, others }: MemberForecast): number => lifeline + others;
@@ -143,5 +149,9 @@ function sumBills(
     responding: count((at) => Math.abs(requestsOf(after[at]) - requestsOf(before[at])) > 1e-6),
     billsAtSameUse: sumOf(places, (at) => after[at].sameUseMicros) / MICROS,
     payMoreAtSameUse: count((at) => after[at].sameUseMicros > before[at].billMicros),
+    unpaid: sumOf(places, (at) => after[at].unpaidMicros) / MICROS,
+    // Rounding alone can take a bill less than a coin beyond the budget.
+    debtors: count((at) => after[at].unpaidMicros >= coinMicros),
+    lowIncomes: count((at) => before[at].hasLowIncome),
   };
 }

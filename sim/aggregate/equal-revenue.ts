@@ -30,14 +30,14 @@ export interface EqualRevenueRecord {
   /** All prices of the resulting tariff. Those of the blocks are per 1,000 tokens. */
   readonly fixed: number;
   readonly blockPrices: readonly number[];
-  /** The forecast monthly revenue under the reference, and under the resulting tariff. */
+  /** The forecast sum of the monthly bills under the reference, and under the resulting tariff. */
   readonly target: number;
   readonly revenue: number;
   /** The result in words. */
   readonly text: string;
 }
 
-/** One cluster's searches. Revenue is what the month's subscribers would pay if all their requests were answered. */
+/** One cluster's searches. Revenue is the sum of the month's bills, paid or not, if all requests are answered. */
 export class EqualRevenue {
   readonly records: EqualRevenueRecord[] = [];
   private readonly context: RunContext;
@@ -129,7 +129,7 @@ export class EqualRevenue {
 
   private forecastRevenue(tariff: TariffTerms): number {
     let micros = 0;
-    this.cluster.subscribers.forecastEach(tariff, (_bill, _value, paidMicros) => (micros += paidMicros));
+    this.cluster.subscribers.forecastEach(tariff, (billMicros) => (micros += billMicros));
     return micros;
   }
 }

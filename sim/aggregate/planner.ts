@@ -120,6 +120,12 @@ export class Planner {
     return this.people.hasBudget[i] === 0 ? Infinity : (this.habits[i]?.billMicros ?? 0);
   }
 
+  /** Returns true if the income in a member's table gives a budget below today's bill. */
+  hasLowIncome({ group, from, spendsPpm }: Span, i: number): boolean {
+    const incomeMicros = group.workload.members?.incomeMicros?.[i - from] ?? null;
+    return incomeMicros !== null && (incomeMicros * spendsPpm) / MICROS < this.habits[i]!.billMicros;
+  }
+
   /** Calls `visit` with the plan of each person of a group under a tariff. */
   planSpan(
     span: Span,

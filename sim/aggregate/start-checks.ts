@@ -42,6 +42,18 @@ export class StartChecks {
       if (tariff.equalRevenue === undefined) this.check(tariff, tariff === tariffs[0]);
   }
 
+  /** An income also sets the worth of an answer, so a wrong one can decide a vote. */
+  checkIncomes(): void {
+    let count = 0;
+    for (const span of [...this.groups.values()].flat())
+      for (let i = span.from; i < span.until; i++) if (this.planner.hasLowIncome(span, i)) count++;
+    if (count > 0)
+      this.context.warn(
+        `${this.planner.current.cluster}, low incomes`,
+        `for ${count} of the members, today's bill exceeds the budget ("spends" times the table's income), so they never pay more than today; check these incomes, and leave the cell empty if one is unknown`,
+      );
+  }
+
   check(tariff: NamedTariff, isFirst = false): void {
     for (const [name, spans] of this.groups) {
       const { people, losing, requests } = this.forecast(spans, tariff, false);

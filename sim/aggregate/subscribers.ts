@@ -65,6 +65,10 @@ export interface MemberForecast {
   readonly billMicros: number;
   /** The bill without the member's response to the prices. */
   readonly sameUseMicros: number;
+  /** The part of the bill that the member would not pay. */
+  readonly unpaidMicros: number;
+  /** True if the income in the member's table gives a budget below today's bill. */
+  readonly hasLowIncome: boolean;
 }
 
 const churn = (behaviour: ChurnBehaviour, view: SubscriberView, context: AggregateContext): number =>
@@ -101,6 +105,7 @@ export class Subscribers {
     );
     this.plans = new Float64Array(FIELDS * count);
     this.startChecks = new StartChecks(context, this.planner, spans);
+    this.startChecks.checkIncomes();
     this.startChecks.checkTariffs(economy);
   }
 
@@ -150,20 +155,14 @@ export class Subscribers {
     return { charged, surplus: value - charged };
   }
 
-  /**
-   * Calls `visit` with each subscriber's forecast bill and the value of their answers, in the order of `listMembers`.
-   * `paidMicros` is the part of the bill that they would pay.
-   */
-  forecastEach(
-    tariff: TariffTerms,
-    visit: (billMicros: number, value: number, paidMicros: number) => void,
-  ): void {
+  /** Calls `visit` with each subscriber's forecast bill and the value of their answers, in the order of `listMembers`. */
+  forecastEach(tariff: TariffTerms, visit: (billMicros: number, value: number) => void): void {
     for (const span of this.activeSpans)
       this.planner.planSpan(span, tariff, (i, wants, plan) => {
         if (this.status[i] !== SUBSCRIBED) return;
         const tokens = Math.round(plan.others * wants.tokens);
         const { micros } = billTotal(tariff, this.planner.prepaidOf(span, i), tokens);
-        visit(micros, plan.lifelineValue + plan.othersValue, this.paymentOf(i, span.spendsPpm, micros));
+        visit(micros, plan.lifelineValue + plan.othersValue);
       });
   }
 
@@ -179,7 +178,10 @@ export class Subscribers {
         const usual = today?.[forecasts.length] ?? plan;
         // Another lifeline moves some of the same requests into the bill, or out of it.
         const sameUseMicros = billFor(Math.max(0, usual.others + (usual.lifeline - lifeline)));
-        forecasts.push({ lifeline, others, billMicros: billFor(others), sameUseMicros });
+        const billMicros = billFor(others);
+        const unpaidMicros = billMicros - this.paymentOf(i, span.spendsPpm, billMicros);
+        const hasLowIncome = this.planner.hasLowIncome(span, i);
+        forecasts.push({ lifeline, others, billMicros, sameUseMicros, unpaidMicros, hasLowIncome });
       });
     return forecasts;
   }

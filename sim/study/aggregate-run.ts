@@ -208,6 +208,9 @@ export function storedAggregateRun(scenario: ResolvedScenario, result: Aggregate
   if (result.assembly !== undefined) tables.push(tableOf('assembly', run, ASSEMBLY, result.assembly));
   if (result.ballots !== undefined) tables.push(tableOf('ballots', run, BALLOTS, result.ballots));
   const decided = hashDecisions(result.votes);
+  const missedRevenues = (result.equalRevenue ?? [])
+    .filter(({ isReached }) => !isReached)
+    .map(({ tariff, target, revenue }) => ({ tariff, target, revenue }));
   return {
     run,
     seed,
@@ -217,6 +220,7 @@ export function storedAggregateRun(scenario: ResolvedScenario, result: Aggregate
     measurements,
     ...(decided && { decided }),
     ...(result.incomes?.length ? { incomes: describeIncomes(result.incomes) } : {}),
+    ...(missedRevenues.length > 0 && { missedRevenues }),
     tables,
   };
 }

@@ -26,7 +26,7 @@ export interface VariantReport extends RunLabel {
   readonly pieceUs?: number;
   /** Variants share this number if their scenarios set the same amount of demand. Absent in older studies. */
   readonly demandGroup?: number;
-  readonly runs: readonly Pick<RunResult, 'run' | 'seed' | 'digest' | 'verdict'>[];
+  readonly runs: readonly Pick<RunResult, 'run' | 'seed' | 'digest' | 'verdict' | 'missedRevenues'>[];
   /** The warnings of its runs. Absent in studies from before 0.3.0. */
   readonly warnings?: readonly VariantWarning[];
   readonly measures: VariantAnalysis['measures'];
@@ -131,7 +131,13 @@ export function reportResults(
         ...(demandGroup === undefined ? {} : { demandGroup }),
         runs: results[i]
           .filter((one) => one !== null)
-          .map(({ run, seed, digest, verdict }) => ({ run, seed, digest, verdict })),
+          .map(({ run, seed, digest, verdict, missedRevenues }) => ({
+            run,
+            seed,
+            digest,
+            verdict,
+            ...(missedRevenues && { missedRevenues }),
+          })),
         warnings: countWarnings(results[i]),
         measures,
         ...(base === i ? {} : { base: variants[base].name, differences }),

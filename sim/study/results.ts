@@ -25,6 +25,7 @@ export function compactResultOf({
   measurements,
   decided,
   incomes,
+  missedRevenues,
 }: RunResult): CompactResult {
   const numbers: number[] = [];
   for (const { value, numerator, denominator } of measurements)
@@ -41,6 +42,7 @@ export function compactResultOf({
     numbers,
     ...(decided && { decided }),
     ...(incomes && { incomes }),
+    ...(missedRevenues && { missedRevenues }),
   };
 }
 

@@ -24,6 +24,16 @@ export interface RunResult {
   readonly decided?: DecisionHashes;
   /** A sentence that says where the incomes come from. Present if an aggregate run has people. */
   readonly incomes?: string;
+  /** Present if a tariff missed equal revenue. */
+  readonly missedRevenues?: readonly MissedRevenue[];
+}
+
+/** A tariff for which no price yields the revenue of the tariff in force. */
+export interface MissedRevenue {
+  readonly tariff: string;
+  /** The monthly revenue of the tariff in force, and that at the closest price. */
+  readonly target: number;
+  readonly revenue: number;
 }
 
 /** One run as a study stores it on disk. It is plain data. */

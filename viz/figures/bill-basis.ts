@@ -1,15 +1,26 @@
-/** Says what a comparison of bills rests on: its month, the assumed change in use, and equal revenue. */
+/** Says what a comparison of bills rests on: its month, the assumed change in use, budgets, and equal revenue. */
 import { sum } from 'd3-array';
 import type { BillRecord } from '../../sim/aggregate/bill-comparison.ts';
 import type { EqualRevenueRecord } from '../../sim/aggregate/equal-revenue.ts';
 import type { ComparedTariff, TariffChoice } from '../../sim/aggregate/tariff-choices.ts';
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
-import { orderTariffs } from './bills.ts';
+import { formatCents, orderTariffs } from './bills.ts';
 import { formatNumber } from './chart.ts';
 import { quoteTariff } from './names.ts';
 
 /** More misses than this are counted instead of told. */
 const MAX_MISSES = 3;
+/** A smaller unpaid share of the bills is not mentioned. */
+const NOTABLE_UNPAID = 0.01;
+
+type WriteCount = (count: number, members: number) => string;
+
+export function totalOf(
+  tariffs: readonly ComparedTariff[],
+  field: Exclude<keyof BillRecord, 'group'>,
+): number {
+  return sum(tariffs, ({ cohorts }) => sum(cohorts, (one) => one[field]));
+}
 
 export function describeMonth(tariffs: readonly ComparedTariff[]): string {
   const [month, ...others] = new Set(tariffs.map((one) => one.month));
@@ -17,14 +28,39 @@ export function describeMonth(tariffs: readonly ComparedTariff[]): string {
   return `These figures are for the members and demand of ${when}`;
 }
 
+export function describeBasis(tariffs: readonly ComparedTariff[], currency: string): string {
+  return [describeUse(tariffs, currency), ...describeUnpaid(tariffs, currency)].join(' ');
+}
+
+/** Says how much of the bills is assumed to go unpaid, if that is notable. */
+export function describeUnpaid(tariffs: readonly ComparedTariff[], currency: string): string[] {
+  const unpaid = totalOf(tariffs, 'unpaid');
+  const share = unpaid / totalOf(tariffs, 'billsAfter');
+  if (!(share >= NOTABLE_UNPAID)) return [];
+  return [
+    `Of the new bills, ${formatCents(unpaid)}\u00a0${currency} a month (${Math.round(100 * share)}\u00a0%) is assumed to go unpaid, by members who cannot or do not pay in full.`,
+  ];
+}
+
+/** Warns of members whose income gives a budget below today's bill. */
+export function describeLowIncomes(
+  tariffs: readonly ComparedTariff[],
+  writeCount: WriteCount = (count) => formatNumber(count),
+): string[] {
+  const count = totalOf(tariffs, 'lowIncomes');
+  if (count === 0) return [];
+  return [
+    `For ${writeCount(count, totalOf(tariffs, 'members'))} of the members, today's bill already exceeds the budget assumed from their income, so they cut their use or run up debt instead of paying more. Check these incomes in the table, where an empty cell means unknown.`,
+  ];
+}
+
 /** States the month and the assumed change in use, and then the result without that change. */
-export function describeBasis(
+export function describeUse(
   tariffs: readonly ComparedTariff[],
   currency: string,
-  writeCount: (count: number, members: number) => string = (count) => formatNumber(count),
+  writeCount: WriteCount = (count) => formatNumber(count),
 ): string {
-  const cohorts = tariffs.flatMap((one) => one.cohorts);
-  const total = (field: Exclude<keyof BillRecord, 'group'>): number => sum(cohorts, (one) => one[field]);
+  const total = (field: Exclude<keyof BillRecord, 'group'>): number => totalOf(tariffs, field);
   if (total('responding') === 0) return `${describeMonth(tariffs)}, at unchanged use.`;
   const more = total('payMoreAtSameUse');
   const who = more === 0 ? 'nobody' : writeCount(more, total('members'));

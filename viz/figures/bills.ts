@@ -95,9 +95,14 @@ export function meanBillsOf(cohorts: readonly BillRecord[], part: Part): MeanBil
   };
 }
 
+/** A change is the difference of the rounded means, so that each row adds up and all pages agree. */
+export function roundToCents({ before, after, ...rest }: MeanBills): MeanBills {
+  return { ...rest, before: Math.round(100 * before) / 100, after: Math.round(100 * after) / 100 };
+}
+
 /** Leaves out the parts that have no members in the tariff's month. */
 export function listMeanBills(cohorts: readonly BillRecord[], parts: readonly Part[]): MeanBills[] {
-  return parts.map((part) => meanBillsOf(cohorts, part)).filter(({ members }) => members > 0);
+  return parts.map((part) => roundToCents(meanBillsOf(cohorts, part))).filter(({ members }) => members > 0);
 }
 
 /** Compares the two ends of a split by use or income, or the groups whose bills rise and fall most. Skips merged rows. */
@@ -154,7 +159,7 @@ export function listBillRows({ cohorts }: ComparedTariff, splits: readonly Split
   return parts
     .filter((part) => sumPart(cohorts, part, 'members') > 0)
     .map((part) => {
-      const { label, members, before, after } = meanBillsOf(cohorts, part);
+      const { label, members, before, after } = roundToCents(meanBillsOf(cohorts, part));
       return [
         label,
         formatNumber(members),

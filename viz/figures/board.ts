@@ -8,7 +8,15 @@ import type { ComparedTariff, TariffChoice } from '../../sim/aggregate/tariff-ch
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import type { AggregateRun } from './aggregate-charts.ts';
 import type { Opening } from './aggregate-summary.ts';
-import { describeBasis, describeMiss, describeMonth, nameReference } from './bill-basis.ts';
+import {
+  describeLowIncomes,
+  describeMiss,
+  describeMonth,
+  describeUnpaid,
+  describeUse,
+  nameReference,
+  totalOf,
+} from './bill-basis.ts';
 import {
   countMembers,
   describePrices,
@@ -20,6 +28,7 @@ import {
   listMeanBills,
   meanBillsOf,
   orderTariffs,
+  roundToCents,
   type MeanBills,
   type Split,
 } from './bills.ts';
@@ -113,10 +122,14 @@ function describeCluster(run: AggregateRun, choice: TariffChoice): BoardCluster 
       payers:
         countMembers(cohorts) < MIN_MEMBERS
           ? `In month ${tariff.month}, there are too few members for a comparison.`
-          : `${describePayers(tariff)} ${describeSafeBasis(tariff, selection, run.currency)}`,
+          : [
+              describePayers(tariff),
+              describeSafeBasis(tariff, selection, run.currency),
+              ...describeSafeUnpaid(tariff, selection, run.currency),
+            ].join(' '),
       everyone: isSafe ? roundToCents(meanBillsOf(cohorts, everyoneOf(cohorts))) : null,
       splits: isSafe
-        ? splits.map(({ split, parts }) => ({ split, rows: listMeanBills(cohorts, parts).map(roundToCents) }))
+        ? splits.map(({ split, parts }) => ({ split, rows: listMeanBills(cohorts, parts) }))
         : [],
     };
   });
@@ -127,10 +140,6 @@ function describeCluster(run: AggregateRun, choice: TariffChoice): BoardCluster 
     tariffs,
     notes,
   };
-}
-
-function roundToCents({ before, after, ...rest }: MeanBills): MeanBills {
-  return { ...rest, before: Math.round(100 * before) / 100, after: Math.round(100 * after) / 100 };
 }
 
 function describePayers({ name, cohorts }: ComparedTariff): string {
@@ -147,12 +156,27 @@ function describePayers({ name, cohorts }: ComparedTariff): string {
 
 function describeSafeBasis(tariff: ComparedTariff, { safeAtSameUse }: Selection, currency: string): string {
   if (safeAtSameUse.includes(tariff) || tariff.cohorts.every(({ responding }) => responding === 0))
-    return describeBasis([tariff], currency, maskCount);
+    return describeUse([tariff], currency, maskCount);
   const more = sum(tariff.cohorts, ({ payMoreAtSameUse }) => payMoreAtSameUse);
   return (
     `${describeMonth([tariff])}, and assume a change in use that is withheld to protect a small group. ` +
     `At unchanged use, ${maskCount(more, countMembers(tariff.cohorts))} would pay more.`
   );
+}
+
+/**
+ * A higher fixed charge only adds debtors. So if two tariffs' debtors differ by a few, the difference of the unpaid
+ * amounts would reveal their budgets, and with them their incomes.
+ */
+function describeSafeUnpaid(tariff: ComparedTariff, { safe }: Selection, currency: string): string[] {
+  const sentences = describeUnpaid([tariff], currency);
+  const debtors = totalOf([tariff], 'debtors');
+  const earlier = safe.slice(0, safe.indexOf(tariff)).map((one) => totalOf([one], 'debtors'));
+  const isSafe =
+    safe.includes(tariff) && debtors >= MIN_MEMBERS && !earlier.some((one) => isFew(Math.abs(debtors - one)));
+  return isSafe || sentences.length === 0
+    ? sentences
+    : ['Part of the new bills is assumed to go unpaid. The amount is withheld to protect a small group.'];
 }
 
 function maskCount(count: number, members: number): string {
@@ -175,7 +199,7 @@ function describeSafePrices(
     : `The prices are withheld, because the search for equal revenue could reveal the use of fewer than ${MIN_MEMBERS} members.`;
 }
 
-/** The record's own text has exact payments, whose difference from the bills could be one member's. */
+/** The record's own text has exact sums, which have not passed the checks for small groups. */
 function describeFoundPrice(choice: TariffChoice, found: EqualRevenueRecord): string {
   const price = { fixed: 'monthly charge', blocks: 'price of use' }[found.moved] ?? `price of ${found.moved}`;
   return found.isReached
@@ -212,6 +236,7 @@ function openingOf(
         ? `In the simulation of ${outcome.slice('In '.length)}`
         : `In the simulation, ${uncapitalize(outcome)}`,
       featured.payers,
+      ...describeLowIncomes([findFeatured(choice)], maskCount),
     ],
     why: [
       ...splits.flatMap(({ split, rows }) => describeSplit(split, rows, run.currency)),

@@ -125,7 +125,8 @@ export function meansChart(study: StudyData, metric: number): Chart {
 export function effectsChart(study: StudyData, metric: number): Chart | null {
   const { variants, factors, isDesign, comparisons } = study;
   const compared = [...variants.keys()].filter((i) => variants[i].base !== null);
-  if (compared.length === 0) return null;
+  // A baseline without a value leaves no difference to draw.
+  if (compared.every((i) => variants[i].effects[metric] === null)) return null;
   const [shown, note] = choose(compared, (i) => variants[i].effects[metric]?.mean);
   const rows = shown.map((variant): Row => {
     const { label, effects, runs, base } = variants[variant];

@@ -2,12 +2,13 @@
 import { groups, sum } from 'd3-array';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { BillRecord } from '../../sim/aggregate/bill-comparison.ts';
-import type { TariffChoice, TariffVote } from '../../sim/aggregate/tariff-choices.ts';
+import type { ComparedTariff, TariffChoice, TariffVote } from '../../sim/aggregate/tariff-choices.ts';
 import { FIRST_TARIFF, isAdoption } from '../../sim/aggregate/tariff-name.ts';
 import { hasUseSplit } from './aggregate-charts.ts';
-import { describeBasis, describeMisses } from './bill-basis.ts';
+import { describeBasis, describeLowIncomes, describeMisses } from './bill-basis.ts';
 import {
   countMembers,
+  describePrices,
   describeSplit,
   describeTotal,
   everyoneOf,
@@ -144,21 +145,46 @@ function describeBills(run: AggregateResult, cohorts: readonly BillRecord[]): st
   ];
 }
 
-function describeOneCluster(run: AggregateResult, choice: TariffChoice): Decision {
-  const featured = findFeatured(choice);
-  const { name, cohorts } = featured;
-  const outcome = describeOutcome(choice, run.months.at(-1)?.month ?? 0);
-  const votes = [...describeSupport(choice), ...describeOtherVotes(choice)];
-  if (countMembers(cohorts) === 0) return { what: [outcome], why: votes };
+/** Says who pays more or less under a tariff, and how the mean bills change. */
+function compareWithToday(run: AggregateResult, choice: TariffChoice, tariff: ComparedTariff): Decision {
+  const { name, cohorts } = tariff;
+  if (countMembers(cohorts) === 0) return { what: [], why: [] };
   const [first, ...bills] = describeBills(run, cohorts);
   return {
     what: [
-      outcome,
-      describePayers(cohorts, quoteTariff(name), choice.adopted !== null),
-      describeBasis([featured], run.currency),
+      describePayers(cohorts, quoteTariff(name), name === choice.adopted?.name),
+      describeBasis([tariff], run.currency),
+      ...describeLowIncomes([tariff]),
     ],
-    why: [...votes, `Under ${quoteTariff(name)}, ${uncapitalize(first)}`, ...bills],
+    why: [`Under ${quoteTariff(name)}, ${uncapitalize(first)}`, ...bills],
   };
+}
+
+/** Gives the rival, prices and bills of a vote's tariff. A run keeps prices and bills only for the last vote on each. */
+export function explainTariffVote(run: AggregateResult, choice: TariffChoice, vote: TariffVote): string[] {
+  const isDeciding = vote === findDecidingVote(choice);
+  const outcome = isDeciding
+    ? describeOutcome(choice, run.months.at(-1)?.month ?? 0)
+    : `${capitalize(describeVote(vote, false))}.`;
+  const tariff = choice.tariffs.find(({ name }) => name === vote.tariff);
+  if (tariff === undefined || vote !== choice.votes.findLast((one) => one.tariff === vote.tariff))
+    return [outcome];
+  const { what, why } = compareWithToday(run, choice, tariff);
+  return [
+    outcome,
+    `${capitalize(TODAY)} costs ${describePrices(choice.today, run.currency)}.`,
+    `${quoteTariff(tariff.name)} costs ${describePrices(tariff, run.currency)}.`,
+    ...(tariff.equalRevenue === null ? [] : [tariff.equalRevenue.text]),
+    ...what,
+    ...why,
+  ];
+}
+
+function describeOneCluster(run: AggregateResult, choice: TariffChoice): Decision {
+  const outcome = describeOutcome(choice, run.months.at(-1)?.month ?? 0);
+  const votes = [...describeSupport(choice), ...describeOtherVotes(choice)];
+  const { what, why } = compareWithToday(run, choice, findFeatured(choice));
+  return { what: [outcome, ...what], why: [...votes, ...why] };
 }
 
 function describeSeveralClusters(run: AggregateResult, choices: readonly TariffChoice[]): Decision {
@@ -187,6 +213,7 @@ function describeSeveralClusters(run: AggregateResult, choices: readonly TariffC
       ...what,
       describePayers(cohorts, winners.length > 1 ? 'the new tariffs' : 'the new tariff', true),
       describeBasis(changed.map(findFeatured), run.currency),
+      ...describeLowIncomes(changed.map(findFeatured)),
     ],
     why: [...why, ...describeBills(run, cohorts)],
   };

@@ -1,30 +1,32 @@
-/** Explains a proposal of an aggregate run, from votes.csv and ballots.csv. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+/** Explains a proposal of an aggregate run, from its vote, its ballots and the bills under its tariff. */
 import type { RankedBallotRecord, VoteRecord } from '../../sim/aggregate/records.ts';
 import { countFirstPreferences, describeMethod, describeSeats } from '../decisions/election-text.ts';
 import { describeAggregateTie } from '../decisions/election-ties.ts';
 import { formatNumber } from '../figures/chart.ts';
-import { readRows, recordOf } from './csv-rows.ts';
+import { explainTariffVote } from '../figures/tariff-decision.ts';
+import { readAggregateRun } from './aggregate-reader.ts';
 import type { Reasons } from '../why/explain.ts';
 import { listOf } from '../words/lists.ts';
 
 /** @throws ViewError if a table is unreadable */
 export async function explainAggregateProposal(folder: string, name: string): Promise<Reasons> {
-  const votes: VoteRecord[] = [];
-  await readRows(join(folder, 'votes.csv'), (row) => votes.push(recordOf(row) as VoteRecord) > 0);
+  const run = await readAggregateRun(folder);
+  const { votes, ballots = [], tariffChoices = [] } = run;
   const own = votes.filter(({ proposal }) => proposal === name);
   if (own.length === 0) return { names: [...new Set(votes.map(({ proposal }) => proposal))] };
-  const ballots: RankedBallotRecord[] = [];
-  const path = join(folder, 'ballots.csv');
-  if (existsSync(path)) await readRows(path, (row) => ballots.push(recordOf(row) as RankedBallotRecord) > 0);
-  const lines = own.flatMap((vote) =>
-    explainVote(
+  const explainTariff = ({ body }: VoteRecord): string[] => {
+    const choice = tariffChoices.find(({ cluster }) => cluster === body);
+    const vote = choice?.votes.find(({ proposal }) => proposal === name);
+    return vote === undefined ? [] : ['', ...explainTariffVote(run, choice!, vote)];
+  };
+  const lines = own.flatMap((vote) => [
+    ...explainVote(
       vote,
       ballots.filter(({ body, proposal }) => body === vote.body && proposal === name),
       describeAggregateTie(vote, votes, ballots),
     ),
-  );
+    ...explainTariff(vote),
+  ]);
   return { lines: [`proposal ${name} in ${folder}`, ...lines] };
 }
 

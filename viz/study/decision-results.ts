@@ -1,8 +1,9 @@
-/** States what a study's runs decided, as plain counts: the adopted tariffs, and the winners of elections. */
-import { descending, sum } from 'd3-array';
+/** States what a study's runs decided, as plain counts: the adopted tariffs, missed revenues, and the winners of elections. */
+import { descending, greatest, sum } from 'd3-array';
 import type { Metric } from '../../sim/study/metric.ts';
 import type { StudyReport, VariantReport } from '../../sim/study/report.ts';
 import { counted, formatNumber } from '../figures/chart.ts';
+import type { NameOf } from './decision-effects.ts';
 import { listOf } from '../words/lists.ts';
 
 /** The unscoped metrics cover all assemblies. */
@@ -52,6 +53,28 @@ export function describeAdoptions(
     return `${result} in ${formatNumber(count)} of ${counted(total, isOnePerRun ? unit : 'assembly result')}`;
   });
   return listLargest(parts);
+}
+
+/** Returns a sentence for each tariff that missed equal revenue in some run. A study must open with these. */
+export function describeMissedRevenues({ variants }: StudyReport, nameOf: NameOf): string[] {
+  const all = variants.flatMap(({ runs }) => runs.flatMap(({ missedRevenues = [] }) => missedRevenues));
+  return [...new Set(all.map(({ tariff }) => tariff))].map((name) => {
+    const counts = variants.map(({ runs }) =>
+      sum(runs, ({ missedRevenues = [] }) => Number(missedRevenues.some(({ tariff }) => tariff === name))),
+    );
+    const names = counts.flatMap((count, i) => (count > 0 ? nameOf(i) : []));
+    const where = names.length === variants.length ? '' : `, with ${listLargest(names)}`;
+    const { revenue, target } = greatest(
+      all.filter(({ tariff }) => tariff === name),
+      (one) => Math.abs(one.revenue / one.target - 1),
+    )!;
+    const gap =
+      target === 0 ? '' : `up to ${formatNumber(Math.round(100 * Math.abs(revenue / target - 1)) || 1)} % `;
+    return (
+      `The tariff “${name}” misses equal revenue in ${formatNumber(sum(counts))} of ${counted(countRuns(variants), 'run')}${where}. ` +
+      `These runs use the closest price, which yields ${gap}${revenue < target ? 'less' : 'more'} than the tariff in force.`
+    );
+  });
 }
 
 /** Returns the tariff if a metric is its found price and no run adopts it. */

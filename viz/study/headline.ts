@@ -20,7 +20,12 @@ import {
   type Change,
   type NameOf,
 } from './decision-effects.ts';
-import { describeAdoptions, describeWinners, findLosingTariff } from './decision-results.ts';
+import {
+  describeAdoptions,
+  describeMissedRevenues,
+  describeWinners,
+  findLosingTariff,
+} from './decision-results.ts';
 
 /** The metrics of aggregate mode that count exits and insolvencies, in total or for one cluster. */
 const DEPARTURES = /^clusters (that left|insolvent)$|: (left|insolvent), %$/;
@@ -77,6 +82,7 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
   const adoptions = describeTariffs(study, change, nameOf);
   const isAboutIncome = metrics.some((one) => isByIncome(one) && effect.includes(subjectOf(one)));
   const sentences = [
+    ...describeMissedRevenues(study, nameOf),
     // An exit or insolvency matters more than the tariff.
     ...(departures.length > 0
       ? [effect, adoptions, decisions]

@@ -207,9 +207,14 @@ export class MemberTable {
     const batches: CsvTable[] = [];
     batches.push({ ...table, rows, batches });
     const months = (written.incomePer ?? (YEARLY.test(words) ? 'year' : 'month')) === 'year' ? 12 : 1;
-    return this.readNumbers(batches[0], 'income', MAX_INCOME).map((income) =>
-      Number.isNaN(income) ? null : Math.round((income * 1e6) / months),
-    );
+    const incomes = this.readNumbers(batches[0], 'income', MAX_INCOME);
+    // A spreadsheet's lookup returns 0 for an empty cell, and an income of 0 would make every answer worthless.
+    if (incomes.includes(0))
+      throw this.errorAt(
+        incomes.indexOf(0),
+        `the income is 0 in ${incomes.filter((one) => one === 0).length} of ${rows.length} rows; leave the cell empty if the income is unknown, or enter the amount that the member lives on`,
+      );
+    return incomes.map((income) => (Number.isNaN(income) ? null : Math.round((income * 1e6) / months)));
   }
 
   private checkIds(): void {

@@ -5,7 +5,7 @@ import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { testSeed } from '../../support/seeds.ts';
 import { load, TOWN } from './support.ts';
 
-/** Runs a town in which nobody leaves and every request is answered, so each month's revenue equals its forecast. */
+/** Runs a town in which nobody leaves and every request is answered, so each month's bills equal their forecast. */
 function run(tariffs: string, more = '', ...set: string[]) {
   const text = TOWN.replace(
     /^economy: .*$/m,
@@ -39,8 +39,8 @@ describe('tariffs at equal revenue', () => {
       assert.deepEqual(result.months, written.months);
       const [before, after] = written.months.slice(2, 4);
       assert.deepEqual([before.tariff, after.tariff], ['first', 'next']);
-      assertNear(found.target, before.revenue, 0.001);
-      assertNear(after.revenue, before.revenue, 0.001);
+      assertNear(found.target, before.charged, 0.001);
+      assertNear(after.charged, before.charged, 0.001);
       if (moved === 'blocks') assertNear(found.blockPrices[1], 2 * found.blockPrices[0], 0.001);
       if (moved === 'block 2') assert.equal(found.blockPrices[0], 0.003);
     });
@@ -52,7 +52,7 @@ describe('tariffs at equal revenue', () => {
       'aggregate.growth=30%',
     );
     assert.equal(equalRevenue![0].reference, 'rise');
-    assertNear(equalRevenue![0].target, months[8].revenue, 0.001);
+    assertNear(equalRevenue![0].target, months[8].charged, 0.001);
   });
 
   it("an assembly votes on each rival at the revenue of the tariff in force, whatever the earlier rival's", () => {
@@ -62,7 +62,7 @@ describe('tariffs at equal revenue', () => {
     );
     const [{ reference, revenue, price }] = equalRevenue!;
     assert.equal(reference, 'first');
-    assertNear(revenue, months[0].revenue, 0.001);
+    assertNear(revenue, months[0].charged, 0.001);
     const bills = assembly!.filter(({ proposal }) => proposal === 'metered').map((one) => one.billsAfter);
     assertNear(
       bills.reduce((sum, one) => sum + one),

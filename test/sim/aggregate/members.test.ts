@@ -52,7 +52,7 @@ describe('a table of members', () => {
 
   it('bills exactly the tokens beyond the stated lifeline, even above the budget', () => {
     const csv = `requests,input_tokens,output_tokens,lifeline_requests,lifeline_tokens,income
-90,70001,9000,40,1234,100\n7,600,77,7,677,0\n0,0,0,0,0,900\n4000,9000003,500000,20,30000,50`;
+90,70001,9000,40,1234,100\n7,600,77,7,677,1\n0,0,0,0,0,900\n4000,9000003,500000,20,30000,50`;
     const set = ['economy.lifeline=20', 'economy.blocks=[{ price: 0.01EUR }]'];
     const simulation = new AggregateSimulation(loadCoop(csv, TABLE, ...set));
     const [{ subscribers, tariff }] = simulation.clusters;

@@ -6,7 +6,7 @@ import { describeDecision } from '../../../viz/explorer/decision.ts';
 import { describeRun } from '../../../viz/explorer/explorable.ts';
 import { summarizeRun } from '../../../viz/figures/aggregate-summary.ts';
 import { billChart } from '../../../viz/figures/bill-chart.ts';
-import { describeSplit } from '../../../viz/figures/bills.ts';
+import { describeSplit, formatChange, listBillRows } from '../../../viz/figures/bills.ts';
 import { boardOf, type BoardCluster } from '../../../viz/figures/board.ts';
 import { COOPERATIVE, meteredBill, ROWS, tableOf, type Row } from '../support/member-table.ts';
 
@@ -111,6 +111,62 @@ describe("a comparison with today's bills", () => {
   });
 });
 
+describe('budgets', () => {
+  const FLAT = 'flat: { from: 3mo, fixed: 1EUR, blocks: [{ price: 0EUR }], equalRevenue: fixed }';
+  /** Today, `poor` members pay 11 EUR of a budget of 12 EUR, and the rest of 20 members pay 30 EUR. */
+  function runWith(poor: number, ...tariffs: string[]): AggregateResult {
+    const rows = range(20).map((i) =>
+      i < poor ? { group: 'homes', use: 100, income: 12 } : { group: 'homes', use: 2_000, income: 3_000 },
+    );
+    return simulate(withTariffs(...tariffs).replace('price: 0EUR', 'price: 0.01EUR'), rows);
+  }
+
+  it('do not raise the price at equal revenue, and every opening gives the unpaid amount', () => {
+    const run = runWith(8, FLAT);
+    // (8 × 11 + 12 × 30) / 20, of which eight members cannot pay 10.40 EUR.
+    expect(run.equalRevenue![0].price).to.equal(22.4);
+    for (const opening of openingsOf(run))
+      expect(opening).to.contain('83.20 EUR a month (19 %) is assumed to go unpaid');
+    for (const opening of openingsOf(simulate(COOPERATIVE))) expect(opening).not.to.match(/unpaid|budget/);
+  });
+
+  it("of fewer than five members cannot be derived from the board's page", () => {
+    const [own, board] = openingsOf(runWith(4, FLAT));
+    expect(own).to.contain('56.80 EUR a month');
+    expect(board).to.contain('go unpaid. The amount is withheld').and.not.to.contain('56.80');
+    // Only the member with an income of 16 EUR can pay one fee but not the other.
+    const rows = range(20).map((i) => ({
+      group: 'homes',
+      use: 100,
+      income: i < 6 ? 12 : i === 6 ? 16 : 900,
+    }));
+    const text = withTariffs('low: { from: 3mo, fixed: 15EUR }', 'high: { from: 3mo, fixed: 20EUR }');
+    const { tariffs } = boardFor(simulate(text, rows));
+    expect(tariffs.map(({ payers }) => payers.includes('amount is withheld'))).to.deep.equal([false, true]);
+  });
+
+  it("below today's bill are reported, and a new tariff does not cut the bill to them", () => {
+    const rows = range(20).map((i) => ({
+      group: i < 2 ? 'schools' : 'homes',
+      use: 900,
+      income: i < 2 ? 1 : 900,
+    }));
+    const run = simulate(COOPERATIVE, rows);
+    const schools = run.tariffChoices![0].tariffs[0].cohorts.filter(({ group }) => group === 'schools');
+    expect(sum(schools, (one) => one.billsAfter)).to.be.closeTo(2 * 10, 0.02);
+    expect(run.warnings.join()).to.contain("low incomes: for 2 of the members, today's bill exceeds");
+    const [own, board] = openingsOf(run);
+    expect(own).to.contain("For 2 of the members, today's bill already exceeds the budget");
+    expect(board).to.contain('For fewer than 5 of the members').and.to.contain('empty cell means unknown');
+  });
+
+  it('cannot come from an income of 0', () => {
+    expect(() => load(COOPERATIVE, ROWS.with(3, { ...ROWS[3], income: 0 }))).to.throw(
+      /income is 0 in 1 of 100 rows; leave the cell empty/,
+    );
+  });
+});
+
 describe("the board's amounts", () => {
   const groupRows = ({ tariffs }: BoardCluster) =>
     tariffs[0].splits.find(({ split }) => split === 'group')!.rows;
@@ -140,6 +196,23 @@ describe("the board's amounts", () => {
       'steep: { from: 3mo, fixed: 1EUR, blocks: [{ upTo: 1500000, price: 0.02EUR }, { price: 0.05EUR }] }',
     );
     expect(boardFor(simulate(text)).tariffs.filter(({ everyone }) => everyone !== null)).to.have.length(1);
+  });
+
+  it("give the same change as the run's table", () => {
+    // The mean goes from 10.006 to 14.003 EUR, so the change is 3.99 between the rounded means, but 4.00 otherwise.
+    const rows = range(10).map((i) => ({ group: 'homes', use: 1_000, income: 900 + i }));
+    const run = simulate(COOPERATIVE, rows);
+    const [tariff] = run.tariffChoices![0].tariffs;
+    const cohorts = tariff.cohorts.map((one) => ({
+      ...one,
+      billsBefore: 10.006 * one.members,
+      billsAfter: 14.003 * one.members,
+    }));
+    const tariffs = [{ ...tariff, cohorts }];
+    const { before, after } = boardFor({ ...run, tariffChoices: [{ ...run.tariffChoices![0], tariffs }] })
+      .tariffs[0].everyone!;
+    expect(listBillRows(tariffs[0], [])[0].slice(2, 5)).to.deep.equal(['10.01', '14.00', '+3.99']);
+    expect(formatChange(after - before)).to.equal('+3.99');
   });
 
   it('neither name nor feature the group that absorbs the only clinic', () => {

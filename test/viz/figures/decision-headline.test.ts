@@ -3,7 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { readStudy } from '../../../sim/study/study-folder.ts';
+import { metricCharts } from '../../../viz/figures/study-charts.ts';
+import { listVoteTables } from '../../../viz/figures/vote-tables.ts';
+import { readAggregateRun } from '../../../viz/study/aggregate-reader.ts';
+import { openStudy, readStudyData, VIEW_LIMITS } from '../../../viz/study/study-reader.ts';
 import { twoClustersText } from '../../sim/support/election-scenario.ts';
+import { COOPERATIVE, ROWS, tableOf } from '../support/member-table.ts';
 import { readCsv, watershed } from '../support/study-folders.ts';
 
 const town = (proposals: string): string => `
@@ -100,6 +105,34 @@ describe('decisions in a study', () => {
       .and.match(/privacy These results hold personal data\. .* show the names of groups/);
   });
 
+  it('open with a missed equal revenue, and have no chart of differences from a missing price', async () => {
+    writeFileSync(join(folder, 'members.csv'), tableOf(ROWS));
+    writeFileSync(join(folder, 'miss.yaml'), COOPERATIVE.replace('0.01EUR }]', '$&, equalRevenue: blocks'));
+    const text = output(
+      'sweep miss.yaml --set economy.tariffs.metered.fixed=12EUR,4EUR --seeds 1..2 --jobs 1 --out miss',
+    );
+    const study = await readStudyData(join(folder, 'miss'), openStudy(join(folder, 'miss')), VIEW_LIMITS);
+    for (const opening of [text, study.headline.text])
+      expect(opening).to.match(
+        /^The tariff “metered” misses equal revenue in 2 of 4 runs, with fixed\s?=\s?12EUR\. .* up to 20\s% more than/,
+      );
+    const price = study.metrics.findIndex(({ name }) => name.startsWith('price of metered'));
+    expect(metricCharts(study, price).map(({ title }) => title.split(': ').at(-1))).to.deep.equal([
+      'mean of each variant',
+    ]);
+  });
+
+  it("have their tariff's prices and bills in `why`, and doubtful incomes in `validate`", () => {
+    writeFileSync(join(folder, 'members.csv'), tableOf(ROWS.with(0, { ...ROWS[0], income: 5 })));
+    writeFileSync(join(folder, 'metered.yaml'), COOPERATIVE);
+    expect(output('validate metered.yaml')).to.include('warning: town, low incomes: for 1 of the members');
+    output('run metered.yaml --out metered');
+    expect(output('why metered proposal metered').replaceAll('\u00a0', ' '))
+      .to.include('“metered” costs 4.00 EUR a month, plus 0.01 EUR per 1,000 tokens.')
+      .and.match(/59 of 100 members (would )?pay less than today/)
+      .and.include('The sum of all bills falls from 1,000 to 914 EUR');
+  });
+
   it('say beside the metrics by income that the incomes are assumed', () => {
     const file = resolve('examples/assembly/metering.yaml');
     const assumed = 'Incomes are sampled from the default distribution, which is an assumption.';
@@ -120,7 +153,7 @@ describe('decisions in a study', () => {
       );
   });
 
-  it('are explained by `run` and `why` in aggregate mode', () => {
+  it('are explained by `run` and `why` in aggregate mode, and on the page', async () => {
     const report = output('run seats.yaml --out one');
     const [first, second, third] = readCsv(join(folder, 'one/votes.csv'))[1]['elected'].split('+');
     const winners = `elected ${first}, ${second} and ${third}`;
@@ -131,5 +164,12 @@ describe('decisions in a study', () => {
     expect(output('why one proposal election'))
       .to.include(`${winners}, but not`)
       .and.include(`${first}: ${firsts.length} `);
+    const [, elections, preferences] = listVoteTables(await readAggregateRun(join(folder, 'one')));
+    expect(elections.header).not.to.include('Yes');
+    expect(preferences.rows.map((row) => row.toSpliced(1, 1))).to.deep.include([
+      first,
+      String(firsts.length),
+      'elected by single transferable vote',
+    ]);
   });
 });

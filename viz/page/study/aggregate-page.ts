@@ -16,6 +16,7 @@ import { explainIncomes, isShown } from '../../figures/incomes.ts';
 import { QUANTITIES } from '../../figures/months.ts';
 import { labelOfMetric } from '../../figures/names.ts';
 import { markShift, SHIFT_MARK, withShiftLegend } from '../../figures/shifts.ts';
+import { listVoteTables } from '../../figures/vote-tables.ts';
 import type { Origin } from '../download/downloads.ts';
 import { element } from '../elements.ts';
 import { showCharts } from './chart-card.ts';
@@ -185,20 +186,11 @@ function sentenceOf({ text, section, quantity }: Sentence, { select }: Picker): 
 
 function showVotes(root: HTMLElement, run: AggregateRun, origin: Origin): void {
   if (run.votes.length === 0) return root.append(element('p', 'muted', 'No proposal came to a vote.'));
-  const rows = run.votes.map(
-    ({ body, proposal, month, outcome, yes, no, wantedBy, turnout, electorate, note }) => [
-      `${body}: ${proposal}`,
-      String(month),
-      outcome,
-      // An election has neither yes nor no votes, and its effect names the winners.
-      ...(wantedBy === null ? ['–', '–'] : [formatNumber(yes), formatNumber(no)]),
-      electorate === 0 ? '' : `${formatNumber((100 * turnout) / electorate)} %`,
-      note,
-    ],
-  );
   const charts = element('div', 'cards');
-  const header = ['Proposal', 'Month', 'Outcome', 'Yes', 'No', 'Turnout', 'Effect'];
-  root.append(...assemblyCards(run), charts, withProse(tableOf('All proposals', header, rows)));
+  const tables = listVoteTables(run).map(({ title, header, rows }) =>
+    withProse(tableOf(title, header, rows)),
+  );
+  root.append(...assemblyCards(run), charts, ...tables);
   showCharts(
     charts,
     [votesChart(run)].filter((chart) => chart !== null),
