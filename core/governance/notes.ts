@@ -46,13 +46,13 @@ export function noteSettings(step: GovernanceStep, state: Governance, before: Ac
       lateUs < LATE_US
         ? because('by-decision', decision)
         : because('by-late-decision', decision, Math.round(lateUs / 1_000_000));
-    const isBack = last !== undefined && heightOf(last) > heightOf(one);
+    const isBack = last !== undefined && (isRolledBack(state, last) || heightOf(last) > heightOf(one));
     const why = isBack ? endOf(state, last) : cause;
     noteSetting(step, state, one, last, why);
   }
   for (const last of before.settled.filter(isGoneBy))
     if (find(state.inForce, last) === undefined)
-      noteSetting(step, state, { ...last, value: null }, last, endOf(state, last));
+      noteSetting(step, state, { ...last, value: isOffByDefault(last) ? 0 : null }, last, endOf(state, last));
 }
 
 /** Reports each new difference between the cluster's decisions and its council's (R8.2-4). */
@@ -77,7 +77,17 @@ export function noteDivergences(
 }
 
 function endOf(state: Governance, last: DecidedSetting): Reason {
+  if (isRolledBack(state, last)) return because('decision-rolled-back');
   return because('decision-expired', nameDecision(state, last));
+}
+
+function isRolledBack({ archive }: Governance, { decision }: DecidedSetting): boolean {
+  return !archive.chain.names.includes(decision);
+}
+
+/** Returns true for a switch that only a decision turns on. */
+function isOffByDefault({ what }: DecidedSetting): boolean {
+  return ['join', 'protocol', 'ready', 'tariff', 'audits'].includes(CHANGES[what]);
 }
 
 function noteSetting(

@@ -42,6 +42,7 @@ export const GOVERNANCE = {
   'vote-count': (height: number, yes: number, no: number, abstained: number, electorate: number) =>
     `decision ${height}: ${yes} yes, ${no} no, ${abstained} abstained, of ${electorate} operators`,
   'decision-expired': (decision: string) => `because ${decision} expired`,
+  'decision-rolled-back': 'because a fork rolled back the previous decision',
   'instead-of': (value: string, previous: string) => `${value} instead of ${previous}`,
   'in-force': 'in force',
   decision: (title: string, height: number) => `“${title}” (decision ${height})`,

@@ -8,7 +8,8 @@ import { makeRoster } from '../../../core/governance/log/entries.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { admissionHash, admit } from '../../../core/trust/admission.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
-import { ANSWER } from '../../../core/schema/kinds.ts';
+import { ANSWER, NOTE_SETTING, type Noted } from '../../../core/schema/kinds.ts';
+import { explain } from '../../../core/wording/reason.ts';
 import { outlivesBackup } from '../../../core/schema/disk-records.ts';
 import { SECOND_US } from '../../support/rig.ts';
 import { tariffOf } from '../economy/fixtures.ts';
@@ -356,6 +357,27 @@ describe('governance of a cluster', () => {
       [5, 5, 5],
     ]);
     expect(assembly.bring({ decision: rival })).to.equal('operators have chosen another');
+  });
+
+  it('R8.2-5: a node reports a fork as the reason why a setting has ended', () => {
+    const assembly = new Assembly(3).found();
+    const rival = makeRival(assembly, 3, 50);
+    for (const [track, made] of [
+      ['policy', change('parameter', { name: 'retries', value: 5 })],
+      ['membership', change('audits', { value: 1 })],
+    ] as const) {
+      const proposal = assembly.propose(1, track, [made]);
+      for (const by of [1, 2, 3]) assembly.vote(by, proposal, true);
+      assembly.advance(200);
+    }
+    assembly.bring({ decision: rival });
+    assembly.advance(20);
+    const notes = assembly.rig.notes.map(({ body }) => body as Noted);
+    const reports = notes.filter(({ note }) => note === NOTE_SETTING).slice(-2);
+    expect(reports.map(({ model, why }) => `${model}: ${explain(why)}`)).to.deep.equal([
+      'retries: 2 instead of 5, because a fork rolled back the previous decision',
+      'audits: suspended, because a fork rolled back the previous decision',
+    ]);
   });
 
   it('R8.2-5: validators decide again after operators discard the branch on which they were locked', () => {
