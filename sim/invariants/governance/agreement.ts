@@ -53,10 +53,13 @@ export class DecisionAgreementCheck extends Guarantee {
     }
     this.checked++;
     if (first.entry === entry) return;
+    const position = `at height ${height} of ${scope.name}`;
     this.violateFor(
       { by: scope.cluster ?? scope.name },
       world,
-      `${node} and ${first.by} hold different decisions at height ${height} of ${scope.name}`,
+      node === first.by
+        ? `${node} replaces its decision ${position} with another`
+        : `${node} and ${first.by} hold different decisions ${position}`,
     );
   }
 }

@@ -59,6 +59,8 @@ export class DocumentPersistenceCheck extends InternalCheck {
   readonly watches = { handled: [GOVERNANCE_GOSSIP, GOVERNANCE_SUBMIT], ticks: true } as const;
   /** Keyed by node and scope. */
   private readonly shelves = new Map<string, StoredDocuments>();
+  /** The proposals that a node may have seen decided and then undecided since the last tick, keyed by node and proposal. */
+  private readonly rolledBack = new Set<string>();
   private hearings: Received[] = [];
   /** The governance states of logs that nodes followed at the last tick. */
   private followed: ReadonlySet<Governance> = new Set();
@@ -88,6 +90,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
 
   override onTick(world: World): void {
     const holdings = decidingNodes(world);
+    this.rolledBack.clear();
     for (const holding of holdings) this.compare(world, holding);
     const scopes = new Map(holdings.map(({ held, scope }) => [held, scope]));
     const sorted = new Map<Named, Sorted>();
@@ -127,6 +130,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
       unstored,
       isCharterStored: disk.records.has(`governance/${scope.key}/charter`),
     });
+    for (const id of findRolledBack(open, before?.open)) this.rolledBack.add(`${machine.index} ${id}`);
     if (before?.losses !== diskLosses) return;
     const isOfHead = before.head === chain.head;
     if (isOfHead) this.lookForDecision(world, machine, scope, chain.height);
@@ -174,7 +178,14 @@ export class DocumentPersistenceCheck extends InternalCheck {
       this.violate(world, `${spec.name} applies decision ${height} of ${of}, which is not on its disk`);
   }
 
-  private miss(world: World, { spec, node }: Machine, document: GovernanceDocument, how: string): void {
+  private miss(
+    world: World,
+    { spec, node, index }: Machine,
+    document: GovernanceDocument,
+    how: string,
+  ): void {
+    // The node dropped the ballot when it was counted, and holds the count instead.
+    if (document.ballot !== null && this.rolledBack.has(`${index} ${document.ballot.proposal}`)) return;
     const { what, by } = kindOf(document)!;
     const name = world.identities.names[world.identities.peerOf(node.pure.idOf(by))];
     this.violate(world, `${spec.name} ${how} a ${what} of ${name} but no longer has it`);
@@ -184,6 +195,16 @@ export class DocumentPersistenceCheck extends InternalCheck {
 /** Returns true if the log has forked. */
 function isContested(open: Named): boolean {
   return [...open.values()].some(({ decision, resolution }) => (decision ?? resolution) !== null);
+}
+
+/** Returns the open proposals whose counts a fork has moved out of the log, or kept out of it, since the last tick. */
+function findRolledBack(open: Named, before: Named | undefined): string[] {
+  const signatures = new Set<string>();
+  for (const [name, { decision }] of open)
+    if (decision?.entry.proposal && !before?.has(name)) signatures.add(decision.entry.proposal.signature);
+  return [...open].flatMap(([id, { proposal }]) =>
+    proposal && signatures.has(proposal.signature) ? [id] : [],
+  );
 }
 
 /** Changes that no other decision can invalidate. */

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { documentOf } from '../../../../core/governance/log/archive.ts';
+import { documentOf, nameOfDocument } from '../../../../core/governance/log/archive.ts';
 import { beginHeight } from '../../../../core/governance/consensus/consensus.ts';
 import type { Decision, GovernanceDocument, Vote } from '../../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../../core/governance/state.ts';
@@ -104,6 +104,17 @@ describe('governance invariants', () => {
       invariant.onTick(world);
       expect(invariant.violated).to.equal(losses === 0 ? 1 : 0);
     }
+  });
+
+  it('one-decision says so if a node replaces its own decision', () => {
+    const { world } = setDecided();
+    const invariant = new DecisionAgreementCheck(new Lineage());
+    invariant.onTick(world);
+    const { logs } = writtenBy(world.machines[0]!)!;
+    const log = logs.get('cluster')!;
+    logs.set('cluster', { ...log, chain: { names: [log.chain.names[0]!, 'other'] } });
+    invariant.onTick(world);
+    expect(invariant.breaches[0]!.what).to.match(/^\S+ replaces its decision at height 1 of .+ with another/);
   });
 
   it('ballots-counted detects a wrong count and a ballot that was never cast', () => {
@@ -296,6 +307,29 @@ describe('governance invariants', () => {
     expect(look()).to.deep.equal([]);
     archive.open.delete('ballot');
     expect(look()).to.deep.equal(['had']);
+  });
+
+  it('documents-kept accepts a dropped ballot only if a fork has just rolled back the count of its proposal', () => {
+    const { world, held } = setDecided();
+    const { open, decisions } = held[0]!.archive;
+    const { entry, votes } = decisions[0]!;
+    const proposal = documentOf({ proposal: entry.proposal });
+    open.set(nameOfDocument(world.machines[0]!.node.pure, proposal), proposal);
+    const isMissedAfter = (rolledBack: typeof entry): boolean => {
+      const invariant = new DocumentPersistenceCheck(new Lineage());
+      open.set('ballot', documentOf({ ballot: entry.ballots[0] }));
+      invariant.onTick(world);
+      open.delete('ballot');
+      open.set('rival', documentOf({ decision: { entry: rolledBack, votes } }));
+      invariant.onTick(world);
+      return invariant.breaches.length > 0;
+    };
+    expect(isMissedAfter(entry)).to.equal(false);
+    expect(isMissedAfter(entry), 'during a fork that was known before').to.equal(true);
+    open.delete('rival');
+    expect(isMissedAfter({ ...entry, proposal: { ...entry.proposal!, signature: 'another' } })).to.equal(
+      true,
+    );
   });
 
   it('documents-kept detects a delegation that is dropped in favour of older versions', () => {
