@@ -81,12 +81,21 @@ export function onPushPullAlarm(step: Step, membership: Membership): void {
   const lastCallUs = table.nextExpiryWallUs - RENEWAL_CHECK_US - now.wallUs;
   membership.nextSyncUs = now.monoUs + (lastCallUs > 0 ? Math.min(restUs, lastCallUs) : restUs);
   if (membership.isLeaving) return;
-  rememberMembers(step, membership);
+  if (!awaitsContacts(step, membership)) rememberMembers(step, membership);
   for (const peer of sampleMembers(node, 1)) askMembers(step, membership, peer);
   for (const peer of findExpiring(membership, now)) askMembers(step, membership, peer);
   const lost = sampleUnreachable(node, membership);
   if (lost !== null) askMembers(step, membership, lost);
   for (const peer of findLostSeeds(node, membership)) if (peer !== lost) askMembers(step, membership, peer);
+}
+
+/**
+ * Returns true if a stored contact may be a member that this node has not heard of since it started. Storing the
+ * incomplete table would make that member a stranger, whose requests get a final refusal.
+ */
+function awaitsContacts({ node, now }: Step, { table, isTold, startedUs }: Membership): boolean {
+  if (isTold || now.monoUs >= startedUs + node.config.parameters.forgetUs) return false;
+  return node.known.some(({ peer }) => peer !== null && table.find(peer) < 0);
 }
 
 /**

@@ -237,6 +237,30 @@ describe('sender authorisation', () => {
     expect(replies.find(({ kind }) => kind === kinds.REFUSED)!.body).to.include({ code: NOT_READY });
   });
 
+  it('keeps its stored contacts, and lets them retry, while a restarted node waits for a member list', () => {
+    const names = ['seed', 'restarted', 'unheard'];
+    const cluster = new Rig(
+      names.map((name) => ({ name, cluster: 'town', region: 'eu/fr', types: ['index'], seeds: ['seed'] })),
+    ).start();
+    const [, restarted, unheard] = names.map((name) => cluster.peer(name));
+    cluster.advance(60_000_000);
+    cluster.crash('unheard');
+    cluster.crash('restarted');
+    cluster.advance(60_000_000);
+    cluster.drops = ({ kind, to }) => kind === kinds.MEMBERS && to === restarted;
+    cluster.boot('restarted');
+    cluster.pump();
+    const codeAfter = (us: number): number => {
+      cluster.advance(us);
+      const body = { model: 'a', withBridges: false, minTrust: 1, allowedRegions: ['eu'] };
+      const replies = cluster.deliver(envelopeOf(kinds.FIND, unheard, restarted, body));
+      return (replies.find(({ kind }) => kind === kinds.REFUSED)!.body as kinds.Refused).code;
+    };
+    expect(codeAfter(120_000_000)).to.equal(NOT_READY);
+    expect(cluster.node('restarted').membership!.table.liveCount).to.equal(2);
+    expect(codeAfter(cluster.node('restarted').config.parameters.forgetUs)).to.equal(NOT_ADMITTED);
+  });
+
   it('accepts users’ own requests only at a gateway', () => {
     const compute = rig.node('compute-1');
     for (const { kind, isOfUsers, name } of ALL_KINDS) {
