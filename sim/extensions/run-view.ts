@@ -68,7 +68,7 @@ export interface RunView {
   readonly nodes: readonly NodeView[];
   /** All inference requests so far, in the order in which they were sent. */
   readonly requests: readonly RequestView[];
-  /** Everything that people have done so far, in the order in which it began. It includes the inference requests. */
+  /** Everything that people have done so far, in the order in which it began. Unlike `requests`, it omits recovery probes and the final audit. */
   readonly operations: readonly OperationView[];
 }
 

@@ -15,6 +15,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { OwnedPod, PodRequest } from './pods/owned-pod.ts';
 import { SharingAudit } from './pods/sharing-audit.ts';
+import type { ConsentFlow } from './consent/consent-flow.ts';
 import { isGone } from './consent/pod-expiry.ts';
 import type { Actor } from './population.ts';
 import type { UserRequest } from './users/user-request.ts';
@@ -67,6 +68,8 @@ export class FinalAudit implements Actor {
   readonly bills: BillTask[] = [];
   /** By group of owners. The other pods stay unchanged, because a write would hide a repair that is missing. */
   readonly sharings = new Map<number, SharingAudit>();
+  /** The requests and consent flows that the audit has started. */
+  readonly started = new Set<UserRequest | PodRequest | ConsentFlow>();
   private tasks: readonly (ModelTask | PodTask | BillTask)[] = [];
   /** The reads that wait for room at their gateways, oldest first. */
   private readonly queue = new Set<PodTask>();
@@ -130,7 +133,10 @@ export class FinalAudit implements Actor {
     const { world, sharings } = this;
     const task = this.findUnshared();
     if (task !== undefined) sharings.set(task.pod.group, new SharingAudit(world, task.pod, task.offset));
-    for (const sharing of sharings.values()) sharing.advance((world.nowUs - this.fromUs) % MIN_GAP_US === 0);
+    for (const sharing of sharings.values()) {
+      sharing.advance((world.nowUs - this.fromUs) % MIN_GAP_US === 0);
+      for (const one of [sharing.write, sharing.flow, sharing.visit]) if (one !== null) this.started.add(one);
+    }
   }
 
   /** Reads take turns at a full gateway. Those of lost pods last until their deadline, and would crowd out the others. */
@@ -157,6 +163,7 @@ export class FinalAudit implements Actor {
     if ('pod' in task ? this.isRead(task) : task.last?.code === OK) return false;
     if ('pod' in task) task.last = podOwners.probe(task.pod, 'read', task.offset);
     else task.last = users.probe(task.user, task.ask, task.offset);
+    this.started.add(task.last);
     return true;
   }
 
@@ -197,8 +204,9 @@ export class FinalAudit implements Actor {
     this.world.schedulePlan(this, atUs, this.world.operators.operatorOf(this.world.machines[0]), slot);
   }
 
-  private fetchPage({ gateway, user }: BillTask, after: UsesQuery['after']): void {
-    this.world.client.sendTo(gateway, user, USES_QUERY, NO_REQUEST, {
+  private fetchPage({ gateway, offset, user }: BillTask, after: UsesQuery['after']): void {
+    // Unlike `sendTo`, `say` does not list the query among the person's operations.
+    this.world.client.say(user, gateway.cluster, { n: NO_REQUEST, gateway: offset, attempt: 0 }, USES_QUERY, {
       subscriber: user,
       after,
       wantsCompleteness: true,

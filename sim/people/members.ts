@@ -24,7 +24,8 @@ export class Members {
     return (this.byCluster[cluster] ??= this.world.users.in(cluster).filter((one) => !this.isProbe(one)));
   }
 
-  private isProbe(user: Peer): boolean {
+  /** Returns true for a user whom the recovery phase has added. */
+  isProbe(user: Peer): boolean {
     const { scenario, users } = this.world;
     return scenario.calm?.settled?.probes.includes(users.workloadOf(user)!) === true;
   }

@@ -17,6 +17,8 @@ export interface Actor {
 /** A group of people with consecutive peer numbers. */
 export interface Population extends Actor {
   readonly firstPeer: Peer;
+  /** Returns the person behind an identity, if that person has several. */
+  personOf?(peer: Peer): Peer;
   clusterOf(person: Peer): number;
   regionOf(person: Peer): number;
   receive(envelope: Envelope): void;

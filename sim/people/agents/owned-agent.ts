@@ -1,6 +1,7 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
 import type { AgentState, Plan } from '../../../core/schema/agent-plan.ts';
+import type { Reason } from '../../../core/wording/reason.ts';
 import type { ConsentFlow } from '../consent/consent-flow.ts';
 import type { AgentTask } from '../../checks/lineage.ts';
 
@@ -25,6 +26,10 @@ export interface OwnedAgent {
   interruptsAfterUs: number;
   /** When the owner first requested a stop, or Infinity. */
   stopAskedUs: number;
+  /** The time of the owner's first request of each kind. */
+  readonly interruptedUs: { stop?: number; revoke?: number };
+  /** When the owner learned the agent's final state, or 0. */
+  haltedUs: number;
   gateway: number;
   attempt: number;
   lastHeardUs: number;
@@ -37,4 +42,6 @@ export interface OwnedAgent {
   endedUs: number;
   /** The final code, or −1 while the agent is open. */
   code: number;
+  /** The explanation of a refused start, or ''. */
+  refusal: Reason;
 }

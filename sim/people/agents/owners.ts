@@ -135,6 +135,7 @@ export class Owners implements Population {
       agent.results[step] ??= answer;
       this.finish(agent);
     } else if (envelope.kind === kinds.REFUSED && agent.state === null && agent.endedUs === 0) {
+      agent.refusal = envelope.body.detail;
       this.end(agent, envelope.body.code);
     }
   }
@@ -169,6 +170,7 @@ export class Owners implements Population {
 
   private interrupt(agent: OwnedAgent): void {
     agent.stopAskedUs = Math.min(agent.stopAskedUs, this.world.nowUs);
+    agent.interruptedUs[agent.interruption === 'revoke' ? 'revoke' : 'stop'] ??= this.world.nowUs;
     this.say(agent, kinds.AGENT_STOP, { host: agent.host, isRevoked: agent.interruption === 'revoke' });
   }
 
@@ -212,6 +214,8 @@ export class Owners implements Population {
       interruption: isStopped ? 'stop' : isRevoked ? 'revoke' : 'none',
       interruptsAfterUs: Math.floor((draw(WHEN) * Math.min(budgetUs, LATEST_INTERRUPTION_US)) / 4294967296),
       stopAskedUs: Infinity,
+      interruptedUs: {},
+      haltedUs: 0,
       gateway: 0,
       attempt: 0,
       lastHeardUs: this.world.nowUs,
@@ -221,6 +225,7 @@ export class Owners implements Population {
       results: [],
       endedUs: 0,
       code: -1,
+      refusal: '',
     };
     this.agents.push(agent);
     earlier.push(agent);
@@ -313,6 +318,7 @@ export class Owners implements Population {
     // Ignore reordered updates: the step only increases, and a final state is permanent.
     const isOld = agent.state !== null && (agent.state.state !== 0 || state.step < agent.state.step);
     if (!isOld) agent.state = state;
+    if (state.state !== 0) agent.haltedUs ||= this.world.nowUs;
     this.finish(agent);
   }
 

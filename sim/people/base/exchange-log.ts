@@ -1,39 +1,33 @@
 /** The orders, documents and queries that people send to a chosen node, each with its last reply. */
 import { KEY_SPEND, KEY_SUBMIT } from '../../../core/economy/api-keys/api-keys.ts';
 import { LEDGER_SUBMIT } from '../../../core/economy/ledger.ts';
+import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
 import { GOVERNANCE_QUERY } from '../../../core/governance/catch-up.ts';
 import { GOVERNANCE_SUBMIT } from '../../../core/governance/governance.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
-import { PENDING, REFUSED } from '../../../core/schema/kinds.ts';
-import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
-import type { Reason } from '../../../core/wording/reason.ts';
+import { PENDING, POD_DELETE, POD_RULE, POD_WRITE } from '../../../core/schema/kinds.ts';
 import type { Identities } from '../../base/identities.ts';
 import { LedgerSubjects, type Subject } from './ledger-subjects.ts';
+import { readReply, type Result } from './replies.ts';
 
 /** Programs send these without a person doing anything: polls of the decision log, and the tokens that an API key has used. */
 const AUTOMATIC: readonly number[] = [GOVERNANCE_QUERY, KEY_SPEND];
 
-/** `name` is the message's, such as `leave` or `uses-query`, or the kind of a submitted document, such as `payment`. */
-export interface Exchange extends Subject {
+interface Exchange {
+  /** A ledger document is described later, because the entry that it refers to may be submitted after it. */
+  readonly about: Subject | LedgerDocument;
   readonly person: Peer;
   readonly node: Peer;
   readonly sentUs: number;
   /** Null until a reply arrives. */
-  reply: ExchangeReply | null;
-}
-
-interface ExchangeReply {
-  readonly atUs: number;
-  readonly outcome: string;
-  /** The encoded reason for a refusal or rejection, or ''. */
-  readonly reason: Reason;
+  reply: (Result & { readonly atUs: number }) | null;
 }
 
 export class ExchangeLog {
-  readonly all: Exchange[] = [];
+  private readonly all: Exchange[] = [];
   /** The exchanges of each message that awaits a reply. A message with several documents has one for each. */
   private readonly open = new Map<string, Exchange[]>();
   private readonly ledger: LedgerSubjects;
@@ -42,11 +36,20 @@ export class ExchangeLog {
     this.ledger = new LedgerSubjects(identities);
   }
 
+  list(): (Subject & Omit<Exchange, 'about'>)[] {
+    return this.all.map(({ about, ...exchange }) => ({
+      ...exchange,
+      ...('name' in about ? about : this.ledger.describe(about)),
+    }));
+  }
+
   onSent(envelope: Envelope, nowUs: number): void {
     if (AUTOMATIC.includes(envelope.kind)) return;
     const { origin: person, to: node } = envelope;
-    const exchanges = this.subjectsOf(envelope).map((subject) => ({
-      ...subject,
+    if (envelope.kind === LEDGER_SUBMIT)
+      for (const document of envelope.body.documents) this.ledger.add(document);
+    const exchanges = subjectsOf(envelope).map((about) => ({
+      about,
       person,
       node,
       sentUs: nowUs,
@@ -65,16 +68,27 @@ export class ExchangeLog {
     });
     if (envelope.kind !== PENDING) this.open.delete(key);
   }
+}
 
-  private subjectsOf({ kind, body }: Envelope): Subject[] {
-    if (kind === LEDGER_SUBMIT) return body.documents.map((document) => this.ledger.describe(document));
-    if (kind === GOVERNANCE_SUBMIT)
-      return body.documents.map((document) => ({ name: nameOfDocument(document), account: null }));
-    if (kind === KEY_SUBMIT)
-      return [{ name: body.revocation ? 'api-key-revoke' : 'api-key-create', account: body.grant.owner }];
-    const [type, name] = nameOfKind(kind).split('/');
-    return [{ name: type === 'DISCOVER' ? `${name}-query` : name, account: null }];
-  }
+function subjectsOf(envelope: Envelope): readonly Exchange['about'][] {
+  const { kind, body } = envelope;
+  if (kind === LEDGER_SUBMIT) return body.documents;
+  if (kind === GOVERNANCE_SUBMIT)
+    return body.documents.map((document) => ({ name: nameOfDocument(document), account: null, pod: null }));
+  if (kind === KEY_SUBMIT)
+    return [
+      { name: body.revocation ? 'api-key-revoke' : 'api-key-create', account: body.grant.owner, pod: null },
+    ];
+  const [type, name] = nameOfKind(kind).split('/');
+  const pod = findPod(envelope);
+  const account = pod?.owner ?? ('subscriber' in body ? body.subscriber : null);
+  return [{ name: type === 'DISCOVER' ? `${name}-query` : name, account, pod: pod?.number ?? null }];
+}
+
+function findPod({ kind, body }: Envelope): { readonly owner: Peer; readonly number: number } | null {
+  if (kind === POD_WRITE || kind === POD_RULE) return body.policy.terms;
+  if (kind === POD_DELETE) return body.deletion;
+  return 'owner' in body && 'number' in body ? body : null;
 }
 
 function keyOf({ origin, originBoot, n }: Envelope): string {
@@ -86,11 +100,4 @@ function nameOfDocument(document: object): string {
   return (
     Object.entries(document).find(([, value]) => value !== null && value !== undefined)?.[0] ?? 'document'
   );
-}
-
-function readReply({ kind, body }: Envelope, place: number): Omit<ExchangeReply, 'atUs'> {
-  if (kind === REFUSED) return { outcome: ERROR_CODES[body.code], reason: body.detail };
-  if (kind === PENDING) return { outcome: 'pending', reason: '' };
-  const reason = 'faults' in body ? body.faults[place] : 'fault' in body ? body.fault : '';
-  return { outcome: reason === '' ? 'OK' : 'REJECTED', reason };
 }

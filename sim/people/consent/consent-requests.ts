@@ -6,6 +6,7 @@ import { EMPTY_CONSENT_LOG, type ConsentLog } from '../../../core/schema/consent
 import { POD_CONSENT, POD_CONSENTED, REFUSED } from '../../../core/schema/kinds.ts';
 import type { Dot } from '../../../core/schema/pod-version.ts';
 import { NOT_READY, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
+import type { Reason } from '../../../core/wording/reason.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import type { ConsentFlow } from './consent-flow.ts';
@@ -43,6 +44,8 @@ export interface PendingRequest {
   endedUs: number;
   /** −1 while the request is open. */
   code: number;
+  /** The explanation of a refusal, or ''. */
+  reason: Reason;
 }
 
 /** Sends consent messages to gateways, with retries and a timeout. */
@@ -88,6 +91,7 @@ export class ConsentRequests {
       attempt: 0,
       endedUs: 0,
       code: -1,
+      reason: '',
     };
     this.all.push(request);
     own.push(request);
@@ -105,6 +109,7 @@ export class ConsentRequests {
       request.gateway++;
       return null;
     }
+    if (kind === REFUSED) request.reason = body.detail;
     this.end(request, code);
     return request;
   }

@@ -116,6 +116,10 @@ export class Voters implements Population {
     return logHealthOf(node);
   }
 
+  personOf(voter: Peer): Peer {
+    return this.list[voter - this.firstPeer].operator;
+  }
+
   clusterOf(person: Peer): number {
     return this.list[person - this.firstPeer].cluster;
   }

@@ -13,6 +13,7 @@ import {
   UNKNOWN_OUTCOME,
   type ErrorCode,
 } from '../../../core/schema/outcomes.ts';
+import type { Reason } from '../../../core/wording/reason.ts';
 
 export type PodAction = 'write' | 'read' | 'rule' | 'delete' | 'log';
 
@@ -57,6 +58,8 @@ export interface PodRequest {
   found: readonly string[];
   /** −1 while the request is open. */
   code: number;
+  /** The explanation of a refusal, or what a successful reply reported as not done. Otherwise ''. */
+  reason: Reason;
   endedUs: number;
 }
 
@@ -166,6 +169,7 @@ const REQUEST_DEFAULTS = {
   isFragile: false,
   found: [],
   code: -1,
+  reason: '',
   endedUs: 0,
 } as const;
 

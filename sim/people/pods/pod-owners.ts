@@ -16,6 +16,7 @@ import {
   type ErrorCode,
 } from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
+import { findShortfall } from '../base/replies.ts';
 import type { ConsentFlow } from '../consent/consent-flow.ts';
 import { CONSENT_FLOW_BOOT } from '../consent/consent-requests.ts';
 import { EXPONENTIAL_PPM } from '../../engine/exponential.ts';
@@ -190,6 +191,9 @@ export class PodOwners implements Population {
     if (request === null || request.endedUs > 0 || envelope.to !== request.person) return;
     const code = receiveReply(this.world, request, envelope);
     if (code === null) return;
+    if (code === OK) request.reason = findShortfall(envelope);
+    else if (envelope.kind === kinds.REFUSED && envelope.body.code === code)
+      request.reason = envelope.body.detail;
     this.end(request, code);
     if (envelope.kind !== kinds.POD_FOUND) return;
     const { copy } = request.transfer?.reply ?? envelope.body;

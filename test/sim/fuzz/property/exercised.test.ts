@@ -78,6 +78,20 @@ describe('what a property test exercised', () => {
     );
   });
 
+  it('warns although the recovery probes and the final audit sent requests', async () => {
+    const bare = `
+scenario: bare
+duration: 40s
+include: [regions.yaml, models.yaml, machines.yaml]
+clusters:
+  france: { region: eu/fr, nodes: { gateway: 1, index: 1, helper: 1 } }
+`;
+    const hasProbes: Property = (_, { requests }) => requests.length > 0;
+    const { exercised, warnings } = await exercise(bare, hasProbes, { failOn: 'guarantees' });
+    expect(exercised.operations).to.deep.equal({});
+    expect(warnings.join()).to.contain('no run had an operation');
+  });
+
   it('warns if nobody did anything, and if a required invariant was never evaluated', async () => {
     const { warnings } = await exercise(`${HOSTS}expect: { always: [writes-survive] }`, () => true, {
       failOn: 'all',
