@@ -390,7 +390,7 @@ export class PodOwners implements Population {
         : aim === 'rule' && pod.policies[pod.policies.length - 1].inForceUs === Infinity;
     if (!isUnfinished) return;
     if (pod.open === null) this.ask(pod, aim, person, true);
-    else if (goalOf(pod.open) !== aim) this.scheduleLook(request, FOLLOW_UP_US);
+    else this.scheduleLook(request, FOLLOW_UP_US);
   }
 
   private end(request: PodRequest, code: ErrorCode): void {

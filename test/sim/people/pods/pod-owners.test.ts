@@ -1,6 +1,7 @@
 import { expect } from 'chai';
+import { SECOND_US } from '../../../../core/kernel/time.ts';
 import { TRUST_TOO_LOW } from '../../../../core/schema/outcomes.ts';
-import { simulate } from '../../../../sim/run/simulate.ts';
+import { simulate, Simulation } from '../../../../sim/run/simulate.ts';
 import { loadWithBundled } from '../../support/overflow-scenario.ts';
 
 const run = (more: string, orders = '') =>
@@ -21,6 +22,29 @@ describe('a simulated owner whose deletion is refused', () => {
   it('repeats it at a steady pace', () => {
     const counts = run('').map(({ requests }) => requests.filter(({ act }) => act === 'delete').length);
     expect(Math.max(...counts)).to.be.within(10, 21);
+  });
+
+  it('repeats it after an earlier attempt has outlasted the latest one', () => {
+    const simulation = new Simulation(
+      loadWithBundled(`
+duration: 60s
+pods: [{ in: france, people: 1, each: 1, rate: 2/s, from: 2s, until: 12s, size: 1kB, policy: { legalHold: true } }]
+faults: [{ at: 19s, for: 20s, pause: france/gateway-1 }]
+clusters:
+  france: { region: eu/fr, nodes: { index: 1, gateway: 2, pods: 2 } }
+`),
+    );
+    const { world } = simulation;
+    while (world.nowUs < 20 * SECOND_US) simulation.advance();
+    const [pod] = world.podOwners.pods;
+    const paused = world.machines.findIndex(({ spec }) => spec.name === 'france/gateway-1');
+    const offset = [0, 1].findIndex((one) => world.client.gatewayOf(pod.owner, 0, one).peer === paused);
+    const earlier = world.podOwners.probe(pod, 'delete', offset);
+    pod.open = earlier;
+    const latest = world.podOwners.probe(pod, 'delete', offset + 1);
+    while (!simulation.isDone) simulation.advance();
+    expect(earlier.endedUs).to.be.above(latest.endedUs + 5 * SECOND_US);
+    expect(pod.requests.at(-1)!.askedUs).to.be.above(earlier.endedUs);
   });
 
   it('turns to another gateway if the first is demoted', () => {
