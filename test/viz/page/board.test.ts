@@ -10,6 +10,7 @@ import { runCommandLine } from '../../live/support/terminal.ts';
 import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser } from '../support/browser.ts';
 import { COOPERATIVE, meteredBill, ROWS, SECRETS, tableOf } from '../support/member-table.ts';
+import { watershed as runBuilt } from '../support/study-folders.ts';
 
 describe('exports of a scenario with a table of members', function () {
   this.timeout(120_000);
@@ -46,7 +47,9 @@ describe('exports of a scenario with a table of members', function () {
       COOPERATIVE.replace(/members: .*/, 'traces: [{ file: log.csv, model: chat, unit: s }]'),
     );
     await watershed('run ~/file.yaml --out ~/run');
-    await watershed('run ~/file.yaml --seeds 1..2 --jobs 1 --out ~/study');
+    // A study uses threads, which cannot load TypeScript on Node 20.
+    const study = runBuilt(folder, 'run', 'file.yaml', '--seeds', '1..2', '--jobs', '1', '--out', 'study');
+    expect(study.status, study.output).to.equal(0);
     for (const [name, command] of Object.entries({
       'board.html': 'view ~/run --board',
       'run.html': 'view ~/run',
