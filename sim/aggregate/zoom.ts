@@ -320,6 +320,8 @@ function writeProfile({
   prefill,
   decode,
   decodePer1000Tokens,
+  prefillPerMillionPairs,
+  cacheLayers,
   estimate,
 }: ResolvedProfile): [string, Written] {
   const write = (curve: Curve): Written =>
@@ -332,6 +334,10 @@ function writeProfile({
       prefill: write(prefill),
       decode: write(decode),
       ...context,
+      ...(prefillPerMillionPairs !== undefined && {
+        prefillPerMillionPairs: writeDuration(prefillPerMillionPairs),
+      }),
+      ...(cacheLayers !== undefined && { cacheLayers }),
       ...(estimate !== undefined && { estimate }),
     },
   ];

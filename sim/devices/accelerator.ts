@@ -16,7 +16,8 @@ import { drawKeyed } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import { because, type Reason } from '../../core/wording/reason.ts';
-import { ratesOf } from './model-rates.ts';
+import { longestContextOf } from './cache-rule.ts';
+import { profileOf, ratesOf } from './model-rates.ts';
 
 /** A prompt whose hash starts with this is too long for every model. */
 export const OVERLONG_PROMPT_PREFIX = 'overlong';
@@ -55,7 +56,9 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
   const { model, prompt, contexts, contextTokens } = body;
   const { contextLimit = Infinity, kvCapacity = Infinity } = machine.spec.accelerator ?? {};
   // As on a live node, the prompt must leave room for one token, and the answer ends when the context is full.
-  const roomTokens = Math.min(contextLimit, kvCapacity) - contextTokens;
+  const roomTokens =
+    Math.min(contextLimit, longestContextOf(profileOf(machine.spec, model)?.cacheLayers, kvCapacity)) -
+    contextTokens;
   const generatedTokens = Math.min(outputTokensOf(body), roomTokens);
   const error = failureOf(machine, n);
   if (error !== '') return answer(failed(error), FAILURE_US);

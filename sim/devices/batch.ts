@@ -1,4 +1,5 @@
 import { sumOf } from '../base/arithmetic.ts';
+import { findLargest } from '../base/find-largest.ts';
 import { groupBy } from '../base/group-by.ts';
 import type { Timings } from '../scenario/base/profile-schema.ts';
 import { decodeRunUs, PASS_TOKENS, sharedPassUs } from './profile-times.ts';
@@ -289,17 +290,4 @@ function splitByModel<T extends Sequence | Chunk>(items: T[]): T[][] {
   return items.every(({ timings }) => timings === undefined)
     ? [items]
     : groupBy(items, ({ timings }) => timings);
-}
-
-/** Returns the largest number from 1 to `most` that passes a monotonic test, or 0. */
-function findLargest(most: number, passes: (count: number) => boolean): number {
-  if (passes(most)) return most;
-  let good = 0;
-  let bad = most;
-  while (bad - good > 1) {
-    const middle = Math.floor((good + bad) / 2);
-    if (passes(middle)) good = middle;
-    else bad = middle;
-  }
-  return good;
 }

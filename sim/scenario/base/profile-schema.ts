@@ -1,10 +1,18 @@
 /** The `profiles` section: measured accelerator times that depend on the batch. */
 import { z } from 'zod';
-import { durationField, mapField, textField } from '../../../formats/fields.ts';
+import { countField, durationField, mapField, textField } from '../../../formats/fields.ts';
 import { acceleratorFields } from './serving-schema.ts';
 
 /** Points in ascending order of size. The times never decrease. */
 export type Curve = readonly (readonly [size: number, us: number])[];
+
+/** A group of layers whose KV cache grows in the same way. */
+export interface CacheLayers {
+  /** The size of one token in these layers, in the unit of `kvCapacity`. */
+  readonly share: number;
+  /** The most tokens that the layers hold for one request. A fixed state is a window of 1. */
+  readonly window?: number | undefined;
+}
 
 export interface Timings {
   /** The time to the first token on an idle server, by the total number of prompt tokens. */
@@ -13,6 +21,10 @@ export interface Timings {
   readonly decode: Curve;
   /** The microseconds that a decode step takes in addition, per 1,000 tokens of context in the whole batch. */
   readonly decodePer1000Tokens?: number | undefined;
+  /** The microseconds that a prefill takes in addition, per million pairs of a prompt token and a token that it attends to. */
+  readonly prefillPerMillionPairs?: number | undefined;
+  /** By default, every layer holds every token. */
+  readonly cacheLayers?: readonly CacheLayers[] | undefined;
 }
 
 export interface ResolvedProfile extends Timings {
@@ -45,6 +57,28 @@ function curveField(about: string, unit: string, example: string) {
     });
 }
 
+const SHARE = 'a number above 0 and up to 1000000, e.g. 0.25';
+const LAYERS = 'a list of 1 to 100 groups, e.g. [{ share: 0.25 }, { share: 0.75, window: 1024 }]';
+const cacheLayersField = z
+  .array(
+    mapField('A group of layers whose KV cache grows in the same way.', {
+      share: z
+        .number({ error: SHARE })
+        .positive(SHARE)
+        .max(1_000_000, SHARE)
+        .meta({ description: 'The part of kvCapacity that one token takes in these layers.' }),
+      window: countField(
+        'Most tokens that these layers hold for one request; 1 for a fixed state. Default: all.',
+        1,
+        MAX_POINT_SIZE,
+      ).optional(),
+    }),
+    { error: LAYERS },
+  )
+  .min(1, LAYERS)
+  .max(100, LAYERS)
+  .meta({ description: 'How the KV cache of a request grows. Default: every layer holds every token.' });
+
 export const profileSchema = mapField('The times of one model on one kind of machine, by batch.', {
   about: textField('The source of the measurements.').optional(),
   model: textField(
@@ -69,6 +103,13 @@ export const profileSchema = mapField('The times of one model on one kind of mac
     MAX_POINT_US,
     'a time from 0us to 1h',
   ).optional(),
+  prefillPerMillionPairs: durationField(
+    'Extra time of a prefill per million pairs of a prompt token and a token that it attends to. Default 0.',
+    0,
+    MAX_POINT_US,
+    'a time from 0us to 1h',
+  ).optional(),
+  cacheLayers: cacheLayersField.optional(),
   ...acceleratorFields,
 });
 export type Profile = z.output<typeof profileSchema>;

@@ -2,7 +2,13 @@
 import { decodeRunUs, prefillUs } from '../../devices/profile-times.ts';
 import { DataError } from '../data/data-error.ts';
 import type { TimingRow } from '../data/timing-table.ts';
-import { MAX_POINT_US, MAX_POINTS, type Curve, type Timings } from '../base/profile-schema.ts';
+import {
+  type CacheLayers,
+  MAX_POINT_US,
+  MAX_POINTS,
+  type Curve,
+  type Timings,
+} from '../base/profile-schema.ts';
 import { writeDuration } from '../../../formats/write-quantities.ts';
 import { sumOf } from '../../base/arithmetic.ts';
 import { groupBy } from '../../base/group-by.ts';
@@ -130,7 +136,7 @@ function fitCurve(points: Curve): Curve {
 export function formatProfile(
   name: string,
   about: string,
-  { prefill, decode, decodePer1000Tokens }: Timings,
+  { prefill, decode, decodePer1000Tokens, prefillPerMillionPairs, cacheLayers }: Timings,
   more: Readonly<Record<string, string | number | undefined>> = {},
 ): string {
   const pointsOf = (curve: Curve): string[] =>
@@ -144,6 +150,11 @@ export function formatProfile(
     ),
     '    prefill: # by total prompt tokens',
     ...pointsOf(prefill),
+    ...(prefillPerMillionPairs === undefined
+      ? []
+      : [
+          `    prefillPerMillionPairs: ${writeDuration(prefillPerMillionPairs)} # more for attention, by position in the prompt`,
+        ]),
     '    decode: # per step, by requests in the batch',
     ...pointsOf(decode),
     ...(decodePer1000Tokens === undefined
@@ -151,6 +162,16 @@ export function formatProfile(
       : [
           `    decodePer1000Tokens: ${writeDuration(decodePer1000Tokens)} # more per step, by the context of the whole batch`,
         ]),
+    ...(cacheLayers === undefined
+      ? []
+      : [
+          '    cacheLayers: # a request holds the sum of share × min(tokens, window)',
+          ...cacheLayers.map(formatLayers),
+        ]),
     '',
   ].join('\n');
+}
+
+function formatLayers({ share, window }: CacheLayers): string {
+  return `      - { share: ${share}${window === undefined ? '' : `, window: ${window}`} }`;
 }

@@ -213,13 +213,22 @@ function profileOf(
     if (!profiles.has(name)) problems.addUnknown(at, 'profile', name, profiles.keys());
     const found = profiles.get(name)?.value ?? null;
     if (found === null) return [];
-    const { prefill, decode, decodePer1000Tokens = 0, estimate } = found;
+    const {
+      prefill,
+      decode,
+      decodePer1000Tokens = 0,
+      prefillPerMillionPairs = 0,
+      cacheLayers,
+      estimate,
+    } = found;
     return [
       {
         name,
         prefill,
         decode,
         ...(decodePer1000Tokens > 0 && { decodePer1000Tokens }),
+        ...(prefillPerMillionPairs > 0 && { prefillPerMillionPairs }),
+        ...(cacheLayers !== undefined && { cacheLayers }),
         ...(estimate !== undefined && { estimate }),
       },
     ];
