@@ -1,4 +1,5 @@
 /** How a model is split across a server's GPUs (tensor parallelism), and whether it fits. */
+import type { CacheLayers } from '../base/profile-schema.ts';
 import { GPUS, type Gpu } from './gpus.ts';
 import { EstimateError } from './model-config.ts';
 import type { ModelShape } from './model-shape.ts';
@@ -20,6 +21,19 @@ const WORKSPACE_BYTES = 1.5e9;
 /** A server with less room for context does not count as fitting. */
 const MIN_KV_TOKENS = 2_048;
 const GPU_COUNTS = Array.from({ length: 16 }, (_, i) => i + 1);
+
+/** The bytes of `denseWeights` or `expertWeights` as stored, and the share of them that has the server's precision. */
+export function storageOf(
+  { shape, precision }: Server,
+  part: 'denseWeights' | 'expertWeights',
+): { bytes: number; quantisedShare: number } {
+  return { bytes: WEIGHT_BYTES[precision] * shape[part], quantisedShare: 1 };
+}
+
+/** The cache rule of the server's profile, or undefined if every layer has full attention. */
+export function cacheLayersOf(_server: Server): readonly CacheLayers[] | undefined {
+  return undefined;
+}
 
 export function weightBytesOf({ shape, precision }: Server): number {
   const embeddingBytes = 2 * (shape.inputWeights + shape.outputWeights);

@@ -8,6 +8,9 @@ export interface ModelShape {
   readonly kvHeads: number;
   /** The values that one token adds to the cache, per layer and KV head. */
   readonly kvWidth: number;
+  /** The operations of all attention layers for one token of a prompt and one token that it attends to. */
+  readonly pairFlops: number;
+  readonly expertLayers: number;
   /** The layers' weights that every token uses. */
   readonly denseWeights: number;
   /** The weights of all routed experts, and the share of them that one token uses. */
@@ -58,6 +61,8 @@ export function readShape(config: ModelConfig): ModelShape {
     heads,
     kvHeads: attention.kvHeads,
     kvWidth: attention.kvWidth,
+    pairFlops: 2 * layers * heads * attention.headWidth,
+    expertLayers: hasExperts(config) ? countExpertLayers(config, layers) : 0,
     denseWeights: layers * attention.weights + feedForward.denseWeights,
     expertWeights: feedForward.expertWeights,
     activeShare: feedForward.activeShare,
@@ -100,7 +105,12 @@ function readAttention(config: ModelConfig, width: number, heads: number) {
     const queryWidth = heads * (plain + rotary);
     const queries = rank === undefined ? width * queryWidth : rank * (width + queryWidth);
     const keysAndValues = width * (latent + rotary) + latent * heads * (plain + value);
-    return { weights: queries + keysAndValues + heads * value * width, kvHeads: 1, kvWidth: latent + rotary };
+    return {
+      weights: queries + keysAndValues + heads * value * width,
+      kvHeads: 1,
+      kvWidth: latent + rotary,
+      headWidth: plain + rotary + value,
+    };
   }
   const isMultiQuery = config.flag('multi_query') && !config.flag('new_decoder_architecture');
   const kvHeads = isMultiQuery
@@ -110,7 +120,7 @@ function readAttention(config: ModelConfig, width: number, heads: number) {
     throw new EstimateError(`${kvHeads} KV heads do not divide ${heads} attention heads; correct the file`);
   const key = config.count('head_dim') ?? width / heads;
   const kvWidth = key + (config.count('v_head_dim') ?? key);
-  return { weights: width * kvWidth * (heads + kvHeads), kvHeads, kvWidth };
+  return { weights: width * kvWidth * (heads + kvHeads), kvHeads, kvWidth, headWidth: kvWidth };
 }
 
 /** Returns the weights of all layers. */
