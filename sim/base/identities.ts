@@ -121,7 +121,7 @@ function idOfName(name: string): string {
 }
 
 /** Equals `rankOfId(idOfName(name))`, but computes only the first two words of the id. */
-function rankOfName(name: string): number {
+export function rankOfName(name: string): number {
   const word = mixWord(keyOfName(name), name.length);
   const next = mixWord(secondKeyOf(name), word);
   return (word >>> 0) * 2 ** 20 + (next >>> 12);

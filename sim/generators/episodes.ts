@@ -37,6 +37,7 @@ import { drawUntil, uses, type Profile, replacesPodHost } from './profiles.ts';
 import type { Storm } from './fault-schedule.ts';
 import { drawLongJobs, drawFewSlots } from './pods/long-operations.ts';
 import { drawJointDeparture } from './membership/joint-departures.ts';
+import { drawPublisherDeparture } from './models/publisher-departures.ts';
 import { randomStream } from './base/random-streams.ts';
 import { drawBlockedHandover } from './pods/blocked-handovers.ts';
 import { drawHostChanges } from './pods/host-changes.ts';
@@ -63,7 +64,7 @@ export function addPodEpisodes(
   if (replacesPodHost(profile, seed)) {
     const change = drawUntil(
       seed,
-      (one) => drawHostChanges(scenario, window, one),
+      (one) => drawHostChanges(scenario, window, one, { isAimed: true }),
       ({ faults }) => faults !== undefined,
     );
     if (change.faults !== undefined && schedule.add(change)) return {};
@@ -114,6 +115,7 @@ export function addMembershipEpisodes(
     schedule.add({ faults: drawMissedRuling(scenario, demotions, seed) });
   if (profile.isQuiet) {
     schedule.add({ orders: drawJointDeparture(scenario, window, seed) });
+    schedule.add({ orders: drawPublisherDeparture(scenario, window, seed) });
     return;
   }
   schedule.add({ faults: drawLongPartition(scenario, window, seed) });

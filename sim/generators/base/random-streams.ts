@@ -96,6 +96,7 @@ export const STREAM_KEYS = {
   replacements: 981,
   jointDepartures: 982,
   shortQueues: 983,
+  publisherDepartures: 984,
   backlogs: 991,
   floods: 2131,
   outdatedTickets: 992,

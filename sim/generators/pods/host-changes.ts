@@ -1,5 +1,6 @@
 /** Changes of the set of pod hosts that could give a majority to hosts which have missed a confirmed change (R6.1-11). */
 import { SECOND_US } from '../../../core/kernel/time.ts';
+import { rankOfName } from '../../base/identities.ts';
 import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
 import type {
   ResolvedNode,
@@ -19,11 +20,15 @@ const MAX_PODS = 6;
 /**
  * Partitions up to half of the pod hosts from the others, while owners withdraw consents and restrict regions. The
  * minority then gains the hosts that join late or, in a quarter of the other seeds, a host that was wiped or restored.
+ *
+ * `isAimed` ensures that the other hosts can confirm the changes, and that the minority misses them. Otherwise either
+ * side may be the majority, and owners may retry at a gateway on a host of the minority.
  */
 export function drawHostChanges(
   scenario: ResolvedScenario,
   window: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
+  { isAimed = false } = {},
 ): { faults?: ResolvedFault[]; orders?: ResolvedOrder[] } {
   const draw = randomStream(seed, 'hostChanges');
   const cluster = scenario.pods?.[0]?.cluster;
@@ -37,12 +42,16 @@ export function drawHostChanges(
 
   const takeHost = (): ResolvedNode => informed.splice(draw(informed.length - 1), 1)[0];
   const stale = Array.from({ length: Math.floor(informed.length / 2) }, takeHost);
+  if (isAimed && !canConfirm(informed, stale)) return {};
   const atUs = changeUs - CONFIRMING_US;
   const orders = restrictionsOf(scenario, informed[0], atUs + SECOND_US);
   if (joining.length > 0)
     return { orders, faults: partition([...stale, ...joining], informed, atUs, untilUs) };
 
-  const before = partition(stale, informed, atUs, changeUs);
+  const before: ResolvedFault[] =
+    isAimed && stale.some(({ types }) => types.includes('gateway'))
+      ? [{ kind: 'crash', atUs, untilUs: changeUs, nodes: stale.map(({ name }) => name) }]
+      : partition(stale, informed, atUs, changeUs);
   const replaced = takeHost();
   const nodes = [replaced.name];
   const loss: ResolvedFault =
@@ -53,6 +62,13 @@ export function drawHostChanges(
     orders,
     faults: [...before, loss, ...partition([...stale, replaced], informed, changeUs, untilUs)],
   };
+}
+
+/** Of two equal halves, the one with the lowest-ranked host is the majority. */
+function canConfirm(side: readonly ResolvedNode[], other: readonly ResolvedNode[]): boolean {
+  const lowestOf = (hosts: readonly ResolvedNode[]): number =>
+    Math.min(...hosts.map(({ name }) => rankOfName(name)));
+  return side.length > other.length || lowestOf(side) < lowestOf(other);
 }
 
 function partition(

@@ -1,10 +1,12 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { JOIN, LEAVE, LEFT, STORE } from '../../../core/schema/kinds.ts';
 import { codeOf, type ReasonCode } from '../../../core/wording/reason.ts';
+import type { PublishedVersion } from '../../base/model-catalogue.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hasLostPart, hasLostData } from '../fault-model/history.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
+import { isWholeOn } from '../models/last-copy.ts';
 import { Guarantee, type Sent } from '../support/invariant.ts';
 
 /** The disk keys of records that are never deleted everywhere, and the reason with which a node reports each kind. */
@@ -17,11 +19,19 @@ const KINDS: readonly (readonly [RegExp, ReasonCode])[] = [
   [/^pod-law\//, 'unmoved-pod-rules'],
 ];
 
+interface ModelCopy {
+  readonly version: PublishedVersion;
+  /** The sequence number of the channel pointer that the node had stored. */
+  readonly sequence: number;
+}
+
 interface Order {
   readonly startCount: number;
   readonly atUs: number;
   /** The keys on the node's disk when it was told to leave, except those that it has deleted since. */
   readonly keys: Set<string>;
+  /** The models that it had to hand over then, except those of which any complete copy has changed since. */
+  readonly models: Set<ModelCopy>;
 }
 
 /** Compares the disk of a node that has left with the disks of the other members (R5.1-3). */
@@ -29,7 +39,7 @@ export class HandoverCheck extends Guarantee {
   readonly name = 'state-handed-over';
   readonly holds = ALWAYS;
   readonly promise =
-    'when a node has left, a node that has not left stores its usage records, ledger, API keys, decisions, settlements and pod policies, unless they were reported as remaining';
+    'when a node has left, a node that has not left stores its usage records, ledger, API keys, decisions, settlements, pod policies and current or unreleased models, unless they were reported as remaining';
   readonly watches = { handled: [JOIN, LEAVE], sent: [LEFT, STORE] } as const;
   private readonly orders = new Map<Machine, Order>();
   /** The nodes that have left, with the kinds of records that they reported. */
@@ -37,9 +47,12 @@ export class HandoverCheck extends Guarantee {
     Machine,
     { readonly atUs: number; readonly reported: readonly unknown[] }
   >();
+  /** The model versions that have failed a trial, and so need not be kept. */
+  private readonly failed = new Set<string>();
   private orderEvent = -1;
 
-  override onHandled({ machines, operators, nowUs, events }: World, { kind, from, to }: Envelope): void {
+  override onHandled(world: World, { kind, from, to }: Envelope): void {
+    const { machines, operators, nowUs, events } = world;
     if (!operators.holds(from)) return;
     const machine = machines[to];
     this.orderEvent = events;
@@ -49,6 +62,7 @@ export class HandoverCheck extends Guarantee {
         startCount: machine.startCount,
         atUs: nowUs,
         keys: new Set(machine.disk.records.keys()),
+        models: new Set(modelsOn(world, machine)),
       });
   }
 
@@ -57,7 +71,11 @@ export class HandoverCheck extends Guarantee {
     const order = this.orders.get(leaver);
     if (kind === STORE) {
       // A stalled disk may still hold a deleted record, such as a decision that a fork has undone.
-      for (const { key, record } of body.writes) if (record === null) order?.keys.delete(key);
+      for (const { key, record } of body.writes) {
+        if (record === null) order?.keys.delete(key);
+        if (record?.model?.verdict?.isGood === false) this.failed.add(record.model.verdict.id);
+        if (key.startsWith('model/held/')) this.noteChangedCopy(leaver, key);
+      }
       return;
     }
     this.orders.delete(leaver);
@@ -69,24 +87,68 @@ export class HandoverCheck extends Guarantee {
     // A member may have confirmed a record and then lost its disk.
     if (cluster.some((one) => hasLostData(one, order.atUs))) return;
     for (const [pattern, code] of KINDS) {
-      // A node that has left since the order accounts for a record only by reporting it.
-      const heirs = cluster.filter((one) => {
-        const left = this.gone.get(one);
-        return (
-          left === undefined ||
-          (left.atUs >= order.atUs && left.reported.includes(code)) ||
-          hasLostData(one, left.atUs)
-        );
-      });
-      if (heirs.includes(leaver)) continue;
       const keys = [...order.keys].filter((key) => pattern.test(key) && leaver.disk.records.has(key));
+      const heirs = this.heirsIn(cluster, order, code);
+      if (heirs.includes(leaver)) continue;
       this.checked += keys.length;
       const lost = keys.find((key) => !heirs.some(({ disk }) => disk.records.has(key)));
-      if (lost !== undefined)
-        this.violate(
-          world,
-          `${leaver.spec.name} has left with the only copy of ${lost}, without reporting it`,
-        );
+      if (lost !== undefined) this.reportLoss(world, leaver, lost);
+    }
+    const heirs = this.heirsIn(cluster, order, 'unmoved-model');
+    if (heirs.includes(leaver)) return;
+    for (const { version } of [...order.models].filter((one) => this.isNeeded(world, one))) {
+      this.checked++;
+      if (!heirs.some((heir) => isWholeOn(heir, version)))
+        this.reportLoss(world, leaver, `version ${version.version} of ${version.model}`);
     }
   }
+
+  /** A node that has left since the order accounts for a record only by reporting it. */
+  private heirsIn(cluster: readonly Machine[], order: Order, code: ReasonCode): Machine[] {
+    return cluster.filter((one) => {
+      const left = this.gone.get(one);
+      return (
+        left === undefined ||
+        (left.atUs >= order.atUs && left.reported.includes(code)) ||
+        hasLostData(one, left.atUs)
+      );
+    });
+  }
+
+  /** A member may confirm its copy of a model, and then remove it or find it damaged. */
+  private noteChangedCopy(holder: Machine, key: string): void {
+    for (const { models } of this.orders.values())
+      for (const copy of models)
+        if (key.startsWith(`model/held/${copy.version.id}/`) && isWholeOn(holder, copy.version))
+          models.delete(copy);
+  }
+
+  private isNeeded({ rollouts }: World, { version: { id, model }, sequence }: ModelCopy): boolean {
+    return sequence === rollouts.sequenceOf(model) && !rollouts.withdrawn.has(id) && !this.failed.has(id);
+  }
+
+  private reportLoss(world: World, { spec }: Machine, what: string): void {
+    this.violate(world, `${spec.name} has left with the only copy of ${what}, without reporting it`);
+  }
+}
+
+/** Lists the complete copies on a disk of each model's released version, and of the later versions that await release. */
+function modelsOn({ scenario, library }: World, machine: Machine): ModelCopy[] {
+  const { disk, spec } = machine;
+  return scenario.models.flatMap(({ name, moves }) => {
+    const channel = disk.records.get(`model/channel/${name}`)?.model?.channel;
+    const current = disk.records.get(`model/current/${name}`)?.model?.current;
+    const released = library?.find(channel?.id ?? '');
+    if (!channel || released === undefined) return [];
+    const later = moves!.versions
+      .map((_, i) => library!.versionOf(name, i + 1))
+      .filter(
+        ({ id, version }) => version > released.version && id !== current?.id && id !== current?.previous,
+      );
+    // A bridge may have only cached the versions that it does not run.
+    return [released, ...later]
+      .filter(({ id }) => !spec.types.includes('bridge') || id === current?.id)
+      .filter((version) => isWholeOn(machine, version))
+      .map((version) => ({ version, sequence: channel.sequence }));
+  });
 }

@@ -1,10 +1,11 @@
 import { expect } from 'chai';
-import { LEAVE, LEFT } from '../../../../core/schema/kinds.ts';
+import { LEAVE, LEFT, STORE } from '../../../../core/schema/kinds.ts';
 import { because, type Reason } from '../../../../core/wording/reason.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { HandoverCheck } from '../../../../sim/invariants/membership/handover.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import type { TestEnvelope } from '../../../support/test-envelope.ts';
+import { createModelWorld, FIRST, SECOND } from '../models/model-stage.ts';
 
 /** Lets the first nodes leave together, given the keys on all disks and each leaver's report. */
 function violationsOf(disks: string[][], ...reports: (Reason[] | null)[]): string[] {
@@ -23,7 +24,7 @@ function violationsOf(disks: string[][], ...reports: (Reason[] | null)[]): strin
     nowUs: 1,
     events: 0,
     operators: { holds: () => true },
-    scenario: { faults: [] },
+    scenario: { faults: [], models: [] },
     faults: { disruptions: [] },
   } as unknown as World;
   const check = new HandoverCheck(new Lineage());
@@ -32,6 +33,25 @@ function violationsOf(disks: string[][], ...reports: (Reason[] | null)[]): strin
   reports.forEach((remaining, from) =>
     check.onSent(world, { kind: LEFT, from, body: { remaining } } as TestEnvelope),
   );
+  return check.breaches.map(({ what }) => what);
+}
+
+/** Lets a holder of model `m` leave. The only other holder erases its copy before the order or after it. */
+function modelViolationsOf(erasure: 'never' | 'before' | 'after', remaining: Reason[] | null): string[] {
+  const world = createModelWorld();
+  const check = new HandoverCheck(new Lineage());
+  const key = `model/held/${world.library!.versionOf('m', 1).id}/0`;
+  const erase = (): void => {
+    const writes = [{ key, record: null }];
+    check.onSent(world, { kind: STORE, from: SECOND, body: { writes } } as TestEnvelope);
+    world.machines[SECOND].disk.records.delete(key);
+  };
+  const operator = world.identities.find('operator 1 of france');
+  if (erasure === 'before') erase();
+  check.onHandled(world, { kind: LEAVE, from: operator, to: FIRST } as TestEnvelope);
+  world.events++;
+  if (erasure === 'after') erase();
+  check.onSent(world, { kind: LEFT, from: FIRST, body: { remaining } } as TestEnvelope);
   return check.breaches.map(({ what }) => what);
 }
 
@@ -46,6 +66,18 @@ describe('state-handed-over', () => {
     const disks = [['usage/1'], ['usage/1'], []];
     expect(violationsOf(disks, null, null)).to.have.length(1);
     expect(violationsOf(disks, [because('unmoved-usage')], null)).to.deep.equal([]);
+  });
+
+  it('detects a node that leaves with the only copy of a model, unless it reports it', () => {
+    expect(modelViolationsOf('before', null)).to.deep.equal([
+      'france/first has left with the only copy of version 1 of m, without reporting it',
+    ]);
+    expect(modelViolationsOf('before', [because('unmoved-model', 'm', 1)])).to.deep.equal([]);
+  });
+
+  it('accepts a model that another member had during the handover', () => {
+    expect(modelViolationsOf('never', null)).to.deep.equal([]);
+    expect(modelViolationsOf('after', null)).to.deep.equal([]);
   });
 
   it('accepts records that another member stores, and the node’s private ones', () => {
