@@ -1,7 +1,7 @@
 /** The running totals behind the serving metrics. Their difference between two times gives the metrics of that interval. */
 
 /** In the order of `Frame.serving`. */
-const COUNTERS = [
+const PACKED_COUNTERS = [
   'gpuMs',
   'busyGpuMs',
   'slotMs',
@@ -15,10 +15,13 @@ const COUNTERS = [
   'micrograms',
 ] as const;
 
+/** Only the summary uses the further counters, so frames omit them. */
+const COUNTERS = [...PACKED_COUNTERS, 'jobs', 'memoryWaitMs', 'preemptions'] as const;
+
 export type ServingCounters = Record<(typeof COUNTERS)[number], number>;
 
 export function packCounters(counters: ServingCounters): number[] {
-  return COUNTERS.map((name) => Math.round(counters[name]));
+  return PACKED_COUNTERS.map((name) => Math.round(counters[name]));
 }
 
 /** Returns the increase from one packed row to a later one. A missing row is all zeros. */

@@ -2,7 +2,8 @@ import { sumOf } from '../base/arithmetic.ts';
 import { findLargest } from '../base/find-largest.ts';
 import { groupBy } from '../base/group-by.ts';
 import type { Timings } from '../scenario/base/profile-schema.ts';
-import { decodeRunUs, PASS_TOKENS, sharedPassUs } from './profile-times.ts';
+import { cacheTokensOf, countCacheReads } from './cache-rule.ts';
+import { attentionUs, decodeRunUs, decodeStepsUs, PASS_TOKENS, sharedPassUs } from './profile-times.ts';
 
 /** `plan` looks at most this many passes ahead while a prompt is read, which bounds its cost. */
 const MAX_FORESEEN_PASSES = 32;
@@ -60,12 +61,19 @@ export class Sequence {
     if (steps >= this.steps) return this.maxTokens;
     return steps < 0 ? 0 : 1 + Math.floor((steps * (this.maxTokens - 1)) / this.steps);
   }
+
+  /** Returns the length of its prompt and its answer after `passes` more passes. */
+  contextAfter(passes: number): number {
+    return this.promptTokens + this.tokensAfter(passes);
+  }
 }
 
 /** The part of one prompt that a pass reads. */
 interface Chunk {
   readonly sequence: Sequence;
   readonly timings: Timings | undefined;
+  /** The tokens of the request's context that are already in its cache. */
+  readonly earlierTokens: number;
   readonly tokens: number;
 }
 
@@ -74,7 +82,8 @@ interface Chunk {
  * every decoding request one token, and reads up to PASS_TOKENS of the oldest prompts.
  * Models with their own profiles take turns within a pass, so their times add up.
  *
- * A request's KV cache holds its prompt and its tokens so far. If a prompt does not fit, it and all later requests wait.
+ * A request's KV cache holds its prompt and its tokens so far, as far as its profile's `cacheLayers` keep them.
+ * If a prompt does not fit, it and all later requests wait.
  * If the next step does not fit, the newest request is preempted: it frees its cache, waits at the head of the queue, and
  * later recomputes the cache in a prefill.
  *
@@ -82,6 +91,8 @@ interface Chunk {
  * tokens. Times are whole microseconds at 100% speed.
  */
 export class Batch {
+  /** The number of preemptions so far. */
+  preemptions = 0;
   private readonly timings: Timings;
   private readonly kvCapacity: number;
   /** The requests by phase, from the oldest to the newest. The first two lists hold KV memory. */
@@ -143,6 +154,12 @@ export class Batch {
     return this.canAdmit() ? 0 : this.waiting.length;
   }
 
+  /** Returns the KV memory that the running requests hold at `nowUs`, plus the memory that the waiting ones need to start. */
+  countWantedMemory(nowUs: number): number {
+    const heldTokens = this.memoryAfter(this.decoding, this.countEndedSteps(nowUs));
+    return heldTokens + this.memoryAfter(this.reading, 0) + this.memoryAfter(this.waiting, 0);
+  }
+
   /** Returns the number of decode steps that `advance(nowUs)` would complete, up to the time that `plan` returned. */
   countEndedSteps(nowUs: number): number {
     if (!this.isBusy || this.freeAtUs > nowUs || this.decoding.length === 0) return 0;
@@ -156,6 +173,7 @@ export class Batch {
       this.leave(newest);
       newest.wait();
       this.waiting.unshift(newest);
+      this.preemptions++;
     }
     while (this.canAdmit()) {
       this.waiting[0].phase = 'prefill';
@@ -195,7 +213,7 @@ export class Batch {
     const mostPasses = Math.min(MAX_FORESEEN_PASSES, this.countFewestPasses());
     for (let read = 0; read < prompts[0].unreadTokens; read += PASS_TOKENS) {
       const passes = endsUs.length;
-      if (passes === mostPasses || !this.fits(passes + 1, contextAfter(joining, 1))) break;
+      if (passes === mostPasses || !this.fits(passes + 1, this.memoryAfter(joining, 1))) break;
       endsUs.push(
         endsUs[passes - 1] + this.timePass(listChunks(prompts, read), passes, this.backlogTokens + read),
       );
@@ -214,14 +232,25 @@ export class Batch {
   /** A new request must leave room for the next token of every running one. */
   private canAdmit(): boolean {
     const next = this.waiting.at(0);
-    return next !== undefined && this.fits(1, next.promptTokens + next.tokensAfter(1));
+    return next !== undefined && this.fits(1, this.memoryOf(next, 1));
   }
 
   private fits(passes: number, moreTokens = 0): boolean {
     if (this.kvCapacity === Infinity) return true;
     return (
-      contextAfter(this.decoding, passes) + contextAfter(this.reading, 1) + moreTokens <= this.kvCapacity
+      this.memoryAfter(this.decoding, passes) + this.memoryAfter(this.reading, 1) + moreTokens <=
+      this.kvCapacity
     );
+  }
+
+  private memoryAfter(sequences: readonly Sequence[], passes: number): number {
+    return sumOf(sequences, (one) => this.memoryOf(one, passes));
+  }
+
+  /** Whole numbers add up exactly in any order, so a request that was just admitted still fits. */
+  private memoryOf(sequence: Sequence, passes: number): number {
+    const { cacheLayers } = sequence.timings ?? this.timings;
+    return Math.round(cacheTokensOf(cacheLayers, sequence.contextAfter(passes)));
   }
 
   /** Returns the time of a pass that reads `chunks`, and follows the next `skipped` passes. */
@@ -235,7 +264,9 @@ export class Batch {
         ? allStepsUs
         : this.timeSteps(skipped, this.decoding.filter(isSame))(1);
       const tokens = sumOf(same, (chunk) => chunk.tokens);
-      const addedUs = sharedPassUs(timings ?? this.timings, stepUs, tokens, earlierTokens) - stepUs;
+      const profile = timings ?? this.timings;
+      const pairsUs = sumOf(same, (chunk) => attentionUs(profile, chunk.earlierTokens, chunk.tokens));
+      const addedUs = sharedPassUs(profile, stepUs, tokens, earlierTokens) - stepUs + pairsUs;
       const slowPpm = sumOf(same, (chunk) => chunk.tokens * chunk.sequence.slowPpm) / tokens;
       passUs += Math.ceil((addedUs * slowPpm) / 1_000_000);
     }
@@ -244,13 +275,10 @@ export class Batch {
 
   /** Returns a function that times a number of decode steps, which follow the next `skipped` ones. */
   private timeSteps(skipped: number, sequences = this.decoding): (steps: number) => number {
-    const parts = splitByModel(sequences);
-    const contexts = parts.map((same) => contextAfter(same, skipped));
-    return (steps) =>
-      parts.reduce(
-        (us, same, i) => us + decodeRunUs(same[0].timings ?? this.timings, same.length, contexts[i], steps),
-        0,
-      );
+    const parts = splitByModel(sequences).map((same) =>
+      timeModelSteps(same[0].timings ?? this.timings, same, skipped),
+    );
+    return (steps) => sumOf(parts, (runUs) => runUs(steps));
   }
 
   /** Returns the number of decode steps until a request finishes or the memory runs out. */
@@ -274,15 +302,34 @@ function listChunks(prompts: readonly Sequence[], skippedTokens: number): Chunk[
   const chunks: Chunk[] = [];
   let room = PASS_TOKENS;
   for (let i = 0; i < prompts.length && room > 0; i++) {
-    const tokens = Math.min(room, prompts[i].unreadTokens - (i === 0 ? skippedTokens : 0));
-    chunks.push({ sequence: prompts[i], timings: prompts[i].timings, tokens });
+    const sequence = prompts[i];
+    const unreadTokens = sequence.unreadTokens - (i === 0 ? skippedTokens : 0);
+    const tokens = Math.min(room, unreadTokens);
+    const earlierTokens = sequence.contextAfter(0) - unreadTokens;
+    chunks.push({ sequence, timings: sequence.timings, earlierTokens, tokens });
     room -= tokens;
   }
   return chunks;
 }
 
-function contextAfter(sequences: readonly Sequence[], passes: number): number {
-  return sumOf(sequences, (one) => one.promptTokens + one.tokensAfter(passes));
+/** Returns a function that times a number of one model's decode steps, which follow the next `skipped` ones. */
+function timeModelSteps(
+  timings: Timings,
+  sequences: readonly Sequence[],
+  skipped: number,
+): (steps: number) => number {
+  const { cacheLayers } = timings;
+  const requests = sequences.length;
+  if (cacheLayers === undefined) {
+    // Without windows, only the total context matters.
+    const contextTokens = sumOf(sequences, (one) => one.contextAfter(skipped));
+    return (steps) => decodeRunUs(timings, requests, contextTokens, steps);
+  }
+  const contexts = sequences.map((one) => one.contextAfter(skipped));
+  return (steps) => {
+    const readTokens = sumOf(contexts, (tokens) => countCacheReads(cacheLayers, 1, tokens, steps));
+    return decodeStepsUs(timings, requests, readTokens, steps);
+  };
 }
 
 function splitByModel<T extends Sequence | Chunk>(items: T[]): T[][] {

@@ -1,4 +1,7 @@
 /** The simulated counterpart of `live/inference/prompt-cache.ts`, with the same rules (R6.1-7). It compares descriptions of prompts. */
+import type { CacheLayers } from '../scenario/base/profile-schema.ts';
+import { cacheTokensOf } from './cache-rule.ts';
+
 const EXPIRY_US = 300_000_000;
 const MAX_ENTRIES = 1_024;
 
@@ -16,18 +19,22 @@ interface Entry {
   readonly prompt: CacheablePrompt;
   /** The length of the prompt and the answer. */
   readonly tokens: number;
+  /** The part of the capacity that it takes. */
+  readonly heldTokens: number;
   readonly untilUs: number;
 }
 
 export class PrefixCache {
   private readonly capacityTokens: number;
+  private readonly layers: readonly CacheLayers[] | undefined;
   /** Oldest first. */
   private readonly entries = new Set<Entry>();
   private readonly partitions = new Map<string, Set<Entry>>();
   private tokens = 0;
 
-  constructor(capacityTokens: number) {
+  constructor(capacityTokens: number, layers?: readonly CacheLayers[]) {
     this.capacityTokens = capacityTokens;
+    this.layers = layers;
   }
 
   /** Returns the number of tokens that need no prefill. The last token always does, because the cache has no logits. */
@@ -42,17 +49,15 @@ export class PrefixCache {
   /** Replaces the conversation's earlier turns, and evicts the oldest entries to make room. */
   add(prompt: CacheablePrompt, outputTokens: number, nowUs: number): void {
     // The model never reads the last token that it generates.
-    const entry = {
-      prompt,
-      tokens: prompt.tokens + Math.max(0, outputTokens - 1),
-      untilUs: nowUs + EXPIRY_US,
-    };
-    if (entry.tokens > this.capacityTokens) return;
+    const tokens = prompt.tokens + Math.max(0, outputTokens - 1);
+    const heldTokens = Math.round(cacheTokensOf(this.layers, tokens));
+    if (heldTokens > this.capacityTokens) return;
+    const entry = { prompt, tokens, heldTokens, untilUs: nowUs + EXPIRY_US };
     const related = this.partitions.get(prompt.partition) ?? new Set();
     for (const old of related) if (countShared(old, prompt) >= old.prompt.tokens) this.delete(old);
     this.partitions.set(prompt.partition, related.add(entry));
     this.entries.add(entry);
-    this.tokens += entry.tokens;
+    this.tokens += entry.heldTokens;
     for (const old of this.entries) {
       if (this.tokens <= this.capacityTokens && this.entries.size <= MAX_ENTRIES) break;
       this.delete(old);
@@ -64,7 +69,7 @@ export class PrefixCache {
     related.delete(entry);
     if (related.size === 0) this.partitions.delete(entry.prompt.partition);
     this.entries.delete(entry);
-    this.tokens -= entry.tokens;
+    this.tokens -= entry.heldTokens;
   }
 }
 

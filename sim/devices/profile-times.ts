@@ -1,10 +1,11 @@
 /** Looks up times in an accelerator profile. The results are whole microseconds. */
 import type { Curve, Timings } from '../scenario/base/profile-schema.ts';
+import { countCacheReads, countPairs } from './cache-rule.ts';
 
 /** The most prompt tokens that one pass reads. Engines split longer prompts (chunked prefill). */
 export const PASS_TOKENS = 2_048;
 
-/** Returns the time that an idle server needs for prompts with `tokens` in total. Beyond the last point, the throughput stays constant. */
+/** Returns the time that an idle server needs for prompts with `tokens` in total, without `attentionUs`. Beyond the last point, the throughput stays constant. */
 export function prefillUs(curve: Curve, tokens: number): number {
   return timeAt(curve, tokens, ORIGIN);
 }
@@ -14,15 +15,34 @@ export function decodeUs(curve: Curve, requests: number): number {
   return timeAt(curve, requests, curve.at(-2) ?? ORIGIN);
 }
 
-/** Returns the time of `steps` consecutive decode steps. The batch starts with `contextTokens` in total, and each step adds to them. */
-export function decodeRunUs(
+/** Returns the time of `steps` consecutive decode steps, which read `readTokens` of cache in total. */
+export function decodeStepsUs(
   { decode, decodePer1000Tokens = 0 }: Timings,
+  requests: number,
+  readTokens: number,
+  steps: number,
+): number {
+  return steps * decodeUs(decode, requests) + Math.floor((readTokens * decodePer1000Tokens) / 1_000);
+}
+
+/** Returns the time of `steps` consecutive decode steps for equal requests, which start with `contextTokens` in total. */
+export function decodeRunUs(
+  timings: Timings,
   requests: number,
   contextTokens: number,
   steps: number,
 ): number {
-  const readTokens = steps * contextTokens + (requests * steps * (steps - 1)) / 2;
-  return steps * decodeUs(decode, requests) + Math.floor((readTokens * decodePer1000Tokens) / 1_000);
+  const readTokens = countCacheReads(timings.cacheLayers, requests, contextTokens, steps);
+  return decodeStepsUs(timings, requests, readTokens, steps);
+}
+
+/** Returns the time that attention adds to the prefill curve for `tokens` of one prompt, which follow `earlierTokens`. */
+export function attentionUs(
+  { prefillPerMillionPairs = 0, cacheLayers }: Timings,
+  earlierTokens: number,
+  tokens: number,
+): number {
+  return Math.round((countPairs(cacheLayers, earlierTokens, tokens) * prefillPerMillionPairs) / 1_000_000);
 }
 
 /** Returns the part of a prompt's prefill time that does not occupy the accelerator, such as tokenizing and HTTP. */
@@ -52,7 +72,8 @@ export function steadyLatencyUs(
   const stepUs =
     others === 0 ? 0 : decodeRunUs(timings, others, others * (promptTokens + answerTokens / 2), 1);
   const stepsUs = Math.ceil(promptTokens / PASS_TOKENS) * stepUs;
-  const promptUs = sharedPassUs(timings, stepsUs, Math.max(1, promptTokens));
+  const promptUs =
+    sharedPassUs(timings, stepsUs, Math.max(1, promptTokens)) + attentionUs(timings, 0, promptTokens);
   const answerUs = decodeRunUs(timings, requests, requests * promptTokens, Math.max(0, answerTokens - 1));
   // While a request runs, each of the others is replaced once.
   return requestDelayUs(timings, promptTokens) + promptUs + others * (promptUs - stepsUs) + answerUs;

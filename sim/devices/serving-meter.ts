@@ -25,6 +25,7 @@ class ClusterMeter {
   busyGpus = 0;
   slots = 0;
   busySlots = 0;
+  blockedJobs = 0;
   watts = 0;
 }
 
@@ -62,6 +63,7 @@ export class ServingMeter {
 
   onJobStarted(machine: Machine): void {
     this.setState(machine, true, this.jobs[machine.index] + 1);
+    this.clusters[machine.cluster].counters.jobs++;
     this.fromUs = Math.min(this.fromUs, this.world.nowUs);
   }
 
@@ -74,6 +76,10 @@ export class ServingMeter {
   setBlocked(machine: Machine, blocked: number): void {
     if (blocked !== this.blocked[machine.index])
       this.setState(machine, true, this.jobs[machine.index], blocked);
+  }
+
+  onPreempted(machine: Machine, count: number): void {
+    this.clusters[machine.cluster].counters.preemptions += count;
   }
 
   onRequestEnded(request: UserRequest): void {
@@ -153,13 +159,14 @@ export class ServingMeter {
     if (jobs > 0) meter.busyGpus += sign * gpus;
     meter.slots += sign * spec.slots;
     meter.busySlots += sign * (jobs - this.blocked[index]);
+    meter.blockedJobs += sign * this.blocked[index];
     meter.watts += sign * (spec.accelerator?.power?.[jobs > 0 ? 'busy' : 'idle'] ?? 0);
   }
 
   /** Adds the time since the cluster's last change to `counters`. */
   private integrate(cluster: number, counters: ServingCounters): ServingCounters {
     const { nowUs, scenario } = this.world;
-    const { sinceUs, gpus, busyGpus, slots, busySlots, watts } = this.clusters[cluster];
+    const { sinceUs, gpus, busyGpus, slots, busySlots, blockedJobs, watts } = this.clusters[cluster];
     if (nowUs <= sinceUs) return counters;
     const { carbon = 0 } = scenario.clusters[cluster];
     const intensity =
@@ -170,6 +177,7 @@ export class ServingMeter {
     counters.busyGpuMs += busyGpus * ms;
     counters.slotMs += slots * ms;
     counters.busySlotMs += busySlots * ms;
+    counters.memoryWaitMs += blockedJobs * ms;
     counters.joules += joules;
     counters.micrograms += joules * intensity * MICROGRAMS_PER_JOULE;
     return counters;

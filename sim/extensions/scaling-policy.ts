@@ -10,6 +10,8 @@ export interface ScaledNodeView {
   readonly running: number;
   readonly queued: number;
   readonly slots: number;
+  /** The KV cache that its jobs hold or wait for, divided by its `kvCapacity`. Above 1, jobs wait for memory. Absent without that limit. */
+  readonly memoryLoad?: number;
 }
 
 /** A cluster at one scaling decision. */

@@ -10,18 +10,24 @@ const FIGURES = [
   ['utilisationPercent', 'utilisation', '%', 'Share of the GPU hours with a running request'],
   ['occupancyPercent', 'slot occupancy', '%', 'Mean share of the slots in use'],
   ['cacheHitPercent', 'cache hit rate', '%', 'Share of the prompt tokens found in a prefix cache'],
+  ['memoryWaitSeconds', 'memory wait', 's', 'Mean time that a job waited for KV cache memory'],
+  ['preemptions', 'preemptions', '', 'Times that a running job had to free its KV cache'],
   ['gpuHours', 'GPU hours', '', 'Powered time of the compute nodes, multiplied by their GPUs'],
   ['energyKwh', 'energy', 'kWh', 'Energy that the compute nodes used'],
   ['carbonKg', 'carbon', 'kg', 'Emissions of the compute nodes, as CO2e'],
 ] as const;
 
-/** The denominators of the shares among `FIGURES`. */
+/** The denominators of the shares and means among `FIGURES`. */
 const DENOMINATORS: Partial<
-  Record<keyof ServingFigures, readonly [field: 'gpuHours' | 'slotHours' | 'promptTokens', per: string]>
+  Record<
+    keyof ServingFigures,
+    readonly [field: 'gpuHours' | 'slotHours' | 'promptTokens' | 'jobs', per: string]
+  >
 > = {
   utilisationPercent: ['gpuHours', 'GPU hours'],
   occupancyPercent: ['slotHours', 'slot hours'],
   cacheHitPercent: ['promptTokens', 'prompt tokens'],
+  memoryWaitSeconds: ['jobs', 'jobs'],
 };
 
 function measureFigure(
@@ -29,7 +35,7 @@ function measureFigure(
   [field, name, unit, meaning]: (typeof FIGURES)[number],
 ): Measurement {
   const whole = DENOMINATORS[field];
-  return mean(unit === '' ? name : `${name}, ${unit}`, figures[field], {
+  return mean(unit === '' ? name : `${name}, ${unit}`, figures[field] ?? null, {
     unit,
     meaning,
     range: [0, null],

@@ -58,6 +58,12 @@ export interface ServingFigures {
   readonly occupancyPercent: number | null;
   /** The share of the prompt tokens that came from a prefix cache. */
   readonly cacheHitPercent: number | null;
+  /** The jobs that compute nodes started. Absent in older runs. */
+  readonly jobs?: number;
+  /** The mean time that those jobs waited for KV cache memory. Absent in older runs. */
+  readonly memoryWaitSeconds?: number | null;
+  /** How often a running job had to free its KV cache and recompute it later. Absent in older runs. */
+  readonly preemptions?: number | null;
   /** The time for which compute nodes were powered, multiplied by their `gpus`. */
   readonly gpuHours: number;
   /** The powered time multiplied by the nodes' slots. Absent in older runs. */
@@ -71,7 +77,7 @@ export interface ServingFigures {
 }
 
 /** An optional input that some metrics need. */
-export type ServingInput = 'objective' | 'prefixCache' | 'power' | 'carbon';
+export type ServingInput = 'objective' | 'kvCapacity' | 'prefixCache' | 'power' | 'carbon';
 
 /** Returns true if the scenario has a workload that runs models. */
 export function isServing({ workloads, agents }: ResolvedScenario): boolean {
@@ -85,15 +91,17 @@ export function listServingInputs({
   clusters,
   nodes,
 }: ResolvedScenario): ServingInput[][] {
-  const clustersWith = (key: 'power' | 'prefixCache'): Set<string> =>
+  const clustersWith = (key: 'power' | 'kvCapacity' | 'prefixCache'): Set<string> =>
     new Set(
       nodes.filter(({ accelerator }) => accelerator?.[key] !== undefined).map(({ cluster }) => cluster),
     );
   const powered = clustersWith('power');
+  const limited = clustersWith('kvCapacity');
   const cached = clustersWith('prefixCache');
   const judged = new Set(workloads.filter((one) => one.objective).map(({ cluster }) => cluster));
   return clusters.map(({ name, carbon }) => {
     const inputs: ServingInput[] = objective !== undefined || judged.has(name) ? ['objective'] : [];
+    if (limited.has(name)) inputs.push('kvCapacity');
     if (cached.has(name)) inputs.push('prefixCache');
     if (powered.has(name)) inputs.push('power');
     if (powered.has(name) && carbon !== undefined) inputs.push('carbon');
@@ -158,6 +166,10 @@ function deriveFigures(
     utilisationPercent: percentOf(sum.busyGpuMs, sum.gpuMs),
     occupancyPercent: percentOf(sum.busySlotMs, sum.slotMs),
     cacheHitPercent: inputs.includes('prefixCache') ? percentOf(sum.cachedTokens, sum.promptTokens) : null,
+    jobs: sum.jobs,
+    memoryWaitSeconds:
+      inputs.includes('kvCapacity') && sum.jobs > 0 ? sum.memoryWaitMs / sum.jobs / 1_000 : null,
+    preemptions: inputs.includes('kvCapacity') ? sum.preemptions : null,
     // Rounding keeps floating-point error from looking like variation between seeds.
     gpuHours: Math.round(sum.gpuMs) / 3.6e6,
     slotHours: Math.round(sum.slotMs) / 3.6e6,

@@ -19,6 +19,7 @@ import {
 } from '../checks/money.ts';
 import type { Checker, InvariantCount, NamedViolation, Verdict } from '../checks/checker.ts';
 import { listRoutingWarnings } from '../extensions/router.ts';
+import { listMemoryWarnings } from './memory-warnings.ts';
 import { projectBill } from './projected-bill.ts';
 import type { DebtReport } from '../people/economy/creditors.ts';
 import { endOf } from '../people/pods/owned-pod.ts';
@@ -223,6 +224,7 @@ export function summarize(
   const warnings = [
     ...(beyondModel === undefined ? [] : describeBeyondModel(beyondModel)),
     ...listEstimateWarnings(scenario),
+    ...listMemoryWarnings(world),
     ...listRoutingWarnings(world),
     ...listPieceWarnings(scenario),
     ...listUnappliedTariffs(world),

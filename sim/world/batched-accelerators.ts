@@ -3,6 +3,7 @@ import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
 import { ACCELERATOR } from '../../core/kernel/peers.ts';
 import { INFERRED, PIECE, type Infer, type Inferred, type INFER } from '../../core/schema/kinds.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
+import type { Timings } from '../scenario/base/profile-schema.ts';
 import type { ResolvedNode } from '../scenario/resolved.ts';
 import type { Machine } from './machine.ts';
 import { ARRIVE } from './transport.ts';
@@ -12,7 +13,7 @@ import { Batch, Sequence } from '../devices/batch.ts';
 import { requestDelayUs } from '../devices/profile-times.ts';
 import { RunningJob } from '../devices/running-jobs.ts';
 import { PrefixCache, type CacheablePrompt } from '../devices/prefix-cache.ts';
-import { ratesOf } from '../devices/model-rates.ts';
+import { profileOf, ratesOf } from '../devices/model-rates.ts';
 import type { JobTokens } from '../devices/serving-meter.ts';
 
 /** Event kind: a node's batch needs attention. */
@@ -56,10 +57,10 @@ class Device {
     this.cacheTokens = accelerator?.prefixCache ?? 0;
   }
 
-  cacheOf({ model, version }: Infer): PrefixCache | undefined {
+  cacheOf({ model, version }: Infer, { cacheLayers }: Timings): PrefixCache | undefined {
     if (this.cacheTokens === 0) return undefined;
     const key = `${model} ${version}`;
-    if (!this.caches.has(key)) this.caches.set(key, new PrefixCache(this.cacheTokens));
+    if (!this.caches.has(key)) this.caches.set(key, new PrefixCache(this.cacheTokens, cacheLayers));
     return this.caches.get(key);
   }
 
@@ -108,12 +109,12 @@ export class BatchedAccelerators {
     const running = new RunningJob(infer, whole, model, atUs);
     const asked = world.users.byPrompt.get(infer.prompt.hash);
     const prompt = asked?.cacheable;
-    const cache = prompt && device.cacheOf(infer);
+    const profile = profileOf(machine.spec, infer.model)!;
+    const cache = prompt && device.cacheOf(infer, profile);
     const cachedTokens = cache?.find(prompt!, world.nowUs) ?? 0;
     if (asked !== undefined) asked.cachedTokens = cachedTokens;
-    const { modelProfiles = {} } = machine.spec;
-    const timings = Object.hasOwn(modelProfiles, infer.model) ? modelProfiles[infer.model] : undefined;
-    const delayUs = requestDelayUs(timings ?? machine.spec.profile!, infer.contextTokens - cachedTokens);
+    const timings = profile === machine.spec.profile ? undefined : profile;
+    const delayUs = requestDelayUs(profile, infer.contextTokens - cachedTokens);
     const joinsUs = atUs + Math.ceil((((model.requestUs ?? 0) + delayUs) * slowPpm) / speedPpm);
     world.serving.onJobStarted(machine);
     device.jobs.set(request.n, {
@@ -163,12 +164,19 @@ export class BatchedAccelerators {
     );
   }
 
+  /** Returns the KV memory that the machine's jobs hold or wait for. It changes nothing. */
+  countWantedMemory(machine: Machine): number {
+    const device = this.devices.get(machine.index);
+    return device?.batch.countWantedMemory(device.batchUsAt(this.world.nowUs)) ?? 0;
+  }
+
   /** Handles a BATCH event, unless it is stale. */
   wake(machine: Machine): void {
     const { nowUs, events, serving } = this.world;
     const device = this.devices.get(machine.index);
     if (device?.dueUs !== nowUs) return;
     const { batch, jobs } = device;
+    const earlierPreemptions = batch.preemptions;
     if (serving.blocked[machine.index] > 0)
       for (const job of jobs.values())
         if (job.joinsUs === Infinity && job.sequence.phase === 'waiting')
@@ -204,6 +212,7 @@ export class BatchedAccelerators {
     device.dueUs = Infinity;
     this.setTimer(machine, device, Math.max(nowUs + 1, Math.min(nextUs, device.worldUsAt(batch.plan()))));
     serving.setBlocked(machine, batch.countBlocked());
+    serving.onPreempted(machine, batch.preemptions - earlierPreemptions);
     device.wokenUs = nowUs;
   }
 

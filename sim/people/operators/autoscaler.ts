@@ -186,10 +186,9 @@ export class Autoscaler implements Actor {
   }
 }
 
-function viewNode(
-  { machine: { spec, isUp, node, offBy, index }, status, outage }: ScaledNode,
-  { serving }: World,
-): ScaledNodeView {
+function viewNode({ machine, status, outage }: ScaledNode, { serving, stepper }: World): ScaledNodeView {
+  const { spec, isUp, node, offBy, index } = machine;
+  const kvCapacity = spec.accelerator?.kvCapacity;
   const jobs = isUp ? (node.compute?.jobs ?? []) : [];
   const running = jobs.filter(({ isStarted }) => isStarted).length - serving.blocked[index];
   return Object.freeze({
@@ -199,6 +198,7 @@ function viewNode(
     running,
     queued: jobs.length - running,
     slots: spec.slots,
+    ...(kvCapacity !== undefined && { memoryLoad: stepper.batches.countWantedMemory(machine) / kvCapacity }),
   });
 }
 

@@ -87,6 +87,15 @@ describe('the simulated prefix cache', () => {
     expect(compareCaches(1e6, [...Array(1_025).keys(), 1, 0].map(jobOf))).to.equal(1);
   });
 
+  it('charges an entry only for the tokens that its layers hold', () => {
+    const cache = new PrefixCache(1_000, [{ share: 0.25 }, { share: 0.75, window: 200 }]);
+    // Each entry takes 350 + 150 tokens.
+    for (const user of 'abc') cache.add(turnOf(user, 1_400), 1, 0);
+    expect(['a', 'b', 'c'].map((user) => cache.find(turnOf(user, 2_000), 0))).to.deep.equal([
+      0, 1_400, 1_400,
+    ]);
+  });
+
   it('misses after five minutes, and if the prompt has shrunk', () => {
     const cache = new PrefixCache(1_000);
     cache.add(turnOf('a', 100), 11, 0);
