@@ -129,26 +129,27 @@ export function printRequests(
 ): void {
   const { total, ok, errors, open, servedBy } = requests;
   say(`Requests ${pad(formatNumber(total), 11)}`);
-  say(row('answered', ok, total));
+  const ended = total - open;
+  say(row('answered', ok, ended));
   for (const [stage, where] of [
     ['local', 'by the gateway itself'],
     ['cluster', 'in the home cluster'],
     ['federation', 'by another cluster'],
   ] as const) {
-    say(row(`  ${where}`, servedBy[stage], total));
+    say(row(`  ${where}`, servedBy[stage], ended));
   }
   const span = (code: string): string => {
     const during = outcomesByPhase?.during[code] ?? 0;
     return during > 0 ? `   ${formatNumber(during)} of them during faults` : '';
   };
   for (const code of Object.keys(errors).sort((left, right) => errors[right] - errors[left])) {
-    say(row(code, errors[code], total) + span(code));
+    say(row(code, errors[code], ended) + span(code));
   }
-  if (open > 0) say(row('still open', open, total));
+  if (open > 0) say(`${row('still open', open, 0).trimEnd()}   left out of the shares`);
   if (retries !== undefined) {
     say(row('first attempts', retries.requests, total));
-    say(row('  eventually answered', ok, retries.requests));
-    say(row('  abandoned', retries.failed, retries.requests));
+    say(row('  eventually answered', ok, retries.requests - open));
+    say(row('  abandoned', retries.failed, retries.requests - open));
   }
   say();
 }

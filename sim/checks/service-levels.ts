@@ -1,7 +1,9 @@
+import { Distribution } from '../base/distribution.ts';
 import { phaseAt } from '../base/phases.ts';
 import type { ResolvedLevel } from '../scenario/expect/resolved-expectations.ts';
 import { formatDuration } from '../../formats/units.ts';
 import { isInScope, Outcomes } from '../people/users/request-totals.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 
 /** Returns the success rate of completed requests, in ppm. */
@@ -18,15 +20,28 @@ function outcomesOf({ users }: World, level: ResolvedLevel): Outcomes {
   return level.phase === 'always' ? Outcomes.sum(Object.values(phased)) : phased[level.phase];
 }
 
+function openRequestsOf(world: World, level: ResolvedLevel): UserRequest[] {
+  return world.users
+    .openRequests()
+    .filter(
+      (one) => isInScope(world, level, one) && ['always', phaseAt(world, one.askedUs)].includes(level.phase),
+    );
+}
+
+/** Returns the p95 latency of the answers, and of the open requests that have already waited longer than the limit. */
+function p95Of(world: World, level: ResolvedLevel, { latencyUs }: Outcomes): number | null {
+  const timesUs = new Distribution();
+  timesUs.merge(latencyUs);
+  for (const { askedUs, isCancelled } of openRequestsOf(world, level))
+    if (!isCancelled && world.nowUs - askedUs > (level.p95Us ?? Infinity)) timesUs.add(world.nowUs - askedUs);
+  return timesUs.quantile(0.95);
+}
+
 /** Returns the reason why a service level could not be checked, if there is one. */
 export function findServiceLevelGaps(world: World, level: ResolvedLevel): string[] {
   const { ended, latencyUs } = outcomesOf(world, level);
-  const hasOpen = world.users
-    .openRequests()
-    .some(
-      (one) => isInScope(world, level, one) && ['always', phaseAt(world, one.askedUs)].includes(level.phase),
-    );
-  if (ended === 0 && !hasOpen) return [`no request was sent (${nameOf(level)})`];
+  if (ended === 0 && openRequestsOf(world, level).length === 0)
+    return [`no request was sent (${nameOf(level)})`];
   if (level.p95Us === null || latencyUs.count > 0) return [];
   return [`p95 cannot be checked, because no request succeeded (${nameOf(level)})`];
 }
@@ -42,15 +57,14 @@ function nameOf({ phase, region, fromUs, untilUs }: ResolvedLevel): string {
 export function findServiceLevelMisses(world: World, level: ResolvedLevel): string[] {
   const { okAtLeastPpm, p95Us } = level;
   const outcomes = outcomesOf(world, level);
-  if (outcomes.ended === 0) return [];
   const where = nameOf(level);
   const misses: string[] = [];
   const share = successRatePpm(outcomes);
-  if (okAtLeastPpm !== null && share < okAtLeastPpm)
+  if (okAtLeastPpm !== null && outcomes.ended > 0 && share < okAtLeastPpm)
     misses.push(
       `service level (${where}): ${percent(share)} succeeded, expected at least ${percent(okAtLeastPpm)}`,
     );
-  const p95 = outcomes.latencyUs.quantile(0.95);
+  const p95 = p95Of(world, level, outcomes);
   if (p95Us !== null && p95 !== null && p95 > p95Us)
     misses.push(`service level (${where}): p95 latency was ${p95} µs, expected at most ${p95Us} µs`);
   return misses;

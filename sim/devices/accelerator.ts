@@ -1,3 +1,4 @@
+import { bytesPerTokenOf } from '../base/token-bytes.ts';
 import { Digest, hexWord } from '../../core/kernel/digest.ts';
 import {
   INFERRED,
@@ -75,14 +76,13 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
   const slowPpm = version?.slowPpm ?? 1_000_000;
   const neededUs = (rates.requestUs ?? 0) + secondsPpm * 1e6;
   const computedUs = Math.ceil((neededUs * slowPpm) / speedOf(machine));
-  const bytesPerToken = contextTokens === 0 ? 4 : Math.ceil(prompt.sizeBytes / contextTokens);
   const isWrong = activeFaults(machine, 'wrongAccelerator').some((fault) => strikes(fault, machine, n));
   const hash = isWrong
     ? `wrong-${hexWord(drawKeyed(machine.key, machine.startCount, n))}`
     : hashOfAnswer(prompt.hash, model, contexts);
   return answer(
     {
-      answer: { hash, sizeBytes: generatedTokens * bytesPerToken, keyId: 0 },
+      answer: { hash, sizeBytes: generatedTokens * bytesPerTokenOf({ prompt, contextTokens }), keyId: 0 },
       generatedTokens,
       provider: 'simulated',
       computedUs,

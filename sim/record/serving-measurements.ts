@@ -66,15 +66,16 @@ export function measureDemand({ demand }: Pick<ServingFigures, 'demand'>): Measu
   if (demand === undefined) return [];
   const per = 'requests wanted';
   return [
-    proportion('demand met, %', demand.answered, demand.wanted, {
+    proportion('demand met, %', demand.answered, demand.wanted - (demand.open ?? 0), {
       meaning:
-        'Wanted requests that were answered at any attempt. Requests that were cancelled, or forgone because of their price, count as wanted',
+        'Wanted requests that were answered at any attempt. Requests that were cancelled, or forgone because of their price, count as wanted. Those still open at the end are left out',
       per,
       total: 'answers',
       restates: 'answered, %',
     }),
     proportion('demand within objective, %', demand.withinObjective, demand.judged, {
-      meaning: 'Wanted requests that met the latency objective, timed from the first attempt',
+      meaning:
+        'Wanted requests that met the latency objective, timed from the first attempt. Those still open at the end are judged by their progress',
       per,
       total: 'answers within objective',
       restates: 'within objective, %',
@@ -101,7 +102,8 @@ export function measureServing(figures: ServingFigures): Measurement[] {
     ...timings('time to first token', figures.firstTokenMs, 's'),
     ...timings('time per output token', figures.perTokenMs, 'ms'),
     proportion('within objective, %', figures.withinObjective, figures.judged, {
-      meaning: 'Requests answered within the latency objective, of those that ended without being cancelled',
+      meaning:
+        'Requests that met the latency objective, of those that were not cancelled. Those still open at the end are judged by their progress',
       per: 'finished requests',
       total: 'answers within objective',
     }),

@@ -1,8 +1,11 @@
 /** The serving metrics in a run's summary. */
 import { Distribution } from '../base/distribution.ts';
+import { isCutOff, judgeOpenRequest } from '../base/open-requests.ts';
 import { percentOf, sumCounters, type ServingCounters } from '../base/serving-counters.ts';
+import { objectiveOf } from '../base/token-timings.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { DemandCounts, GroupTotals } from '../people/users/demand-totals.ts';
+import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 import type { Latencies } from './summary.ts';
 
@@ -42,9 +45,9 @@ export interface ServingFigures {
   readonly firstTokenMs: Latencies;
   /** Each streamed answer's mean time per output token after the first. */
   readonly perTokenMs: Latencies;
-  /** Requests that ended without being cancelled. 0 without an `objective`. */
+  /** Requests that ended without being cancelled, and open ones that can be judged. 0 without an `objective`. */
   readonly judged: number;
-  /** Those that were answered within the objective. */
+  /** Those that were answered within the objective, or were open streams on course to meet it. */
   readonly withinObjective: number;
   /** Answers within the objective per second. */
   readonly goodput: number | null;
@@ -109,40 +112,82 @@ export function listServingInputs({
   });
 }
 
-export function reportServing({ scenario, serving, users }: World): ServingReport {
+export function reportServing(world: World): ServingReport {
+  const { scenario, serving, users } = world;
+  const open = users.openRequests().filter((request) => isCutOff(request, scenario));
   const groups = [...users.demand.groups].map(
-    ([name, totals]) => [name, reportGroup(scenario, name, totals)] as const,
+    ([name, totals]) => [name, reportGroup(world, name, totals, open)] as const,
   );
   const { activeUs } = serving;
   const counters = serving.readMeasured();
   const inputs = listServingInputs(scenario);
-  const figuresOf = (clusters: readonly number[], demand: DemandCounts): ServingFigures => ({
-    demand: { ...demand },
+  const figuresOf = (
+    clusters: readonly number[],
+    demand: DemandCounts,
+    own: readonly UserRequest[],
+  ): ServingFigures => ({
+    demand: withOpenRequests(world, demand, own),
     firstTokenMs: mergeTimes(clusters.map((i) => serving.clusters[i].firstTokenUs)),
     perTokenMs: mergeTimes(clusters.map((i) => serving.clusters[i].perTokenUs)),
     ...deriveFigures(
       sumCounters(clusters.map((i) => counters[i])),
       clusters.flatMap((i) => inputs[i]),
       activeUs,
+      own.map((request) => judgeOpenRequest(request, scenario, world.nowUs)),
     ),
   });
   return {
     activeUs,
-    total: figuresOf([...counters.keys()], users.demand.all),
+    total: figuresOf([...counters.keys()], users.demand.all, open),
     clusters: Object.fromEntries(
-      scenario.clusters.map(({ name }, i) => [name, figuresOf([i], users.demand.clusters.get(name)!)]),
+      scenario.clusters.map(({ name }, i) => [
+        name,
+        figuresOf(
+          [i],
+          users.demand.clusters.get(name)!,
+          open.filter(({ cluster }) => cluster === i),
+        ),
+      ]),
     ),
     ...(groups.length === 0 ? {} : { groups: Object.fromEntries(groups) }),
   };
 }
 
-function reportGroup(scenario: ResolvedScenario, name: string, totals: GroupTotals): GroupFigures {
+/** The running totals count a request as judged when it is wanted, and as within the objective only when it ends. */
+function withOpenRequests(
+  { scenario, nowUs }: World,
+  counts: DemandCounts,
+  open: readonly UserRequest[],
+): DemandCounts {
+  if (open.length === 0) return { ...counts };
+  const verdicts = open
+    .filter(({ workload }) => objectiveOf(scenario, workload) !== undefined)
+    .map((request) => judgeOpenRequest(request, scenario, nowUs, (request.first ?? request).askedUs));
+  return {
+    ...counts,
+    open: open.length,
+    judged: counts.judged - verdicts.filter((verdict) => verdict === null).length,
+    withinObjective: counts.withinObjective + verdicts.filter((verdict) => verdict === true).length,
+  };
+}
+
+function reportGroup(
+  world: World,
+  name: string,
+  totals: GroupTotals,
+  open: readonly UserRequest[],
+): GroupFigures {
+  const { scenario } = world;
   const own = scenario.workloads.filter(({ group }) => group === name);
   const fromUs = Math.max(scenario.warmUpUs ?? 0, Math.min(...own.map((one) => one.fromUs)));
   const spanUs = Math.min(totals.lastUs, Math.max(...own.map(({ untilUs }) => untilUs))) - fromUs;
   const perSecond = (count: number): number => (spanUs > 0 ? (count * 1e6) / spanUs : 0);
   return {
-    demand: { ...totals.counts },
+    demand: withOpenRequests(
+      world,
+      totals.counts,
+      open.filter(({ workload }) => scenario.workloads[workload].group === name),
+    ),
     latencyMs: mergeTimes([totals.latencyUs]),
     firstTokenMs: mergeTimes([totals.firstTokenUs]),
     perTokenMs: mergeTimes([totals.perTokenUs]),
@@ -155,11 +200,12 @@ function deriveFigures(
   sum: ServingCounters,
   inputs: readonly ServingInput[],
   activeUs: number,
+  openVerdicts: readonly (boolean | null)[],
 ): Omit<ServingFigures, 'firstTokenMs' | 'perTokenMs'> {
   const perSecond = (count: number): number => (activeUs === 0 ? 0 : (count * 1e6) / activeUs);
   return {
-    judged: sum.judged,
-    withinObjective: sum.good,
+    judged: sum.judged + openVerdicts.filter((verdict) => verdict !== null).length,
+    withinObjective: sum.good + openVerdicts.filter((verdict) => verdict === true).length,
     goodput: inputs.includes('objective') ? perSecond(sum.good) : null,
     promptTokensPerSecond: perSecond(sum.promptTokens),
     outputTokensPerSecond: perSecond(sum.outputTokens),

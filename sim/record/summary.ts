@@ -28,6 +28,7 @@ import { findSinglePoints } from '../base/topology.ts';
 import { Outcomes } from '../people/users/request-totals.ts';
 import { isWarmUp } from '../base/token-timings.ts';
 import { VERSION } from '../../core/node/version.ts';
+import { listLengthWarnings } from './run-length.ts';
 import { isServing, reportServing, type ServingReport } from './serving.ts';
 import type { World } from '../world/world.ts';
 import { measureExtensions } from '../extensions/measure.ts';
@@ -223,6 +224,7 @@ export function summarize(
   const beyondModel = findBeyondModel(world, checker?.invariants ?? []);
   const warnings = [
     ...(beyondModel === undefined ? [] : describeBeyondModel(beyondModel)),
+    ...listLengthWarnings(world),
     ...listEstimateWarnings(scenario),
     ...listMemoryWarnings(world),
     ...listRoutingWarnings(world),

@@ -77,8 +77,8 @@ function countOutcomes(counts: Readonly<Record<string, number>>, subject: string
 
 function measureRequests({ requests, outcomesByPhase, faults }: Summary): Measurement[] {
   const answered = (how: string, ok: number): Measurement =>
-    proportion(`answered${how}, %`, ok, requests.total, {
-      meaning: `Requests answered${how}`,
+    proportion(`answered${how}, %`, ok, requests.total - requests.open, {
+      meaning: `Requests answered${how}, leaving out those still open at the end`,
       per: 'requests sent',
       ...(how === '' && { total: 'answers' }),
     });
@@ -163,8 +163,8 @@ function measureRetries({ requests: attempts, retries }: Summary): Measurement[]
       numerator: attempts.total,
       denominator: requests,
     }),
-    proportion('eventually answered, %', attempts.ok, requests, {
-      meaning: 'Requests answered at any attempt',
+    proportion('eventually answered, %', attempts.ok, requests - attempts.open, {
+      meaning: 'Requests answered at any attempt, leaving out those still open at the end',
       per,
       total: 'answers',
     }),

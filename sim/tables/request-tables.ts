@@ -2,6 +2,7 @@ import { compareTexts } from '../../core/kernel/texts.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import type { RequestTrace, RequestTraceStep } from '../record/frame.ts';
+import { judgeOpenRequest } from '../base/open-requests.ts';
 import { isWarmUp, isWithinObjective, timePerToken } from '../base/token-timings.ts';
 import { timeToFirstToken, type UserRequest } from '../people/users/user-request.ts';
 import type { OutcomeCount, RunRecord } from './record.ts';
@@ -122,9 +123,12 @@ export const REQUESTS: Table<Asked> = {
     count('cached_tokens', 'Prompt tokens from a prefix cache', ({ request }) => request.cachedTokens ?? 0),
     flag(
       'within_objective',
-      'Whether it was answered within the latency objective',
-      ({ request }, { world }) => isWithinObjective(request, world.scenario),
-      'there is no objective, or it is open or was cancelled',
+      'Whether it met the latency objective. An open request is judged by its progress',
+      ({ request }, { world }) =>
+        request.code < 0
+          ? judgeOpenRequest(request, world.scenario, world.nowUs)
+          : isWithinObjective(request, world.scenario),
+      'there is no objective, it was cancelled, or it is open and cannot be judged yet',
     ),
     text(
       'group',

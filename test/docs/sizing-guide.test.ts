@@ -8,19 +8,9 @@ import { promisify } from 'node:util';
 import { ScriptedHub } from '../live/models/scripted-hub.ts';
 import { ROOT } from '../support/repository.ts';
 import { describeLong } from '../support/long.ts';
+import { QWEN3_32B } from './qwen3-32b.ts';
 
 const PAGE = readFileSync(join(ROOT, 'docs/guides/sizing.md'), 'utf8');
-const QWEN3_32B = {
-  model_type: 'qwen3',
-  hidden_size: 5_120,
-  intermediate_size: 25_600,
-  num_hidden_layers: 64,
-  num_attention_heads: 64,
-  num_key_value_heads: 8,
-  head_dim: 128,
-  vocab_size: 151_936,
-  max_position_embeddings: 40_960,
-};
 
 function blocksIn(language: string): string[] {
   return [...PAGE.matchAll(/^```(\w+)\n([^]*?)^```$/gm)].flatMap(([, one, code]) =>

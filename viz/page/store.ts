@@ -48,6 +48,7 @@ export interface RunSummary
   readonly requests: {
     readonly total: number;
     readonly ok: number;
+    readonly open?: number;
     readonly errors: Readonly<Record<string, number>>;
     readonly servedBy: Readonly<Record<string, number>>;
   };

@@ -58,7 +58,7 @@ const MEASURES: readonly Measure[] = [
     weight: 10,
     column: 'failed_per_s',
     target: showMetric('failed'),
-    of: ({ requests }) => [sum(Object.values(requests.errors)), requests.total],
+    of: ({ requests }) => [sum(Object.values(requests.errors)), requests.total - requests.open],
     describe: (value) => `${value} requests failed`,
     ratio: { total: ANSWERS, denominatorOf: ({ requests }) => requests.total },
   },

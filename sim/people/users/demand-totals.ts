@@ -9,13 +9,17 @@ export interface DemandCounts {
   readonly wanted: number;
   /** Those that were answered at any attempt. */
   readonly answered: number;
-  /** The wanted requests that have an objective. */
+  /** Those whose users still waited at the end of the run. `demand met` leaves them out. Absent if there are none. */
+  readonly open?: number;
+  /** The wanted requests that have an objective, without the open ones that cannot be judged yet. */
   readonly judged: number;
-  /** Those that met it, timed from the first attempt. */
+  /** Those that met it, timed from the first attempt, and the open streams that were on course to meet it. */
   readonly withinObjective: number;
 }
 
-const noCounts = (): Record<keyof DemandCounts, number> => ({
+type Counter = Exclude<keyof DemandCounts, 'open'>;
+
+const noCounts = (): Record<Counter, number> => ({
   wanted: 0,
   answered: 0,
   judged: 0,
@@ -72,7 +76,7 @@ export class DemandTotals {
     if (perTokenUs !== null) group.perTokenUs.add(perTokenUs);
   }
 
-  private count(workload: number, field: keyof DemandCounts): void {
+  private count(workload: number, field: Counter): void {
     this.all[field]++;
     this.clusters.get(this.world.scenario.workloads[workload].cluster)![field]++;
     const group = this.byWorkload[workload];

@@ -42,6 +42,8 @@ export class RequestTotals {
   lastAskedUs = 0;
   /** The times to first token of successful streams. Null until a streamed request has ended. */
   firstTokenUs: Distribution | null = null;
+  /** The time that each answer took. That of a stream starts at its first token, and so leaves out the queue. */
+  readonly answerUs = new Distribution();
   /** By the user's home region, or by service level. */
   private readonly groups = new Map<string | ResolvedLevel, Phased>();
   private readonly world: World;
@@ -59,6 +61,7 @@ export class RequestTotals {
     if (answer !== null) {
       this.servedBy[STAGES[answer.stage]]++;
       this.tokens += answer.contextTokens + answer.generatedTokens;
+      this.answerUs.add(request.endedUs - (request.firstTokenUs ?? askedUs));
     }
     if (request.want.isStreamed === true) {
       this.firstTokenUs ??= new Distribution();

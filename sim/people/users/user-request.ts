@@ -34,6 +34,9 @@ export interface UserRequest {
   isHeld: boolean;
   /** When the first piece of a stream arrived, or the whole answer if that came first. Null until then. */
   firstTokenUs: number | null;
+  /** The size of the stream's pieces so far, and when the latest one arrived. */
+  streamedBytes: number;
+  lastPieceUs: number;
   /** When the user will cancel the request, or null. */
   readonly cancelAtUs: number | null;
   isCancelled: boolean;

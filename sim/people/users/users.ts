@@ -162,6 +162,10 @@ export class Users implements Population {
     const hasTokens =
       envelope.kind === kinds.PIECE || (envelope.kind === kinds.ANSWER && request.want.isStreamed === true);
     if (hasTokens) request.firstTokenUs ??= this.world.nowUs;
+    if (envelope.kind === kinds.PIECE) {
+      request.streamedBytes += envelope.body.content.sizeBytes;
+      request.lastPieceUs = this.world.nowUs;
+    }
     if (envelope.kind === kinds.WORKING || envelope.kind === kinds.PIECE) request.isHeld = true;
     else if (envelope.kind === kinds.ANSWER) this.end(request, OK, envelope.body, null);
     else if (envelope.kind === kinds.REFUSED) {
@@ -287,6 +291,8 @@ export class Users implements Population {
       lastHeardUs: this.world.nowUs,
       isHeld: false,
       firstTokenUs: null,
+      streamedBytes: 0,
+      lastPieceUs: 0,
       cancelAtUs,
       isCancelled: false,
       sends: 0,

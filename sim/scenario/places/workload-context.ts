@@ -10,7 +10,7 @@ import { formatDuration } from '../../../formats/units.ts';
 
 export const DEADLINE_US = 30_000_000;
 /** Default margin between the last deadline and the end of the run, so that the last requests can time out. */
-const REST_US = 10_000_000;
+export const REST_US = 10_000_000;
 
 export interface WorkloadContext {
   readonly durationUs: number;
@@ -23,7 +23,7 @@ export interface WorkloadContext {
   readonly problems: Problems;
 }
 
-/** Returns the default time at which users stop, which is early enough for all requests to finish. */
+/** Returns the default time at which users stop, which lets all requests reach their deadline. A stream can last longer. */
 export function usersStopUs(durationUs: number, deadlineUs = DEADLINE_US): number {
   return Math.max(0, durationUs - deadlineUs - REST_US);
 }

@@ -111,12 +111,9 @@ function resultsOf(
   for (const [name, { violated }] of listCounts(summary.invariants)) count(`Violations of ${name}`, violated);
   measure('Simulated time', (summary.simulatedUs ?? 0) / 1_000_000, 's');
   count('Requests', requests.total);
-  measure(
-    'Answered',
-    requests.total === 0 ? null : (100 * requests.ok) / requests.total,
-    '%',
-    requests.total,
-  );
+  const ended = requests.total - requests.open;
+  if (requests.open > 0) count('Still open at the end', requests.open);
+  measure('Answered', ended === 0 ? null : (100 * requests.ok) / ended, '%', ended);
   countAll((code) => `Failed: ${labelOfOutcome({ failures }, code)}`, requests.errors);
   for (const rank of ['p50', 'p95', 'p99'] as const)
     measure(`Latency, ${rank === 'p50' ? 'median' : rank}`, summary.latencyMs?.[rank], 'ms', requests.ok);

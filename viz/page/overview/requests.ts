@@ -29,26 +29,29 @@ const GUARANTEES = ['one-outcome', 'deadlines-kept', 'regions-honoured'];
 /** Describes how many inference requests were answered, and the most common failure. */
 export function requestsTopic(evidence: Evidence): Topic | null {
   const { header, summary, failures, faults } = evidence;
-  const { total, answered, failed } = countRequests(evidence);
+  const { total, answered, failed, open } = countRequests(evidence);
   if (total === 0) return null;
   const share = Math.floor((1_000 * answered) / total) / 10;
-  const count = { text: amountOf(total, 'request'), view: 'requests' };
+  const count = { text: amountOf(total, open === 0 ? 'request' : 'finished request'), view: 'requests' };
   const { p50 = null, p95 = null } = summary?.latencyMs ?? {};
   const latency =
     p50 === null || p95 === null
       ? ''
       : `, with a median latency of ${formatSpan(p50 * 1_000)} (p95 ${formatSpan(p95 * 1_000)})${summary?.warmUpUs ? ' after the warm-up' : ''}`;
+  const rest = open === 0 ? [] : say` Another ${open} ${open === 1 ? 'was' : 'were'} still open at the end.`;
   const what =
     answered === total
-      ? say`All ${count} were answered${latency}.`
-      : say`Of ${count}, ${answered} were answered (${String(share)} %)${latency}.`;
+      ? say`All ${count} were answered${latency}.${rest}`
+      : say`Of ${count}, ${answered} were answered (${String(share)} %)${latency}.${rest}`;
   const [group] = failures.requests;
   if (group === undefined) {
     const abroad = summary?.requests?.servedBy?.['federation'] ?? 0;
     const why =
       abroad === 0
         ? []
-        : [say`Of these, ${abroad} ${abroad === 1 ? 'was' : 'were'} served outside the user’s home cluster.`];
+        : [
+            say`Of ${open === 0 ? 'these' : 'the answers'}, ${abroad} ${abroad === 1 ? 'was' : 'were'} served outside the user’s home cluster.`,
+          ];
     return {
       weight: 20,
       guarantees: GUARANTEES,
@@ -80,17 +83,25 @@ export function hasNotableFailures(evidence: Evidence, reported: number): boolea
   return total > 0 && (failed - reported) / total >= NOTABLE_SHARE;
 }
 
+/** `total` leaves out the requests that are still open. */
 function countRequests({
   summary,
   frames,
   failures,
-}: Evidence): Record<'total' | 'answered' | 'failed', number> {
+}: Evidence): Record<'total' | 'answered' | 'failed' | 'open', number> {
   const ok = frames.reduce((sum, { outcomes }) => sum + (outcomes['OK'] ?? 0), 0);
   const failed = failures.requests.reduce((sum, { count }) => sum + count, 0);
   // The dashboard shows the whole run, but the summary leaves out a warm-up.
   const whole = summary?.warmUpUs === undefined ? summary?.requests : undefined;
-  const { total, ok: answered } = whole ?? { total: ok + failed, ok };
-  return { total, answered, failed };
+  if (whole === undefined)
+    return {
+      total: ok + failed,
+      answered: ok,
+      failed,
+      open: summary === null ? 0 : (frames.at(-1)?.open ?? 0),
+    };
+  const { total, ok: answered, open = 0 } = whole;
+  return { total: total - open, answered, failed, open };
 }
 
 export function exampleLink({ example, firstUs }: FailureGroup, kind = 'request'): Link {
